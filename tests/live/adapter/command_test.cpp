@@ -127,8 +127,8 @@ TEST_CASE("adapter: a failure is reported for people and for CI, and can be expe
     const Answer failed = shell(test);
     INFO(failed.out);
     CHECK(failed.code == 1);
-    CHECK(
-        says(failed, "calm hand-over  two holders  client-b was granted the lock while client-a"));
+    CHECK(says(failed,
+               "calm: two-holders\n  happened   client-b was granted the lock while client-a"));
     CHECK(says(failed, "--ttl 60000ms --situation calm\n"));
     CHECK(folder.read("report.xml").find("<failure") != std::string::npos);
     CHECK(folder.lockstep_says("check .lockstep/live/server-1/calm.jsonl").code == 1);

@@ -310,7 +310,7 @@ TEST_CASE("adapter-rules: messages that were not disturbed are named") {
         results.trials.push_back(
             {{{situation, Target{Phase::Acquire, results.trials.size() + 1}}}, 0, 1, {outcome}});
     const Plan plan{{{situation}}, 1, 1, ""};
-    const auto gaps = not_tested({"", {}, "", rows_of(plan, {}, results, {}, "")}, true);
+    const auto gaps = not_tested({"", {}, "", rows_of(plan, {}, results, {}, "")}, false);
     CHECK(std::ranges::count(
               gaps, "messages of reply-lost (acquire-2, those after the first 16 of a call)") == 1);
 }

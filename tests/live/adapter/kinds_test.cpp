@@ -127,7 +127,7 @@ TEST_CASE("adapter-kinds: a late renewal must leave the next holder alone", "[lo
     const std::string late = "holder-paused,holder-cut-off,request-delayed:check-1";
     require_lock_results({
         {"redis", "mutex renews-any no-timeout", late, "lost-without-need", "",
-         "Compare the owner"},
+         "another client was disturbed"},
         {"redis", "mutex no-timeout", late, "passed"},
         {"redis", "one-lease", "holder-paused,holder-cut-off", "passed", "--no-renewal"},
     });
@@ -152,7 +152,7 @@ TEST_CASE("adapter-kinds: each situation with waiters or clocks catches a flaw",
     const std::string robbed = "two-holders lost-without-need";
     require_lock_results({
         {"redis", "queue looks-at-one", "waiter-gives-up,waiter-killed,waiter-expired",
-         "two-holders", "", "the entry before yours"},
+         "two-holders", "", "A waiter left"},
         {"redis", "listening listens-late",
          "waiter-request-delayed:handover-2,waiter-reply-delayed:handover-1", "left-unused"},
         {"redis", "mutex cleans-up-any", "waiter-request-lost:wait-1,waiter-reply-lost:wait-1",
@@ -175,7 +175,7 @@ TEST_CASE("adapter-kinds: each situation with waiters or clocks catches a flaw",
         {"redis", "read-write immortal-readers", "reader-killed", "stuck",
          "--read-write --patience 5s"},
         {"file", "stale", "two-waiters", "two-holders"},
-        {"file", "marker", "holder-killed", "stuck", "--patience 4s", "flock(2)"},
+        {"file", "marker", "holder-killed", "stuck", "--patience 4s", "raise --patience"},
     });
 }
 
@@ -229,7 +229,7 @@ TEST_CASE("adapter-kinds: a lock moves in clusters of etcd and ZooKeeper", "[lon
         }
         const Answer answer = folder.lockstep_says("live " + arguments + " --situation calm");
         INFO(answer.out);
-        CHECK((says(answer, "1 passed") || says(answer, "the machine stalled")));
+        CHECK((says(answer, "PASSED  1 situation") || says(answer, "the machine stalled")));
     };
     passes("command -v etcd && command -v etcdctl",
            "etcd-cluster --wrapper 'etcdctl --endpoints {servers} lock {lock} -- {job}'");
@@ -253,7 +253,7 @@ TEST_CASE("adapter-kinds: a control that does not start excuses no second holder
     }
     CHECK(says(answer, "trying clock-ahead again"));
     CHECK(answer.code == 1);
-    CHECK(says(answer, "two holders"));
+    CHECK(says(answer, "two-holders"));
 }
 
 TEST_CASE("adapter-kinds: a slow hand-over that does not repeat is marked", "[long]") {
@@ -276,13 +276,13 @@ TEST_CASE("adapter-kinds: a failed start is tried again, and the result says wha
     if (!can_run_python()) return;
     const Folder folder;
     // The survey has the first three clients.
-    const Answer answer = live_with_starts(folder, "[ $n = 4 ] && exit 1", "calm");
+    const Answer answer = live_with_starts(folder, "[ $n = 4 ] && exit 1", "calm --verbose");
     INFO(answer.out);
     CHECK(answer.code == 0);
     CHECK(says(answer, "trying calm again"));
     CHECK(says(answer, "1 of 1 done: calm"));
-    CHECK(says(answer, "Not tested: 12 other situations; networks, servers and clocks"));
-    CHECK(says(answer, "races between two file operations"));
+    CHECK(says(answer, "not tested 12 other situations; networks, servers and clocks"));
+    CHECK(says(answer, "file operations (--simulate)"));
 }
 
 TEST_CASE("adapter-kinds: a slow start is tried again", "[long]") {
@@ -292,7 +292,7 @@ TEST_CASE("adapter-kinds: a slow start is tried again", "[long]") {
     INFO(answer.out);
     CHECK(answer.code == 0);
     CHECK(says(answer, "trying holder-killed again"));
-    CHECK(says(answer, "2 passed"));
+    CHECK(says(answer, "PASSED  2 situations"));
 }
 
 TEST_CASE("adapter-kinds: finished results outlive a later trial that does not work", "[long]") {
@@ -304,7 +304,7 @@ TEST_CASE("adapter-kinds: finished results outlive a later trial that does not w
             "calm,holder-killed");
         INFO(answer.out);
         CHECK(answer.code == (is_nonsense ? 2 : 4));
-        CHECK(says(answer, "calm hand-over  passed"));
+        CHECK(says(answer, "held       in 1 situation"));
         const auto report = nlohmann::json::parse(folder.read("r.json"));
         CHECK(report.at("exit_code") == answer.code);
         CHECK(report.at("situations").at(0).at("result") == "passed");
@@ -318,7 +318,7 @@ TEST_CASE("adapter-kinds: a failure that does not repeat is marked, and still fa
     const Answer answer = live_with_starts(folder, "[ $n = 5 ] && LOCK_FILE=$PWD/other", "calm");
     INFO(answer.out);
     CHECK(answer.code == 1);
-    CHECK(says(answer, "two holders, but not in a second try"));
+    CHECK(says(answer, "two-holders, but not in a second try"));
     CHECK(nlohmann::json::parse(folder.read("r.json")).at("situations").at(0).at("repeats") ==
           false);
 }
@@ -329,7 +329,7 @@ TEST_CASE("adapter-kinds: the command for a failure of some runs repeats all run
     const Answer answer =
         live_with_starts(folder, "[ $n = 5 ] && LOCK_FILE=$PWD/other", "calm --runs 2");
     INFO(answer.out);
-    CHECK(says(answer, "two holders in 1 of 2"));
+    CHECK(says(answer, "two-holders in 1 of 2"));
     CHECK(says(answer, "--situation calm --runs 2"));
 }
 

@@ -106,11 +106,16 @@ class Mutex:
     def check(self):
         if "renews-any" in FLAWS:  # overwrites the key, and only then sees whose it was
             return self.redis.ask("SET", "job", self.me, "XX", "GET", "PX", TTL_MS) == self.me
+        if "renews-in-seconds" in FLAWS:  # gives its milliseconds to a command that takes seconds
+            return self.call(self.RENEW.replace("pexpire", "expire")) > 0
         return self.call(self.RENEW) > 0
 
     def release(self):
         if "lazy-release" in FLAWS:  # only stops renewing
             return True
+        if "releases-once" in FLAWS:  # forgets its name before the answer, so it cannot release again
+            me, self.me = self.me, None
+            return me is not None and self.redis.run(self.DROP, me) > 0
         if "two-step-release" in FLAWS:  # the key may change hands between the look and the deletion
             return self.redis.ask("GET", "job") == self.me and self.redis.ask("DEL", "job") > 0
         try:
@@ -253,8 +258,41 @@ class Listening(Mutex):
         if not token and "listens-late" in FLAWS:
             news.ask("SUBSCRIBE", "job")
         if not token:
-            select.select([news.socket], [], [], TTL * 1.5)
+            # oversleeps: does not look again when the lease of a silent holder ends
+            select.select([news.socket], [], [], TTL * (6 if "oversleeps" in FLAWS else 1.5))
         return token
+
+
+class Impatient(Listening):
+    """Waits for at most LOCK_WAIT_MS, and wakes at each release. With `polls`, it only asks again and again."""
+
+    def acquire(self):
+        end = time.monotonic() + float(os.environ.get("LOCK_WAIT_MS", 1e9)) / 1000
+        news = Redis(SERVERS[0])
+        news.ask("SUBSCRIBE", "nothing" if "polls" in FLAWS else "job")
+        while time.monotonic() < end:
+            self.me = os.urandom(8).hex()
+            # hasty: a request times out so soon that a brief delay is a fault
+            self.redis.timeout = 0.06 if "hasty" in FLAWS else TTL / 2
+            try:
+                token = self.call(self.TAKE)
+            except socket.timeout:
+                token = 0
+            if token and time.monotonic() < end:
+                return token
+            if token:
+                return self.drop_late_grant()
+            pause = min(0.11 if "polls" in FLAWS else TTL, end - time.monotonic())
+            if select.select([news.socket], [], [], max(0, pause))[0]:
+                news.read()
+        return False
+
+    def drop_late_grant(self):
+        if "renews-late-grant" in FLAWS:  # the grant that it ignores lives as long as its process
+            self.redis.ask("PERSIST", "job")
+        elif "drops-late-grant" not in FLAWS:  # ignores a grant that comes after its time, and leaves it taken
+            self.call(self.DROP)
+        return False
 
 
 class ByClientClock(Mutex):
@@ -384,7 +422,7 @@ def main():
     kinds = {"mutex": Mutex, "one-lease": OneLease, "resending": Resending, "listening": Listening,
              "by-client-clock": ByClientClock, "queue": Queue, "semaphore": Semaphore, "read-write": ReadWrite,
              "remembering": Remembering, "brittle": Brittle, "deadline": Deadline, "redlock": Redlock,
-             "failover": Failover, "watching": Watching}
+             "failover": Failover, "watching": Watching, "impatient": Impatient}
     serve(kinds[KIND]())
 
 

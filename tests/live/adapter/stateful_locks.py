@@ -61,6 +61,51 @@ class Background(Mutex):
         return (self.has_failed and "stops-releasing" in FLAWS) or super().release()
 
 
+class Timed(Mutex):
+    """A timer renews on its own connection, and reports a loss. Each flaw needs a release."""
+
+    def acquire(self):
+        sent = time.monotonic()
+        token = super().acquire()
+        if token:
+            self.grant = {"until": sent + TTL * 0.9, "is_released": False}
+            threading.Thread(target=self.renew, args=[self.me, self.grant], daemon=True).start()
+        return token
+
+    def renew(self, me, grant):
+        redis = Redis(SERVERS[0])
+        while not time.sleep(TTL / 3) and time.monotonic() < grant["until"]:
+            if grant["is_released"] and "never-cancels" not in FLAWS:  # the timer outlives each release
+                return
+            sent = time.monotonic()
+            try:
+                is_mine = redis.run(self.RENEW, me, TTL_MS)
+                if not is_mine and grant["is_released"] and "revives" in FLAWS:  # takes the released lock again
+                    redis.run(self.TAKE, me, TTL_MS)
+            except OSError:
+                continue
+            grant["until"] = sent + TTL * 0.9 if is_mine else 0
+            if is_mine and "rearms" in FLAWS:  # the reply to a renewal starts the timer that a release has stopped
+                grant["is_released"] = False
+            # overtaken: takes the refusal of a renewal that the release has overtaken for a loss
+            reports_all = "overtaken" in FLAWS or "never-cancels" in FLAWS
+            if not is_mine and grant is self.grant and (reports_all or not grant["is_released"]):
+                os.write(1, b"lockstep: lost\n")
+
+    def check(self):
+        return time.monotonic() < self.grant["until"]
+
+    def release(self):
+        # cancels-late: stops the timer only when the release is answered
+        self.grant["is_released"] = "cancels-late" not in FLAWS
+        if "echoes" in FLAWS:  # no flaw: has one signal for any end of a grant
+            os.write(1, b"lockstep: lost\n")
+        try:
+            return super().release()
+        finally:
+            self.grant["is_released"] = True
+
+
 class UsedUp(Deadline):
     """Always wrong. The deadline of an earlier grant stays, and fails each later acquire."""
     last = float("inf")
@@ -127,4 +172,4 @@ class Clinging(Mutex):
 
 
 serve({"background": Background, "tired": TiredSemaphore, "closed": ClosedClub, "forgetful": Forgetful,
-       "clinging": Clinging, "used-up": UsedUp}[KIND]())
+       "clinging": Clinging, "used-up": UsedUp, "timed": Timed}[KIND]())

@@ -95,8 +95,8 @@ TEST_CASE("explore-runs: overlapping faults compose, and a correct lock survives
     CHECK(text.starts_with("passed\n"));
     CHECK_FALSE(has_part(text, "\n20 the pause of client-a ends"));
     for (const char* line : {"\n10 client-a is paused", "\n30 the pause of client-a ends",
-                             "\n45 client-b starts again", "\n52 n1 starts again", "pause: 2 of 3",
-                             "reset: 1 of 1", "cut: 1 of 1"})
+                             "\n45 client-b starts again", "\n52 the server starts again",
+                             "pause: 2 of 3", "reset: 1 of 1", "cut: 1 of 1"})
         CHECK(has_part(text, line));
     CHECK(played_text(*subject, episode) == text);
 }
@@ -197,7 +197,7 @@ TEST_CASE("explore-runs: a server without leases gives up a client that is cut o
     const std::string text = played_text(
         *subject, {1, 2, seconds(5), {planned(sim::FaultKind::Cut, "client-a", 100, 4'500)}});
     INFO(text);
-    CHECK(has_part(text, "\n41 n1 gives up its connections with client-a"));
+    CHECK(has_part(text, "\n41 the server gives up its connections with client-a"));
 }
 
 TEST_CASE("explore-runs: a server that does not come back is a failure") {

@@ -105,8 +105,8 @@ TEST_CASE("own-clients: a cut and a delay in the sandbox cost the holder its lea
 TEST_CASE("own-clients: exploring finds a limit of Redis, and names it") {
     if (!can_simulate_own("redis")) return;
     const Folder folder;
-    const Answer found =
-        folder.lockstep_says("live redis --simulate --seeds 30 --jobs 1 --fail-fast --no-shrink");
+    const Answer found = folder.lockstep_says(
+        "live redis --simulate --seeds 30 --jobs 1 --fail-fast --no-shrink -v");
     INFO(found.out);
     CHECK(found.code == 1);
     CHECK((says(found, "a restart forgets them") || says(found, "by its wall clock")));

@@ -83,7 +83,7 @@ TEST_CASE("live: the model, too, pauses a careful holder between its check and i
         "live redis --careful --fencing none --aim holder --ttl 1s --run-for 3s --clients 2 "
         "--against-model");
     INFO(answer.out);
-    CHECK(says(answer, "NoLostUpdate  broken in 1 of 1  in 100 of 100"));
+    CHECK(says(answer, "NoLostUpdate  violated in 1 of 1  in 100 of 100"));
 }
 
 TEST_CASE("live: a service that runs already is asked before it is written to", "[long]") {

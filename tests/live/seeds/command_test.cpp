@@ -149,7 +149,7 @@ TEST_CASE("seeds: exploring finds the usual mistakes, and its advice names them"
     if (!can_explore_redis()) return;
     for (const auto& [lock, advice] : {std::pair("deadline looks-first", "read that clock last"),
                                        {"deadline counts-from-reply", "was sent"},
-                                       {"mutex late-expiry", "its expiry"},
+                                       {"mutex late-expiry", "no client believes"},
                                        {"mutex two-step-release", "Compare "}}) {
         const LockProject project;
         CHECK(project.explore(lock, "--seeds 200 --fail-fast --json a.json").code == 1);

@@ -11,6 +11,7 @@
 #include "tools/live/situations/engine.hpp"
 #include "tools/sandbox/world.hpp"
 
+#include <algorithm>
 #include <csignal>
 #include <fstream>
 #include <string>
@@ -99,8 +100,30 @@ TEST_CASE("seeds: a story reaches its violation, however much follows") {
     std::vector<StoryLine> story(200, {{}, "client-a gets the lock"});
     story[50] = {{}, "the violation", true};
     for (std::size_t i = 100; i < story.size(); ++i) story[i].text = std::string(i, 'x');
-    CHECK(story_text(story, 12).find("the violation") != std::string::npos);
+    CHECK(story_text(story, 12).ends_with("the violation\n"));
     CHECK(story_text(story, story.size()).find("...") == std::string::npos);
+}
+
+TEST_CASE("seeds: a story has one gap, and only the faults that matter") {
+    const auto fault = [](const char* text, const char* name, bool ends) {
+        return StoryLine{.at = {}, .text = text, .fault = name, .ends_fault = ends};
+    };
+    std::vector<StoryLine> story{fault("client-a is paused", "old", false),
+                                 fault("the pause of client-a ends", "old", true),
+                                 fault("client-a is cut off", "cut", false)};
+    for (int i = 0; i < 20; ++i) {
+        story.push_back(fault("client-c is paused", "other", false));
+        story.push_back({{}, "client-b asks for the lock"});
+        story.push_back(fault("the pause of client-c ends", "other", true));
+    }
+    story.push_back({{}, "told late", true, "client-a client-b"});
+    const std::string text = story_text(story, 8);
+    INFO(text);
+    CHECK(std::ranges::count(text, '\n') == 10);
+    CHECK(text.find("...") == text.rfind("..."));
+    CHECK(text.find("client-a is cut off") != std::string::npos);
+    CHECK(text.find("client-a is paused") == std::string::npos);
+    CHECK(text.find(" ends") == std::string::npos);
 }
 
 }  // namespace lockstep::adapter

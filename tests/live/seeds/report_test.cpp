@@ -9,6 +9,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <optional>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -42,7 +43,10 @@ SeedsReport report_of(const std::vector<Played>& runs, const std::vector<std::st
 }
 
 bool summary_has(const SeedsReport& report, const std::string& text) {
-    return summary_text(report, {}).find(text) != std::string::npos;
+    std::istringstream words(summary_text(report, {}));
+    std::string unwrapped;
+    for (std::string word; words >> word;) unwrapped += word + " ";
+    return unwrapped.find(text) != std::string::npos;
 }
 
 }  // namespace

@@ -27,6 +27,10 @@ std::string background(const std::string& flaw) {
     return on("redis", "stateful", "background " + flaw);
 }
 
+std::string timed(const std::string& flaw) {
+    return on("redis", "stateful", "timed " + flaw);
+}
+
 std::string own_redis(const std::string& first, const std::string& options) {
     return "--server-command '" + first + "redis-server --bind {host} --port {port} --dir {dir} " +
            options + "'";
@@ -75,7 +79,7 @@ void require_seeds_find(const std::string& options, const std::string& words) {
 TEST_CASE("rules: afterwards, the disturbed client must work again") {
     if (!can_run()) return;
     require_rows(background("renewer-dies"), "holder-cut-off,request-lost:renew-1",
-                 "lost-without-need", {"afterwards", "Start the renewal anew"});
+                 "lost-without-need", {"afterwards", "only one lease"});
     require_rows(background(""), "holder-cut-off,request-lost:renew-1", "passed");
     require_rows(on_redis("mutex no-reconnect"), "waiter-reset", "stuck", {"the fault has broken"});
 }
@@ -91,15 +95,16 @@ TEST_CASE("rules: neither an exit nor a slow hand-over hides what a fault has br
 
 TEST_CASE("rules: new clients show why a waiter is stuck", "[long]") {
     if (!can_run()) return;
-    require_rows(on_redis("queue litters"), "calm", "stuck", {"each attempt that fails"});
+    require_rows(on_redis("queue litters"), "calm", "stuck", {"waiters had been killed"});
     require_rows(on_redis("queue sleeps-on"), "waiter-paused", "stuck", {"never returned"});
-    require_rows(on_redis("mutex extends-any"), "holder-killed", "stuck", {"extends no lease"});
+    require_rows(on_redis("mutex extends-any"), "holder-killed", "stuck",
+                 {"waiters had been killed"});
 }
 
 TEST_CASE("rules: a refused release shows that another client has changed the entry") {
     if (!can_run()) return;
     require_rows(on_redis("one-lease overwrites") + "--no-renewal", "step-paused:acquire-1",
-                 "lost-without-need", {"could not release", "one atomic step"});
+                 "lost-without-need", {"could not release"});
 }
 
 TEST_CASE("rules: a client that cannot work under libfaketime is not blamed", "[long]") {
@@ -139,14 +144,15 @@ TEST_CASE("rules: two holders get the advice that their trace shows", "[long]") 
     require_rows(on_redis("one-lease looks-then-takes") + "--no-renewal",
                  "request-delayed:acquire-2", "two-holders", {"one atomic step"});
     require_rows(on_redis("one-lease counts-from-reply no-timeout") + "--no-renewal",
-                 "reply-delayed:acquire-1", "two-holders", {"from when the request"});
+                 "reply-delayed:acquire-1", "two-holders", {"An acquire stalled"});
     require_rows(on("postgres", "other", "cached"), "calm,holder-killed", "two-holders",
                  {"without any message"});
 }
 
 TEST_CASE("rules: a client is killed, shut down, or gives up after each step", "[long]") {
     if (!can_run()) return;
-    require_rows(on_redis("mutex late-expiry"), "step-killed:acquire-1", "stuck", {"its expiry"});
+    require_rows(on_redis("mutex late-expiry"), "step-killed:acquire-1", "stuck",
+                 {"outlived all its clients"});
     require_rows(background("works-on"), "step-shut-down:renew-1", "two-holders", {"SIGTERM"});
     require_rows(background("leaks-renewer"), "step-gives-up:acquire-1", "stuck",
                  {"keeps an entry alive"});
@@ -201,6 +207,75 @@ for = "1s"
     }
 }
 
+TEST_CASE("rules: a release meets a renewal, and no loss may follow a clean release") {
+    if (!can_run()) return;
+    const std::string meets = "release-meets-renewal";
+    require_rows(timed("overtaken"), meets, "lost-without-need",
+                 {"overtook a renewal", "reported a loss"});
+    require_rows(timed(""), meets, "passed", {"3 releases met a renewal"});
+}
+
+TEST_CASE("rules: a release and a renewal meet in each order", "[long]") {
+    if (!can_run()) return;
+    const std::string meets = "release-meets-renewal";
+    require_rows(timed("rearms"), meets, "lost-without-need", {"before the reply to a renewal"});
+    require_rows(timed("cancels-late"), meets, "lost-without-need", {"due during the release"});
+    require_rows(timed("revives"), meets, "left-unused", {"stayed taken"});
+    require_rows(timed("never-cancels echoes"), "long-hold," + meets, "lost-without-need");
+    require_rows(timed("echoes"), "calm," + meets, "passed");
+    require_rows(on_redis("mutex"), meets, "passed", {"no timer"});
+    require_seeds_find(timed("overtaken"), "reported a loss");
+}
+
+TEST_CASE("rules: a grant that meets the end of a wait must not leave the lock taken") {
+    if (!can_run()) return;
+    const std::string meets = "grant-meets-timeout";
+    require_rows(on_redis("impatient drops-late-grant"), meets, "left-unused",
+                 {"ran out of time", "The same delay passes"});
+    require_rows(on_redis("impatient"), meets, "passed", {"met the end of a wait of 1 s"});
+}
+
+TEST_CASE("rules: the end of a wait is met for waiters that poll, and in seeds", "[long]") {
+    if (!can_run()) return;
+    const std::string meets = "grant-meets-timeout";
+    require_rows(on_redis("impatient polls drops-late-grant"), meets, "left-unused");
+    require_rows(on_redis("impatient polls"), meets, "passed");
+    require_rows(on_redis("impatient polls hasty"), meets, "passed", {"a little late"});
+    require_rows(on_redis("listening oversleeps"), meets, "did-not-hit", {"LOCK_WAIT_MS"});
+    require_seeds_find(on_redis("impatient renews-late-grant"), "stuck");
+}
+
+TEST_CASE("rules: the hand-over after a lost release is timed") {
+    if (!can_run()) return;
+    const std::string lost = "request-lost:release-1";
+    const std::string wrong = on_redis("mutex releases-once") + "--ttl 6s";
+    require_rows(wrong, lost, "passed", {"the lock stayed taken"});
+    require_rows(wrong + " --max-idle 2s", lost, "left-unused", {"stayed taken"});
+    require_rows(on_redis("mutex") + "--ttl 6s --max-idle 2s", lost, "passed");
+}
+
+TEST_CASE("rules: a waiter that oversleeps does not make the lease look long", "[long]") {
+    if (!can_run()) return;
+    require_rows(on_redis("listening oversleeps"), "holder-killed", "left-unused",
+                 {"a lock that nobody held"});
+    require_rows(on_redis("listening"), "holder-killed,two-waiters,waiter-reset", "passed");
+    require_seeds_find(on_redis("listening oversleeps"), "left-unused");
+    const Folder folder;
+    folder.lockstep_says("live " + on_redis("listening oversleeps") +
+                         "--simulate --seeds 1 --no-shrink --json r.json");
+    CHECK(nlohmann::json::parse(folder.read("r.json")).at("lease_ns") < 2'500'000'000);
+}
+
+TEST_CASE("rules: the advice for a lock that never expires guesses no cause") {
+    if (!can_run()) return;
+    const Answer answer = Folder().lockstep_says("live " + on_redis("mutex renews-in-seconds") +
+                                                 "--simulate --situation holder-killed");
+    INFO(answer.out);
+    CHECK(says(answer, "holder-killed: stuck"));
+    CHECK(says(answer, "outlived all its clients by"));
+    CHECK_FALSE(says(answer, "atomic"));
+}
+
 TEST_CASE("rules: a step that never comes is no pass") {
     if (!can_run()) return;
     require_rows(on_redis("mutex"), "step-killed:acquire-9,reply-lost:release-9", "did-not-hit");
@@ -229,9 +304,9 @@ TEST_CASE("rules: a row says whether the holder survived, and users can demand t
     const std::string hangs = "request-delayed:renew-1";
     require_rows(background("slow-request"), hangs, "passed", {"hanging renewal cost the lock"});
     require_rows(background("slow-request") + "--must-survive", hangs, "lost-without-need",
-                 {"a timeout"});
+                 {"left time for another renewal"});
     require_rows(background("") + "--must-survive", hangs + ",connection-reset,holder-stalls",
-                 "passed", {"kept the lock"});
+                 "passed", {"still held the lock"});
     refuses("live file --adapter cat --must-survive --no-renewal", "expected only one");
 }
 
@@ -307,7 +382,7 @@ TEST_CASE("rules: a seed shuts a client down, and so does its repro", "[long]") 
     const std::string seed = "--simulate --first-seed 27 --seeds 1";
     const Answer answer = folder.lockstep_says("live " + background("works-on") + seed);
     INFO(answer.out);
-    CHECK(says(answer, "by SIGTERM"));
+    CHECK(says(answer, "gets SIGTERM"));
     CHECK(says(answer, "The work went on after SIGTERM"));
     CHECK(folder.lockstep_says("replay .lockstep/repros/*.toml").code == 1);
     CHECK(folder.lockstep_says("live " + background("") + seed).code == 0);

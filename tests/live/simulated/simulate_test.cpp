@@ -166,7 +166,7 @@ TEST_CASE("simulate: a failure that differs in its second run is not promised to
                              python("toy.py server {port}") + "' --adapter 'sh client'");
     INFO(answer.out);
     CHECK(answer.code == 1);
-    CHECK(says(answer, "two holders, but a second run differed"));
+    CHECK(says(answer, "two-holders, but a second run differed"));
     CHECK(says(answer, "try again"));
     CHECK_FALSE(says(answer, "reproduce"));
     CHECK_FALSE(says(answer, "the cause is unknown"));

@@ -14,7 +14,7 @@ struct Blame {
     Topic topic = Topic::Holder;
 };
 
-/// Says what to change, as far as the verdict's cause shows it. Empty if all is well.
+/// Says what the evidence shows about the verdict's cause. Empty if all is well.
 std::string advice_for(const Verdict& verdict, const Setup& setup, const Blame& blame);
 /// The same for a situation, whose fault may also have missed.
 std::string advice_for(const Verdict& verdict, const Setup& setup, const Situation& situation);

@@ -156,7 +156,8 @@ Report report_of(const Request& request, const Plan& plan, Setup setup, const Re
                   rows_of(plan, setup, results, expectations, command_line_of(request)),
                   harness::StopSignals::caught(),
                   results.error};
-    report.not_tested = not_tested(report, results.has_tokens);
+    report.has_tokens = results.has_tokens;
+    report.faults = results.faults;
     report.setup.lease = results.lease;
     if (plan.seed) report.simulated = results.simulated;
     report.lacks = results.lacks;
@@ -289,6 +290,7 @@ Result<harness::ExitCode> test_library(const Request& request) {
     if (!folder) return folder.error();
 
     Plan plan{fit.value(), request.runs, arguments.parallel, folder.value()};
+    plan.is_verbose = request.is_verbose;
     if (arguments.simulate) plan.seed = arguments.seed.value_or(1);
     fmt::print(stderr, "live: testing {} situation{}; the logs are in {}\n", plan.choices.size(),
                plan.choices.size() == 1 ? "" : "s", plan.folder.string());
@@ -298,7 +300,8 @@ Result<harness::ExitCode> test_library(const Request& request) {
     const Report report = report_of(request, plan, setup.value(), results, expectations.value());
     if (arguments.json != "-" && arguments.junit != "-" &&
         (report.error.empty() || !report.rows.empty()))
-        fmt::print("{}", report_text(report, harness::printing_for(STDOUT_FILENO, false)));
+        fmt::print("{}",
+                   report_text(report, harness::printing_for(STDOUT_FILENO, request.is_verbose)));
     if (auto error = write_report(arguments.json, report_json(report))) return *error;
     if (auto error = write_report(arguments.junit, report_junit(report))) return *error;
     if (!report.error.empty()) return Error{report.error, {}};

@@ -22,6 +22,7 @@ struct Request {
     Duration patience;  ///< zero: fits the server
     std::uint64_t runs = 1;
     std::optional<Duration> max_idle = {};
+    bool is_verbose = false;
 };
 
 /// True if one of the options was given that make sense only in the test of a library.

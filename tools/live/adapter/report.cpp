@@ -1,95 +1,23 @@
+// Writes a Report as JSON and JUnit XML.
 #include "tools/live/adapter/report.hpp"
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "support/text/json_writer.hpp"
 #include "support/text/junit.hpp"
+#include "tools/live/adapter/labelled.hpp"
 
-#include <algorithm>
 #include <cstdint>
-#include <map>
-#include <sstream>
 #include <utility>
 
 namespace lockstep::adapter {
 namespace {
 
-using harness::Tone;
-
-bool needs_attention(const Row& row) {
-    return row.verdict.outcome >= Outcome::DidNotHit && !row.is_expected;
-}
-
-Tone tone_of(const Row& row) {
-    if (row.verdict.outcome == Outcome::Passed && !row.misses_expected && !row.repeats.has_value())
-        return Tone::Good;
-    return is_failure(row.verdict.outcome) && !row.is_expected ? Tone::Bad : Tone::Warn;
-}
-
-std::string result_words(const Row& row) {
-    std::string words(words_of(row.verdict.outcome));
-    if (row.runs > 1) words += fmt::format(" in {} of {}", row.runs_alike, row.runs);
-    if (!row.difference.empty())
-        words += ", but a second run differed";
-    else if (row.repeats == false)
-        words += is_failure(row.verdict.outcome) ? ", but not in a second try"
-                                                 : ", but only in a second try";
-    if (row.is_expected) words += ", as expected";
-    if (row.misses_expected) words += ", but expected to fail";
-    return words;
-}
-
-/// What to change, where to look, and how to repeat it.
-std::string next_steps(const Row& row, std::size_t width) {
-    constexpr std::size_t column = 13;
-    std::string text;
-    for (const std::string& lines : {row.verdict.details, row.difference}) {
-        std::istringstream details(lines);
-        for (std::string line; std::getline(details, line);) text += "  " + line + "\n";
-    }
-    if (!row.advice.empty())
-        text += "  change     " + harness::wrapped(row.advice, column, width) + "\n";
-    return text + fmt::format("  timeline   {0}.html\n  log        {0}.log\n  {1}  {2}\n", row.stem,
-                              row.difference.empty() ? "reproduce" : "try again",
-                              harness::printable(row.again));
-}
-
-std::string summary_of(const Report& report) {
-    std::map<std::string, std::size_t> counts;
-    for (const Row& row : report.rows)
-        ++counts[row.is_expected                               ? "failed as expected"
-                 : row.misses_expected                         ? "did not fail as expected"
-                 : is_failure(row.verdict.outcome)             ? "failed"
-                 : row.verdict.outcome == Outcome::Passed      ? "passed"
-                 : row.verdict.outcome == Outcome::Blocks      ? "blocked"
-                 : row.verdict.outcome == Outcome::ServerLimit ? "at a limit of the server"
-                 : row.verdict.outcome == Outcome::NotTested   ? "not tested"
-                                                               : "inconclusive"];
-    std::vector<std::string> parts;
-    parts.reserve(counts.size() + 1);
-    for (const auto& [what, count] : counts) parts.push_back(fmt::format("{} {}", count, what));
-    if (report.interrupted) parts.emplace_back("the others were interrupted");
-    if (!report.error.empty()) parts.emplace_back("an error ended the others");
-    std::string text = fmt::format(
-        "{} situation{}{}: {}. All timelines, histories and logs are in {}\n", report.rows.size(),
-        report.rows.size() == 1 ? "" : "s",
-        report.simulated ? " in " + rough_text(*report.simulated) + " of simulated time" : "",
-        joined(parts, ", "), report.folder);
-    if (std::ranges::any_of(report.rows, [](const Row& row) {
-            return row.verdict.survived == false && row.verdict.outcome == Outcome::Passed;
-        }))
-        text +=
-            "A short fault cost the holder its lock. That is safe; --must-survive makes it a "
-            "failure.\n";
-    if ((report.interrupted || !report.error.empty()) && counts.contains("failed"))
-        text +=
-            "The advice is provisional: no trial has shown that these failures need their "
-            "faults.\n";
-    if (!report.lacks.empty())
-        text +=
-            "The programs needed what the sandbox lacks, so they may act otherwise without it:\n";
-    for (const std::string& lack : report.lacks) text += "  " + harness::printable(lack) + "\n";
-    return text;
+std::string details_of(const Row& row) {
+    return labelled("details", row.verdict.details) + labelled("warning", row.difference) +
+           labelled("cause", row.advice) + labelled("timeline", row.stem + ".html") +
+           labelled("log", row.stem + ".log") +
+           labelled(row.difference.empty() ? "reproduce" : "try again", row.again);
 }
 
 const char* truth_json(std::optional<bool> truth) {
@@ -150,37 +78,6 @@ std::string row_json(const Row& row) {
 
 }  // namespace
 
-std::string report_text(const Report& report, const harness::Printing& printing) {
-    using Align = harness::Table::Align;
-    const Setup& setup = report.setup;
-    std::string text = fmt::format("{}, TTL {}: {}\n", report.server, harness::span_text(setup.ttl),
-                                   harness::printable(setup.command));
-    if (setup.lease > setup.ttl * 3 / 2)
-        text +=
-            fmt::format("A dead holder really keeps the lock for {}.\n", rough_text(setup.lease));
-    harness::Table table({Align::Left, Align::Left, Align::Left});
-    for (const Row& row : report.rows)
-        table.row({{row.title}, {result_words(row), tone_of(row)}, {row.verdict.text}});
-    text += "\n" + table.text(printing.paint, "  ", printing.width) + "\n";
-    const auto explain = [&](const Row& row) {
-        text += fmt::format("{}: {}\n{}\n", printing.paint(tone_of(row), row.title),
-                            row.verdict.text, next_steps(row, printing.width));
-    };
-    // A failure that needs no fault is explained once.
-    std::set<std::string> explained;
-    for (const Row& row : report.rows) {
-        if (!needs_attention(row) && row.verdict.outcome != Outcome::ServerLimit) continue;
-        const bool is_new =
-            explained.insert(row.also_in == nullptr ? row.name : row.also_in->name).second;
-        if (is_new || row.also_in == nullptr) explain(row);
-        for (const Row& other : row.other_causes) explain(other);
-    }
-    constexpr std::string_view heading = "Not tested: ";
-    return fmt::format("{}{}{}{}.\n", text, summary_of(report), heading,
-                       harness::wrapped(harness::printable(joined(report.not_tested, "; ")),
-                                        heading.size(), printing.width));
-}
-
 std::string report_json(const Report& report) {
     std::vector<std::string> rows;
     rows.reserve(report.rows.size());
@@ -194,7 +91,7 @@ std::string report_json(const Report& report) {
                .number("exit_code", static_cast<std::int64_t>(exit_code_of(report)))
                .raw("interrupted", report.interrupted ? "true" : "false")
                .text("error", harness::printable(report.error))
-               .raw("not_tested", texts_json(report.not_tested))
+               .raw("not_tested", texts_json(not_tested(report, false)))
                .raw("simulated", report.simulated ? "true" : "false")
                .number("simulated_ns", report.simulated.value_or(Duration{}).ns)
                .raw("lacks", texts_json({report.lacks.begin(), report.lacks.end()}))
@@ -215,7 +112,7 @@ std::string report_junit(const Report& report) {
                                   : outcome >= Outcome::Blocks ? CaseResult::Skipped
                                                                : CaseResult::Passed;
         suite.cases.push_back({row.name, result, std::string(name_of(outcome)),
-                               result_words(row) + ": " + row.verdict.text, next_steps(row, 0)});
+                               result_words(row) + ": " + row.verdict.text, details_of(row)});
     }
     if (report.interrupted)
         suite.cases.push_back({"all situations ran", CaseResult::Error, "interrupted",

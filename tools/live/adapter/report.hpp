@@ -48,7 +48,8 @@ struct Report {
     std::vector<Row> rows;
     bool interrupted = false;
     std::string error = {};  ///< why the test has ended early
-    std::vector<std::string> not_tested = {};
+    bool has_tokens = false;
+    std::set<std::string> faults = {};       ///< see TrialResult
     std::optional<Duration> simulated = {};  ///< given: so much time has passed in the sandbox
     std::set<std::string> lacks = {};        ///< see sandbox::World
 };
@@ -56,10 +57,12 @@ struct Report {
 /// `command` is the user's command line without the options that choose situations.
 std::vector<Row> rows_of(const Plan& plan, const Setup& setup, const Results& results,
                          const std::vector<Expectation>& expectations, const std::string& command);
-/// Names what the rows say nothing about.
-std::vector<std::string> not_tested(const Report& report, bool has_tokens);
+/// Names what the rows say nothing about. The brief form joins gaps of one kind.
+std::vector<std::string> not_tested(const Report& report, bool is_brief);
 harness::ExitCode exit_code_of(const Report& report);
 
+/// "two-holders in 1 of 3, as expected"
+std::string result_words(const Row& row);
 std::string report_text(const Report& report, const harness::Printing& printing);
 std::string report_json(const Report& report);
 std::string report_junit(const Report& report);

@@ -28,7 +28,7 @@ std::string remark_of(const FinishedTrial& worst) {
                    ? ""
                    : "; " + worst.verdict.text;
     return *survived
-               ? "; the holder kept the lock"
+               ? "; the holder still held the lock"
                : fmt::format("; {} ({})", worst.verdict.text, name_of(*worst.trial.play.target));
 }
 
@@ -55,6 +55,24 @@ void name_messages(Row& row, const FinishedTrial& worst) {
             fmt::format("{}: {}", name_of(*worst.trial.play.target), row.verdict.text);
     if (!failed.empty() && hit.size() > 1)
         row.verdict.text += fmt::format(" ({} of {} failed)", failed.size(), all);
+}
+
+/// A row passes only with the caveats of all its trials. Of those that differ only in a number, one
+/// is enough.
+void gather_caveats(Row& row) {
+    const auto wording = [](const std::string& text) {
+        return text.substr(0, text.find_first_of("0123456789", 1));
+    };
+    std::vector<std::string>& caveats = row.verdict.caveats;
+    caveats.clear();
+    for (const FinishedTrial& one : row.trials)
+        for (const std::string& caveat : one.verdict.caveats) {
+            if (std::ranges::count(caveats, wording(caveat), wording) > 0) continue;
+            caveats.push_back(caveat);
+            const bool is_told = one.verdict.text.find(caveat) != std::string::npos;
+            if (is_told && row.verdict.text.find(wording(caveat)) == std::string::npos)
+                row.verdict.text += "; " + caveat;
+        }
 }
 
 /// Names the messages that came in no run.
@@ -94,6 +112,7 @@ void sum_up(Row& row, const Setup& setup, const std::vector<Expectation>& expect
     row.stem = worst.trial.stem;
     row.is_expected = is_expected(expectations, worst);
     if (situation.trap) name_messages(row, worst);
+    if (row.verdict.outcome == Outcome::Passed) gather_caveats(row);
     if (const auto reader = worst.trial.play.reader;
         reader && worst.verdict.outcome > Outcome::Passed)
         row.verdict.text += fmt::format(" ({} reads)", client_name(*reader));
@@ -169,16 +188,18 @@ std::vector<Row> rows_of(const Plan& plan, const Setup& setup, const Results& re
     return rows;
 }
 
-std::vector<std::string> not_tested(const Report& report, bool has_tokens) {
+std::vector<std::string> not_tested(const Report& report, bool is_brief) {
     std::vector<std::string> gaps;
     const auto add = [&](const std::string& gap) {
         if (std::ranges::find(gaps, gap) == gaps.end()) gaps.push_back(gap);
     };
     std::vector<std::string> left_out;
+    std::vector<std::string> missed;
+    std::vector<std::string> incomplete;
     for (const Situation& situation : situations()) {
         const auto row = std::ranges::find(report.rows, situation.name, &Row::name);
         if (const std::string missing = what_is_missing(situation, report.setup); !missing.empty())
-            add(missing);
+            add(is_brief && missing.starts_with("several servers") ? "several servers" : missing);
         else if (row == report.rows.end())
             left_out.emplace_back(situation.name);
         else if (row->verdict.outcome == Outcome::NotTested)
@@ -186,17 +207,23 @@ std::vector<std::string> not_tested(const Report& report, bool has_tokens) {
                             situation.topic == Topic::Clock ? "wrong clocks" : situation.name,
                             row->verdict.text));
         else if (row->verdict.outcome == Outcome::DidNotHit)
-            add(row->name + " (the fault did not hit)");
+            missed.push_back(row->name);
     }
+    if (is_brief && !missed.empty()) missed = {joined(missed, ", ")};
+    for (const std::string& names : missed) add(names + " (the fault did not hit)");
     for (const Row& row : report.rows)
         if (!row.missed.empty() && row.verdict.outcome != Outcome::DidNotHit)
-            add(fmt::format("messages of {} ({})", row.name, joined(row.missed, ", ")));
+            incomplete.push_back(
+                fmt::format("messages of {} ({})", row.name, joined(row.missed, ", ")));
+    if (is_brief && incomplete.size() > 1)
+        incomplete = {fmt::format("some messages of {} situations", incomplete.size())};
+    for (const std::string& messages : incomplete) add(messages);
     constexpr std::size_t most_named = 5;
     if (left_out.size() > most_named)
         gaps.insert(gaps.begin(), fmt::format("{} other situations", left_out.size()));
     else
         gaps.insert(gaps.begin(), left_out.begin(), left_out.end());
-    if (!has_tokens) add("fencing tokens (no grant had one)");
+    if (!report.has_tokens) add("fencing tokens (no grant had one)");
     if (report.setup.teamwork() == Teamwork::Failover) add("a failover that loses writes");
     if (report.setup.servers() > 0 && !report.setup.has_equal_pids)
         add("equal process IDs (--simulate)");

@@ -14,6 +14,7 @@
 #include <deque>
 #include <memory>
 #include <thread>
+#include <unistd.h>
 #include <utility>
 
 namespace lockstep::adapter {
@@ -83,8 +84,8 @@ public:
         } catch (...) {
             error_ = caught_error();
         }
-        Results results{{},     version_,   setup_.lease, {},     has_tokens_,
-                        error_, cut_short_, simulated_,   lacks_, survey_};
+        Results results{{},         version_,   setup_.lease, {},      has_tokens_, error_,
+                        cut_short_, simulated_, lacks_,       survey_, faults_};
         for (std::size_t i = 0; i < plan_.choices.size(); ++i)
             results.is_complete.push_back(is_complete(i));
         for (const Slot& slot : slots_)
@@ -253,6 +254,7 @@ private:
             has_worked_ = true;
             version_ = result.version;
             has_tokens_ = has_tokens_ || result.has_tokens;
+            faults_.insert(result.faults.begin(), result.faults.end());
         }
         if (!plan_.seed && result.error.empty() && slot.tries == 1 &&
             misses_message(slot.work.trial.play, result.verdict, setup_))
@@ -372,8 +374,12 @@ private:
     }
 
     void print_progress(std::size_t choice) {
-        fmt::print(stderr, "live: {} of {} done: {}\n", ++choices_done_, plan_.choices.size(),
-                   plan_.choices[choice].situation->name);
+        const std::string count =
+            fmt::format("live: {} of {} done", ++choices_done_, plan_.choices.size());
+        if (plan_.is_verbose)
+            fmt::print(stderr, "{}: {}\n", count, plan_.choices[choice].situation->name);
+        else if (::isatty(STDERR_FILENO) == 1)  // the next line overwrites it
+            fmt::print(stderr, "{}\r", count);
     }
 
     const Plan& plan_;
@@ -390,6 +396,7 @@ private:
     bool has_tokens_ = false;
     Duration simulated_;
     std::set<std::string> lacks_;
+    std::set<std::string> faults_;
     std::string version_;
     std::string error_;
 };

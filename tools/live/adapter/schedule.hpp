@@ -33,6 +33,7 @@ struct Plan {
     std::optional<std::uint64_t> seed = {};
     std::optional<Survey> survey = {};  ///< given: it need not be taken
     bool is_control = false;            ///< prints no progress, and repeats no failure
+    bool is_verbose = false;            ///< prints a line of progress for each situation
 };
 
 struct FinishedTrial {
@@ -60,6 +61,7 @@ struct Results {
     Duration simulated = {};                  ///< in all trials, without those that only repeat one
     std::set<std::string> lacks = {};         ///< see sandbox::World
     std::optional<Survey> survey = {};
+    std::set<std::string> faults = {};  ///< see TrialResult
 };
 
 /// True if the trial should have met its message. Renewals and takeovers are not surveyed, and a

@@ -6,6 +6,7 @@
 #include "tools/live/drivers/own_bug.hpp"
 #include "tools/live/real/real_engine.hpp"
 #include "tools/live/simulated/simulated_engine.hpp"
+#include "tools/live/situations/hand_overs.hpp"
 #include "tools/live/situations/judge.hpp"
 #include "tools/live/situations/stage.hpp"
 
@@ -33,8 +34,48 @@ std::string errors_without_fault(const Trace& trace) {
         return call.answer == Answer::Unknown && call.answered != never;
     });
     if (errors == 0 || !trace.faults.empty()) return "";
-    return fmt::format("; {} error{} without any fault: {}", errors, errors == 1 ? "" : "s",
+    return fmt::format("{} error{} without any fault: {}", errors, errors == 1 ? "" : "s",
                        trace.first_error);
+}
+
+/// `of_tokens` is the remark of the history's check.
+void add_caveats(Verdict& verdict, const Trace& trace, const Setup& setup,
+                 const std::string& of_tokens) {
+    verdict.caveats = trace.caveats;
+    for (const std::string& caveat :
+         {taken_after_lost_release(trace, setup), of_tokens, errors_without_fault(trace)})
+        if (!caveat.empty()) verdict.caveats.push_back(caveat);
+    for (const std::string& caveat : verdict.caveats)
+        verdict.text += (verdict.text.empty() ? "" : "; ") + caveat;
+    // The scripts tell these two in their own words.
+    if (needs_fencing(trace, setup))
+        verdict.caveats.emplace_back(
+            "a holder confirmed a lost lock within its grace period, which only fencing covers");
+    if (verdict.survived == false)
+        verdict.caveats.emplace_back(
+            "a short fault cost the holder its lock; that is safe, but fails with --must-survive");
+}
+
+const char* words_for(Fault::Kind kind) {
+    using enum Fault::Kind;
+    if (kind == Pause) return "pauses";
+    if (kind == Cut) return "cuts";
+    if (kind == Kill || kind == KillWrapper) return "kills";
+    if (kind == ShutDown) return "SIGTERM";
+    if (kind == Reset) return "resets";
+    if (kind == Delay) return "delayed messages";
+    if (kind == Loss) return "lost messages";
+    return kind == ServerPause ? "server pauses" : "server kills";
+}
+
+std::vector<std::string> faults_that_hit(const Trace& trace, const Play& play, Outcome outcome) {
+    std::vector<std::string> kinds;
+    if (outcome == Outcome::NoSuchMessage || outcome == Outcome::NotTested ||
+        outcome == Outcome::DidNotHit)
+        return kinds;
+    for (const Fault& fault : trace.faults) kinds.emplace_back(words_for(fault.kind));
+    if (play.situation->needs == Needs::Clock) kinds.emplace_back("wrong clocks");
+    return kinds;
 }
 
 void judge(const Trial& trial, Stage& stage, TrialResult& result) {
@@ -50,15 +91,18 @@ void judge(const Trial& trial, Stage& stage, TrialResult& result) {
     if (verdict.outcome != Outcome::NoSuchMessage) verdict.add(judge_messages(trace));
     if (verdict.outcome == Outcome::Passed && !has_moved(trace))
         verdict = {Outcome::DidNotHit, "the lock never moved after the fault"};
-    for (const Verdict& loss : {judge_comebacks(trace, setup), judge_releases(trace, setup)})
+    for (const Verdict& loss : {judge_comebacks(trace, setup), judge_releases(trace, setup),
+                                judge_late_losses(trace, setup)})
         if (is_failure(loss.outcome)) verdict.add(loss);
+    // In real time, other situations may have a survey by chance.
+    if (verdict.outcome == Outcome::Passed &&
+        (trial.play.situation->needs_survey || setup.servers() == 0))
+        verdict.add(judge_hand_overs(trace, setup));
     Verdict overlaps = judge_holds(trace, setup);
     const Verdict checked = check_history(trace, setup, trial.stem);
     overlaps = with_history(overlaps, checked);
     if (overlaps.outcome != Outcome::Passed) verdict.add(overlaps);
-    if (verdict.outcome == Outcome::Passed && !checked.text.empty())
-        verdict.text += "; " + checked.text;
-    if (verdict.outcome == Outcome::Passed) verdict.text += errors_without_fault(trace);
+    if (verdict.outcome == Outcome::Passed) add_caveats(verdict, trace, setup, checked.text);
     result.needs_force = trace.needs_force && !around && !is_failure(verdict.outcome);
     result.may_be_luck = verdict.outcome == Outcome::Passed && outstays_lease(trace, setup);
     result.has_tokens =
@@ -72,6 +116,7 @@ void judge(const Trial& trial, Stage& stage, TrialResult& result) {
     // A slow client may have used up its lease before the fault.
     if (verdict.outcome == Outcome::DidNotHit && trace.faults.empty() && !around)
         result.may_be_chance = true;
+    result.faults = faults_that_hit(trace, trial.play, verdict.outcome);
     draw_history(trace, setup, trial.stem, verdict);
 }
 

@@ -29,7 +29,8 @@ struct TrialResult {
     bool needs_force = false;  ///< see Play::is_forced
     bool may_be_luck = false;  ///< it has passed, but see outstays_lease()
     bool has_tokens = false;
-    std::string version;  ///< of the server
+    std::vector<std::string> faults;  ///< the kinds that have hit, for people
+    std::string version;              ///< of the server
     Survey survey;
 
     // Only from the sandbox.
@@ -45,9 +46,9 @@ TrialResult run_trial(const Trial& trial, const Setup& setup, const std::filesys
 /// What comes back from that process (live::packed).
 inline auto members_of(TrialResult& one) {
     return std::tie(one.error, one.verdict, one.may_be_chance, one.needs_force, one.may_be_luck,
-                    one.has_tokens, one.version, one.survey.messages, one.survey.takeover,
-                    one.survey.hand_over, one.survey.outlives_connection, one.digest, one.simulated,
-                    one.lacks);
+                    one.has_tokens, one.faults, one.version, one.survey.messages,
+                    one.survey.takeover, one.survey.hand_over, one.survey.outlives_connection,
+                    one.digest, one.simulated, one.lacks);
 }
 
 }  // namespace lockstep::adapter

@@ -246,7 +246,7 @@ void print_models(const live::Score& real, const std::string& version, const Liv
     for (const auto& [id, ignored] : broken)
         table.row({{std::string(properties::code_of(id))},
                    {std::string(properties::describe(id).name)},
-                   {fmt::format("broken in {} of {}", real.times(id), real.runs())},
+                   {fmt::format("violated in {} of {}", real.times(id), real.runs())},
                    {fmt::format("in {} of {}", model.score.times(id), model.score.runs())}});
     const auto held = [](const live::Score& score) {
         return fmt::format("in {} of {}",
@@ -314,9 +314,9 @@ ExitCode test_library(const LiveArguments& arguments) {
         {arguments.library, arguments.service, arguments.server, live_span(arguments.ttl),
          arguments.library.patience.empty() ? Duration{} : live_span(arguments.library.patience),
          arguments.runs.value_or(1),
-         arguments.library.max_idle.empty()
-             ? std::nullopt
-             : std::optional(live_span(arguments.library.max_idle))});
+         arguments.library.max_idle.empty() ? std::nullopt
+                                            : std::optional(live_span(arguments.library.max_idle)),
+         arguments.exploring.verbose});
     return code ? code.value() : live_error(code.error());
 }
 

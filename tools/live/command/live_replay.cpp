@@ -24,7 +24,7 @@ namespace fs = std::filesystem;
 using adapter::EpisodeRepro;
 using adapter::labelled;
 
-constexpr std::size_t replayed_lines = 20;
+constexpr std::size_t replayed_lines = 12;
 
 struct OpenRepro {
     EpisodeRepro repro;
@@ -275,7 +275,8 @@ ExitCode replay_programs(const ReplayArguments& arguments) {
         may_have_missed(open, played.value())
             ? print_miss(open, played.value(), paint)
             : print_verdict(open.repro, open.runner.subject, played.value(), paint);
-    fmt::print("{}{}", labelled("lacking", joined(result.lacks, "\n")), adapter::files_text(stem));
+    fmt::print("{}{}", labelled("lacking", joined(result.lacks, "\n")),
+               adapter::files_text(stem, false));
     const bool repeats = played.value().repeats != false;
     print_sameness(open, result, repeats);
     if (repeats) return code;

@@ -28,6 +28,7 @@ using adapter::SeedsReport;
 constexpr std::size_t most_errors = 3;
 /// Further kinds of failure get a repro that is not shrunk.
 constexpr std::size_t kinds_shrunk = 5;
+constexpr std::size_t lines_of_one_seed = 14;
 
 /// Zero for an empty text. The parser has checked the others.
 std::chrono::milliseconds checked_time(const std::string& text) {
@@ -133,6 +134,11 @@ struct Teller {
         if (!is_quiet) fmt::print("{}", text);
         std::fflush(stdout);
     }
+    /// Only the first finding gets its story, unless the user wants all.
+    void finding(const adapter::Finding& one, bool is_first) const {
+        (*this)("\n" + (is_first || printing.verbose ? finding_text(one, printing)
+                                                     : brief_finding_text(one, printing)));
+    }
 };
 
 /// The files are opened before the work begins, so that a wrong path is an error at once.
@@ -166,12 +172,12 @@ void run_seeds(SeedsReport& report, const Runner& runner, const SeedsArguments& 
     std::size_t told = 0;
     for (adapter::Finding& finding : report.findings) {
         if (finding.is_expected) continue;
-        const bool shrinks = !exploring.no_shrink && told++ < kinds_shrunk;
+        const bool shrinks = !exploring.no_shrink && told < kinds_shrunk;
         if (!harness::StopSignals::caught())
             work_out(finding, runner, report.options,
                      shrinks ? std::optional(checked_time(exploring.shrink_for)) : std::nullopt,
                      {".lockstep/repros"});
-        tell("\n" + finding_text(finding, tell.printing));
+        tell.finding(finding, told++ == 0);
     }
 }
 
@@ -194,12 +200,13 @@ void run_one_seed(SeedsReport& report, const Runner& runner, const Teller& tell)
     }
     report.add(episode, *played);
     const adapter::EpisodeResult& result = played->result;
-    tell(adapter::story_text(result.story, result.story.size()));
+    tell(tell.printing.verbose ? adapter::whole_story_text(result.story)
+                               : adapter::story_text(result.story, lines_of_one_seed));
     tell(summary_text(report, tell.printing));
     if (played->has_verdict())
         tell(adapter::labelled("digest", adapter::digest_text(result.digest)));
     tell(adapter::labelled("details", result.verdict.details) +
-         adapter::labelled("warning", doubt) + adapter::files_text(stem));
+         adapter::labelled("warning", doubt) + adapter::files_text(stem, tell.printing.verbose));
     for (adapter::Finding& finding : report.findings) {
         finding.stem = stem;
         finding.doubt = doubt;
@@ -280,8 +287,9 @@ ExitCode merge_seeds(const MergeArguments& arguments) {
     const Teller tell{harness::printing_for(STDOUT_FILENO, arguments.verbose),
                       arguments.json == "-" || arguments.junit == "-"};
     tell(summary_text(report, tell.printing));
+    std::size_t told = 0;
     for (const adapter::Finding& finding : report.findings)
-        if (!finding.is_expected) tell("\n" + finding_text(finding, tell.printing));
+        if (!finding.is_expected) tell.finding(finding, told++ == 0);
     say_error(report);
     return files.value().write(report);
 }

@@ -98,7 +98,8 @@ void add_simulation_options(CLI::App& command, LiveArguments& arguments) {
     add("--shrink-for", exploring.shrink_for, "SPAN",
         "Time to shrink each kind of failure (default 2m)")
         ->check(wall_time());
-    flag("-v,--verbose", exploring.verbose, "A row for each seed, and the whole story");
+    command.add_flag("-v,--verbose", exploring.verbose,
+                     "A row for each situation or seed, and whole stories");
 }
 
 /// Refuses options that make no sense together. Option::excludes would list them all in the help.
@@ -130,10 +131,9 @@ void refuse_mixtures(const CLI::App& command) {
            "each seed draws its own faults. Leave one out");
     const bool draws = has("--seeds") ||
                        (has("--seed") && !has("--situation") && !has("--faults") && !has("--aim"));
-    for (const char* name : {"--watchdog", "--verbose"})
-        if (has(name) && !draws)
-            throw CLI::ValidationError(
-                fmt::format("{} needs --simulate with --seeds N, or with --seed N alone", name));
+    if (has("--watchdog") && !draws)
+        throw CLI::ValidationError(
+            "--watchdog needs --simulate with --seeds N, or with --seed N alone");
     if (!draws) return;
     const char* const drawing = has("--seeds") ? "--seeds" : "--seed";
     refuse(drawing, {"--fault-for", "--extra", "--run-for", "--clients"},

@@ -12,6 +12,7 @@ std::optional<Trap> CountingLine::count(const Sent& sent) {
     const bool is_request = sent.direction == Direction::Request;
     if (is_request) bytes_sent_.at(sent.server) += sent.size;
     if (!is_after_silence && !has_turned) return std::nullopt;
+    if (is_request && !first_request_at_) first_request_at_ = sent.at;
     if (is_request)
         repeated_requests_ =
             requests_seen_.emplace(sent.server, sent.size).second ? 0 : repeated_requests_ + 1;
@@ -24,6 +25,7 @@ std::optional<Trap> CountingLine::count(const Sent& sent) {
 }
 
 bool CountingLine::count_call(Time at) {
+    if (!first_request_at_) first_request_at_ = at;
     for (std::size_t& number : messages_) ++number;
     if (!trap_ || trap_->number != messages_.front()) return false;
     caught_at_ = at;
@@ -33,6 +35,7 @@ bool CountingLine::count_call(Time at) {
 
 void CountingLine::count_anew() {
     messages_ = {};
+    first_request_at_.reset();
     requests_seen_.clear();
     repeated_requests_ = 0;
     last_sent_.clear();

@@ -21,6 +21,7 @@ public:
     void set(const Trap& trap) final;
     std::optional<Time> caught_at() const final { return caught_at_; }
     void count_anew() final;
+    std::optional<Time> first_request_at() const final { return first_request_at_; }
     std::size_t messages(Direction direction) const final { return messages_[index(direction)]; }
     std::size_t repeated_requests() const final { return repeated_requests_; }
     const std::vector<std::uint64_t>& bytes_sent() const final { return bytes_sent_; }
@@ -46,6 +47,7 @@ private:
     std::map<std::uint64_t, Sent> last_sent_;  ///< by connection
     std::optional<Trap> trap_;
     std::optional<Time> caught_at_;
+    std::optional<Time> first_request_at_;
     std::array<std::size_t, 2> messages_{};
     std::set<std::pair<std::size_t, std::size_t>> requests_seen_;  ///< server and size
     std::size_t repeated_requests_ = 0;

@@ -1,6 +1,7 @@
 #include "tools/live/explore/actor.hpp"
 
 #include "core/base/format.hpp"
+#include "tools/live/explore/story.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -92,7 +93,7 @@ void Actor::hear(const Message& message) {
                                 hold.is_shared ? " to read" : "",
                                 hold.token ? fmt::format(", with token {}", *hold.token) : ""));
         is_served_ = now >= wound_up_;
-        is_releasing_ = false;
+        is_releasing_ = was_due_ = false;
         const Time end = began_ + errand_.to.ns;
         release_at_ = is_served_  ? now + last_hold_.ns
                       : now < end ? std::max(end, now + briefest_hold.ns)
@@ -129,9 +130,9 @@ void Actor::follow_agenda() {
         return;
     }
     const Errand& errand = agenda_.errand_after(time);
-    if (!is_last && time < errand.from) return;
+    if ((!is_last && time < errand.from) || hooks_.must_stand_back()) return;
     errand_ = errand;
-    hooks_.tell(one.name() + " asks for the lock");
+    hooks_.tell(one.name() + asks_for_lock);
     one.acquire();
     hooks_.reach("before-acquire");
 }
@@ -142,7 +143,9 @@ void Actor::end_hold() {
     if (is_releasing_ || now < release_at_ || (is_paused_ && !errand_.releases_blindly)) return;
     if (one.holds()) {
         // The release could not be sent before the answer to an open check anyway.
-        if (!one.open_call() && !hooks_.must_stay()) release();
+        if (!one.open_call() && !hooks_.is_release_aimed(!std::exchange(was_due_, true)) &&
+            !hooks_.must_stay())
+            release();
     } else if (!is_paused_ && now >= one.hold().ended + time_to_exit.ns) {
         release();
     }

@@ -24,6 +24,11 @@ public:
         std::function<void(const std::string& text)> tell;  ///< a line for the story
         /// Asked before each release. True: the holder has to stay, because it is being watched.
         std::function<bool()> must_stay;
+        /// Asked while a release is due. True: the release waits for a timer of the library. The
+        /// argument is true at the first question of a hold.
+        std::function<bool(bool is_first)> is_release_aimed;
+        /// Asked before each acquire. True: another client's hand-over is being timed.
+        std::function<bool()> must_stand_back;
     };
 
     /// Starts the client. `longest_wait` replaces the time limit that the seed draws for it.
@@ -33,6 +38,8 @@ public:
     Client& client() { return *client_; }
     const Client& client() const { return *client_; }
     Time started() const { return started_; }
+    /// False while the client is paused or shut down, or after its end.
+    bool is_running() const { return !is_paused_ && !is_killed_ && !client_->is_gone(); }
 
     /// The agenda begins now.
     void begin() { began_ = engine_.now(); }
@@ -80,6 +87,7 @@ private:
     Errand errand_;            ///< the latest one for which it has asked
     Time release_at_ = 0;
     bool is_releasing_ = false;
+    bool was_due_ = false;  ///< the release of this hold
 };
 
 }  // namespace lockstep::adapter

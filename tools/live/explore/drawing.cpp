@@ -30,10 +30,12 @@ public:
         : setup_(subject.setup),
           knows_calls_(!subject.own),
           random_(hash_words(seed, std::uint64_t{0xfa17})),
-          steps_back_(hash_words(seed, hash_name("steps back"))) {
+          steps_back_(hash_words(seed, hash_name("steps back"))),
+          timers_(hash_words(seed, hash_name("aims at timers"))) {
         episode_.seed = seed;
         episode_.shuts_down =
             !subject.own && Prng(hash_words(seed, hash_name("shuts down"))).below(3) == 0;
+        episode_.aims_at_timers = !subject.own && setup_.servers() > 0 && timers_.below(2) == 0;
         episode_.clients =
             subject.own ? pick({2U, 3U, 3U}) : setup_.permits + pick({1U, 2U, 2U, 3U});
         episode_.clients = std::min(episode_.clients, most_clients);
@@ -50,6 +52,8 @@ public:
         if (has_outage) episode_.length = episode_.length / 3;
         // Between two bursts, the stormy half of all seeds does not wait for the faults to end.
         const bool is_stormy = random_.below(2) == 0;
+        // Only a long rest after a fault shows a waiter that sleeps beside a free lock.
+        const bool is_sparse = episode_.aims_at_timers && timers_.below(4) == 0;
         Duration at = leases(10, 100);
         while (at + setup_.lease < episode_.length) {
             Duration end = at;
@@ -59,9 +63,11 @@ public:
             }
             const bool rests = !is_stormy || random_.below(4) == 0;
             at = (rests ? std::max(at, end) : at) + leases(20, rests ? 250 : 100);
+            if (is_sparse) at = std::max(at, end + in_whole_ms(setup_.lease * 4));
         }
         if (has_outage) add_outage();
         if (knows_calls_ && setup_.tests_durability() && in_tenths(5)) add_quick_restarts();
+        if (episode_.aims_at_timers && !has_outage) add_last_kill();
         return episode_;
     }
 
@@ -241,6 +247,17 @@ private:
         episode_.faults.insert(episode_.faults.begin(), {pause, kill});
     }
 
+    /// No release wakes the waiters of a dead holder. After the last fault, nothing else does.
+    void add_last_kill() {
+        sim::Fault kill;
+        kill.kind = sim::FaultKind::CrashKill;
+        kill.aim = {sim::Aim::By::Role, "holder"};
+        kill.start = in_whole_ms(episode_.length + setup_.lease);
+        kill.duration = in_whole_ms(setup_.lease / 2);
+        episode_.length = kill.start + kill.duration;
+        episode_.faults.push_back(kill);
+    }
+
     /// One server stays away for so long that a library that waits for it runs out of patience.
     void add_outage() {
         sim::Fault fault;
@@ -256,6 +273,7 @@ private:
     const bool knows_calls_;  ///< see Cast::call_of()
     Prng random_;
     Prng steps_back_;
+    Prng timers_;
     Episode episode_;
     std::vector<sim::FaultKind> kinds_;
     unsigned server_share_ = 0;   ///< in tenths of all faults

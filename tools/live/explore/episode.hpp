@@ -3,6 +3,7 @@
 #include "core/base/time.hpp"
 #include "harness/run.hpp"
 #include "sim/fault.hpp"
+#include "tools/live/explore/story.hpp"
 #include "tools/live/own/test.hpp"
 #include "tools/live/situations/setup.hpp"
 #include "tools/live/situations/verdict.hpp"
@@ -43,12 +44,9 @@ struct Episode {
     sim::FaultPlan faults = {};
     /// The `crash-kill` of a library's client begins with SIGTERM, and kills only at its end.
     bool shuts_down = false;
-};
-
-struct StoryLine {
-    Duration at;
-    std::string text;
-    bool is_violation = false;
+    /// Some releases of a library's clients are a Meeting, and nobody overtakes a waiter that is
+    /// late for a free lock.
+    bool aims_at_timers = false;
 };
 
 struct EpisodeResult {
@@ -70,9 +68,6 @@ struct EpisodeResult {
 };
 
 /// What comes back from the process of an episode (live::packed).
-inline auto members_of(StoryLine& one) {
-    return std::tie(one.at, one.text, one.is_violation);
-}
 inline auto members_of(EpisodeResult& one) {
     return std::tie(one.error, one.verdict, one.kind, one.failed_at, one.story, one.version,
                     one.grants, one.faults, one.simulated, one.digest, one.lacks, one.inputs);

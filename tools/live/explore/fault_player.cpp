@@ -26,13 +26,18 @@ bool acts_on(const PlayedFault& played, const Party& from, const Party& to) {
            (played.target == to && is_peer(from) && played.fault.direction != sim::Direction::Out);
 }
 
-std::string links_text(const PlayedFault& played) {
+/// Plans call a single server n1, too.
+std::string told_name(const Party& party, const Setup& setup) {
+    return party.is_server && setup.servers() == 1 ? "the server" : name_of(party);
+}
+
+std::string links_text(const PlayedFault& played, const Setup& setup) {
     // Clients do not talk to each other.
     std::vector<std::string> names;
     for (const Party& peer : played.peers)
-        if (peer.is_server || played.target.is_server) names.push_back(name_of(peer));
+        if (peer.is_server || played.target.is_server) names.push_back(told_name(peer, setup));
     const std::string peers = names.empty() ? "the other clients" : joined(names, ", ");
-    const std::string target = name_of(played.target);
+    const std::string target = told_name(played.target, setup);
     if (played.fault.direction == sim::Direction::Both ||
         played.fault.kind == sim::FaultKind::Reset)
         return fmt::format("between {} and {}", target, peers);
@@ -41,10 +46,12 @@ std::string links_text(const PlayedFault& played) {
                : fmt::format("from {} to {}", peers, target);
 }
 
-std::string change_text(const PlayedFault& played, bool begins) {
+std::string change_text(const PlayedFault& played, const Setup& setup, bool begins) {
     const sim::Fault& fault = played.fault;
-    std::string name = name_of(played.target);
-    if (begins && (fault.aim.name == "leader" || fault.aim.name == "follower"))
+    std::string name = told_name(played.target, setup);
+    const std::string links = links_text(played, setup);
+    if (begins && setup.servers() > 1 &&
+        (fault.aim.name == "leader" || fault.aim.name == "follower"))
         name += fault.aim.name == "leader" ? ", the leader," : ", a follower,";
     const std::string amount = harness::span_text({std::abs(fault.amount.ns)});
     switch (fault.kind) {
@@ -54,13 +61,12 @@ std::string change_text(const PlayedFault& played, bool begins) {
             if (begins && played.is_shut_down) return name + " gets SIGTERM";
             return name + (begins ? " is killed" : " starts again");
         case sim::FaultKind::Cut:
-            return begins ? "the network is cut " + links_text(played)
-                          : "the cut " + links_text(played) + " ends";
+            return begins ? "the network is cut " + links : "the cut " + links + " ends";
         case sim::FaultKind::Delay:
-            return begins ? fmt::format("packets {} take {} longer", links_text(played), amount)
-                          : "the delay " + links_text(played) + " ends";
+            return begins ? fmt::format("packets {} take {} longer", links, amount)
+                          : "the delay " + links + " ends";
         case sim::FaultKind::Reset:
-            return "the connections " + links_text(played) + " are reset";
+            return "the connections " + links + " are reset";
         case sim::FaultKind::ClockDrift:
             return begins ? fmt::format("the clocks of {} run {} by {} ppm", name,
                                         fault.ppm < 0 ? "slow" : "fast", std::abs(fault.ppm))
@@ -95,13 +101,13 @@ FaultPlayer::~FaultPlayer() {
 }
 
 sandbox::Tap::Fate FaultPlayer::Ear::see(const Bytes& bytes) {
-    if (bytes.is_from_opener) bytes_sent += bytes.size;
+    const Fate in_line = line_.see(bytes);
     bool completes = false;
     for (const std::string_view call : {std::string_view("call"), player_.cast_.call_of(client_)}) {
         const std::string name = std::string(call) + (bytes.is_from_opener ? "" : "-reply");
         completes = player_.meet(sim::Trigger::On::Message, name, client_) || completes;
     }
-    if (!completes) return Fate::Pass;
+    if (!completes) return in_line;
     is_holding = true;
     return Fate::Wait;
 }
@@ -240,10 +246,10 @@ void FaultPlayer::time_out(std::size_t fault) {
         if (peer.is_server == played.target.is_server) continue;
         const Party& server = peer.is_server ? peer : played.target;
         const Party& client = peer.is_server ? played.target : peer;
-        const std::string text =
-            fmt::format("{} gives up its connections with {}", name_of(server), name_of(client));
+        const std::string text = fmt::format("{} gives up its connections with {}",
+                                             told_name(server, setup_), name_of(client));
         engine_.transcript().add("fault", text);
-        cast_.tell(text);
+        cast_.tell({{}, text});
         engine_.world().abandon(node_of(server), node_of(client));
     }
 }
@@ -261,9 +267,14 @@ void FaultPlayer::apply(const PlayedFault& played, bool begins) {
     const bool stops =
         fault.kind == sim::FaultKind::Pause || fault.kind == sim::FaultKind::CrashKill;
     if (stops && active(fault.kind, played.target) != (begins ? 1U : 0U)) return;
-    const std::string text = change_text(played, begins);
+    const std::string text = change_text(played, setup_, begins);
     engine_.transcript().add("fault", text);
-    cast_.tell(text);
+    StoryLine line{{}, text};
+    if (sim::fields_of(fault.kind).lasts)
+        line.fault = fmt::format("{} {} {}", to_string(fault.kind), name_of(played.target),
+                                 links_text(played, setup_));
+    line.ends_fault = !begins;
+    cast_.tell(std::move(line));
     sandbox::World& world = engine_.world();
     const sandbox::NodeId node = node_of(played.target);
     if (stops) {

@@ -3,6 +3,7 @@
 #include "core/base/time.hpp"
 #include "harness/run.hpp"
 #include "sim/fault.hpp"
+#include "tools/live/explore/story.hpp"
 #include "tools/live/simulated/simulated_engine.hpp"
 #include "tools/live/situations/setup.hpp"
 
@@ -54,8 +55,8 @@ public:
     /// True if a client's `crash-kill` calls terminate() at its start, and kill() at its end.
     virtual bool shuts_down() const { return false; }
     virtual void terminate(std::size_t /*client*/) {}
-    /// A line for the story: a fault starts or ends now.
-    virtual void tell(const std::string& text) = 0;
+    /// A fault starts or ends now. The cast gives the line its time.
+    virtual void tell(StoryLine line) = 0;
 };
 
 /// Says why the player cannot play this plan. Empty if it can.
@@ -86,8 +87,6 @@ public:
     /// Ends all faults. Those that have not started are missed. Go on calling act().
     void heal();
 
-    /// By the client, since the player was made. The client's Line counts nothing meanwhile.
-    std::uint64_t bytes_sent(std::size_t client) const { return ears_.at(client).bytes_sent; }
     /// In the order of their starts.
     const std::vector<PlayedFault>& played() const { return played_; }
     /// By kind. A fault whose time has not come is neither started nor missed.
@@ -106,16 +105,17 @@ private:
     /// Holds the message that completes a trigger, until act() has started the fault.
     class Ear final : public sandbox::Tap {
     public:
-        Ear(FaultPlayer& player, std::size_t client) : player_(player), client_(client) {}
+        Ear(FaultPlayer& player, std::size_t client)
+            : player_(player), client_(client), line_(player.engine_.line_tap(client)) {}
         Fate see(const Bytes& bytes) override;
         bool stops_after(std::string_view call) override;
         bool is_holding = false;
         bool has_stopped = false;
-        std::uint64_t bytes_sent = 0;
 
     private:
         FaultPlayer& player_;
         std::size_t client_;
+        sandbox::Tap& line_;
     };
 
     bool meet(sim::Trigger::On on, std::string_view what, std::size_t client);

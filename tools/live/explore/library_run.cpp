@@ -3,6 +3,7 @@
 #include "core/base/format.hpp"
 #include "tools/live/adapter/history_file.hpp"
 #include "tools/live/explore/actor.hpp"
+#include "tools/live/explore/aimed_releases.hpp"
 #include "tools/live/explore/availability.hpp"
 #include "tools/live/explore/disturbances.hpp"
 #include "tools/live/explore/fault_player.hpp"
@@ -13,7 +14,6 @@
 
 #include <algorithm>
 #include <deque>
-#include <map>
 #include <optional>
 #include <ranges>
 #include <set>
@@ -34,7 +34,8 @@ public:
           subject_(subject),
           episode_(episode),
           files_(files),
-          engine_(engine) {}
+          engine_(engine),
+          aimed_(subject.setup, episode.seed, actors_) {}
 
     EpisodeResult run() {
         start();
@@ -84,18 +85,29 @@ public:
     }
 
     void set_paused(std::size_t client, bool is_paused) override {
+        aimed_.leave_out(actors_[client]);
         actors_[client].set_paused(is_paused);
     }
-    void kill(std::size_t client) override { actors_[client].kill(); }
+    void kill(std::size_t client) override {
+        aimed_.leave_out(actors_[client]);
+        actors_[client].kill();
+    }
     void restart(std::size_t client) override { actors_[client].restart(); }
     bool shuts_down() const override { return episode_.shuts_down; }
-    void terminate(std::size_t client) override { actors_[client].terminate(); }
-    void tell(const std::string& text) override {
-        if (began_ != never) result_.story.push_back({{now() - began_}, text});
+    void terminate(std::size_t client) override {
+        aimed_.leave_out(actors_[client]);
+        actors_[client].terminate();
+    }
+    void tell(StoryLine line) override {
+        if (began_ != never) {
+            line.at = {now() - began_};
+            result_.story.push_back(std::move(line));
+        }
         has_news_ = true;
     }
 
 private:
+    void tell(const std::string& text) { tell(StoryLine{{}, text}); }
     Time now() const { return engine_.now(); }
     const std::vector<PlayedFault>& played() const {
         static const std::vector<PlayedFault> none;
@@ -127,9 +139,34 @@ private:
             judge();
             return suspected_ != never || fallen_.has_value();
         };
+        const auto is_aimed = [this, number](bool is_first) {
+            if (is_first && episode_.aims_at_timers && healed_ == never)
+                aimed_.consider(actors_[number], now());
+            return aimed_.is_waiting(actors_[number]);
+        };
         return actors_.emplace_back(
             number, episode_.seed, setup_, engine_, trace_,
-            Actor::Hooks{reach, [this](const auto& text) { tell(text); }, must_stay}, time_limit);
+            Actor::Hooks{reach, [this](const auto& text) { tell(text); }, must_stay, is_aimed,
+                         [this] { return is_timing_hand_over(); }},
+            time_limit);
+    }
+
+    /// True while a waiter is late for the unused lock, and no fault is in its way. If another
+    /// client took the lock now, its release would wake a waiter that has overslept.
+    bool is_timing_hand_over() const {
+        if (!episode_.aims_at_timers || holder()) return false;
+        const Duration unused{now() - last_use()};
+        const auto is_in_the_way = [](const PlayedFault& one) {
+            using enum sim::FaultKind;
+            const sim::FaultKind kind = one.fault.kind;
+            return one.to == never && kind != ClockDrift && kind != ClockStep &&
+                   (kind != CrashKill || one.target.is_server);
+        };
+        const auto waits = [](const Actor& actor) {
+            return actor.client().wants() && !actor.client().role().longest_wait;
+        };
+        return unused > setup_.ttl / 20 && unused < setup_.patience * 3 / 4 &&
+               std::ranges::none_of(played(), is_in_the_way) && std::ranges::any_of(actors_, waits);
     }
 
     bool has_newcomer() const { return actors_.size() > episode_.clients; }
@@ -145,12 +182,7 @@ private:
     }
 
     void arrive(std::size_t client, std::string_view point) {
-        if (!player_ || client >= episode_.clients) return;
-        const std::uint64_t bytes = player_->bytes_sent(client);
-        if (point == "before-acquire") bytes_before_[client] = bytes;
-        if (point == "after-grant")
-            trace_.holds.back().is_unasked = setup_.servers() > 0 && bytes == bytes_before_[client];
-        player_->reach(client, point);
+        if (player_ && client < episode_.clients) player_->reach(client, point);
     }
 
     /// Tells the clients if this fault silences one of them, so that a holder may stay longer.
@@ -191,9 +223,11 @@ private:
     }
 
     void turn(Time latest) {
+        if (episode_.aims_at_timers)
+            if (const std::string text = aimed_.act(now()); !text.empty()) tell(text);
         for (Actor& actor : actors_) actor.act();
         if (is_over_) return;
-        for (const Engine::Heard& heard : listen(latest)) {
+        for (const Engine::Heard& heard : listen(std::min(latest, aimed_.next_time()))) {
             if (std::exchange(has_news_, false)) update_trace();
             Actor& actor = actors_.at(heard.client);
             const bool was_gone = actor.client().is_gone();
@@ -242,7 +276,7 @@ private:
         if (suspected_ != never) return;
         for (const Verdict& verdict :
              {judge_durability(trace_, setup_), judge_losses(trace_, setup_),
-              judge_releases(trace_, setup_)})
+              judge_releases(trace_, setup_), judge_late_losses(trace_, setup_)})
             if (is_failure(verdict.outcome)) fail(verdict, now());
         for (const TimedVerdict& one :
              {judge_recovery(trace_, setup_),
@@ -263,9 +297,18 @@ private:
                 continue;
             }
             settled_.insert(i);
+            if (!is_over_ && (!is_known(verdict) || !is_failure(result_.verdict.outcome)))
+                overlapping_ = clients_in_overlap(trace_.holds[i]);
             fail(verdict, suspected_);
         }
         if (!watches) suspected_ = never;
+    }
+
+    std::string clients_in_overlap(const Hold& next) const {
+        std::string names = client_name(next.client);
+        for (const Hold* const hold : Beliefs(trace_, setup_).rivals(next))
+            names += " " + client_name(hold->client);
+        return names;
     }
 
     /// What an overtaken holder does next decides between the verdicts, and whether it was the
@@ -438,6 +481,15 @@ private:
         return false;
     }
 
+    TimedVerdict slow_hand_over() const {
+        Trace trace = trace_;
+        // A server whose wall clock jumps back may end the lease of a dead holder late.
+        for (const PlayedFault& one : played())
+            if (one.target.is_server && one.fault.kind == sim::FaultKind::ClockStep)
+                trace.faults.push_back({Fault::Kind::ServerClock, 0, one.from, one.to});
+        return judge_drawn_hand_overs(trace, setup_, episode_.clients);
+    }
+
     void conclude() {
         for (const Actor& actor : actors_)
             if (const auto& call = actor.client().open_call(); call && call->verb != Verb::Check)
@@ -459,7 +511,7 @@ private:
             verdict = last;
             result_.failed_at = {now() - began_};
         }
-        if (const TimedVerdict idle = judge_hand_overs(trace_, setup_, episode_.clients);
+        if (const TimedVerdict idle = slow_hand_over();
             is_failure(idle.verdict.outcome) &&
             (!is_failure(verdict.outcome) || is_known(verdict)) &&
             !(is_failure(verdict.outcome) && is_known(idle.verdict))) {
@@ -478,9 +530,10 @@ private:
         result_.kind = name_of(verdict.outcome);
         const auto after =
             std::ranges::upper_bound(result_.story, result_.failed_at, {}, &StoryLine::at);
-        result_.story.insert(
-            after, {result_.failed_at,
-                    fmt::format("{}: {}", words_of(verdict.outcome), verdict.text), true});
+        StoryLine violation{result_.failed_at,
+                            fmt::format("{}: {}", words_of(verdict.outcome), verdict.text), true};
+        if (is_unsafe(verdict.outcome)) violation.also_about = overlapping_;
+        result_.story.insert(after, std::move(violation));
     }
 
     const Setup& setup_;
@@ -490,6 +543,7 @@ private:
     SimulatedEngine& engine_;
     Trace trace_;
     std::deque<Actor> actors_;
+    AimedReleases aimed_;
     std::optional<FaultPlayer> player_;
     EpisodeResult result_;
 
@@ -500,8 +554,8 @@ private:
     bool has_news_ = false;   ///< the faults in the trace may be out of date
     bool is_over_ = false;
     std::optional<std::size_t> stuck_;  ///< the waiter whose wait has ended the run
-    std::map<std::size_t, std::uint64_t> bytes_before_;  ///< when each client began to ask
-    std::set<std::size_t> settled_;  ///< the grants whose failure has its last verdict
+    std::string overlapping_;           ///< the names of the clients that held the lock together
+    std::set<std::size_t> settled_;     ///< the grants whose failure has its last verdict
     std::size_t faults_seen_ = 0;
     std::size_t tokens_seen_ = 0;
     std::optional<std::uint64_t> last_token_;

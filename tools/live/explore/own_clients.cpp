@@ -128,7 +128,7 @@ void OwnClients::hear(std::size_t client, const live::ClientNews& news, FaultPla
     using Kind = live::ClientNews::Kind;
     Client& one = clients_[client];
     const auto say = [&](const std::string& text) {
-        tell(one.name + " " + text);
+        tell({{}, one.name + " " + text});
         engine_.transcript().add(one.name, text);
     };
     if (news.kind != Kind::ServerError) lease_ = std::max(lease_, news.lease);
@@ -198,8 +198,9 @@ void OwnClients::restart(std::size_t client) {
     start_guest(one);
 }
 
-void OwnClients::tell(const std::string& text) {
-    story_.push_back({{engine_.now()}, text});
+void OwnClients::tell(StoryLine line) {
+    line.at = {engine_.now()};
+    story_.push_back(std::move(line));
 }
 
 }  // namespace lockstep::adapter

@@ -53,7 +53,7 @@ public:
     void set_paused(std::size_t /*client*/, bool /*is_paused*/) override {}
     void kill(std::size_t client) override;
     void restart(std::size_t client) override;
-    void tell(const std::string& text) override;
+    void tell(StoryLine line) override;
 
     std::uint64_t grants() const { return grants_; }
     Time last_grant() const { return last_grant_; }

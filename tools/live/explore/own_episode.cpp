@@ -237,11 +237,11 @@ private:
         // The evidence, the timeline and `lockstep check` count from the history's first line.
         const Time origin =
             clients_.grants() == 0 ? began_ : report.first_time - clients_.clock_offset();
-        for (const StoryLine& line : clients_.story()) {
+        for (StoryLine line : clients_.story()) {
             // A client tells of a grant just after it has recorded it.
             if (broken && line.at.ns > broken->at + milliseconds(1).ns) break;
-            result.story.push_back(
-                {{std::min(line.at.ns, broken ? broken->at : never) - origin}, line.text});
+            line.at = {std::min(line.at.ns, broken ? broken->at : never) - origin};
+            result.story.push_back(std::move(line));
         }
         if (!broken) {
             const auto state = report.of(properties::PropertyId::Lock1).state;

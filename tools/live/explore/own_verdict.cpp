@@ -75,7 +75,7 @@ std::string known_causes(const Subject& subject, const std::string& version,
                          const BrokenPromise& broken, const std::vector<PlayedFault>& faults) {
     using Kind = sim::FaultKind;
     if (broken.verdict.outcome == Outcome::ToldLate && subject.own && !subject.own->fencing)
-        return "The client had checked its deadline, and was delayed before it wrote. Only the "
+        return "The client had looked at its deadline, and was delayed before it wrote. Only the "
                "store can refuse such writes; leave out --fencing none.";
     const live::EtcdVersion etcd(version);
     if (broken.verdict.outcome == Outcome::Stuck && etcd.expiry_waits_for_wall_clock &&

@@ -107,23 +107,23 @@ std::string headline(const TestResult& result) {
     if (!result.inconclusive.empty()) return fmt::format("Inconclusive: {}.", result.inconclusive);
     switch (result.culprit) {
         case Culprit::Nobody:
-            return "Nothing went wrong: no two clients had the lock at once, and no update was "
-                   "lost.";
+            return "Nothing went wrong: mutual exclusion held, and no update was lost.";
         case Culprit::Service:
             if (violated(result.report, PropertyId::Lock1))
                 return fmt::format("{} gave the lock to two clients at the same time.",
                                    result.version);
             if (violated(result.report, PropertyId::Lock3))
                 return fmt::format("{} ended a lease before it could expire.", result.version);
-            return fmt::format("{} broke a promise.", result.version);
+            return fmt::format("{} violated a promise.", result.version);
         case Culprit::Client:
             return fmt::format(
-                "{} kept its promises. A client of this test wrote after its lease was over, "
+                "The promises of {} held. A client of this test wrote after its lease was over, "
                 "because "
                 "it does not look at its deadline. With --careful, it does.",
                 result.version);
         case Culprit::Store:
-            return "The store accepted a late write. The client had checked its deadline, and was "
+            return "The store accepted a late write. The client had looked at its deadline, and "
+                   "was "
                    "paused before it wrote. Only the store can refuse such writes.";
     }
     return "";

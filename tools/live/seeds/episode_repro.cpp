@@ -22,7 +22,8 @@ using scenario::Field;
 using scenario::Shape;
 using Words = std::vector<std::string>;
 
-constexpr std::uint64_t repro_format = 1;
+/// Format 1 had no `aims_at_timers`.
+constexpr std::uint64_t repro_format = 2;
 constexpr std::string_view programs_table = "programs.";
 constexpr Duration longest_span = seconds(3600) * 24 * 30;
 
@@ -47,6 +48,7 @@ void visit_keys(EpisodeRepro& repro, Bookkeeping& more, F&& f) {
     f("episode.clients", more.clients);
     f("episode.length", repro.episode.length);
     f("episode.shuts_down", repro.episode.shuts_down);
+    f("episode.aims_at_timers", repro.episode.aims_at_timers);
     f("survey.lease", repro.lease);
     f("survey.hand_over", repro.hand_over);
     f("survey.patience", repro.patience);
@@ -63,7 +65,9 @@ void visit_keys(EpisodeRepro& repro, Bookkeeping& more, F&& f) {
 
 /// Leaves out what is empty, zero or false, except numbers.
 std::vector<Field> fields_in(EpisodeRepro repro, const std::string& content) {
-    Bookkeeping more{repro_format, repro.episode.clients, content};
+    // A repro that fits the older format keeps it, and with it the hash of its content.
+    Bookkeeping more{repro.episode.aims_at_timers ? repro_format : 1, repro.episode.clients,
+                     content};
     std::vector<Field> all;
     visit_keys(repro, more,
                Overloaded{[&](const std::string& key, const std::string& text) {
@@ -229,9 +233,9 @@ Result<EpisodeRepro> load_episode_repro(const std::string& path) {
     if (!loaded) return loaded.error();
     const scenario::FaultFile& file = loaded.value();
     for (const scenario::Setting& setting : file.others)
-        if (setting.field.key == "live.format" &&
+        if (setting.field.key == "live.format" && setting.field.value != "1" &&
             setting.field.value != std::to_string(repro_format))
-            return Error{fmt::format("live.format: found {}; this program reads only format {}. "
+            return Error{fmt::format("live.format: found {}; this program reads formats 1 to {}. "
                                      "Replay the file with the version that wrote it",
                                      setting.field.value, repro_format),
                          path, setting.line};

@@ -15,29 +15,29 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <map>
-#include <sstream>
+#include <string_view>
 #include <system_error>
 #include <utility>
 
 namespace lockstep::adapter {
 namespace {
 
-constexpr std::size_t label_width = 11;
-constexpr std::size_t story_lines_printed = 12;
+constexpr std::size_t story_lines_printed = 10;
 constexpr std::size_t story_lines_kept = 30;
-
-/// The line without its numbers, and without the letter of its client.
-std::string wording_of(const StoryLine& line) {
-    std::string text = line.text;
-    if (text.starts_with("client-")) text.erase(0, text.find(' '));
-    std::erase_if(text, [](char c) { return c >= '0' && c <= '9'; });
-    return text;
-}
 
 std::string headline_of(const Finding& finding) {
     return fmt::format("{}: {}", finding.kind,
                        harness::printable(finding.played.result.verdict.text));
+}
+
+std::string failure_line(const Finding& finding, const harness::Printing& printing) {
+    return fmt::format("{} seed {}  {}\n", printing.paint(harness::Tone::Bad, "FAIL"), finding.seed,
+                       headline_of(finding));
+}
+
+std::string way_to_repeat(const Finding& finding) {
+    return finding.again.empty() ? labelled("repro", finding.repro)
+                                 : labelled("reproduce", finding.again);
 }
 
 EpisodeRepro repro_of(const Finding& finding, const Subject& subject,
@@ -126,67 +126,43 @@ void work_out(Finding& finding, const Runner& runner, const SubjectOptions& opti
             : "";
 }
 
-std::string story_text(const std::vector<StoryLine>& story, std::size_t most) {
-    constexpr std::size_t most_alike = 2;
-    std::map<std::string, std::size_t> counts;
-    for (const StoryLine& line : story) ++counts[wording_of(line)];
-    std::vector<bool> is_told(story.size());
-    // A run may go on long after its violation.
-    const auto violation = static_cast<std::size_t>(
-        std::ranges::find_if(story, &StoryLine::is_violation) - story.begin());
-    const std::size_t end = std::min(story.size(), std::max(most, violation + 1 + most / 4));
-    for (std::size_t i = end, told = 0; i-- > 0 && told < most + most / 2;) {
-        is_told[i] = told < most || counts[wording_of(story[i])] <= most_alike;
-        if (is_told[i]) ++told;
-    }
-    std::string text;
-    for (std::size_t i = 0; i < story.size(); ++i) {
-        if (is_told[i])
-            text += fmt::format("  {:>9}  {}\n", harness::seconds_text(story[i].at.ns),
-                                harness::printable(story[i].text));
-        else if (i == 0 || is_told[i - 1])
-            text += fmt::format("  {:>9}\n", "...");
-    }
-    return text;
-}
-
-std::string labelled(std::string_view label, const std::string& text, std::size_t width) {
-    std::string out;
-    std::istringstream lines(text);
-    for (std::string line; std::getline(lines, line); label = "")
-        out += fmt::format(
-            "  {:<{}}{}\n", label, label_width,
-            width == 0 ? harness::printable(line)
-                       : harness::wrapped(harness::printable(line), label_width + 2, width));
-    return out;
-}
-
-std::string files_text(const std::string& stem) {
+std::string files_text(const std::string& stem, bool is_verbose) {
     std::string text;
     std::error_code unknown;
     for (const auto& [label, ending] :
          {std::pair{"timeline", ".html"}, {"history", ".jsonl"}, {"log", ".log"}})
-        if (!stem.empty() && std::filesystem::exists(stem + ending, unknown))
+        if (!stem.empty() && std::filesystem::exists(stem + ending, unknown) &&
+            (is_verbose || std::string_view(label) != "history"))
             text += labelled(label, stem + ending);
     return text;
 }
 
 std::string finding_text(const Finding& finding, const harness::Printing& printing) {
     const EpisodeResult& result = finding.played.result;
-    std::string text = fmt::format(
-        "{} seed {}  {}\n{}", printing.paint(harness::Tone::Bad, "FAIL"), finding.seed,
-        headline_of(finding),
-        story_text(result.story, printing.verbose ? result.story.size() : story_lines_printed));
-    text += labelled("details", result.verdict.details);
-    text += labelled("shrunk", finding.reduction, printing.width);
-    if (!finding.reduction.empty())
+    const std::size_t width = report_width(printing);
+    const bool is_verbose = printing.verbose;
+    std::string text = failure_line(finding, printing) +
+                       (is_verbose ? whole_story_text(result.story)
+                                   : story_text(result.story, story_lines_printed));
+    // The last lines of a client that still runs rarely say why it is stuck.
+    if (is_verbose || result.verdict.outcome != Outcome::Stuck ||
+        !result.verdict.details.starts_with("The last lines of client"))
+        text += labelled(
+            "details", is_verbose ? result.verdict.details : brief_details(result.verdict.details),
+            width);
+    text += labelled("shrunk", finding.reduction, width);
+    if (!finding.reduction.empty() && (is_verbose || finding.faults.empty()))
         text += labelled("faults",
                          finding.faults.empty() ? "none is needed" : joined(finding.faults, "\n"),
-                         printing.width);
-    return text + labelled("change", finding.advice, printing.width) +
-           labelled("warning", finding.doubt) +
-           (finding.again.empty() ? labelled("repro", finding.repro) : "") +
-           files_text(finding.stem) + labelled("reproduce", finding.again);
+                         width);
+    return text + labelled("cause", finding.advice, width) + labelled("warning", finding.doubt) +
+           files_text(finding.stem, is_verbose) + way_to_repeat(finding);
+}
+
+std::string brief_finding_text(const Finding& finding, const harness::Printing& printing) {
+    return failure_line(finding, printing) +
+           labelled("warning", finding.doubt.substr(0, finding.doubt.find('\n'))) +
+           way_to_repeat(finding);
 }
 
 }  // namespace lockstep::adapter

@@ -1,11 +1,11 @@
 #pragma once
 
 #include "support/text/text.hpp"
+#include "tools/live/adapter/labelled.hpp"
 #include "tools/live/seeds/runner.hpp"
 #include "tools/live/seeds/subject_options.hpp"
 #include "tools/repro/shrink/shrink.hpp"
 
-#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -44,14 +44,11 @@ std::string doubt_about(const Runner& runner, const Episode& episode);
 void work_out(Finding& finding, const Runner& runner, const SubjectOptions& options,
               const harness::ShrinkOptions* shrinking, const ReproPlace& place);
 
-/// Returns `most` lines that lead to the violation, or else to the end, and a few earlier ones that
-/// are no routine, such as faults.
-std::string story_text(const std::vector<StoryLine>& story, std::size_t most);
-/// "  timeline   a.html\n", wrapped at `width`.
-std::string labelled(std::string_view label, const std::string& text, std::size_t width = 0);
-/// Names those files of the stem that exist.
-std::string files_text(const std::string& stem);
+/// Names those files of the stem that exist. Only `is_verbose` adds the history.
+std::string files_text(const std::string& stem, bool is_verbose);
 /// The verdict, the story, and what to do next.
 std::string finding_text(const Finding& finding, const harness::Printing& printing);
+/// The same without the story, for each finding after the first.
+std::string brief_finding_text(const Finding& finding, const harness::Printing& printing);
 
 }  // namespace lockstep::adapter

@@ -118,6 +118,19 @@ std::string faults_text(const SeedsReport& report) {
                        grouped(planned), kinds.empty() ? "" : ": ", joined(kinds));
 }
 
+std::string held_text(const SeedsReport& report) {
+    std::uint64_t grants = 0;
+    for (const SeedRow& row : report.rows)
+        if (row.result == name_of(Outcome::Passed)) grants += row.grants;
+    const std::size_t seeds = report.seeds_with(name_of(Outcome::Passed)).size();
+    if (seeds == 0) return "";
+    const bool has_permits = report.command.find(" --permits ") != std::string::npos;
+    return fmt::format("in {} with {} grants: {}, and the lock worked again after the faults{}",
+                       seeds_text(seeds), grouped(grants),
+                       has_permits ? "no holder without a permit" : "mutual exclusion",
+                       report.subject.own ? "" : ". Only fencing covers a holder's grace period");
+}
+
 std::string range_text(const SeedsReport& report) {
     std::string text =
         fmt::format("{} to {}", report.seeds.first, report.seeds.first + (report.seeds.count - 1));
@@ -217,27 +230,37 @@ std::string fault_json(const std::pair<const std::string, harness::FaultCount>& 
 }  // namespace
 
 std::string summary_text(const SeedsReport& report, const harness::Printing& printing) {
-    const std::size_t width = printing.width;
+    const std::size_t width = report_width(printing);
     const Setup& setup = report.subject.setup;
     std::string text = answer_of(report, printing.paint) + "\n" + results_text(report, width);
-    text += labelled("tested", fmt::format("{}, TTL {}: {}", server_of(report),
-                                           harness::span_text(setup.ttl), report.clients));
+    text += labelled("tested",
+                     fmt::format("{}, TTL {}: {}", server_of(report), harness::span_text(setup.ttl),
+                                 report.clients),
+                     width);
     if (setup.lease > setup.ttl * 3 / 2)
         text += labelled("lease", "a dead holder keeps the lock for " + rough_text(setup.lease));
-    if (!report.is_single) text += labelled("seeds", range_text(report), width);
+    const bool is_usual_range = report.seeds.first == 1 && !report.shard && !report.out_of_time;
+    if (!report.is_single && (printing.verbose || !is_usual_range))
+        text += labelled("seeds", range_text(report), width);
     if (std::ranges::none_of(report.rows,
                              [](const SeedRow& row) { return row.digest.has_value(); }))
         return text + labelled("lacking", joined(report.lacks, "\n"), width);
-    text += labelled("faults", faults_text(report), width);
-    text += labelled("grants", grouped(sum_of(report, &SeedRow::grants)));
-    text +=
-        labelled("time", fmt::format("{} simulated, in {} of processor time",
+    // What held beside a failure proves little, so the details wait until it is mended.
+    const bool tells_all = printing.verbose || report.failed() == 0;
+    if (tells_all) text += labelled("faults", faults_text(report), width);
+    if (report.exit_code() == ExitCode::AsExpected)
+        text += labelled("held", held_text(report), width);
+    if (printing.verbose) text += labelled("grants", grouped(sum_of(report, &SeedRow::grants)));
+    if (tells_all)
+        text += labelled("time",
+                         fmt::format("{} simulated, in {} of processor time",
                                      harness::long_span_text(sum_of(report, &SeedRow::simulated)),
                                      report.processor < seconds(10)
                                          ? rough_text(report.processor)
                                          : harness::long_span_text(report.processor)));
     text += labelled("lacking", joined(report.lacks, "\n"), width);
-    if (!report.is_single) text += labelled("not tested", joined(report.not_tested(), "; "), width);
+    if (tells_all && !report.is_single)
+        text += labelled("not tested", joined(report.not_tested(), "; "), width);
     if (printing.verbose && !report.is_single) text += "\n" + rows_text(report, printing.paint);
     return text;
 }
@@ -291,7 +314,7 @@ std::string report_junit(const SeedsReport& report) {
             {finding.kind, finding.is_expected ? CaseResult::Skipped : CaseResult::Failed,
              finding.kind,
              fmt::format("in {}: {}", some_of(finding.seeds), finding.played.result.verdict.text),
-             finding_text(finding, {})});
+             finding_text(finding, {.paint = {}, .verbose = true})});
     if (const Seeds seeds = report.seeds_with(name_of(Outcome::ServerLimit)); !seeds.empty())
         suite.cases.push_back({"server-limit", CaseResult::Skipped, "server-limit",
                                fmt::format("in {}: {}", some_of(seeds), report.server_limit), ""});

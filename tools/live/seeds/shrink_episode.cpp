@@ -174,8 +174,12 @@ public:
 
 private:
     Episode episode_in(const Scenario& carrier, std::uint64_t seed) const {
-        return {seed, carrier.cluster.clients, carrier.run.faults_for,
-                renamed(carrier.faults, "worker-", "client-"), best_.episode.shuts_down};
+        return {seed,
+                carrier.cluster.clients,
+                carrier.run.faults_for,
+                renamed(carrier.faults, "worker-", "client-"),
+                best_.episode.shuts_down,
+                best_.episode.aims_at_timers};
     }
     std::chrono::milliseconds elapsed() const {
         return std::chrono::duration_cast<std::chrono::milliseconds>(

@@ -126,6 +126,7 @@ public:
     sandbox::NodeId client_node(std::size_t client) override {
         return client_of(client).host.node();
     }
+    sandbox::Tap& line_tap(std::size_t client) override { return client_of(client).line.tap(); }
 
     ServerGroup& servers() override { return servers_; }
     std::filesystem::path seen_folder() const override { return sandbox::guest_folder; }

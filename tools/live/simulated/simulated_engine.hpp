@@ -23,6 +23,8 @@ public:
     /// The node exists from the first call on. start_client() may be called again for a client
     /// that was killed, and then uses the same node.
     virtual sandbox::NodeId client_node(std::size_t client) = 0;
+    /// The tap of the client's Line. Another tap on that node passes the bytes on to this one.
+    virtual sandbox::Tap& line_tap(std::size_t client) = 0;
 
     /// Begins to start one server that was killed, with the files that it has left. Faults may keep
     /// it from getting ready, so that has no time limit.

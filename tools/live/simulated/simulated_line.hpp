@@ -9,7 +9,7 @@
 namespace lockstep::adapter {
 
 /// The line of one client in a sandbox. Server 0 is node 0, and so on. The line touches only the
-/// links that it was asked to cut. Whoever replaces its tap ends its counting.
+/// links that it was asked to cut. Whoever replaces its tap has to pass the bytes on to tap().
 class SimulatedLine final : public CountingLine, private sandbox::Tap {
 public:
     SimulatedLine(sandbox::World& world, sandbox::NodeId client, std::size_t servers);
@@ -21,6 +21,7 @@ public:
     void abandon() override;
     bool reset() override;
     void heal() override;
+    sandbox::Tap& tap() { return *this; }
 
 private:
     Fate see(const Bytes& bytes) override;

@@ -135,7 +135,7 @@ Verdict used_client_fails(const Client& client) {
 void examine_stuck(Stage& stage, Verdict& verdict) try {
     Client* const waiter = stuck_waiter(stage);
     if (waiter == nullptr) return;
-    const auto found = [&](Cause cause, const char* how) {
+    const auto found = [&](Cause cause, const std::string& how) {
         verdict.cause = cause;
         verdict.text += how;
     };
@@ -157,6 +157,7 @@ void examine_stuck(Stage& stage, Verdict& verdict) try {
     // The attempts of the new client may leave entries, too.
     for (Client* const client : stage.living_clients())
         if (client->wants()) stage.kill_all(*client);
+    Time deserted = stage.now();
     const std::vector<Client*> idle = stage.living_clients();
     stage.dwell(span);
     Client& last = stage.start_client();
@@ -164,11 +165,15 @@ void examine_stuck(Stage& stage, Verdict& verdict) try {
     if (stage.is_granted(last, span))
         return found(Cause::WaiterBlocks, "; it became free when the waiters had been killed");
     for (Client* const client : idle) stage.kill_all(*client);
+    if (!idle.empty()) deserted = stage.now();
     if (!idle.empty() && stage.is_granted(last, span * 2))
         return found(Cause::KeptAlive, "; it became free when all clients had been killed");
     // Errors do not show that the lock is taken.
-    found(last.error().empty() ? Cause::Immortal : Cause::Unknown,
-          "; a new client did not get it either");
+    if (!last.error().empty()) return found(Cause::Unknown, "; a new client did not get it either");
+    const Duration lived{stage.now() - deserted};
+    found(Cause::Immortal,
+          "; the lock outlived all its clients by at least " +
+              rough_text(lived < seconds(1) ? lived : seconds(lived.ns / seconds(1).ns)));
 } catch (const Curtain&) {
     verdict.text += "; a new client failed, too";
 } catch (const FailedStart&) {

@@ -59,13 +59,15 @@ void Client::ask() {
     } else if (paused_) {
         return;
     } else if (holding_) {
-        // Also ask right after each new grant: a holder that then says yes is a second holder.
-        const bool due =
-            now >= last_check_ + check_every_.ns || trace_.holds.back().granted >= last_check_;
-        if (due && !suspended_ && now >= hushed_until_) send(Verb::Check);
+        if (is_check_due(now) && !suspended_ && now >= hushed_until_) send(Verb::Check);
     } else if (wants_ && now >= next_attempt_) {
         send(Verb::Acquire);
     }
+}
+
+bool Client::is_check_due(Time now) const {
+    // Also ask right after each new grant: a holder that then says yes is a second holder.
+    return now >= last_check_ + check_every_.ns || trace_.holds.back().granted >= last_check_;
 }
 
 void Client::send(Verb verb) {
@@ -76,6 +78,9 @@ void Client::send(Verb verb) {
     engine_.transcript().add(name_, fmt::format("> {}", name_of(verb)));
     open_ = Call{number_, verb, engine_.now()};
     if (verb == Verb::Check) last_check_ = open_->asked;
+    if (verb == Verb::Acquire) last_acquire_ = open_->asked;
+    if (verb == Verb::Acquire && grants_ > 0 && hold().asked_again == never)
+        trace_.holds[hold_].asked_again = open_->asked;
     machine_.driver.send(verb);
 }
 
@@ -113,6 +118,9 @@ void Client::hear(const Message& message) {
         case Message::Kind::Lost:
             // After a fault, the news may come while a release is under way.
             if (!trace_.faults.empty() && grants_ > 0 && !wants_) may_exit_ = true;
+            if (grants_ > 0 && hold().ending == Hold::Ending::Released &&
+                (hold().late_loss == never || hold().asked_again == never))
+                trace_.holds[hold_].late_loss = engine_.now();
             return end_hold(Hold::Ending::Told);
         case Message::Kind::Suspended:
         case Message::Kind::Resumed:
@@ -151,6 +159,7 @@ void Client::replied(const Message& message) {
     if (trace_.first_error.empty()) trace_.first_error = error;
     if (call.verb == Verb::Acquire) {
         ++refusals_;
+        last_vain_wait_ = {call.answered - call.asked};
         error_ = error;
         unknowns_ = call.answer == Answer::Unknown ? unknowns_ + 1 : 0;
         next_attempt_ = call.answered + acquire_again_after.ns;
@@ -168,6 +177,7 @@ void Client::granted(const Call& call, const Message& message) {
     trace_.holds.back().is_shared = role_.is_reader;
     trace_.holds.back().wanted = std::min(wanted_since_, call.asked);
     trace_.holds.back().is_unasked = has_line_ && bytes_sent() == bytes_before_;
+    trace_.holds.back().has_time_limit = role_.longest_wait.has_value();
     ++grants_;
     holding_ = owes_release_ = true;
     wants_ = suspended_ = false;

@@ -67,6 +67,11 @@ public:
     /// The client's latest hold. There must be one.
     const Hold& hold() const { return trace_.holds[hold_]; }
     std::size_t grants() const { return grants_; }
+    /// True if a holder has to be asked now, unless it is hushed.
+    bool is_check_due(Time now) const;
+    /// When `acquire` was last sent, and for how long the last one that failed has waited.
+    Time last_acquire() const { return last_acquire_; }
+    Duration last_vain_wait() const { return last_vain_wait_; }
     const std::optional<Call>& open_call() const { return open_; }
     /// How many acquires in a row were answered with anything but ok, and with `unknown`.
     std::size_t refusals() const { return refusals_; }
@@ -115,6 +120,8 @@ private:
     std::size_t unknowns_ = 0;
     std::optional<Call> open_;
     Time last_check_ = 0;
+    Time last_acquire_ = 0;
+    Duration last_vain_wait_;
     Time next_attempt_ = 0;  ///< of an acquire or a release
     Time hushed_until_ = 0;
     std::uint64_t bytes_before_ = 0;  ///< that it had sent when it began to want the lock

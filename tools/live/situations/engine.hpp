@@ -65,6 +65,8 @@ public:
     /// When the trap caught its message.
     virtual std::optional<Time> caught_at() const = 0;
     virtual void count_anew() = 0;
+    /// When the first request since count_anew() was sent.
+    virtual std::optional<Time> first_request_at() const = 0;
     virtual std::size_t messages(Direction direction) const = 0;
     /// How many of the last requests each had the size and the server of an earlier one.
     virtual std::size_t repeated_requests() const = 0;

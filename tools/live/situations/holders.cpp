@@ -112,7 +112,7 @@ Verdict late_release(Stage& stage) {
             stage.is_granted(stage.client(2), stage.setup().ttl);
     }
     stage.finish();
-    return moved ? Verdict{Outcome::Passed, "the next holder kept its lock"}
+    return moved ? Verdict{Outcome::Passed, "the next holder still held its lock"}
                  : without_takeover(stage, "pause");
 }
 
@@ -137,7 +137,8 @@ Verdict cut_holder(Stage& stage, std::size_t first_server) {
     if (!moved) return without_takeover(stage, "cut");
     Verdict verdict = passed_by_holder(stage);
     if (server_gives_up)
-        verdict.text += "; no lease: all wait until the server drops the connection";
+        stage.trace().caveats.emplace_back(
+            "no lease: all wait until the server drops the connection");
     return verdict;
 }
 
@@ -175,7 +176,7 @@ Verdict kill_holder(Stage& stage) {
     const Duration takeover{b.hold().granted - killed};
     stage.observe(a);
     stage.finish();
-    return {Outcome::Passed, job_keeps_lock ? "the job kept the lock until it ended"
+    return {Outcome::Passed, job_keeps_lock ? "the job held the lock until it ended"
                                             : "the next grant came after " + rough_text(takeover)};
 }
 

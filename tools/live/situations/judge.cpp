@@ -178,6 +178,29 @@ bool may_have_run_out(const Hold& hold, const Setup& setup) {
     return !was_renewed && Duration{hold.ended - hold.granted} > setup.ttl * 3 / 4;
 }
 
+/// True if no fault has hit the client during the hold, nor for over a lease before this time. Each
+/// library has noticed an older loss by then.
+bool is_calm(const Trace& trace, const Setup& setup, const Hold& hold, Time time) {
+    const Time since = std::min(hold.granted, time - setup.past_lease().ns);
+    const Duration settling = setup.server == nullptr ? Duration{} : setup.server->slowness;
+    return std::ranges::none_of(trace.faults, [&](const Fault& fault) {
+        return fault.hits(hold.client) && fault.from <= time &&
+               fault.to >= since - (fault.is_of_server() ? settling.ns : 0);
+    });
+}
+
+/// Returns the release if its first attempt succeeded, and no fault had hit the hold by then.
+const Call* clean_release_of(const Trace& trace, const Setup& setup, const Hold& hold) {
+    const auto call = std::ranges::find_if(trace.calls, [&](const Call& one) {
+        return one.verb == Verb::Release && one.client == hold.client && one.asked >= hold.ended;
+    });
+    const bool is_clean = hold.ending == Hold::Ending::Released && !hold.is_in_doubt &&
+                          call != trace.calls.end() && call->answer == Answer::Ok &&
+                          has_time_left(trace, setup, hold, call->answered) &&
+                          is_calm(trace, setup, hold, call->answered);
+    return is_clean ? &*call : nullptr;
+}
+
 }  // namespace
 
 Verdict judge_grant(const Trace& trace, const Setup& setup, const Hold& next) {
@@ -278,6 +301,40 @@ Verdict judge_releases(const Trace& trace, const Setup& setup) {
     return {};
 }
 
+Verdict judge_late_losses(const Trace& trace, const Setup& setup) {
+    if (std::ranges::all_of(trace.holds, [](const Hold& hold) { return hold.late_loss == never; }))
+        return {};
+    // Another thread may print the word a moment after the answer.
+    const Duration moment = milliseconds(50) + trace.stall;
+    bool is_habit = true;
+    bool was_in_release = false;
+    Verdict verdict;
+    for (const Hold& hold : trace.holds) {
+        const Call* const release = clean_release_of(trace, setup, hold);
+        if (release == nullptr) continue;
+        is_habit = is_habit && hold.late_loss < release->answered + moment.ns;
+        was_in_release = was_in_release || hold.late_loss < release->answered;
+        // During its next acquire, a client may speak of the session of that acquire.
+        if (hold.late_loss >= hold.asked_again || !is_calm(trace, setup, hold, hold.late_loss))
+            continue;
+        verdict.add(
+            {Outcome::LostWithoutNeed,
+             fmt::format("{} reported a loss {} after it began a release that succeeded",
+                         client_name(hold.client), rough_text({hold.late_loss - hold.ended})),
+             "", Cause::LossAfterRelease});
+    }
+    return is_habit && was_in_release ? Verdict{} : verdict;
+}
+
+bool needs_fencing(const Trace& trace, const Setup& setup) {
+    const Beliefs beliefs(trace, setup);
+    return setup.permits == 1 && std::ranges::any_of(trace.holds, [&](const Hold& hold) {
+               const Hold* const next = beliefs.successor(hold);
+               return next != nullptr && !hold.confirmations.empty() &&
+                      hold.confirmations.back().asked > next->granted;
+           });
+}
+
 bool outstays_lease(const Trace& trace, const Setup& setup) {
     if (setup.lives_in_session() || trace.faults.empty()) return false;
     const Fault& cut = trace.faults.front();
@@ -318,7 +375,7 @@ std::string fate_of_first_holder(const Trace& trace, const Setup& setup) {
     const Hold* const next = Beliefs(trace, setup).successor(hold);
     const bool told = hold.ending == Hold::Ending::Told;
     if (next == nullptr || hold.ended < next->granted)
-        return !told ? "kept the lock"
+        return !told ? "still held the lock"
                : next == nullptr || fault.kind != Fault::Kind::Cut
                    ? fmt::format("told {} after the fault began",
                                  rough_text({hold.ended - fault.from}))

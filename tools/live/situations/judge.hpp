@@ -30,7 +30,12 @@ Verdict judge_losses(const Trace& trace, const Setup& setup);
 Verdict judge_comebacks(const Trace& trace, const Setup& setup);
 /// A holder that never asks the server learns of such a loss only when its release is refused.
 Verdict judge_releases(const Trace& trace, const Setup& setup);
+/// Finds a client that said `lost` after it had released a sound hold. An adapter may say that
+/// during each of its releases, because some libraries have one signal for any end of a grant.
+Verdict judge_late_losses(const Trace& trace, const Setup& setup);
 
+/// True if a holder confirmed a lock that it had lost, at a time when no library could know that.
+bool needs_fencing(const Trace& trace, const Setup& setup);
 /// True if a holder confirmed the lock more than a TTL after it was cut off. That is safe only if
 /// the real lease is longer, or if no waiter happens to ask in time.
 bool outstays_lease(const Trace& trace, const Setup& setup);

@@ -64,7 +64,7 @@ Verdict restart(Stage& stage) {
     const Setup& setup = stage.setup();
     Verdict verdict = passed_by_holder(stage);
     if (setup.server == nullptr && !setup.is_durable())
-        verdict.text += "; without --durable, the server may forget its locks";
+        stage.trace().caveats.emplace_back("without --durable, the server may forget its locks");
     if (!setup.keeps_locks_when_killed()) return verdict;
     if (const Fault& kill = stage.trace().faults.front();
         Duration{kill.to - kill.from} < setup.ttl / 4)

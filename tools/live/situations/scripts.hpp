@@ -32,6 +32,10 @@ Verdict reset_waiter(Stage& stage);
 Verdict two_waiters(Stage& stage);
 Verdict reader_leaves(Stage& stage, bool dies);
 
+// timers.cpp
+Verdict release_at_renewal(Stage& stage);
+Verdict grant_at_timeout(Stage& stage);
+
 // outages.cpp
 enum class Outage : std::uint8_t { CutOff, ServersKilled, ServersPaused };
 Verdict restart(Stage& stage);

@@ -29,7 +29,9 @@ std::vector<Situation> holder_situations() {
         {"holder-cut-off", "holder cut off", holder, server, 2, false,
          [](Stage& stage) { return s::cut_holder(stage, 0); }},
         {"holder-stalls", "holder stalls briefly", holder, nothing, 2, false, s::stall_holder},
-        {"holder-killed", "holder killed", holder, nothing, 2, false, s::kill_holder},
+        {"holder-killed", "holder killed", holder, nothing, 2, true, s::kill_holder},
+        {"release-meets-renewal", "a release meets a renewal", holder, Needs::Steps, 2, true,
+         s::release_at_renewal},
         {"connection-reset", "connection reset: holder", holder, server, 2, true, s::reset_holder},
         {"request-delayed", "each request delayed", holder, server, 2, true, nullptr,
          Trap{Direction::Request, 1, false}},
@@ -50,15 +52,17 @@ std::vector<Situation> waiter_situations() {
     constexpr Needs nothing = Needs::Nothing;
     constexpr Needs server = Needs::Server;
     return {
+        {"grant-meets-timeout", "a grant meets the end of a wait", waiter, Needs::Steps, 2, true,
+         s::grant_at_timeout},
         {"waiter-paused", "waiter paused", waiter, nothing, 3, true, s::pause_waiter},
-        {"waiter-reset", "connection reset: waiter", waiter, server, 2, false, s::reset_waiter},
+        {"waiter-reset", "connection reset: waiter", waiter, server, 2, true, s::reset_waiter},
         {"waiter-gives-up", "middle waiter gives up", waiter, nothing, 3, true,
          [](Stage& stage) { return s::waiter_leaves(stage, s::Leaving::GivesUp); }},
         {"waiter-killed", "middle waiter killed", waiter, nothing, 3, true,
          [](Stage& stage) { return s::waiter_leaves(stage, s::Leaving::Dies); }},
         {"waiter-expired", "middle waiter expires", waiter, nothing, 3, true,
          [](Stage& stage) { return s::waiter_leaves(stage, s::Leaving::Expires); }},
-        {"two-waiters", "holder killed; two wait", waiter, nothing, 3, false, s::two_waiters},
+        {"two-waiters", "holder killed; two wait", waiter, nothing, 3, true, s::two_waiters},
         {"waiter-request-delayed", "each request of a waiter delayed", waiter, server, 2, true,
          nullptr, Trap{Direction::Request, 1, false}},
         {"waiter-reply-delayed", "each reply to a waiter delayed", waiter, server, 2, true, nullptr,
@@ -122,6 +126,7 @@ Role second_role(const Play& play, const Setup& setup) {
     if (name == "clock-behind") role.clock_ahead = Duration{-error.ns};
     if (name == "waiter-gives-up")
         role.longest_wait = setup.renews ? std::max(setup.ttl, seconds(2)) : setup.ttl / 2;
+    if (name == "grant-meets-timeout") role.longest_wait = setup.ttl / (setup.renews ? 2 : 4);
     return role;
 }
 
@@ -226,7 +231,7 @@ Verdict perform(Stage& stage, const Play& play) {
         verdict = follow_script(stage, play);
         Trace& trace = stage.trace();
         trace.end = stage.now();
-        if (play.situation->script != s::calm &&
+        if (play.situation->script != s::calm && play.situation->script != s::release_at_renewal &&
             (!trace.needs_force || verdict.outcome == Outcome::Passed) &&
             !is_failure(verdict.outcome) &&
             judge_holds(trace, stage.setup()).outcome == Outcome::Passed)

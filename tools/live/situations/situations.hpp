@@ -55,7 +55,7 @@ std::optional<Target> target_named(std::string_view name);
 struct Survey {
     /// How many messages there are, by Phase and Direction.
     std::array<std::array<std::size_t, 2>, all_phases.size()> messages{};
-    Duration takeover;   ///< from the death of a holder to the next grant; zero if none came
+    Duration takeover;   ///< for how long a dead holder kept the lock; zero if nobody got it
     Duration hand_over;  ///< from a release to the next grant; zero if a release frees nothing
     bool outlives_connection = false;  ///< see Setup
 

@@ -45,16 +45,16 @@ std::vector<Client*> Stage::living_clients() {
     return living;
 }
 
-std::vector<Engine::Heard> Stage::listen() try {
-    return engine_.wait_until(now() + longest_turn.ns);
+std::vector<Engine::Heard> Stage::listen(Time latest) try {
+    return engine_.wait_until(std::min(latest, now() + longest_turn.ns));
 } catch (const FailedStart& complaint) {
     if (!has_restarted_) throw;
     throw Curtain{server_stays_down(complaint)};
 }
 
-void Stage::turn() {
+void Stage::turn(Time latest) {
     for (Client& client : clients_) client.ask();
-    for (const Engine::Heard& heard : listen()) client(heard.client).hear(heard.message);
+    for (const Engine::Heard& heard : listen(latest)) client(heard.client).hear(heard.message);
     const Time before = std::exchange(last_turn_, now());
     if (!trace_.holds.empty())
         trace_.stall = std::max(trace_.stall, Duration{last_turn_ - before} - longest_turn);

@@ -54,6 +54,8 @@ public:
     /// Returns false if the time was over first.
     bool wait(const std::function<bool()>& done, Duration longest);
     void dwell(Duration span);
+    /// Asks the questions that are due, and waits for a moment, but not beyond `latest`.
+    void turn(Time latest = never);
 
     /// Lets the first client take the free lock, and confirm it.
     void take(Client& client);
@@ -105,8 +107,7 @@ public:
     bool close();
 
 private:
-    std::vector<Engine::Heard> listen();
-    void turn();
+    std::vector<Engine::Heard> listen(Time latest);
     void record(Fault::Kind kind, const Client& client, const std::string& what);
     bool nobody_wants();
     void drain();

@@ -87,6 +87,7 @@ void outlast_lease(Stage& stage, const Client& holder) {
 Verdict take_after_release(Stage& stage, Client& holder, Client& next) {
     const Setup& setup = stage.setup();
     stage.release(holder);
+    const Time released = holder.hold().ended;  // `next` may be the holder itself
     stage.dwell(milliseconds(200));  // an adapter may answer before the release is carried out
     const Time asked = stage.now();
     next.acquire();
@@ -101,7 +102,7 @@ Verdict take_after_release(Stage& stage, Client& holder, Client& next) {
     if (took <= std::max(usual, setup.max_idle.value_or(usual)) + stage.trace().stall) return {};
     return {Outcome::LeftUnused,
             fmt::format("the lock stayed taken for {} after the release of {}",
-                        rough_text({next.hold().granted - holder.hold().ended}), holder.name()),
+                        rough_text({next.hold().granted - released}), holder.name()),
             "", Cause::NotFreed};
 }
 

@@ -3,6 +3,8 @@
 #include "tools/live/situations/scripts.hpp"
 
 #include <algorithm>
+#include <cstdint>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -15,6 +17,47 @@ constexpr std::array<std::string_view, all_phases.size()> phase_names{
 constexpr std::size_t renewals_disturbed = 2;
 constexpr std::size_t steps_of_removal = 2;
 constexpr std::size_t hand_overs_timed = 5;
+
+/// The last holder has died at `killed`. Returns the time from then until the client has the lock,
+/// if it first asks after `rest`. Returns nothing if it has to wait for longer than `longest`.
+std::optional<Duration> take_over(Stage& stage, Client& client, Time killed, Duration rest,
+                                  Duration longest) {
+    stage.dwell({killed + rest.ns - stage.now()});
+    client.acquire();
+    if (!stage.is_granted(client, longest)) return std::nullopt;
+    return Duration{client.hold().granted - killed};
+}
+
+/// A waiter that is late may only have slept beyond the end of the lease. So its successors are new
+/// clients that do not wait: each first asks when the lease may be over, and later than the last.
+/// `waited` is the waiter's result. Returns the shortest time that a dead holder kept the lock.
+std::optional<Duration> measure_lease(Stage& stage, Client& waiter,
+                                      std::optional<Duration> waited) {
+    constexpr std::size_t most_new_clients = scripted_clients - 3;
+    const Setup& setup = stage.setup();
+    Client* last = &waiter;
+    Duration rest = setup.ttl * 11 / 10;
+    for (std::size_t i = 0; i < most_new_clients; ++i, rest = rest * 2) {
+        // A smaller gain may be chance, because servers look for expired leases only now and then.
+        const Duration useful = waited.value_or(setup.patience) * 3 / 4;
+        if (rest >= useful) break;
+        Client& fresh = stage.start_client();
+        if (!last->holds()) {
+            // Only a new grant has a known age.
+            last->kill();
+            if (!take_over(stage, fresh, stage.now(), rest, setup.ttl)) break;
+            last = &fresh;
+            rest = rest / 2;
+            continue;
+        }
+        last->kill();
+        const std::optional<Duration> took =
+            take_over(stage, fresh, stage.now(), rest, setup.patience - rest);
+        if (took && *took < useful) waited = took;
+        last = &fresh;
+    }
+    return waited;
+}
 
 /// Goes on from a first hand-over to b, and times more of them, and then a takeover.
 void time_moves(Stage& stage, Survey& survey) {
@@ -31,6 +74,9 @@ void time_moves(Stage& stage, Survey& survey) {
         stage.wait([&] { return !other->owes_release(); }, patience);
         if (spans.size() == hand_overs_timed) break;
         stage.queue(*other);
+        // Waits of equal length could all end just before a poll.
+        const Duration stagger = std::min(milliseconds(70), stage.setup().ttl / 28);
+        stage.dwell(stagger * static_cast<std::int64_t>(spans.size()));
         holder->release();
         stage.await_grant(*other);
         std::swap(holder, other);
@@ -41,12 +87,12 @@ void time_moves(Stage& stage, Survey& survey) {
         survey.hand_over = {};
     other->kill();
     const Time killed = stage.now();
-    stage.dwell(std::min(milliseconds(50), stage.setup().ttl / 10));  // the server sees the death
-    fresh.acquire();
-    if (stage.is_granted(fresh, patience)) survey.takeover = {fresh.hold().granted - killed};
+    const Duration until_noticed = std::min(milliseconds(50), stage.setup().ttl / 10);
+    const std::optional<Duration> waited = take_over(stage, fresh, killed, until_noticed, patience);
     const Hold& first = stage.trace().holds.front();
     survey.outlives_connection = Duration{stage.now() - killed} >
                                  stage.setup().ttl / 2 + Duration{first.granted - first.asked};
+    survey.takeover = measure_lease(stage, fresh, waited).value_or(Duration{});
 }
 
 /// How many messages of the phase the situation is about.

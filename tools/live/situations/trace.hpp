@@ -46,8 +46,13 @@ struct Hold {
     Ending ending = Ending::None;
     bool is_in_doubt = false;  ///< the last check was answered, but not with ok
     bool is_shared = false;
-    Time wanted = 0;          ///< when the first of its attempts began
-    bool is_unasked = false;  ///< since then, the client has sent nothing to a server
+    Time wanted = 0;              ///< when the first of its attempts began
+    bool is_unasked = false;      ///< since then, the client has sent nothing to a server
+    bool has_time_limit = false;  ///< its client has a LOCK_WAIT_MS
+    /// When the client said `lost` after it was asked to release, and before its next grant. Of
+    /// several such times, the last one before `asked_again`.
+    Time late_loss = never;
+    Time asked_again = never;  ///< for its next grant
 };
 
 struct Fault {
@@ -99,8 +104,9 @@ struct Trace {
     /// When a leader came back that is known to give the lock to a second client, and how it does.
     Time old_leader_back = never;
     std::string old_leader_limit;
-    Time script_ended = never;  ///< see aftermath.hpp
-    bool needs_force = false;   ///< see Play::is_forced
+    Time script_ended = never;         ///< see aftermath.hpp
+    bool needs_force = false;          ///< see Play::is_forced
+    std::vector<std::string> caveats;  ///< see Verdict
     Time end = 0;
     /// The longest time for which the machine did not let the test run.
     Duration stall;

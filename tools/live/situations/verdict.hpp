@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 #include <tuple>
+#include <vector>
 
 namespace lockstep::adapter {
 
@@ -63,6 +64,7 @@ enum class Cause : std::uint8_t {
     ShortFault,
     NotFreed,       ///< a first attempt after a release failed
     MissedRelease,  ///< a waiter slept beside a free lock
+    LossAfterRelease,
     NoAnswer,
     ServerForgot,
     ServerDown,
@@ -73,7 +75,9 @@ enum class Cause : std::uint8_t {
     WaiterBlocks,  ///< it did once the waiters were dead
     KeptAlive,     ///< it did once all older clients were dead
     Immortal,      ///< not even then
-    // A second trial with one difference shows these.
+    // A second trial or round with one difference shows these.
+    RenewalAtRelease,
+    GrantAtTimeout,
     WallClock,
     TimeZones,
     ProcessIds,
@@ -86,6 +90,8 @@ struct Verdict {
     Cause cause = Cause::Unknown;
     /// Whether the holder kept its lock through a fault that left it time to renew, if it met one.
     std::optional<bool> survived = {};
+    /// What weakens a pass, each in one sentence.
+    std::vector<std::string> caveats = {};
 
     /// Keeps the worse one, or this one if they are equally bad.
     void add(const Verdict& other) {
@@ -95,8 +101,8 @@ struct Verdict {
 
 /// See live::packed().
 inline auto members_of(Verdict& verdict) {
-    auto& [outcome, text, details, cause, survived] = verdict;
-    return std::tie(outcome, text, details, cause, survived);
+    auto& [outcome, text, details, cause, survived, caveats] = verdict;
+    return std::tie(outcome, text, details, cause, survived, caveats);
 }
 
 /// Like harness::span_text, with as few digits as a measured time deserves.

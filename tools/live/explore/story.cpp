@@ -1,0 +1,80 @@
+#include "tools/live/explore/story.hpp"
+
+#include "core/base/format.hpp"
+#include "support/text/text.hpp"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string_view>
+
+namespace lockstep::adapter {
+namespace {
+
+/// Another client may have done the harm, for example by a late release.
+constexpr std::size_t most_lines_of_others = 3;
+constexpr std::size_t most_older_faults = 3;
+
+/// Returns the letter of each client that the text names.
+std::set<char> clients_in(std::string_view text) {
+    constexpr std::string_view prefix = "client-";
+    std::set<char> letters;
+    for (std::size_t at = 0; (at = text.find(prefix, at)) != std::string_view::npos;)
+        if (at += prefix.size(); at < text.size()) letters.insert(text[at]);
+    return letters;
+}
+
+/// A line that names no client is about the servers, and so about all clients.
+bool concerns(const StoryLine& line, const std::set<char>& clients) {
+    const std::set<char> named = clients_in(line.text);
+    return clients.empty() || named.empty() ||
+           std::ranges::any_of(named, [&](char one) { return clients.contains(one); });
+}
+
+std::string line_text(const StoryLine& line) {
+    return fmt::format("  {:>9}  {}\n", harness::seconds_text(line.at.ns),
+                       harness::printable(line.text));
+}
+
+}  // namespace
+
+std::string story_text(const std::vector<StoryLine>& story, std::size_t most) {
+    if (story.empty()) return "";
+    const auto violation = std::ranges::find_if(story, &StoryLine::is_violation);
+    const bool has_violation = violation != story.end();
+    const std::size_t last =
+        has_violation ? static_cast<std::size_t>(violation - story.begin()) : story.size() - 1;
+    const std::set<char> clients = has_violation
+                                       ? clients_in(violation->text + " " + violation->also_about)
+                                       : std::set<char>();
+    std::set<std::size_t> told;
+    for (std::size_t i = last + 1, others = 0; i-- > 0 && told.size() < most;)
+        if (last < most || concerns(story[i], clients) ||
+            (!story[i].ends_fault && !story[i].text.ends_with(asks_for_lock) &&
+             ++others <= most_lines_of_others))
+            told.insert(i);
+    // The reader needs the start of each fault that is active when the story begins.
+    const std::size_t first = told.empty() ? last : *told.begin();
+    std::map<std::string, std::size_t> active;
+    for (std::size_t i = 0; i < first; ++i) {
+        if (story[i].ends_fault)
+            active.erase(story[i].fault);
+        else if (!story[i].fault.empty() && concerns(story[i], clients))
+            active[story[i].fault] = i;
+    }
+    std::set<std::size_t> starts;
+    for (const auto& [fault, start] : active) starts.insert(start);
+    while (starts.size() > most_older_faults) starts.erase(starts.begin());
+    told.insert(starts.begin(), starts.end());
+    std::string text = told.size() <= last ? fmt::format("  {:>9}\n", "...") : "";
+    for (const std::size_t i : told) text += line_text(story[i]);
+    return text;
+}
+
+std::string whole_story_text(const std::vector<StoryLine>& story) {
+    std::string text;
+    for (const StoryLine& line : story) text += line_text(line);
+    return text;
+}
+
+}  // namespace lockstep::adapter

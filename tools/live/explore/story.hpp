@@ -1,0 +1,37 @@
+#pragma once
+
+#include "core/base/time.hpp"
+
+#include <cstddef>
+#include <string>
+#include <tuple>
+#include <vector>
+
+namespace lockstep::adapter {
+
+/// Ends the line of an acquire, which matters only for the clients of a violation.
+inline constexpr const char* asks_for_lock = " asks for the lock";
+
+/// A line is about the clients whose names are in its text.
+struct StoryLine {
+    Duration at;
+    std::string text;
+    bool is_violation = false;
+    std::string also_about = {};  ///< the names of further clients that a violation is about
+    /// The same for the start and the end of a fault that lasts. Empty in other lines.
+    std::string fault = {};
+    bool ends_fault = false;
+};
+
+/// See live::packed().
+inline auto members_of(StoryLine& one) {
+    return std::tie(one.at, one.text, one.is_violation, one.also_about, one.fault, one.ends_fault);
+}
+
+/// Returns about `most` lines that lead to the violation, and end with it: what happened to its
+/// clients and to the servers, and the faults that were still active. Without a violation, returns
+/// the last lines. "..." stands for all that is left out.
+std::string story_text(const std::vector<StoryLine>& story, std::size_t most);
+std::string whole_story_text(const std::vector<StoryLine>& story);
+
+}  // namespace lockstep::adapter
