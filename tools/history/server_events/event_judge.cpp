@@ -118,8 +118,8 @@ bool EventVerdict::judges_locks() const {
 }
 
 std::string EventVerdict::text() const {
-    std::string out = fmt::format("The simulator's properties judged {} events of {} server{}:\n",
-                                  harness::grouped(events), servers, servers == 1 ? "" : "s");
+    std::string out = fmt::format("Tested {} events of {} server{}:\n", harness::grouped(events),
+                                  servers, servers == 1 ? "" : "s");
     for (const properties::Report& report : reports)
         if (report.first)
             out += fmt::format("  violated       {} at {}: {}\n", properties::code_of(report.id),

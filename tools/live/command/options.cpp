@@ -267,17 +267,10 @@ void add_live(CommandLine& line) {
         "clients saw. Everything that was started ends with the command.\n"
         "\n"
         "Examples:\n"
-        "  lockstep live\n"
-        "  lockstep live etcd\n"
-        "  lockstep live etcd --careful --runs 20\n"
-        "  lockstep live redis --faults crash-kill\n"
-        "  lockstep live zookeeper --faults cut --aim holder\n"
-        "  lockstep live redis --adapter 'node my-lock.js'\n"
+        "  lockstep live redis --adapter 'node my-lock.js' --simulate\n"
         "  lockstep live redis --adapter 'node my-lock.js' --simulate --seeds 200\n"
-        "  lockstep live etcd --simulate --seed 108\n"
         "  lockstep live etcd --wrapper 'etcdctl --endpoints {host}:{port} lock {lock} -- {job}'\n"
-        "  lockstep live etcd --server ./my-etcd --runs 10\n"
-        "  lockstep live etcd --endpoints https://etcd.staging:2379 --cacert ca.pem");
+        "  lockstep live etcd");
 }
 
 }  // namespace lockstep::cli
