@@ -74,6 +74,7 @@ class Mutex:
 
     def acquire(self):
         self.me = os.urandom(8).hex()
+        time.sleep(1.3 if "slow-start" in FLAWS else 0)  # no flaw: each acquire opens a session first
         if "named-by-pid" in FLAWS:  # takes its process ID for a name that nobody else has
             self.me = os.getpid()
         if "looks-then-takes" in FLAWS:
@@ -269,7 +270,7 @@ class Impatient(Listening):
     def acquire(self):
         end = time.monotonic() + float(os.environ.get("LOCK_WAIT_MS", 1e9)) / 1000
         news = Redis(SERVERS[0])
-        news.ask("SUBSCRIBE", "nothing" if "polls" in FLAWS else "job")
+        news.ask("SUBSCRIBE", "nothing" if {"polls", "polls-rarely"} & set(FLAWS) else "job")
         while time.monotonic() < end:
             self.me = os.urandom(8).hex()
             # hasty: a request times out so soon that a brief delay is a fault
@@ -282,7 +283,7 @@ class Impatient(Listening):
                 return token
             if token:
                 return self.drop_late_grant()
-            pause = min(0.11 if "polls" in FLAWS else TTL, end - time.monotonic())
+            pause = min(0.11 if "polls" in FLAWS else 0.6 if "polls-rarely" in FLAWS else TTL, end - time.monotonic())
             if select.select([news.socket], [], [], max(0, pause))[0]:
                 news.read()
         return False

@@ -241,6 +241,10 @@ TEST_CASE("rules: the end of a wait is met for waiters that poll, and in seeds",
     require_rows(on_redis("impatient polls drops-late-grant"), meets, "left-unused");
     require_rows(on_redis("impatient polls"), meets, "passed");
     require_rows(on_redis("impatient polls hasty"), meets, "passed", {"a little late"});
+    require_rows(on_redis("impatient hasty drops-late-grant"), meets, "left-unused");
+    require_rows(on_redis("impatient polls-rarely drops-late-grant"), meets, "did-not-hit",
+                 {"no reply met"});
+    require_rows(on_redis("mutex slow-start"), "release-meets-renewal", "passed");
     require_rows(on_redis("listening oversleeps"), meets, "did-not-hit", {"LOCK_WAIT_MS"});
     require_seeds_find(on_redis("impatient renews-late-grant"), "stuck");
 }

@@ -300,7 +300,7 @@ private:
             work = {slot.trial(), work.choice, work.run, second, {}, result.digest};
         // One slow hand-over may be the machine's doing, or a random pause of the library. It keeps
         // its text and its mark.
-        else if (second.outcome == Outcome::Passed)
+        else if (second.outcome == Outcome::Passed && !(work.verdict.is_race && work.trial.seed))
             work.verdict.outcome = Outcome::Passed;
         if (work.trial.seed && is_failure(work.verdict.outcome)) slot.run_again(Purpose::Replay);
     }

@@ -98,11 +98,13 @@ public:
             is_prompt()
                 ? std::min(idle.waited, std::max(Duration{}, setup_.lease * 2 - idle.excuse))
                 : idle.waited;
-        Duration limit = setup_.longest_idle(usual_, waited) + idle.excuse + trace_.stall;
-        // A library may need more time for its first grant.
-        if (&*std::ranges::find(trace_.holds, idle.waiter->client, &Hold::client) == idle.waiter)
-            limit += {trace_.holds.front().granted - trace_.holds.front().wanted};
-        return limit;
+        const Duration limit = setup_.longest_idle(usual_, waited) + idle.excuse + trace_.stall;
+        // The first grant shows what a free lock costs. A waiter has paid a part of that already,
+        // but its own first grant may cost more.
+        const Duration cost{trace_.holds.front().granted - trace_.holds.front().wanted};
+        const bool is_first =
+            &*std::ranges::find(trace_.holds, idle.waiter->client, &Hold::client) == idle.waiter;
+        return limit + (is_first ? cost : std::max(Duration{}, cost - idle.waited));
     }
 
     TimedVerdict too_slow(const IdleLock& idle) const {

@@ -312,6 +312,9 @@ Verdict judge_late_losses(const Trace& trace, const Setup& setup) {
     for (const Hold& hold : trace.holds) {
         const Call* const release = clean_release_of(trace, setup, hold);
         if (release == nullptr) continue;
+        const bool may_still_come = hold.late_loss == never && trace.end >= release->answered &&
+                                    trace.end < release->answered + moment.ns;
+        if (may_still_come) continue;
         is_habit = is_habit && hold.late_loss < release->answered + moment.ns;
         was_in_release = was_in_release || hold.late_loss < release->answered;
         // During its next acquire, a client may speak of the session of that acquire.

@@ -14,12 +14,21 @@ constexpr Duration brief_delay = milliseconds(25);
 bool Meeting::is_time_to_release(Time now) {
     if (is_over()) return false;
     const bool has_released = phase_ == Phase::Delaying;
+    if (has_released) {
+        const std::optional<Time> caught = client_.line().caught_at();
+        if (caught) held_ = {now - *caught};
+        // Nothing tells when the line catches the message, so this looks often.
+        if (longest_hold_ != Duration{})
+            due_ = std::min(planned_end_,
+                            caught ? *caught + longest_hold_.ns : now + brief_delay.ns / 5);
+    }
     if (!is_possible(has_released) || (has_released && now >= due_)) end();
     if (phase_ != Phase::Approaching) return false;
     const std::optional<Time> until = approach(now);
     if (!until) return false;
     phase_ = Phase::Delaying;
-    due_ = *until;
+    planned_end_ = *until;
+    due_ = longest_hold_ == Duration{} ? *until : now;
     return true;
 }
 
@@ -103,7 +112,9 @@ Duration GrantAtTimeout::long_lead(const Setup& setup, Duration wait) {
 }
 
 GrantAtTimeout::GrantAtTimeout(Client& waiter, const Setup& setup, const Timing& timing)
-    : Meeting(waiter, setup), timing_(timing), asked_(waiter.open_call().value_or(Call{}).asked) {
+    : Meeting(waiter, setup, timing.hold),
+      timing_(timing),
+      asked_(waiter.open_call().value_or(Call{}).asked) {
     look_again_at(timing.release);
 }
 

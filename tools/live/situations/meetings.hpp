@@ -30,10 +30,14 @@ public:
     bool is_over() const { return phase_ == Phase::Over; }
     /// True if the release was due, and the message was delayed. Known when the meeting is over.
     bool has_met() const { return has_met_; }
+    /// For how long the message was delayed. Known when the meeting is over.
+    Duration held() const { return held_; }
 
 protected:
     /// `client` is the one whose message is delayed.
-    Meeting(Client& client, const Setup& setup) : client_(client), setup_(setup) {}
+    /// With `longest_hold`, the delay ends at the latest so long after the message was caught.
+    Meeting(Client& client, const Setup& setup, Duration longest_hold = {})
+        : client_(client), setup_(setup), longest_hold_(longest_hold) {}
 
     /// Returns nothing until the release is due, and then the time at which the delay ends.
     virtual std::optional<Time> approach(Time now) = 0;
@@ -48,7 +52,10 @@ private:
 
     Client& client_;
     const Setup& setup_;
+    const Duration longest_hold_;
     Phase phase_ = Phase::Approaching;
+    Time planned_end_ = never;
+    Duration held_;
     Time due_ = never;
     bool has_met_ = false;
 };
@@ -93,6 +100,7 @@ public:
         Time release = 0;
         Time arrival = 0;      ///< of the delayed reply
         std::size_t step = 1;  ///< counts the replies to the waiter after the release, from 1
+        Duration hold = {};    ///< if not zero, the reply arrives at most so much later than usual
     };
     /// Enough for a release to reach a waiter that the server wakes.
     static constexpr Duration short_lead = milliseconds(15);

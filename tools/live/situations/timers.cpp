@@ -33,7 +33,8 @@ void take_again(Stage& stage, Client& client) {
 
 /// `calm` reports a release that never frees the lock.
 Verdict take_freed(Stage& stage, Client& holder, Client& next) {
-    const Verdict verdict = take_after_release(stage, holder, next);
+    Verdict verdict = take_after_release(stage, holder, next);
+    verdict.is_race = is_failure(verdict.outcome);
     return stage.setup().frees_nothing ? Verdict{} : verdict;
 }
 
@@ -47,6 +48,7 @@ Verdict watch_old_timer(Stage& stage, Duration period) {
     stage.dwell({a.hold().ended + (period * 9 / 8).ns - stage.now()});
     verdict.add(take_freed(stage, a, b));
     stage.release(b);
+    stage.dwell(milliseconds(100));  // for a `lost` that belongs to this release
     verdict.add(judge_late_losses(stage.trace(), stage.setup()));
     return unless_lost(stage, verdict);
 }
@@ -67,12 +69,14 @@ struct Round {
     Duration arrival;
     std::size_t step = 1;
     bool has_second_waiter = false;
+    Duration hold = {};  ///< see GrantAtTimeout::Timing
 };
 
 struct RoundResult {
     Verdict verdict;
     bool has_met = false;
     bool was_granted = false;
+    Duration held;  ///< for how long the reply was delayed
 };
 
 RoundResult play_round(Stage& stage, const Round& round) {
@@ -81,8 +85,9 @@ RoundResult play_round(Stage& stage, const Round& round) {
     if (round.has_second_waiter) stage.newcomer();
     take_again(stage, a);
     const Time asked = ask_once(stage, b);
-    GrantAtTimeout meeting(b, stage.setup(),
-                           {asked + round.release.ns, asked + round.arrival.ns, round.step});
+    GrantAtTimeout meeting(
+        b, stage.setup(),
+        {asked + round.release.ns, asked + round.arrival.ns, round.step, round.hold});
     if (round.has_second_waiter) {
         stage.dwell(round.release / 3);
         stage.newcomer().acquire();
@@ -90,7 +95,7 @@ RoundResult play_round(Stage& stage, const Round& round) {
     attend(stage, meeting, a);
     // A waiter that does not answer now is like any other that has to get the lock.
     if (!stage.wait([&] { return !b.open_call(); }, stage.setup().patience)) take_again(stage, b);
-    RoundResult result{{}, meeting.has_met(), b.owes_release()};
+    RoundResult result{{}, meeting.has_met(), b.owes_release(), meeting.held()};
     if (result.was_granted) {
         // The timeout may still fire, and remove the entry of the new holder.
         if (!round.has_second_waiter) stage.queue(a);
@@ -111,16 +116,19 @@ Verdict play_steps(Stage& stage, Round round, Duration wait, std::size_t& met) {
         ++met;
         if (!is_failure(result.verdict.outcome)) continue;
         // The control: if the delay alone spoils an acquire, the library has taken it for a fault.
-        const Duration delay = round.arrival - round.release;
-        const RoundResult control = play_round(stage, {wait / 4, wait / 4 + delay * 2, round.step});
+        const Duration latest = wait / 4 + (round.arrival - round.release) * 2;
+        const RoundResult control =
+            play_round(stage, {wait / 4, latest, round.step, false, result.held});
         if (result.has_met && control.has_met && !control.was_granted) {
             stage.trace().caveats = {
                 "a reply that was a little late made an acquire fail, and left the lock taken"};
             continue;
         }
-        return {Outcome::LeftUnused,
-                "client-b ran out of time just as the lock became free; " + result.verdict.text, "",
-                result.has_met && control.was_granted ? Cause::GrantAtTimeout : Cause::Unknown};
+        Verdict verdict = result.verdict;
+        verdict.text = "client-b ran out of time just as the lock became free; " + verdict.text;
+        verdict.cause =
+            result.has_met && control.was_granted ? Cause::GrantAtTimeout : Cause::Unknown;
+        return verdict;
     }
     return {};
 }
@@ -197,6 +205,7 @@ Verdict grant_at_timeout(Stage& stage) {
             return verdict;
         if (wait > setup.ttl * 2 && met > 0) break;  // each round takes that long
     }
+    if (met == 0) return {Outcome::NotTested, "no reply met the end of a wait"};
     return unless_lost(
         stage, {Outcome::Passed,
                 fmt::format("{} replies met the end of a wait of {}", met, rough_text(wait))});

@@ -92,6 +92,8 @@ struct Verdict {
     std::optional<bool> survived = {};
     /// What weakens a pass, each in one sentence.
     std::vector<std::string> caveats = {};
+    /// The failure of a race counts even if a second try misses that race.
+    bool is_race = false;
 
     /// Keeps the worse one, or this one if they are equally bad.
     void add(const Verdict& other) {
@@ -101,8 +103,8 @@ struct Verdict {
 
 /// See live::packed().
 inline auto members_of(Verdict& verdict) {
-    auto& [outcome, text, details, cause, survived, caveats] = verdict;
-    return std::tie(outcome, text, details, cause, survived, caveats);
+    auto& [outcome, text, details, cause, survived, caveats, is_race] = verdict;
+    return std::tie(outcome, text, details, cause, survived, caveats, is_race);
 }
 
 /// Like harness::span_text, with as few digits as a measured time deserves.
