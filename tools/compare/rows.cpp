@@ -15,8 +15,9 @@ namespace {
 using Settings = std::vector<std::string>;
 
 /// The first service only explains something (docs/incidents.md). The second has the leases of
-/// `raft`, and would repeat its row.
-constexpr std::array<std::string_view, 2> only_by_name{"redlock-with-tokens", "lockstepd"};
+/// `raft`, and would repeat its row. The third takes no faults.
+constexpr std::array<std::string_view, 3> only_by_name{"redlock-with-tokens", "lockstepd",
+                                                       "adversary"};
 
 struct ServiceRows {
     const char* service;

@@ -243,9 +243,9 @@ std::string table_text(const Comparison& comparison, const Printing& how) {
                            harness::grouped(comparison.exploration.done),
                            harness::grouped(comparison.exploration.total));
     if (comparison.with_costs()) out += "\n" + costs(comparison, narrow);
-    if (how.verbose)
-        for (const Chapter& chapter : chapters_of(comparison))
-            out += chapter_text(comparison, chapter, how);
+    if (!how.verbose) return out + "\n--verbose gives the cause and a repair of each bad result.\n";
+    for (const Chapter& chapter : chapters_of(comparison))
+        out += chapter_text(comparison, chapter, how);
     return out;
 }
 

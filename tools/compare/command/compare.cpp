@@ -175,7 +175,8 @@ ExitCode compare(const CompareArguments& arguments) {
                               !html.is_standard_output() && !plot.is_standard_output();
     const bool whole = close_all(files.value());
     // Whoever names services wants to know more about them.
-    const bool verbose = arguments.verbose || !arguments.services.empty();
+    const bool verbose =
+        arguments.verbose || (!arguments.services.empty() && !arguments.faults.empty());
     const harness::Printing how = harness::printing_for(STDOUT_FILENO, verbose);
     if (prints_table)
         fmt::print("{}", comparison.only_queues() ? compare::queues_text(comparison, how)

@@ -47,7 +47,7 @@ void add_compare(CommandLine& line) {
     add_jobs(command, arguments.jobs);
     add_sets(command, arguments.sets);
     command->add_flag("-v,--verbose", arguments.verbose,
-                      "Explains each bad result (default if services are named)");
+                      "Explains each bad result (default with services and --faults)");
     const auto file = [&](const char* name, std::string& value, const char* help) {
         command->add_option(name, value, help)->type_name("FILE");
     };
@@ -75,7 +75,7 @@ void add_compare(CommandLine& line) {
         "Examples:\n"
         "  lockstep compare\n"
         "  lockstep compare redis redlock\n"
-        "  lockstep compare redis --faults paused-holder,mine.toml --seeds 1000\n"
+        "  lockstep compare redis --faults paused-holder\n"
         "  lockstep compare --lease 30s --html compare.html\n"
         "  lockstep compare zookeeper consul --waiters 1,10,100,1000");
 }
