@@ -211,7 +211,7 @@ void drop_impossible(scenario::Scenario& scenario, const scenario::Scenario& as_
     });
     std::erase_if(scenario.minimum_share, [&](const auto& share) {
         return impossible(*properties::property_of(share.first),
-                          fmt::format("a share of runs that judge {}", share.first));
+                          fmt::format("a share of runs that exercise {}", share.first));
     });
 }
 

@@ -77,8 +77,11 @@ std::string scenario_table(const Batch& batch, const Printing& how, bool all) {
     if (!all && std::none_of(batch.tallies.begin(), batch.tallies.end(),
                              [&](const Tally& tally) { return stands_out(batch, tally); }))
         return "";
+    std::size_t inconclusive = 0;
     for (const Tally& tally : batch.tallies) {
         if (!all && !stands_out(batch, tally)) continue;
+        // The line `scenarios` counts them all.
+        if (!all && tally.failed() == 0 && ++inconclusive > scenarios_shown / 2) continue;
         std::uint64_t faults = 0;
         for (const auto& [kind, fault] : tally.faults()) faults += fault.started;
         const auto reached = tally.marks_reached();
@@ -356,7 +359,13 @@ std::string batch_text(const Batch& batch, const Printing& how, const std::strin
         for (const auto& doubt : tally.doubts())
             doubts.push_back(fmt::format("{}: {}", tally.scenario(), doubt));
     for (const auto& doubt : batch_doubts(batch)) doubts.push_back("all scenarios: " + doubt);
-    for (const auto& doubt : doubts) out += how.paint(Tone::Bad, "INCONCLUSIVE  " + doubt) + "\n";
+    const std::size_t shown =
+        how.verbose ? doubts.size() : std::min(doubts.size(), scenarios_shown);
+    for (std::size_t i = 0; i < shown; ++i)
+        out += how.paint(Tone::Bad, "INCONCLUSIVE  " + doubts[i]) + "\n";
+    if (shown < doubts.size())
+        out += fmt::format("              and {} more reasons, which --verbose lists\n",
+                           doubts.size() - shown);
     out += end_line(batch, doubts.size(), how);
     for (const Tally& tally : batch.tallies)
         if (const std::string warning = warning_of(tally); !warning.empty())

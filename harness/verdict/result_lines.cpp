@@ -94,70 +94,112 @@ PropertyTally sum_of(std::span<const Tally> tallies, PropertyId id) {
     return sum;
 }
 
-enum class Showing : std::uint8_t { Nothing, Held, Failed };
+/// What the runs of some scenarios say about one promise.
+struct Showing {
+    std::vector<std::string> held_in;  ///< scenarios
+    bool failed = false;
+    bool has_excuses = false;
 
-/// `shown` runs could have broken the promise and did not. A violation of any of `parts` breaks it.
-Showing showing_of(const Tally& tally, std::uint64_t shown, std::span<const PropertyId> parts) {
-    bool on_purpose = false;
-    std::uint64_t excused = 0;
-    for (const PropertyId id : parts) {
-        excused += counts_of(tally, id).excused;
-        if (counts_of(tally, id).violated == 0) continue;
-        if (!tally.demands().expects(id)) return Showing::Failed;
-        on_purpose = true;
+    bool held() const { return !held_in.empty() && !failed; }
+};
+
+/// A violation of any of `parts` breaks the promise. `shown` counts the runs of a scenario that
+/// could have broken it.
+template <class Shown>
+Showing showing_of(std::span<const Tally> tallies, std::span<const PropertyId> parts, Shown shown) {
+    Showing all;
+    for (const Tally& tally : tallies) {
+        bool violated = false;
+        std::uint64_t excused = 0;
+        for (const PropertyId id : parts) {
+            excused += counts_of(tally, id).excused;
+            if (counts_of(tally, id).violated == 0) continue;
+            violated = true;
+            all.failed = all.failed || !tally.demands().expects(id);
+        }
+        // With fewer excused runs than that, some run had no violation at all.
+        if (violated || excused >= shown(tally)) continue;
+        all.held_in.push_back(tally.scenario());
+        all.has_excuses = all.has_excuses || excused > 0;
     }
-    // With fewer excused runs than `shown`, some run had no violation at all.
-    return !on_purpose && excused < shown ? Showing::Held : Showing::Nothing;
-}
-
-template <class Show>
-bool held_in(std::span<const Tally> tallies, Show show) {
-    const auto any = [&](Showing one) {
-        return std::ranges::any_of(tallies, [&](const Tally& tally) { return show(tally) == one; });
-    };
-    return any(Showing::Held) && !any(Showing::Failed);
+    return all;
 }
 
 /// Two clients may believe that they hold the lock, as long as the store lets only one of them act.
-bool exclusion_under_fencing(std::span<const Tally> tallies) {
+Showing exclusion_under_fencing(std::span<const Tally> tallies) {
     using enum PropertyId;
     static constexpr std::array parts{Lock1, Lock2, Grant1, Lin1, Act1, Fence1, Fence2};
-    const auto has_surprise = [](const Tally& tally) {
-        return counts_of(tally, Belief1).violated > 0 && !tally.demands().expects(Belief1);
-    };
-    if (std::ranges::any_of(tallies, has_surprise)) return false;
-    return held_in(tallies, [](const Tally& tally) {
-        const bool fenced = counts_of(tally, Fence1).judged > 0;
-        return showing_of(tally, fenced ? counts_of(tally, Fence2).shown : 0, parts);
+    Showing showing = showing_of(tallies, parts, [](const Tally& tally) {
+        return counts_of(tally, Fence1).judged > 0 ? counts_of(tally, Fence2).shown : 0;
     });
+    for (const Tally& tally : tallies)
+        if (counts_of(tally, Belief1).violated > 0 && !tally.demands().expects(Belief1))
+            showing.failed = true;
+    return showing;
 }
 
-bool exclusion_of_beliefs(std::span<const Tally> tallies) {
+Showing exclusion_of_beliefs(std::span<const Tally> tallies) {
     using enum PropertyId;
     static constexpr std::array parts{Belief1, Lock1, Grant1, Lin1, Act1, Fence1, Fence2};
-    return held_in(tallies, [](const Tally& tally) {
-        return showing_of(tally, counts_of(tally, Belief1).shown, parts);
-    });
+    return showing_of(tallies, parts,
+                      [](const Tally& tally) { return counts_of(tally, Belief1).shown; });
 }
 
-bool property_held(std::span<const Tally> tallies, PropertyId id) {
-    return held_in(tallies, [id](const Tally& tally) {
-        return showing_of(tally, counts_of(tally, id).shown, std::span(&id, 1));
-    });
+Showing showing_of(std::span<const Tally> tallies, PropertyId id) {
+    return showing_of(tallies, std::span(&id, 1),
+                      [id](const Tally& tally) { return counts_of(tally, id).shown; });
 }
 
-/// The main promises besides mutual exclusion and no lost grant, then those that scenarios demand.
-std::vector<std::string> further_promises(std::span<const Tally> tallies) {
-    std::vector<std::string> all;
-    for (const PropertyId id : main_promise_ids())
-        if (id != PropertyId::Belief1 && id != PropertyId::Grant1 && property_held(tallies, id))
-            add_once(all, std::string(promise_words(id)));
-    if (tallies.size() > 1) return all;
-    for (const Tally& tally : tallies)
-        for (const PropertyId id : tally.demands().held)
-            if (std::ranges::count(main_promise_ids(), id) == 0 && property_held(tallies, id))
-                add_once(all, fmt::format("{} ({})", promise_words(id), properties::code_of(id)));
-    return all;
+/// Names the scenarios that showed the promise, unless all did.
+std::string with_place(const std::string& promise, const Showing& showing, std::size_t scenarios) {
+    constexpr std::size_t named = 2;
+    const std::size_t held = showing.held_in.size();
+    if (held == scenarios) return promise;
+    return fmt::format("{} (in {})", promise,
+                       held > named ? fmt::format("{} of {} scenarios", held, scenarios)
+                                    : in_a_sentence(showing.held_in));
+}
+
+constexpr const char* with_excuses = ", except in excused runs";
+
+/// Names mutual exclusion and "no lost grant".
+std::string two_promises(std::span<const Tally> tallies) {
+    const Showing fenced = exclusion_under_fencing(tallies);
+    const std::array promises{fenced.held()
+                                  ? std::pair("mutual exclusion under fencing", fenced)
+                                  : std::pair("mutual exclusion (never two holders at once)",
+                                              exclusion_of_beliefs(tallies)),
+                              std::pair("no lost grant", showing_of(tallies, PropertyId::Grant1))};
+    std::vector<std::string> parts;
+    bool has_excuses = false;
+    for (const auto& [words, showing] : promises) {
+        if (!showing.held()) continue;
+        parts.push_back(with_place(words, showing, tallies.size()));
+        has_excuses = has_excuses || showing.has_excuses;
+    }
+    return joined(parts, ", and ") + (has_excuses ? with_excuses : "");
+}
+
+/// Names the other main promises, and those that a single scenario demands.
+std::string further_promises(std::span<const Tally> tallies) {
+    std::vector<PropertyId> ids = main_promise_ids();
+    const std::size_t main = ids.size();
+    if (tallies.size() == 1)
+        for (const PropertyId id : tallies.front().demands().held)
+            if (std::ranges::count(ids, id) == 0) ids.push_back(id);
+    std::vector<std::string> parts;
+    bool has_excuses = false;
+    for (std::size_t i = 0; i < ids.size(); ++i) {
+        const Showing showing = showing_of(tallies, ids[i]);
+        if (ids[i] == PropertyId::Belief1 || ids[i] == PropertyId::Grant1 || !showing.held())
+            continue;
+        parts.emplace_back(promise_words(ids[i]));
+        if (i >= main) parts.back() += fmt::format(" ({})", properties::code_of(ids[i]));
+        has_excuses = has_excuses || showing.has_excuses;
+    }
+    if (parts.empty()) return "";
+    return (tallies.size() > 1 ? "in some scenarios: " : "") + joined(parts) +
+           (has_excuses ? with_excuses : "");
 }
 
 std::string property_counts(std::span<const Tally> tallies) {
@@ -166,10 +208,8 @@ std::string property_counts(std::span<const Tally> tallies) {
     for (const PropertyId id : properties::all_properties()) {
         const PropertyTally sum = sum_of(tallies, id);
         if (sum.judged + sum.violated + sum.excused == 0) ++not_exercised;
-        const auto show = [id](const Tally& tally) {
-            return showing_of(tally, counts_of(tally, id).judged, std::span(&id, 1));
-        };
-        if (held_in(tallies, show)) ++held;
+        const auto conclusive = [id](const Tally& tally) { return counts_of(tally, id).judged; };
+        if (showing_of(tallies, std::span(&id, 1), conclusive).held()) ++held;
     }
     return count_of(held, "property", "properties") +
            (not_exercised == 0 ? "" : fmt::format("; {} not exercised", not_exercised));
@@ -212,6 +252,14 @@ std::string subject_text(std::span<const scenario::Scenario> scenarios) {
     return in_a_sentence(parts);
 }
 
+std::vector<scenario::Scenario> those_that_ran(std::span<const scenario::Scenario> scenarios,
+                                               std::span<const Tally> tallies) {
+    std::vector<scenario::Scenario> ran;
+    for (std::size_t i = 0; i < std::min(scenarios.size(), tallies.size()); ++i)
+        if (tallies[i].runs() > 0) ran.push_back(scenarios[i]);
+    return ran;
+}
+
 ResultLine faults_line(std::span<const Tally> tallies) {
     std::array<std::uint64_t, fault_words.size()> counts{};
     for (const Tally& tally : tallies)
@@ -221,25 +269,21 @@ ResultLine faults_line(std::span<const Tally> tallies) {
     for (std::size_t i = 0; i < counts.size(); ++i)
         if (counts.at(i) > 0)
             parts.push_back(count_of(counts.at(i), fault_words.at(i).one, fault_words.at(i).many));
+    const auto is_adversary = [](const Tally& tally) {
+        return tally.runs() > 0 && tally.scenario().starts_with("adversary-");
+    };
+    if (std::ranges::any_of(tallies, is_adversary)) parts.emplace_back("the adversary's moves");
     return {"faults", parts.empty() ? "none" : joined(parts)};
 }
 
 std::vector<ResultLine> held_lines(std::span<const Tally> tallies) {
-    std::vector<std::string> first;
-    const bool fenced = exclusion_under_fencing(tallies);
-    if (fenced)
-        first.emplace_back("mutual exclusion under fencing");
-    else if (exclusion_of_beliefs(tallies))
-        first.emplace_back("mutual exclusion (never two holders at once)");
-    if (property_held(tallies, PropertyId::Grant1)) first.emplace_back("no lost grant");
-
     std::vector<ResultLine> lines;
-    if (!first.empty()) lines.push_back({"held", joined(first, ", and "), Tone::Good});
-    if (const auto further = further_promises(tallies); !further.empty())
-        lines.push_back({lines.empty() ? "held" : "", joined(further), Tone::Good});
+    for (std::string text : {two_promises(tallies), further_promises(tallies)})
+        if (!text.empty())
+            lines.push_back({lines.empty() ? "held" : "", std::move(text), Tone::Good});
     lines.push_back({lines.empty() ? "held" : "",
                      (lines.empty() ? "" : "in all, ") + property_counts(tallies), Tone::Good});
-    if (fenced && !property_held(tallies, PropertyId::Fence1))
+    if (exclusion_under_fencing(tallies).held() && !showing_of(tallies, PropertyId::Fence1).held())
         lines.push_back({"note", "no write came too late, so fencing had none to refuse"});
     return lines;
 }
@@ -248,6 +292,7 @@ ResultLine excused_line(std::span<const Tally> tallies) {
     constexpr std::size_t named = 3;
     std::vector<std::string> parts;
     std::vector<std::string> others;
+    std::ptrdiff_t of_exclusion = 0;  // these come first among the others
     std::vector<std::string> reasons;
     for (const PropertyId id : properties::all_properties()) {
         const PropertyTally sum = sum_of(tallies, id);
@@ -258,14 +303,16 @@ ResultLine excused_line(std::span<const Tally> tallies) {
             parts.push_back("lost grant in " + runs);
         else if (id == PropertyId::Belief1 || id == PropertyId::Fence2)
             parts.push_back(fmt::format("{} in {}", failure_name(id), runs));
+        else if (id == PropertyId::Lock1 || id == PropertyId::Lock2 || id == PropertyId::Fence1)
+            others.emplace(others.begin() + of_exclusion++, properties::code_of(id));
         else
             others.emplace_back(properties::code_of(id));
     }
-    if (others.size() > named)
-        parts.push_back(fmt::format("violations of {} {}properties", others.size(),
-                                    parts.empty() ? "" : "more "));
-    else if (!others.empty())
-        parts.push_back("violations of " + in_a_sentence(others));
+    if (const std::size_t all = others.size(); all > named + 1) {
+        others.resize(named);
+        others.push_back(fmt::format("{} more", all - named));
+    }
+    if (!others.empty()) parts.push_back("violations of " + in_a_sentence(others));
     if (parts.empty()) return {};
     return {"excused",
             fmt::format("{}, but only after {}", joined(parts), in_a_sentence(reasons, "or")),
@@ -275,15 +322,20 @@ ResultLine excused_line(std::span<const Tally> tallies) {
 ResultLine intended_line(std::span<const Tally> tallies) {
     constexpr std::size_t named = 3;
     std::vector<std::string> scenarios;
-    for (const Tally& tally : tallies)
-        if (tally.intended_runs() > 0) scenarios.push_back(tally.scenario());
+    std::vector<std::string> harms;
+    for (const Tally& tally : tallies) {
+        if (tally.intended_runs() == 0) continue;
+        scenarios.push_back(tally.scenario());
+        for (const PropertyId id : tally.demands().violated)
+            if (counts_of(tally, id).violated > 0) add_once(harms, failure_name(id));
+    }
     if (scenarios.empty()) return {};
-    const std::string where = scenarios.size() > named
-                                  ? fmt::format("{} scenarios", scenarios.size())
-                                  : in_a_sentence(scenarios);
+    if (harms.size() > named) harms = {harms.front(), "more"};
     return {"violated",
-            fmt::format("on purpose in {}{}", where,
-                        scenarios.size() < tallies.size() ? "; `held` is about the others" : ""),
+            fmt::format("on purpose in {}: {}",
+                        scenarios.size() > named ? fmt::format("{} scenarios", scenarios.size())
+                                                 : in_a_sentence(scenarios),
+                        in_a_sentence(harms)),
             Tone::Warn};
 }
 

@@ -20,11 +20,15 @@ struct ResultLine {
 /// Names the code that the scenarios test: "Lockstep's own lock service", "your worker payments".
 std::string subject_text(std::span<const scenario::Scenario> scenarios);
 
+/// `tallies` has one tally for each scenario.
+std::vector<scenario::Scenario> those_that_ran(std::span<const scenario::Scenario> scenarios,
+                                               std::span<const Tally> tallies);
+
 /// Counts the faults that happened: "3 pauses, 1 crash".
 ResultLine faults_line(std::span<const Tally> tallies);
 
 /// Names the promises that held, and counts the properties that were not exercised. A promise needs
-/// a run in which it could have broken. Scenarios that break it on purpose do not count.
+/// a run in which it could have broken. If only some scenarios have shown it, the line says so.
 std::vector<ResultLine> held_lines(std::span<const Tally> tallies);
 
 /// Names the violations that are no failures, because a fault had broken an assumption. The text is

@@ -55,6 +55,23 @@ TEST_CASE("screen: a green gate says what it tested, and what weakens that") {
     CHECK_FALSE(says(unfenced, "mutual exclusion"));
 }
 
+TEST_CASE("screen: a promise of one service is not credited to another") {
+    const Folder folder;
+    const Answer answer = folder.lockstep_says("explore calm redis-calm --seeds 2 --out r");
+    CHECK(says(answer, "Lockstep's own lock service and a model of redis"));
+    CHECK(says(answer, "mutual exclusion under fencing (in calm)"));
+
+    folder.write("mine.toml", "service = 'redis'\n");
+    folder.lockstep_says("explore mine.toml --seeds 1 --out m");
+    CHECK(says(folder.lockstep_says("merge m"), "a model of redis"));
+    folder.write("mine.toml", "service = 'raft'\n");
+    CHECK_FALSE(says(folder.lockstep_says("merge m"), "own lock service"));
+}
+
+TEST_CASE("screen: compare needs no service") {
+    CHECK(lockstep_says("compare --faults paused-holder --seeds 1").code == 0);
+}
+
 TEST_CASE("screen: a help begins with examples, and then the options that they use") {
     for (const std::string command : {"gate", "run", "explore", "lease", "live", "check"}) {
         const std::string help = lockstep_says(command + " --help").out;

@@ -96,7 +96,7 @@ TEST_CASE("judge: what --set makes impossible is not required, and the demands s
 
     const Demands unhealed = demands("zone-loss", {"run.budget=unlimited"});
     REQUIRE(unhealed.not_required.size() == 1);
-    CHECK(unhealed.not_required[0].starts_with("a share of runs that judge LIVE-1"));
+    CHECK(unhealed.not_required[0].starts_with("a share of runs that exercise LIVE-1"));
     CHECK(unhealed.minimum_share.size() == 1);
 }
 

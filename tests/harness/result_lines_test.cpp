@@ -72,6 +72,11 @@ TEST_CASE("results: excused runs are named, and cannot be all the evidence") {
     const std::vector two_believe{tally_of({contended(), excusing(Belief1)})};
     CHECK(names(two_believe, fenced));
     CHECK(harness::excused_line(two_believe).text.starts_with("two holders at once in 1 run"));
+    CHECK_FALSE(names(two_believe, "except"));
+    CHECK(
+        names({tally_of({contended(), contended(), excusing(Fence2)})}, "except in excused runs"));
+    CHECK(names({tally_of({contended()}), tally_of({excusing(Lock1)})},
+                std::string(fenced) + " (in s)"));
     CHECK_FALSE(names({tally_of({excusing(Lock1)})}, "exclusion"));
     CHECK_FALSE(names({tally_of({excusing(Lock1), excusing(Grant1)})}, "exclusion"));
 }
@@ -80,8 +85,8 @@ TEST_CASE("results: a scenario that loses updates on purpose shows no mutual exc
     const Tally lossy = tally_of({contended(), violating(Fence2)}, {Fence2});
     CHECK_FALSE(names({lossy}, "exclusion"));
     const std::vector both{lossy, tally_of({contended()})};
-    CHECK(names(both, fenced));
-    CHECK(harness::intended_line(both).text.starts_with("on purpose in s;"));
+    CHECK(names(both, std::string(fenced) + " (in s)"));
+    CHECK(harness::intended_line(both).text == "on purpose in s: lost update");
 }
 
 }  // namespace

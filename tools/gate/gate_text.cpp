@@ -64,11 +64,15 @@ std::string regressions_sentence(const GateReport& report) {
 /// Says what the runs tested and what held. A gate that has failed vouches for nothing.
 std::string result_lines(const GateReport& report, std::size_t width) {
     const std::vector<Tally>& tallies = report.all.tallies;
+    const std::size_t ran =
+        tallies.size() - static_cast<std::size_t>(std::ranges::count(tallies, 0U, &Tally::runs));
+    const std::string where = tallies.size() == 1
+                                  ? "the scenario " + tallies.front().scenario()
+                                  : fmt::format("{} scenario{}", ran, ran == 1 ? "" : "s");
     std::vector<ResultLine> lines{
-        {"tested", fmt::format("{}{}{}", report.subject, report.subject.empty() ? "" : ", in ",
-                               tallies.size() == 1 ? "the scenario " + tallies.front().scenario()
-                                                   : grouped(tallies.size()) + " scenarios")}};
-    if (exit_code(report) != ExitCode::Violated && totals(report.all).runs > 0) {
+        {"tested",
+         ran == 0 ? "nothing" : report.subject + (report.subject.empty() ? "" : ", in ") + where}};
+    if (exit_code(report) != ExitCode::Violated && ran > 0) {
         lines.push_back(faults_line(tallies));
         std::ranges::move(held_lines(tallies), std::back_inserter(lines));
         lines.push_back(intended_line(tallies));

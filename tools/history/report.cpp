@@ -134,7 +134,8 @@ std::string not_exercised_text(const HistoryReport& report, const Paint& paint) 
     return out;
 }
 
-/// Names the two main promises, if the history shows them and nothing speaks against it.
+/// Names the two main promises, if the history shows them and nothing speaks against it. A history
+/// does not tell whether the store checks tokens.
 std::string promises_text(const HistoryReport& report) {
     using enum properties::PropertyId;
     const auto is_clean = [](const Finding& finding) {
@@ -150,8 +151,7 @@ std::string promises_text(const HistoryReport& report) {
         });
     };
     if (!held(Lock1) || !held(Belief1)) return "";
-    return fmt::format("mutual exclusion{}{}", held(Lock2) && held(Fence1) ? " under fencing" : "",
-                       held(Grant1) ? ", and no lost grant" : "");
+    return held(Grant1) ? "mutual exclusion, and no lost grant" : "mutual exclusion";
 }
 
 std::string evidence_json(const HistoryReport& report, const Evidence& evidence) {

@@ -1,8 +1,6 @@
 #include "tools/gate/command/batch_files.hpp"
 
 #include "core/base/format.hpp"
-#include "harness/catalogue.hpp"
-#include "harness/explore/explore_store.hpp"
 #include "harness/report/export_json.hpp"
 #include "harness/services.hpp"
 #include "harness/verdict/result_lines.hpp"
@@ -15,20 +13,6 @@
 #include <utility>
 
 namespace lockstep::cli {
-namespace {
-
-/// Stored results name only their scenarios. Returns "" if one of these is no longer there.
-std::string subject_of(const harness::Batch& batch) {
-    std::vector<scenario::Scenario> scenarios;
-    for (const harness::Repeat& repeat : batch.repeats) {
-        auto loaded = harness::load_scenario(repeat.scenario, repeat.sets);
-        if (!loaded) return "";
-        scenarios.push_back(std::move(loaded).value());
-    }
-    return harness::subject_text(scenarios);
-}
-
-}  // namespace
 
 BatchFiles::BatchFiles(OutputFile json, OutputFile junit, OutputFile rates)
     : json_(std::move(json)), junit_(std::move(junit)), rates_(std::move(rates)) {}
@@ -51,6 +35,11 @@ Result<BatchFiles> BatchFiles::open(const std::string& json, const std::string& 
                       std::move(rates_file).value());
 }
 
+void BatchFiles::name_subject(const harness::Batch& batch,
+                              const std::vector<scenario::Scenario>& scenarios) {
+    subject_ = harness::subject_text(harness::those_that_ran(scenarios, batch.tallies));
+}
+
 ExitCode BatchFiles::write(const harness::Batch& batch, const std::string& build, bool verbose,
                            std::uint32_t plan_epoch) {
     const bool wants_table =
@@ -67,9 +56,8 @@ ExitCode BatchFiles::write(const harness::Batch& batch, const std::string& build
             whole = false;
         }
     if (wants_table)
-        fmt::print("{}",
-                   harness::batch_text(batch, harness::printing_for(STDOUT_FILENO, verbose),
-                                       build == harness::build_id() ? subject_of(batch) : ""));
+        fmt::print("{}", harness::batch_text(batch, harness::printing_for(STDOUT_FILENO, verbose),
+                                             subject_));
     return !whole && code == ExitCode::AsExpected ? ExitCode::Undecided : code;
 }
 

@@ -3,6 +3,7 @@
 #include "core/base/result.hpp"
 #include "harness/report/batch.hpp"
 #include "scenarios/resolve.hpp"
+#include "scenarios/scenario.hpp"
 #include "tools/cli/output.hpp"
 #include "tools/gate/command/commands.hpp"
 
@@ -20,7 +21,12 @@ public:
     ExitCode write(const harness::Batch& batch, const std::string& build, bool verbose,
                    std::uint32_t plan_epoch = scenario::plan_epoch);
 
+    /// Lets write() say which code these scenarios tested.
+    void name_subject(const harness::Batch& batch,
+                      const std::vector<scenario::Scenario>& scenarios);
+
 private:
+    std::string subject_;
     BatchFiles(OutputFile json, OutputFile junit, OutputFile rates);
     OutputFile json_;
     OutputFile junit_;

@@ -181,6 +181,7 @@ ExitCode explore(const ExploreArguments& arguments) {
     progress.finish();
     say_trouble(plan.store, arguments, said);
 
+    files.value().name_subject(batch, scenarios);
     const ExitCode code = files.value().write(batch, harness::build_id(), arguments.verbose);
     const bool quiet = arguments.json == "-" || arguments.junit == "-";
     if (!quiet && !arguments.no_shrink && !batch.exploration.interrupted) {

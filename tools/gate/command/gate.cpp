@@ -306,12 +306,14 @@ ExitCode gate(const GateArguments& arguments) {
     if (!ran) return bad_input(ran.error());
     harness::GateReport& report = ran.value();
     report.regressions_note = in.regressions_note;
-    report.subject = harness::subject_text(in.plan.scenarios);
+    const auto tested = harness::those_that_ran(in.plan.scenarios, report.all.tallies);
+    report.subject = harness::subject_text(tested);
     const auto is_users = [](const scenario::Scenario& scenario) {
         return !scenario.workload.worker.empty() ||
                harness::find_service(scenario.service)->built_in_as.empty();
     };
-    if (std::ranges::none_of(in.plan.scenarios, is_users)) report.subject += " (not your code)";
+    if (!tested.empty() && std::ranges::none_of(tested, is_users))
+        report.subject += " (not your code)";
     report.interrupted = report.interrupted || harness::StopSignals::caught();
     // Remove expired entries. Otherwise an expired failure could be hidden behind a known one in
     // the same run.

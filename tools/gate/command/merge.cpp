@@ -1,6 +1,8 @@
 #include "tools/gate/merge.hpp"
 
 #include "core/base/format.hpp"
+#include "harness/catalogue.hpp"
+#include "harness/explore/explore_store.hpp"
 #include "support/text/text.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/gate/command/batch_files.hpp"
@@ -9,6 +11,26 @@
 #include <cstdio>
 
 namespace lockstep::cli {
+
+namespace {
+
+/// Stored results only name their scenarios. Returns none if one of them has changed since.
+std::vector<scenario::Scenario> scenarios_of(const harness::Merged& merged) {
+    const auto& hashes = merged.identity.scenarios;
+    if (merged.identity.build != harness::build_id() ||
+        hashes.size() != merged.batch.repeats.size())
+        return {};
+    std::vector<scenario::Scenario> all;
+    for (const harness::Repeat& repeat : merged.batch.repeats) {
+        auto loaded = harness::load_scenario(repeat.scenario, repeat.sets);
+        if (!loaded || harness::content_hash(loaded.value()) != hashes[all.size()].second)
+            return {};
+        all.push_back(std::move(loaded).value());
+    }
+    return all;
+}
+
+}  // namespace
 
 ExitCode merge(const MergeArguments& arguments) {
     const auto merged = harness::merge(arguments.directories, {arguments.partial, arguments.out});
@@ -22,6 +44,7 @@ ExitCode merge(const MergeArguments& arguments) {
         fmt::print(stderr, "merge: {} of {} runs are missing, so their results are unknown\n",
                    harness::grouped(merged.value().missing),
                    harness::grouped(batch.exploration.total));
+    files.value().name_subject(batch, scenarios_of(merged.value()));
     return files.value().write(batch, merged.value().identity.build, arguments.verbose,
                                merged.value().identity.plan_epoch);
 }
