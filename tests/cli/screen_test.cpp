@@ -61,7 +61,7 @@ TEST_CASE("screen: a promise of one service is not credited to another") {
     CHECK(says(answer, "Lockstep's own lock service and a model of redis"));
     CHECK(says(answer, "mutual exclusion under fencing (in calm)"));
 
-    folder.write("mine.toml", "service = 'redis'\n");
+    folder.write("mine.toml", folder.lockstep_says("show redis-calm").out);
     folder.lockstep_says("explore mine.toml --seeds 1 --out m");
     CHECK(says(folder.lockstep_says("merge m"), "a model of redis"));
     folder.write("mine.toml", "service = 'raft'\n");
