@@ -174,6 +174,8 @@ void Network::send_datagram(Link& link, std::uint32_t slot, std::uint64_t luck) 
 /// Returns how long retransmissions delay a message. If they would take longer than the
 /// connection's timeout, nothing gets through any more.
 [[gnu::noinline]] Duration Network::retransmissions(Link& link, std::uint64_t luck) {
+    // Few messages are lost, and a generator that draws only once is cheaper to set up.
+    if (!link.starved && !Prng(spread(luck)).chance(link.loss_ppm)) return {};
     Duration takes;
     Duration again = first_retransmission;
     Prng retries(spread(luck));

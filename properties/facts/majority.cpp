@@ -144,7 +144,9 @@ bool Majority::in_touch(sim::ProcessId server, events::ServerSet voters) {
         const Trouble* outward = links_.find({server, other});
         const bool old_questions = outward != nullptr && trouble == nullptr &&
                                    (outward->slow || outward->receiver_returned);
-        const bool answers = !nodes_[other].stopped() && (old_questions || !cut(server, other));
+        const bool is_cut =
+            (trouble != nullptr && trouble->cut) || (outward != nullptr && outward->cut);
+        const bool answers = !nodes_[other].stopped() && (old_questions || !is_cut);
         if (old_answers || answers) heard |= only(other);
     }
     const Set all = set_of(voters);
