@@ -118,11 +118,16 @@ TEST_CASE("crash: a run that is too long for a log still gets its story", "[long
 TEST_CASE("crash: regressions cannot damage the processes of later runs", "[long]") {
     const Bench bench;
     std::filesystem::create_directory(bench.path() + "/kept");
-    REQUIRE(bench.crashing("CRASH=entry", "shrink s.toml --for 1ms --out kept/a.toml").code == 0);
-    // As if a build before the fix had written both files.
-    std::string repro = bench.read("kept/a.toml");
-    const std::string key = "\nbuild = \"";
-    repro.replace(repro.find(key) + key.size(), 16, 16, '0');
+    REQUIRE(bench.crashing("CRASH=entry", "shrink s.toml --for 1ms --out a.toml").code == 0);
+    const auto as_of_another_build = [&](const std::string& file) {
+        std::string repro = bench.read(file);
+        const std::string key = "\nbuild = \"";
+        return repro.replace(repro.find(key) + key.size(), 16, 16, '0');
+    };
+    // With the digest of the repaired run, the gate makes only one run of each regression.
+    bench.write("a.toml", as_of_another_build("a.toml"));
+    REQUIRE(bench.crashing("", "accept a.toml --to kept").code == 0);
+    const std::string repro = as_of_another_build("kept/a.toml");
     for (const char* name : {"kept/a.toml", "kept/b.toml"}) bench.write(name, repro);
     const std::string gate = "gate s.toml --regressions kept --corpus 1 --seeds 0 --jobs 1";
     const Answer passes = bench.crashing("CRASH=entry CRASH_IN_RUN=2", gate);

@@ -47,7 +47,7 @@ TEST_CASE("gate: values that are set are those of its runs, and of the commands 
 
 TEST_CASE("gate: rates of the catalogue are not asked of scenarios that were changed", "[long]") {
     const Folder folder;
-    const std::string few = "--seeds 15 --corpus 15 --jobs 1 --no-shrink ";
+    const std::string few = "--seeds 15 --corpus 15 --jobs 1 --no-shrink --verbose";
     CHECK(says(folder.lockstep_says("gate chaos " + few), "(needs more runs)"));
     CHECK_FALSE(
         says(folder.lockstep_says("gate chaos --set run.slack=2s " + few), "(needs more runs)"));

@@ -3,6 +3,7 @@
 #include "harness/built_in.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/services.hpp"
+#include "harness/verdict/describe.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "scenarios/scenario_toml.hpp"
 #include "scenarios/services/lockstepd/lockstepd_service.hpp"
@@ -94,7 +95,8 @@ void keeps_the_plan(const Scenario& scenario, std::uint64_t seed) {
 /// True if the explanation has a step at the fault's start, or names the fault in its cause.
 bool tells(const harness::Explanation& why, const Outcome& outcome, const sim::FaultPlan& plan,
            std::uint32_t fault) {
-    if (why.cause.find(plan[fault].label()) != std::string::npos) return true;
+    if (why.cause.find(harness::Names(outcome, plan).fault_at(fault, {})) != std::string::npos)
+        return true;
     for (const harness::LoggedEvent& logged : outcome.log) {
         const auto* event = std::get_if<sim::WorldEvent>(&logged.what);
         const auto* started = event != nullptr ? std::get_if<sim::FaultStarted>(event) : nullptr;

@@ -74,7 +74,8 @@ class Mutex:
 
     def acquire(self):
         self.me = os.urandom(8).hex()
-        time.sleep(1.3 if "slow-start" in FLAWS else 0)  # no flaw: each acquire opens a session first
+        if "slow-start" in FLAWS:  # no flaw: each acquire opens a session first
+            time.sleep(1.3)
         if "named-by-pid" in FLAWS:  # takes its process ID for a name that nobody else has
             self.me = os.getpid()
         if "looks-then-takes" in FLAWS:

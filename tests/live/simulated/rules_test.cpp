@@ -231,7 +231,7 @@ TEST_CASE("rules: a grant that meets the end of a wait must not leave the lock t
     if (!can_run()) return;
     const std::string meets = "grant-meets-timeout";
     require_rows(on_redis("impatient drops-late-grant"), meets, "left-unused",
-                 {"ran out of time", "The same delay passes"});
+                 {"ran out of time", "The same delay does no harm"});
     require_rows(on_redis("impatient"), meets, "passed", {"met the end of a wait of 1 s"});
 }
 

@@ -94,7 +94,7 @@ constexpr auto fixed_advice = std::to_array<std::pair<Cause, const char*>>({
     {Cause::RenewalAtRelease,
      "A release between two renewals passes. So a renewal that is under way outlives the release."},
     {Cause::GrantAtTimeout,
-     "The same delay passes in the middle of a wait. So an acquire that runs out of time drops the "
+     "The same delay does no harm earlier in a wait. So an acquire that runs out of time drops the "
      "grant or the wake-up that is on its way."},
     {Cause::WallClock,
      "It passes with the right time. Never compare the wall clocks of two machines, and keep the "

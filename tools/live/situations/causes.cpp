@@ -31,15 +31,14 @@ bool is_within_lease(const Setup& setup, const Hold& hold, const Fault& fault, T
 /// True if the fault has put off another client's release into this hold, and before that time.
 bool has_delayed_release(const Trace& trace, const Setup& setup, const Fault& fault,
                          const Hold& hold, Time time) {
-    return fault.to < time &&
-           std::ranges::any_of(
-               trace.calls,
-               [&](const Call& call) {
-                   return call.verb == Verb::Release && call.client != hold.client &&
-                          fault.hits(call.client) && call.asked < time &&
-                          touches(fault, call.asked - setup.past_lease().ns, call.answered) &&
-                          std::max(call.asked, fault.to) > hold.granted - time_under_way.ns;
-               });
+    // A delayed request arrives while its fault still lasts.
+    return (fault.to < time || fault.kind == Fault::Kind::Delay) &&
+           std::ranges::any_of(trace.calls, [&](const Call& call) {
+               return call.verb == Verb::Release && call.client != hold.client &&
+                      fault.hits(call.client) && call.asked < time &&
+                      touches(fault, call.asked - setup.past_lease().ns, call.answered) &&
+                      std::max(call.asked, fault.to) > hold.granted - time_under_way.ns;
+           });
 }
 
 /// True if another acquire ran beside that of the hold, and succeeded just before it.
