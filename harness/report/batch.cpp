@@ -366,6 +366,11 @@ std::string batch_text(const Batch& batch, const Printing& how, const std::strin
     if (shown < doubts.size())
         out += fmt::format("              and {} more reasons, which --verbose lists\n",
                            doubts.size() - shown);
+    if (!doubts.empty() && std::ranges::any_of(batch.tallies, [](const Tally& tally) {
+            return tally.runs() < runs_for_a_share;
+        }))
+        out += fmt::format("              so few runs may miss this by chance: try --seeds {}\n",
+                           runs_for_a_share);
     out += end_line(batch, doubts.size(), how);
     for (const Tally& tally : batch.tallies)
         if (const std::string warning = warning_of(tally); !warning.empty())

@@ -25,7 +25,7 @@ std::vector<std::string> demands_without_runs(const Demands& demands) {
 std::string too_few_runs(const Batch& batch) {
     const auto idle = std::ranges::count(batch.tallies, 0U, &Tally::runs);
     if (idle > 0) return fmt::format("{} of {} scenarios had no run", idle, batch.tallies.size());
-    return "too few runs to notice if a fault or a check has become rare (--verbose lists them)";
+    return "too few runs to tell if each fault and check comes often enough (--verbose lists them)";
 }
 
 }  // namespace

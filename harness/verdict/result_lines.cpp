@@ -211,8 +211,10 @@ std::string property_counts(std::span<const Tally> tallies) {
         const auto conclusive = [id](const Tally& tally) { return counts_of(tally, id).judged; };
         if (showing_of(tallies, std::span(&id, 1), conclusive).held()) ++held;
     }
-    return count_of(held, "property", "properties") +
-           (not_exercised == 0 ? "" : fmt::format("; {} not exercised", not_exercised));
+    std::string text = fmt::format("{} of {} properties", held, properties::property_count);
+    if (not_exercised > 0)
+        text += fmt::format("; {} not exercised", count_of(not_exercised, "was", "were"));
+    return text;
 }
 
 /// Tallies know an assumption only by its need_text().
@@ -301,8 +303,10 @@ ResultLine excused_line(std::span<const Tally> tallies) {
         const std::string runs = count_of(sum.excused, "run", "runs");
         if (id == PropertyId::Grant1)
             parts.push_back("lost grant in " + runs);
-        else if (id == PropertyId::Belief1 || id == PropertyId::Fence2)
-            parts.push_back(fmt::format("{} in {}", failure_name(id), runs));
+        else if (id == PropertyId::Belief1)
+            parts.push_back("two clients believed they held the lock in " + runs);
+        else if (id == PropertyId::Fence2)
+            parts.push_back("lost update in " + runs);
         else if (id == PropertyId::Lock1 || id == PropertyId::Lock2 || id == PropertyId::Fence1)
             others.emplace(others.begin() + of_exclusion++, properties::code_of(id));
         else

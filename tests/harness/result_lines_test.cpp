@@ -71,7 +71,7 @@ TEST_CASE("results: mutual exclusion needs rivals, and fencing needs a store tha
 TEST_CASE("results: excused runs are named, and cannot be all the evidence") {
     const std::vector two_believe{tally_of({contended(), excusing(Belief1)})};
     CHECK(names(two_believe, fenced));
-    CHECK(harness::excused_line(two_believe).text.starts_with("two holders at once in 1 run"));
+    CHECK(harness::excused_line(two_believe).text.starts_with("two clients believed"));
     CHECK_FALSE(names(two_believe, "except"));
     CHECK(
         names({tally_of({contended(), contended(), excusing(Fence2)})}, "except in excused runs"));

@@ -199,10 +199,10 @@ std::string gate_result_text(const GateReport& report, const Printing& how) {
     if (how.verbose)
         out += stage_lines(report, width);
     else if (!unchecked_demands(report).empty())
-        out += summary_line(
-            "note",
-            "some rare faults and states were not demanded of these runs (--verbose lists them)",
-            width);
+        out += summary_line("note",
+                            "the gate did not insist that each rare fault and state occurred "
+                            "(--verbose lists them)",
+                            width);
     for (const std::string& line : failure_sentences(report))
         out += summary_line("failure", line, width);
     if (report.not_looked_at > 0)

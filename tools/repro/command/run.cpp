@@ -134,6 +134,9 @@ std::string last_line(ExitCode code, const harness::Demands& demands, const Outc
         return paint(Tone::Warn, harness::StopSignals::caught() ? "interrupted, without a verdict"
                                                                 : "without a verdict");
     const auto intended = harness::judge(demands, outcome).as_intended;
+    if (code == ExitCode::AsExpected && !harness::warning_of(outcome, demands).empty() &&
+        intended.empty())
+        return paint(Tone::Warn, "as expected, but see the warning");
     if (code == ExitCode::AsExpected)
         return paint(Tone::Good,
                      intended.empty() ? "as expected" : harness::reproduced_text(intended));
