@@ -43,7 +43,7 @@ const Json& best_of(const Advice& advice) {
 lease::SettingResult advised_result(const Advice& advice) {
     std::string command;
     const auto sweep = lease::read_sweep("report", advice.report.dump(), command).value();
-    return advice.keeps() ? *sweep.now : sweep.results.at(advice.report.at("chosen"));
+    return advice.keeps() && sweep.now ? *sweep.now : sweep.results.at(advice.report.at("chosen"));
 }
 
 double most_often_s(const Question& question) {

@@ -15,6 +15,7 @@ void add_merge(CommandLine& line);
 void add_confirm(CommandLine& line);
 void add_accept(CommandLine& line);
 
+// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): programs rely on this order
 struct GateArguments {
     std::vector<std::string> scenarios;  ///< empty: the whole catalogue
     bool pr = false;
