@@ -88,6 +88,8 @@ void check_gives_up_only_if_it_must(const Advice& advice, const Question& questi
     });
     for (const Stops& stops : question.stops) {
         if (survived(advice.advised(), stops) >= stops.longest_s) continue;
+        // A setting may miss a stop by so little that it nearly always survives it.
+        if (advised.expected && advised.expected->losses < stops.a_month / 100) continue;
         RC_TAG("gives up on a stop");
         const auto is_far_better = [&](const lease::Candidate& one) {
             const double survived_s =

@@ -73,6 +73,7 @@ private:
         const auto path = with["path"].as<std::string>(".");
         const auto name = with["name"].as<std::string>(with["pattern"].as<std::string>("*"));
         if (action.starts_with("actions/checkout@")) return "cp -r $ROOT/repo/. " + path;
+        if (action.starts_with("actions/cache@")) return ":";  // the first run finds none
         // An artifact has the contents of a folder, and loses the permission to execute.
         if (action.starts_with("actions/upload-artifact@"))
             return fmt::format(

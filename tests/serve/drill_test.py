@@ -108,7 +108,7 @@ exec {BUILD}/lockstepd "$@"
 
     def test_lockstepd_serves_a_wrapper(self):
         wrapper = f"{BUILD}/lockstepctl --server http://{{host}}:{{port}} lock --lease {{ttl}}s {{lock}} -- {{job}}"
-        self.assertIn("calm", self.live("--wrapper", wrapper, "--situation", "calm", "--ttl", "20s"))
+        self.assertIn("PASSED", self.live("--wrapper", wrapper, "--situation", "calm", "--ttl", "20s"))
 
 
 if __name__ == "__main__":
