@@ -72,7 +72,8 @@ void SteadyMajority::before_change(const Stamp& stamp) {
     last_change_ = stamp.at;
     vacancy_ends(stamp, false);
     if (leads_majority())
-        durable_.for_each_item([&](sim::ProcessId id, LogIndex) { judge_follower(stamp, id); });
+        progress_.for_each_item(
+            [&](sim::ProcessId id, const Progress&) { judge_follower(stamp, id); });
 }
 
 // AVAIL-2
@@ -197,45 +198,47 @@ void SteadyMajority::on(const Stamp& stamp, const events::LogDurable& e) {
         context_.ledger.checked(PropertyId::Avail4);
         judge_follower(stamp, stamp.process);
     }
-    durable_[stamp.process] = e.index;
-    stored_at_[stamp.process] = stamp.at;
+    Progress& progress = progress_[stamp.process];
+    progress.durable = e.index;
+    progress.stored_at = stamp.at;
     if (e.index < last_) return;
-    backlog_[stamp.process] = 0;
-    pieces_[stamp.process] = 0;
+    progress.backlog = 0;
+    progress.pieces = 0;
 }
 
 void SteadyMajority::on(const Stamp& stamp, const events::SnapshotPieceTaken&) {
-    stored_at_[stamp.process] = stamp.at;
-    ++pieces_[stamp.process];
+    progress_[stamp.process].stored_at = stamp.at;
+    ++progress_[stamp.process].pieces;
 }
 
 void SteadyMajority::on(const Stamp& stamp, const events::Truncated& e) {
-    LogIndex& durable = durable_[stamp.process];
+    LogIndex& durable = progress_[stamp.process].durable;
     durable = std::min(durable, e.from.prev());
 }
 
 void SteadyMajority::on(const Stamp& stamp, const events::SnapshotInstalled& e) {
     luck_.log_ends(stamp.process, e.term, e.index);
     if (leads_majority()) judge_follower(stamp, stamp.process);
-    stored_at_[stamp.process] = stamp.at;
-    durable_[stamp.process] = e.index;
+    progress_[stamp.process].stored_at = stamp.at;
+    progress_[stamp.process].durable = e.index;
 }
 
 void SteadyMajority::on(const Stamp& stamp, const events::Recovered& e) {
     luck_.log_ends(stamp.process, e.last_term, e.last_index);
-    if (e.last_index < durable_[stamp.process]) forgot_in_[stamp.process] = term_;
-    durable_[stamp.process] = e.last_index;
+    if (e.last_index < progress_[stamp.process].durable) forgot_in_[stamp.process] = term_;
+    progress_[stamp.process].durable = e.last_index;
 }
 
 void SteadyMajority::judge_follower(const Stamp& stamp, sim::ProcessId server) {
-    const LogIndex missing = durable_[server].next();
+    Progress& progress = progress_[server];
+    const LogIndex missing = progress.durable.next();
     if (missing > last_ || server == leader_ || !context_.majority.has(server)) return;
     // A leader owes nothing to a server that it has begun to remove.
     if (const auto members = context_.members.in_log_of(leader_))
         if (((members->voters.value | members->learners.value) & events::only(server).value) == 0)
             return;
     const Setup& setup = context_.setup;
-    std::uint64_t& backlog = backlog_[server];
+    std::uint64_t& backlog = progress.backlog;
     backlog = std::max(backlog, last_.value - missing.value);
     const sim::SimTime appended = std::max(context_.leadership.appended_at(missing), leads_since_);
     if (stamp.at - appended <= setup.election_timeout_max) return;
@@ -246,10 +249,10 @@ void SteadyMajority::judge_follower(const Stamp& stamp, sim::ProcessId server) {
     // A backlog may grow faster than time passes. So it excuses only a follower that advances.
     const auto entries = static_cast<std::int64_t>(backlog);
     const sim::SimTime next_step =
-        std::max(begun, later(stored_at_[server], timeout * timeouts_to_catch_up)) +
+        std::max(begun, later(progress.stored_at, timeout * timeouts_to_catch_up)) +
         setup.vote_time * 4 + setup.entry_bytes_time * entries;
     const sim::SimTime due =
-        std::min(begun + setup.entry_time * entries + setup.vote_time * pieces_[server], next_step);
+        std::min(begun + setup.entry_time * entries + setup.vote_time * progress.pieces, next_step);
     if (stamp.at <= due) return;
     context_.ledger.checked(PropertyId::Avail4);
     const auto evidence = [&] {

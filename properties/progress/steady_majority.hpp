@@ -106,16 +106,17 @@ private:
     };
     NodeMap<sim::ProcessId, Silence> silences_;
     LogIndex last_;  ///< the end of the leader's log; zero if this service reports no log
-    NodeMap<sim::ProcessId, LogIndex> durable_;  ///< the end of each server's log on its disk
+    struct Progress {
+        LogIndex durable;           ///< the end of the server's log on its disk
+        sim::SimTime stored_at;     ///< when it last stored entries
+        std::uint64_t backlog = 0;  ///< the most entries that it has lacked since it last had all
+        std::int64_t pieces = 0;  ///< of snapshots, that it has taken since it last had all entries
+    };
+    NodeMap<sim::ProcessId, Progress> progress_;
     NodeMap<sim::ProcessId, Term> forgot_in_;  ///< the last term in which each server lost entries
-    /// The most entries that each server has lacked since it last had all.
-    NodeMap<sim::ProcessId, std::uint64_t> backlog_;
-    NodeMap<sim::ProcessId, sim::SimTime> stored_at_;  ///< when each server last stored entries
     int elections_ = 0;
     Term transferred_in_;  ///< its leader has asked another server to take over, perhaps much later
-    /// The pieces of snapshots that each server has taken since it last had all entries.
-    NodeMap<sim::ProcessId, std::int64_t> pieces_;
-    Duration spent_;  ///< by all elections together, without what chance has cost
+    Duration spent_;       ///< by all elections together, without what chance has cost
 };
 
 }  // namespace lockstep::properties
