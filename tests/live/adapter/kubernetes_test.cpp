@@ -147,7 +147,7 @@ TEST_CASE("kubernetes: a lease outlives a restart, and a holder without a deadli
     const std::string options = "--ttl 15s --simulate --situation ";
     CHECK_THAT(
         row_of(lease_adapter(), options + "server-restarted", 0).at("text").get<std::string>(),
-        Catch::Contains("kept the lock"));
+        Catch::Contains("still held the lock"));
     CHECK(row_of(lease_adapter() + " trusting", options + "holder-cut-off", 1).at("result") ==
           "never-told");
 }
