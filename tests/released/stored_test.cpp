@@ -31,7 +31,7 @@ TEST_CASE("released: every kind of stored file opens") {
         files.expect("--config config.toml explore scenario.toml --no-shrink", 0, "\n2 runs");
         files.expect(gate + "failing.toml --known known.toml", 0, "known: ");
         files.expect(gate + "scenario.toml --regressions regressions", 0, "regressions");
-        files.expect("gate scenario.toml --rates rates --corpus 10 --seeds 10 -v", 0, "minimums");
+        files.expect("gate scenario.toml --rates rates --corpus 10 --seeds 10", 0, "minimums");
         files.expect("merge shards", 0, "\n4 runs");
         files.expect("lease --from lease.json", 0, "30/29.94/10");
         files.expect("check history-held.jsonl.gz", 0, "LOCK-1");

@@ -116,10 +116,14 @@ std::string stage_lines(const GateReport& report, std::size_t width) {
     out += summary_line("random search", search_sentence(report), width);
     if (const std::string shares = shares_sentence(report); !shares.empty())
         out += summary_line("services", shares, width);
+    return out;
+}
+
+std::string minimums_line(const GateReport& report, std::size_t width) {
     const auto met = std::ranges::count_if(report.minimums,
                                            [](const Minimum& m) { return m.least > 0 && m.met(); });
     const auto demanded = report.minimums.size() - not_demanded(report).size();
-    return out + summary_line("minimums", fmt::format("{} of {} met", met, demanded), width);
+    return summary_line("minimums", fmt::format("{} of {} met", met, demanded), width);
 }
 
 /// Says whether the failure blocks, and what known.toml and the baseline say about it.
@@ -196,9 +200,9 @@ std::string gate_result_text(const GateReport& report, const Printing& how) {
                              std::exchange(is_first, false) || how.verbose);
 
     out += "\n" + result_lines(report, width);
-    if (how.verbose)
-        out += stage_lines(report, width);
-    else if (!unchecked_demands(report).empty())
+    if (how.verbose) out += stage_lines(report, width);
+    out += minimums_line(report, width);
+    if (!how.verbose && !unchecked_demands(report).empty())
         out += summary_line("note",
                             "the gate did not insist that each rare fault and state occurred "
                             "(--verbose lists them)",

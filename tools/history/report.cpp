@@ -231,9 +231,8 @@ std::string report_text(const HistoryReport& report, const Paint& paint) {
     const std::string promises = promises_text(report);
     if (!promises.empty())
         out += "  " + paint(Tone::Good, fmt::format("{:<8}  {}", "held", promises)) + "\n";
-    out +=
-        "  " + paint(Tone::Good, fmt::format("{:<8}  {} propert{}", promises.empty() ? "held" : "",
-                                             held, held == 1 ? "y" : "ies"));
+    out += "  " + paint(Tone::Good,
+                        fmt::format("{:<8}  {} propert{}", "held", held, held == 1 ? "y" : "ies"));
     if (held > 0)
         out += fmt::format(" in {} check{}: {}", grouped(checks), checks == 1 ? "" : "s", codes);
     return out + "\n" + not_exercised_text(report, paint);
