@@ -36,8 +36,8 @@ std::string rate_field(std::string_view id, std::string_view label, double a_mon
         id, label, a_month);
 }
 
-/// Returns the first lines of the answer for this setting, one in each row of the text. The first
-/// row is the class of their box.
+/// Returns the CSS class of the answer's box, and then the first lines of the answer for this
+/// setting. Line feeds separate them.
 std::string head_text(const SettingResult& result, const Sweep& sweep, Conclusions conclusions,
                       bool loss_cost_stated) {
     conclusions.answer.prices.loss_cost_stated = loss_cost_stated;

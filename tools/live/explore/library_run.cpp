@@ -151,8 +151,8 @@ private:
             time_limit);
     }
 
-    /// True while a waiter is late for the unused lock, and no fault is in its way. If another
-    /// client took the lock now, its release would wake a waiter that has overslept.
+    /// True if the lock is free and a waiter should have taken it by now. No other client may take
+    /// it then, because its release would wake the waiter and hide that it has overslept.
     bool is_timing_hand_over() const {
         if (!episode_.aims_at_timers || holder()) return false;
         const Duration unused{now() - last_use()};
