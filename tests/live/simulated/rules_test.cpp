@@ -270,6 +270,13 @@ TEST_CASE("rules: a waiter that oversleeps does not make the lease look long", "
     CHECK(nlohmann::json::parse(folder.read("r.json")).at("lease_ns") < 2'500'000'000);
 }
 
+TEST_CASE("rules: the hand-over from a silent or terminated holder is timed", "[long]") {
+    if (!can_run()) return;
+    const std::string situations = "holder-paused,holder-cut-off,step-shut-down:hold-1";
+    require_rows(on_redis("listening oversleeps"), situations, "left-unused", {"client-b waited"});
+    require_rows(on_redis("listening"), situations, "passed");
+}
+
 TEST_CASE("rules: the advice for a lock that never expires guesses no cause") {
     if (!can_run()) return;
     const Answer answer = Folder().lockstep_says("live " + on_redis("mutex renews-in-seconds") +

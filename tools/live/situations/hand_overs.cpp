@@ -22,6 +22,7 @@ struct IdleLock {
     Duration waited;  ///< before that time
     Duration excuse;  ///< for which an entry that nobody uses may have been in the way
     bool follows_lost_release = false;
+    std::int64_t silences = 0;  ///< of other clients, which last until that grant
 };
 
 /// When the client of a hold was done with the lock.
@@ -31,8 +32,10 @@ struct Vacancy {
     bool is_released = false;  ///< otherwise its entry may stay until it expires
 };
 
-bool is_death(const Fault& fault) {
-    return fault.kind == Fault::Kind::Kill || fault.kind == Fault::Kind::KillWrapper;
+/// When the fault had ended its client's process, or `never`.
+Time death_by(const Fault& fault) {
+    const bool kills = fault.kind == Fault::Kind::Kill || fault.kind == Fault::Kind::KillWrapper;
+    return kills ? fault.from : fault.exited;
 }
 
 Vacancy vacancy_of(const Trace& trace, const Hold& hold) {
@@ -49,9 +52,9 @@ Vacancy vacancy_of(const Trace& trace, const Hold& hold) {
         vacancy.is_released = call.answer == Answer::Ok && hold.ending == Hold::Ending::Released;
     }
     for (const Fault& fault : trace.faults)
-        if (vacancy.since == never && fault.kind == Fault::Kind::Kill && fault.hits(hold.client) &&
-            fault.from > hold.ended)
-            vacancy.since = fault.from;
+        if (vacancy.since == never && fault.kind != Fault::Kind::KillWrapper &&
+            fault.hits(hold.client) && death_by(fault) > hold.ended)
+            vacancy.since = death_by(fault);
     return vacancy;
 }
 
@@ -75,7 +78,7 @@ public:
                 if (waiter.wanted >= next.granted || waiter.granted < next.granted) continue;
                 const std::optional<IdleLock> idle = idle_before(earlier, waiter, next);
                 if (idle) all_.push_back(*idle);
-                if (idle && &waiter == &next && idle->waited > Duration{} &&
+                if (idle && &waiter == &next && idle->waited > Duration{} && idle->silences == 0 &&
                     earlier.back().is_released)
                     spans.push_back(idle->span);
             }
@@ -121,15 +124,35 @@ public:
     }
 
 private:
+    /// True if the server has heard nothing from another client, from the start of this fault until
+    /// the grant. For a lease, that is the same as a death.
+    bool silences(const Fault& fault, const Hold& waiter, const Hold& next) const {
+        return setup_.expiry == Expiry::Lease &&
+               (fault.kind == Fault::Kind::Pause || fault.stops_requests) &&
+               !fault.hits(waiter.client) && !fault.hits(next.client) &&
+               fault.from <= next.granted && fault.to > next.granted;
+    }
+
+    /// Since when the waiter has waited for a lock that no earlier holder could use.
+    std::optional<Time> idle_since(const std::vector<Vacancy>& earlier, const Hold& waiter,
+                                   const Hold& next) const {
+        Time from = waiter.wanted;
+        for (const Vacancy& one : earlier) {
+            Time silent = never;
+            for (const Fault& fault : trace_.faults)
+                if (fault.hits(one.hold->client) && silences(fault, waiter, next))
+                    silent = std::max(fault.from, one.hold->granted);
+            if (std::min(one.hold->ended, silent) > next.granted) return std::nullopt;
+            from = std::max(from, std::min(one.since, silent));
+        }
+        return std::min(from, next.granted);
+    }
+
     std::optional<IdleLock> idle_before(const std::vector<Vacancy>& earlier, const Hold& waiter,
                                         const Hold& next) const {
-        if (earlier.empty()) return std::nullopt;
-        Time from = waiter.wanted;
-        for (const Vacancy& one : earlier) from = std::max(from, one.since);
-        from = std::min(from, next.granted);
-        if (std::ranges::any_of(earlier,
-                                [&](const Vacancy& one) { return one.hold->ended > next.granted; }))
-            return std::nullopt;
+        const std::optional<Time> since = idle_since(earlier, waiter, next);
+        if (earlier.empty() || !since) return std::nullopt;
+        Time from = *since;
         const Time recent = std::min(waiter.wanted, from - memory_.ns);
         const Vacancy& last = earlier.back();
         Time previous_grant = 0;
@@ -147,7 +170,12 @@ private:
             if (fault.is_of_server() && fault.to > recent - setup_.patience.ns &&
                 fault.to > std::min({from - memory_.ns, previous_grant, last.hold->granted}))
                 return std::nullopt;
-            const Time over = is_death(fault) ? fault.from : fault.to;
+            if (silences(fault, waiter, next)) {
+                ++idle.silences;
+                from = std::max(from, fault.from);
+                continue;
+            }
+            const Time over = std::min(death_by(fault), fault.to);
             if (over < recent) continue;
             if (over > next.granted) return std::nullopt;
             from = std::max(from, over);
@@ -158,13 +186,18 @@ private:
             const Duration back_off{fault.kind == Fault::Kind::Pause ? 0 : over - fault.from};
             idle.excuse = std::max(idle.excuse, leftover + back_off);
         }
+        bool is_abandoned = idle.silences > 0;
         for (const Vacancy& one : earlier) {
             const bool is_demanded = &one == &last && idle.follows_lost_release && setup_.max_idle;
             if (one.is_released || is_demanded || (one.since < recent && &one != &last)) continue;
-            // Some locks replace an abandoned entry only after one call has watched it for a lease.
-            if (waiter.has_time_limit) return std::nullopt;
-            idle.excuse = std::max(idle.excuse, leftover);
+            is_abandoned = true;
         }
+        // Some locks replace an abandoned entry only after one call has watched it for a lease.
+        if (is_abandoned && waiter.has_time_limit) return std::nullopt;
+        // Unlike a dead client, a silent one keeps its connection. So each may get the lock in
+        // turn.
+        idle.excuse += leftover * idle.silences;
+        if (is_abandoned) idle.excuse = std::max(idle.excuse, leftover);
         idle.span = {next.granted - from};
         idle.waited = {from - waiter.wanted};
         return idle;

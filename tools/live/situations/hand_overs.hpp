@@ -8,8 +8,8 @@
 #include <string>
 
 /// Times each grant of a trace for which a client has waited: after a release, a release that has
-/// failed, a loss, or the death of the holder. Only the patience limits a hand-over during a fault,
-/// or soon after a fault of a server.
+/// failed, a loss, or the death or silence of the holder. Only the patience limits a hand-over
+/// during any other fault, or soon after a fault of a server.
 namespace lockstep::adapter {
 
 struct TimedVerdict {

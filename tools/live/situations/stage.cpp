@@ -296,6 +296,7 @@ void Stage::kill_all(Client& client) {
 
 void Stage::shut_down(Client& client) {
     record(Fault::Kind::ShutDown, client, "gets SIGTERM");
+    const std::size_t fault = trace_.faults.size() - 1;
     client.stop_acquiring();
     client.terminate();
     heal();
@@ -304,6 +305,7 @@ void Stage::shut_down(Client& client) {
     };
     wait(has_ended, setup_.past_lease() + time_to_notice);
     if (!client.is_gone()) client.kill();
+    trace_.faults[fault].exited = now();
 }
 
 bool Stage::reset(Client& client) {

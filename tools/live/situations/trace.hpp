@@ -88,6 +88,7 @@ struct Fault {
     /// While it lasts, nothing that the client sends reaches a server.
     bool stops_requests = false;
     bool is_back_off = false;  ///< a Delay that TCP may add after a cut
+    Time exited = never;       ///< when the client was gone after a ShutDown, if that is known
 
     bool is_of_server() const { return kind >= Kind::Restart; }
     bool hits(std::size_t one) const { return is_of_server() || client == one; }
