@@ -152,7 +152,7 @@ TEST_CASE("seeds: exploring finds the usual mistakes, and its advice names them"
                                        {"mutex late-expiry", "no client believes"},
                                        {"mutex two-step-release", "Compare "}}) {
         const LockProject project;
-        // This lock first fails in seed 69, while its release is open. That has no known cause.
+        // This lock first fails in seed 69, with a loss and without two holders.
         const std::string from =
             std::string_view(lock).ends_with("release") ? "--first-seed 100 " : "";
         CHECK(project.explore(lock, from + "--seeds 200 --fail-fast --json a.json").code == 1);
@@ -160,6 +160,14 @@ TEST_CASE("seeds: exploring finds the usual mistakes, and its advice names them"
         CHECK(project.read("a.json").find(advice) != std::string::npos);
     }
     CHECK(LockProject().explore("deadline", "--seeds 20").code == 0);
+}
+
+TEST_CASE("seeds: a release without an answer counts as the cause of a loss", "[long]") {
+    if (!can_explore_redis()) return;
+    const Answer answer =
+        LockProject().explore("mutex two-step-release", "--first-seed 69 --seeds 1 --no-shrink");
+    CHECK(says(answer, "lost-without-need"));
+    CHECK(says(answer, "when another client was disturbed"));
 }
 
 TEST_CASE("seeds: a failure is shrunk, and replays twenty times", "[long]") {

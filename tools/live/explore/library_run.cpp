@@ -275,8 +275,8 @@ private:
         judge_grants();
         if (suspected_ != never) return;
         for (const Verdict& verdict :
-             {judge_durability(trace_, setup_), judge_losses(trace_, setup_),
-              judge_releases(trace_, setup_), judge_late_losses(trace_, setup_)})
+             {judge_durability(trace_, setup_), needless_loss(), judge_releases(trace_, setup_),
+              judge_late_losses(trace_, setup_)})
             if (is_failure(verdict.outcome)) fail(verdict, now());
         for (const TimedVerdict& one :
              {judge_recovery(trace_, setup_),
@@ -490,10 +490,22 @@ private:
         return judge_drawn_hand_overs(trace, setup_, episode_.clients);
     }
 
-    void conclude() {
+    Trace with_open_calls() const {
+        Trace trace = trace_;
         for (const Actor& actor : actors_)
             if (const auto& call = actor.client().open_call(); call && call->verb != Verb::Check)
-                trace_.calls.push_back(*call);
+                trace.calls.push_back(*call);
+        return trace;
+    }
+
+    /// The cause of a loss may be another client's release that has no answer yet.
+    Verdict needless_loss() const {
+        if (!is_failure(judge_losses(trace_, setup_).outcome)) return {};
+        return judge_losses(with_open_calls(), setup_);
+    }
+
+    void conclude() {
+        trace_ = with_open_calls();
         update_trace();
         assert_sound(trace_);
         Verdict& verdict = result_.verdict;
