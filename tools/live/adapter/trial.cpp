@@ -104,7 +104,10 @@ void judge(const Trial& trial, Stage& stage, TrialResult& result) {
     if (overlaps.outcome != Outcome::Passed) verdict.add(overlaps);
     if (verdict.outcome == Outcome::Passed) add_caveats(verdict, trace, setup, checked.text);
     result.needs_force = trace.needs_force && !around && !is_failure(verdict.outcome);
-    result.may_be_luck = verdict.outcome == Outcome::Passed && outstays_lease(trace, setup);
+    // A late waiter hides an overlap, so a slow hand-over may be luck, too.
+    result.may_be_luck =
+        (verdict.outcome == Outcome::Passed || verdict.outcome == Outcome::LeftUnused) &&
+        outstays_lease(trace, setup);
     result.has_tokens =
         std::ranges::any_of(trace.holds, [](const Hold& hold) { return hold.token.has_value(); });
     result.may_be_chance = may_come_from_stall(verdict.outcome, trace.stall, setup.ttl) ||

@@ -129,8 +129,10 @@ private:
     void add_of_client(const PlayedFault& played) {
         const std::size_t client = played.target.number;
         const sim::FaultKind kind = played.fault.kind;
-        if (kind == sim::FaultKind::CrashKill)
-            add(played.is_shut_down ? Fault::Kind::ShutDown : Fault::Kind::Kill, played, client);
+        if (played.is_shut_down)
+            add(Fault::Kind::ShutDown, played, client).exited = played.to;
+        else if (kind == sim::FaultKind::CrashKill)
+            add(Fault::Kind::Kill, played, client);
         if (kind == sim::FaultKind::ClockStep) add(Fault::Kind::ClockStep, played, client);
         if (kind == sim::FaultKind::ClockDrift && drifts_too_much(all_, played))
             add(Fault::Kind::Drift, played, client);

@@ -22,7 +22,7 @@ struct IdleLock {
     Duration waited;  ///< before that time
     Duration excuse;  ///< for which an entry that nobody uses may have been in the way
     bool follows_lost_release = false;
-    std::int64_t silences = 0;  ///< of other clients, which last until that grant
+    bool follows_silence = false;
 };
 
 /// When the client of a hold was done with the lock.
@@ -78,8 +78,8 @@ public:
                 if (waiter.wanted >= next.granted || waiter.granted < next.granted) continue;
                 const std::optional<IdleLock> idle = idle_before(earlier, waiter, next);
                 if (idle) all_.push_back(*idle);
-                if (idle && &waiter == &next && idle->waited > Duration{} && idle->silences == 0 &&
-                    earlier.back().is_released)
+                if (idle && &waiter == &next && idle->waited > Duration{} &&
+                    !idle->follows_silence && earlier.back().is_released)
                     spans.push_back(idle->span);
             }
             earlier.push_back(vacancy_of(trace, next));
@@ -124,13 +124,16 @@ public:
     }
 
 private:
-    /// True if the server has heard nothing from another client, from the start of this fault until
-    /// the grant. For a lease, that is the same as a death.
-    bool silences(const Fault& fault, const Hold& waiter, const Hold& next) const {
+    /// True if the fault struck before the holder was done, and the server has heard nothing from
+    /// it until the grant. For a lease, that is the same as a death. A silent waiter is not: queues
+    /// have their own timeouts, which the survey does not measure.
+    bool silences(const Fault& fault, const Vacancy& last, const Hold& waiter,
+                  const Hold& next) const {
         return setup_.expiry == Expiry::Lease &&
                (fault.kind == Fault::Kind::Pause || fault.stops_requests) &&
-               !fault.hits(waiter.client) && !fault.hits(next.client) &&
-               fault.from <= next.granted && fault.to > next.granted;
+               fault.hits(last.hold->client) && !fault.hits(waiter.client) &&
+               !fault.hits(next.client) && fault.from < std::min(last.since, next.granted) &&
+               fault.to > next.granted;
     }
 
     /// Since when the waiter has waited for a lock that no earlier holder could use.
@@ -140,7 +143,7 @@ private:
         for (const Vacancy& one : earlier) {
             Time silent = never;
             for (const Fault& fault : trace_.faults)
-                if (fault.hits(one.hold->client) && silences(fault, waiter, next))
+                if (silences(fault, one, waiter, next))
                     silent = std::max(fault.from, one.hold->granted);
             if (std::min(one.hold->ended, silent) > next.granted) return std::nullopt;
             from = std::max(from, std::min(one.since, silent));
@@ -170,9 +173,8 @@ private:
             if (fault.is_of_server() && fault.to > recent - setup_.patience.ns &&
                 fault.to > std::min({from - memory_.ns, previous_grant, last.hold->granted}))
                 return std::nullopt;
-            if (silences(fault, waiter, next)) {
-                ++idle.silences;
-                from = std::max(from, fault.from);
+            if (silences(fault, last, waiter, next)) {
+                idle.follows_silence = true;
                 continue;
             }
             const Time over = std::min(death_by(fault), fault.to);
@@ -183,10 +185,11 @@ private:
             idle.follows_lost_release = idle.follows_lost_release || is_lost_release;
             if (is_lost_release && setup_.max_idle) continue;
             // A client that could not connect may wait for as long again before its next attempt.
-            const Duration back_off{fault.kind == Fault::Kind::Pause ? 0 : over - fault.from};
+            const bool reconnects = fault.kind != Fault::Kind::Pause && death_by(fault) == never;
+            const Duration back_off{reconnects ? over - fault.from : 0};
             idle.excuse = std::max(idle.excuse, leftover + back_off);
         }
-        bool is_abandoned = idle.silences > 0;
+        bool is_abandoned = idle.follows_silence;
         for (const Vacancy& one : earlier) {
             const bool is_demanded = &one == &last && idle.follows_lost_release && setup_.max_idle;
             if (one.is_released || is_demanded || (one.since < recent && &one != &last)) continue;
@@ -194,9 +197,6 @@ private:
         }
         // Some locks replace an abandoned entry only after one call has watched it for a lease.
         if (is_abandoned && waiter.has_time_limit) return std::nullopt;
-        // Unlike a dead client, a silent one keeps its connection. So each may get the lock in
-        // turn.
-        idle.excuse += leftover * idle.silences;
         if (is_abandoned) idle.excuse = std::max(idle.excuse, leftover);
         idle.span = {next.granted - from};
         idle.waited = {from - waiter.wanted};
