@@ -73,8 +73,7 @@ std::vector<AnswerLine> system_notes(const Sweep& sweep, std::string_view comman
     if (system == &systems::kubernetes)
         notes.push_back(
             warning_line("If requests hang in an outage instead of failing, a shorter outage can "
-                         "cost the lease.",
-                         Rank::Basis));
+                         "cost the lease."));
     if (const std::string change = sweep.now ? server_change_for(sweep.now->setting) : "";
         !change.empty())
         notes.push_back(warning_line("Your current lease holds only with this: " + change));
