@@ -207,7 +207,7 @@ std::string property_counts(std::span<const Tally> tallies) {
     std::size_t not_exercised = 0;
     for (const PropertyId id : properties::all_properties()) {
         const PropertyTally sum = sum_of(tallies, id);
-        if (sum.judged + sum.violated + sum.excused == 0) ++not_exercised;
+        if (sum.held + sum.violated + sum.excused == 0) ++not_exercised;
         const auto conclusive = [id](const Tally& tally) { return counts_of(tally, id).judged; };
         if (showing_of(tallies, std::span(&id, 1), conclusive).held()) ++held;
     }
@@ -217,14 +217,30 @@ std::string property_counts(std::span<const Tally> tallies) {
     return text;
 }
 
+/// Names the properties that held only in runs in which a violation would have been excused.
+std::string unproven_text(std::span<const Tally> tallies) {
+    const auto is_unproven = [&](PropertyId id) {
+        const PropertyTally sum = sum_of(tallies, id);
+        return sum.held > 0 && sum.judged + sum.violated + sum.excused == 0;
+    };
+    const auto count = std::ranges::count_if(properties::all_properties(), is_unproven);
+    if (count == 0) return "";
+    const auto main = std::ranges::find_if(main_promise_ids(), [&](PropertyId id) {
+        return id != PropertyId::Belief1 && is_unproven(id);
+    });
+    return fmt::format(
+        "a broken assumption leaves {} unproven{}",
+        count_of(static_cast<std::uint64_t>(count), "more property", "more properties"),
+        main == main_promise_ids().end() ? ""
+                                         : fmt::format(", including \"{}\"", promise_words(*main)));
+}
+
 /// Tallies know an assumption only by its need_text().
 std::string what_broke(const std::string& need) {
     using enum sim::Assumption;
     for (const auto assumption : {DiskHonest, ClockRate, ClockRuns, MajorityLives})
-        if (need.starts_with(properties::to_string(assumption))) {
-            const std::string text = broken_text({assumption, sim::ProcessKind::Server});
-            return text.substr(0, text.rfind(" ("));
-        }
+        if (need.starts_with(properties::to_string(assumption)))
+            return broken_text({assumption, sim::ProcessKind::Server});
     return "a fault broke " + need;
 }
 
@@ -285,6 +301,8 @@ std::vector<ResultLine> held_lines(std::span<const Tally> tallies) {
             lines.push_back({lines.empty() ? "held" : "", std::move(text), Tone::Good});
     lines.push_back({lines.empty() ? "held" : "",
                      (lines.empty() ? "" : "in all, ") + property_counts(tallies), Tone::Good});
+    if (std::string text = unproven_text(tallies); !text.empty())
+        lines.push_back({"note", std::move(text)});
     if (exclusion_under_fencing(tallies).held() && !showing_of(tallies, PropertyId::Fence1).held())
         lines.push_back({"note", "no write came too late, so fencing had none to refuse"});
     return lines;

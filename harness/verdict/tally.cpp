@@ -173,18 +173,15 @@ std::string need_text(const properties::Need& need) {
 
 std::string broken_text(const properties::Need& need) {
     const std::string_view kind = properties::to_string(need.kind);
-    const auto say = [&](const char* what) {
-        return fmt::format("{} ({})", what, need_text(need));
-    };
     switch (need.assumption) {
         case sim::Assumption::DiskHonest:
-            return say("a disk lost or changed what it had stored");
+            return "a disk lost or changed what it had stored";
         case sim::Assumption::ClockRate:
-            return say("clocks ran outside the declared bound");
+            return "clocks ran outside the declared bound";
         case sim::Assumption::ClockRuns:
-            return say("a clock stopped");
+            return "a clock stopped";
         case sim::Assumption::MajorityLives:
-            return say("no majority of the servers was running");
+            return "no majority of the servers was running";
         default:
             return fmt::format("the assumption {} was broken for a {}", need_text(need), kind);
     }

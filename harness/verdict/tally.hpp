@@ -159,7 +159,7 @@ private:
 
 /// "clock-rate(server)"
 std::string need_text(const properties::Need& need);
-/// "clocks ran outside the declared bound (clock-rate(server))"
+/// "clocks ran outside the declared bound"
 std::string broken_text(const properties::Need& need);
 
 /// With fewer runs or planned faults than this, an event may be missing by chance.

@@ -116,6 +116,15 @@ std::string checked_text(const Outcome& outcome, const Demands& demands, const P
     return out;
 }
 
+std::string faults_of_run(const Outcome& outcome, const Demands& demands) {
+    // Only the adversary takes steps outside the simulated world, which counts the events.
+    if (outcome.steps > 0 && outcome.events == 0) return "the adversary's moves";
+    const Tally tally = tally_of_run(outcome, demands);
+    const bool is_operated = std::ranges::count(outcome.process_names, "operator") > 0;
+    return faults_line(std::span(&tally, 1)).text +
+           (is_operated ? ", besides the operator's actions" : "");
+}
+
 std::string counts_text(const Outcome& outcome, const Printing& how) {
     std::string out;
     std::vector<std::string> faults;
@@ -212,9 +221,8 @@ std::string verdict_text(const Outcome& outcome, const Demands& demands, const P
         fmt::format("{}{} simulated, digest {:016x}", subject.empty() ? "" : subject + "; ",
                     span_text(outcome.simulated), outcome.digest),
         how);
-    const Tally tally = tally_of_run(outcome, demands);
     if (!how.verbose && !outcome.reports.empty())
-        out += labelled("faults", faults_line(std::span(&tally, 1)).text, how);
+        out += labelled("faults", faults_of_run(outcome, demands), how);
     // A process that died early has left no reports.
     if (!outcome.reports.empty()) out += checked_text(outcome, demands, how);
     std::vector<std::string> marks;

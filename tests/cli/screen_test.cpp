@@ -68,6 +68,36 @@ TEST_CASE("screen: a promise of one service is not credited to another") {
     CHECK_FALSE(says(folder.lockstep_says("merge m"), "own lock service"));
 }
 
+TEST_CASE("screen: a promise that a broken assumption leaves unproven is named") {
+    const Folder folder;
+    for (const char* command : {"run disks-that-lie", "explore disks-that-lie --seeds 1"}) {
+        const Answer answer = folder.lockstep_says(command);
+        CHECK(says(answer, "24 more properties unproven, including \"no lost grant\""));
+        CHECK(says(answer, "; 17 were not exercised"));
+    }
+    CHECK_FALSE(says(lockstep_says("run calm"), "unproven"));
+}
+
+TEST_CASE("screen: a story keeps its faults, and has plain words for them") {
+    CHECK(says(lockstep_says("run disks-that-lie"), "disk of n1 lying"));
+    CHECK(says(lockstep_says("run zone-loss"), "  FAULT  "));
+    for (const char* name : {"disk-honest", "fault[1]"})
+        CHECK_FALSE(says(lockstep_says("run disks-that-lie"), name));
+}
+
+TEST_CASE("screen: only a run that nobody disturbs has no faults") {
+    for (const std::string layer : {"raft", "server", "node", "client"})
+        CHECK(says(lockstep_says("run adversary-" + layer), "faults     the adversary's moves"));
+    CHECK(says(lockstep_says("run replace-every-server"), "the operator's actions"));
+    CHECK(says(lockstep_says("run calm"), "faults     none\n"));
+}
+
+TEST_CASE("screen: a history that fails gets a next step") {
+    const std::string file =
+        std::string(places::source_dir) + "/tests/history/cases/late-write.jsonl";
+    CHECK(says(lockstep_says("check " + file), "add --html"));
+}
+
 TEST_CASE("screen: compare needs no service") {
     CHECK(lockstep_says("compare --faults paused-holder --seeds 1").code == 0);
 }

@@ -123,6 +123,7 @@ std::string minimums_line(const GateReport& report, std::size_t width) {
     const auto met = std::ranges::count_if(report.minimums,
                                            [](const Minimum& m) { return m.least > 0 && m.met(); });
     const auto demanded = report.minimums.size() - not_demanded(report).size();
+    if (demanded == 0) return "";
     return summary_line("minimums", fmt::format("{} of {} met", met, demanded), width);
 }
 

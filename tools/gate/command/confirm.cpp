@@ -140,7 +140,12 @@ ExitCode confirm(const ConfirmArguments& arguments) {
     if (!own.unfinished)
         others = run_seeds(repro, 1, arguments.seeds + (among ? 1 : 0), jobs, false);
     print(repro, own, others, arguments);
-    if (own.again + own.otherwise + others.again + others.otherwise > 0) return ExitCode::Violated;
+    if (own.again + own.otherwise + others.again + others.otherwise > 0) {
+        fmt::print(
+            "STILL FAILS. `replay` tells why, and `explore` with this file finds the other "
+            "seeds.\n");
+        return ExitCode::Violated;
+    }
     const bool telling = others.runs > others.missed;
     return own.unfinished || others.unfinished || !telling ? ExitCode::Undecided
                                                            : ExitCode::AsExpected;

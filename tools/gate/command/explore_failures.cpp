@@ -209,8 +209,8 @@ std::string tell(const ExploreArguments& arguments, const harness::Batch& batch,
     if (!is_first && !arguments.verbose) {
         told.facts.explanation.story.clear();
         told.facts.before_end.story.clear();
-        for (std::string* line : {&told.facts.explanation.fencing, &told.facts.reduction,
-                                  &told.facts.look, &told.facts.keep})
+        for (std::string* line :
+             {&told.facts.explanation.fencing, &told.facts.look, &told.facts.keep})
             line->clear();
     }
     fmt::print("\n{}", harness::failure_report(told.facts, harness::paint_for(STDOUT_FILENO),

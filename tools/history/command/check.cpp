@@ -191,6 +191,9 @@ ExitCode check(const CheckArguments& arguments) {
         if (const auto wrong = write_page(arguments, inputs, files, report, page))
             return bad_input(*wrong);
         if (!quiet) fmt::print("  timeline  {}\n", harness::printable(arguments.html));
+    } else if (!arguments.json && report.any(history::State::Violated)) {
+        fmt::print(
+            "  next      read the named lines, or add --html why.html to see them on a timeline\n");
     }
     if (report.clocks_differ) return ExitCode::Undecided;
     if (report.any(history::State::Violated)) return ExitCode::Violated;

@@ -32,7 +32,7 @@ void add_shrink(CommandLine& line) {
         "\n"
         "Examples:\n"
         "  lockstep shrink fencing-none\n"
-        "  lockstep shrink chaos --seed 4711 --property LOCK-3 --for 10m --out mine.toml");
+        "  lockstep shrink fencing-none --seed 7 --property FENCE-2 --for 10m --out mine.toml");
 }
 
 void add_replay(CommandLine& line) {
@@ -95,7 +95,7 @@ void add_pinpoint(CommandLine& line) {
         "\n"
         "Examples:\n"
         "  lockstep pinpoint pause-past-lease --set resource.fencing=none\n"
-        "  lockstep pinpoint .lockstep/chaos-4711.toml --points 20 --runs 400");
+        "  lockstep pinpoint fencing-none --seed 7 --points 20 --runs 400");
 }
 
 }  // namespace lockstep::cli

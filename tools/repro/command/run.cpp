@@ -46,10 +46,6 @@ using harness::End;
 using harness::Outcome;
 using harness::Tone;
 
-/// Lists at most this many values that were drawn from the seed. If there are more, prints only
-/// their number.
-constexpr std::size_t drawn_shown = 6;
-
 /// Returns the first paragraph of the scenario's story.
 std::string first_paragraph(std::string_view story) {
     const auto end = story.find("\n\n");
@@ -357,11 +353,12 @@ ExitCode run(const RunArguments& given) {
         if (quiet) fmt::print(stderr, "{}: interrupted\n", harness::program_name());
     }
     if (!quiet) {
-        if (arguments.verbose || outcome.resolved_lines.size() <= drawn_shown)
+        if (arguments.verbose)
             for (const auto& line : outcome.resolved_lines) fmt::print("  drawn: {}\n", line);
-        else
-            fmt::print("  drawn from the seed: {} values and faults (--verbose lists them)\n",
-                       outcome.resolved_lines.size());
+        else if (const std::size_t drawn = outcome.resolved_lines.size(); drawn > 0)
+            fmt::print("  drawn from the seed: {} {}\n", drawn,
+                       drawn == 1 ? "value (--verbose shows it)"
+                                  : "values and faults (--verbose lists them)");
         const std::string cause =
             why_text(why, outcome, paint) +
             last_steps_text(outcome, resolved, crash ? crash->callers : std::vector<std::string>(),

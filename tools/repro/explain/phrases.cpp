@@ -1,6 +1,7 @@
 #include "tools/repro/explain/phrases.hpp"
 
 #include "core/base/format.hpp"
+#include "harness/verdict/tally.hpp"
 #include "tools/repro/story/member_words.hpp"
 
 #include <algorithm>
@@ -315,8 +316,7 @@ public:
         return fmt::format("fault missed its target: {}", words_.fault(e.fault));
     }
     std::string operator()(const sim::AssumptionBroken& e) const {
-        return fmt::format("breaks an assumption: {} no longer holds for {}s",
-                           properties::to_string(e.assumption), properties::to_string(e.kind));
+        return "breaks an assumption: " + broken_text({e.assumption, e.kind});
     }
     std::string operator()(const sim::Healed&) const { return "all faults are over"; }
     std::string operator()(const sim::Stopping&) const { return "the workers are told to finish"; }

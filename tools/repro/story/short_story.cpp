@@ -1,7 +1,6 @@
 #include "tools/repro/story/short_story.hpp"
 
 #include <algorithm>
-#include <iterator>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -19,6 +18,13 @@ bool is_main_event(const StoryLine& line) {
 
 bool is_fault(const StoryLine& line) {
     return line.who == "FAULT" || line.who == "missed";
+}
+
+std::vector<StoryLine> only_kept(std::vector<StoryLine> lines, const std::vector<bool>& keep) {
+    std::vector<StoryLine> kept;
+    for (std::size_t i = 0; i < lines.size(); ++i)
+        if (keep[i]) kept.push_back(std::move(lines[i]));
+    return kept;
 }
 
 /// Keeps the main events, the step at which a fault struck, the grant that shows a recovery, and
@@ -39,10 +45,21 @@ std::vector<StoryLine> main_events(std::vector<StoryLine> lines) {
             !lines[i - 1].is_routine)
             keep[i - 1] = true;
     }
-    std::vector<StoryLine> kept;
-    for (std::size_t i = 0; i < lines.size(); ++i)
-        if (keep[i]) kept.push_back(std::move(lines[i]));
-    return kept;
+    return only_kept(std::move(lines), keep);
+}
+
+/// Keeps `most_lines`. The first few places go to faults, because the rest follows from them.
+std::vector<StoryLine> last_lines_with_faults(std::vector<StoryLine> lines) {
+    constexpr std::size_t places_for_faults = 3;
+    std::vector<bool> keep(lines.size());
+    std::size_t free = most_lines;
+    for (const bool takes_any : {false, true})
+        for (std::size_t i = lines.size(); i-- > 0 && free > 0;)
+            if (!keep[i] && (takes_any || free > places_for_faults || is_fault(lines[i]))) {
+                keep[i] = true;
+                --free;
+            }
+    return only_kept(std::move(lines), keep);
 }
 
 }  // namespace
@@ -64,10 +81,9 @@ ShortStory short_story(std::vector<StoryLine> lines, bool cut_off) {
     const std::size_t end = cut_off && point->point != StoryPoint::Violation
                                 ? lines.size()
                                 : std::clamp(to_point + 1, most_lines, lines.size());
-    const auto last = lines.begin() + static_cast<std::ptrdiff_t>(end);
-    return {{std::make_move_iterator(last - most_lines), std::make_move_iterator(last)},
-            end - most_lines,
-            lines.size() - end};
+    const std::size_t after = lines.size() - end;
+    lines.resize(end);
+    return {last_lines_with_faults(std::move(lines)), end - most_lines, after};
 }
 
 }  // namespace lockstep::harness

@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
+#include "harness/verdict/tally.hpp"
 #include "tools/repro/story/member_words.hpp"
 
 #include <algorithm>
@@ -409,10 +410,13 @@ void Storyteller::tell(const sim::FaultMissed& e) {
         "missed faults");
 }
 void Storyteller::tell(const sim::AssumptionBroken& e) {
-    say("FAULT",
-        fmt::format("breaks an assumption: {} no longer holds for {}s",
-                    properties::to_string(e.assumption), properties::to_string(e.kind)),
-        Tone::Warn, Weight::Important, "");
+    const std::string text = "breaks an assumption: " + broken_text({e.assumption, e.kind});
+    say("FAULT", text, Tone::Warn, Weight::Important, "");
+    // One fault may break it for several processes.
+    const auto is_same = [&](const StoryLine& line) {
+        return line.at == lines_.back().at && line.text == text;
+    };
+    if (std::ranges::count_if(lines_, is_same) > 1) lines_.pop_back();
 }
 void Storyteller::tell(const sim::Healed&) {
     say("world", "all faults are over; the quiet period begins", Tone::Plain, Weight::Important,
