@@ -325,8 +325,10 @@ TEST_CASE("lease-laws: terminal, JSON and page agree") {
                                         : advice.report.at("lost_s_a_month")
                                               .at(advice.report.at("chosen").get<std::size_t>())));
         }
-        RC_ASSERT(prices.at("deploys_a_month") == question.deploys_a_month.value_or(0) ||
-                  is_rounded(prices.at("deploys_a_month"), *question.deploys_a_month));
+        if (question.deploys_a_month)
+            RC_ASSERT(is_rounded(prices.at("deploys_a_month"), *question.deploys_a_month));
+        else
+            RC_ASSERT(prices.at("deploys_a_month") == 0);
         for (const std::string field : {"crashes", "deploys"}) {
             const std::size_t value = page.find("value=\"", page.find("<input id=\"" + field));
             RC_ASSERT(
