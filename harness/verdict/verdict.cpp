@@ -117,7 +117,7 @@ std::string checked_text(const Outcome& outcome, const Demands& demands, const P
 }
 
 std::string faults_of_run(const Outcome& outcome, const Demands& demands) {
-    // Only the adversary takes steps outside the simulated world, which counts the events.
+    // Only a run of the adversary has steps but no events: it does not use the simulated world.
     if (outcome.steps > 0 && outcome.events == 0) return "the adversary's moves";
     const Tally tally = tally_of_run(outcome, demands);
     const bool is_operated = std::ranges::count(outcome.process_names, "operator") > 0;

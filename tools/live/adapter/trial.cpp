@@ -104,7 +104,7 @@ void judge(const Trial& trial, Stage& stage, TrialResult& result) {
     if (overlaps.outcome != Outcome::Passed) verdict.add(overlaps);
     if (verdict.outcome == Outcome::Passed) add_caveats(verdict, trace, setup, checked.text);
     result.needs_force = trace.needs_force && !around && !is_failure(verdict.outcome);
-    // A late waiter hides an overlap, so a slow hand-over may be luck, too.
+    // If the waiter was slow, a faster one might have got the lock while the holder still used it.
     result.may_be_luck =
         (verdict.outcome == Outcome::Passed || verdict.outcome == Outcome::LeftUnused) &&
         outstays_lease(trace, setup);

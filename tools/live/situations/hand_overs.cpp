@@ -32,7 +32,7 @@ struct Vacancy {
     bool is_released = false;  ///< otherwise its entry may stay until it expires
 };
 
-/// When the fault had ended its client's process, or `never`.
+/// Returns when the client died of this fault, or `never` if it did not.
 Time death_by(const Fault& fault) {
     const bool kills = fault.kind == Fault::Kind::Kill || fault.kind == Fault::Kind::KillWrapper;
     return kills ? fault.from : fault.exited;

@@ -48,7 +48,7 @@ std::vector<StoryLine> main_events(std::vector<StoryLine> lines) {
     return only_kept(std::move(lines), keep);
 }
 
-/// Keeps `most_lines`. The first few places go to faults, because the rest follows from them.
+/// Returns the end of the story. Up to three earlier faults replace its first lines.
 std::vector<StoryLine> last_lines_with_faults(std::vector<StoryLine> lines) {
     constexpr std::size_t places_for_faults = 3;
     std::vector<bool> keep(lines.size());
