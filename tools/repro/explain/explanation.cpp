@@ -394,7 +394,7 @@ Explanation explain(const Outcome& outcome, const scenario::Resolved& settings,
     // No event tells what the store of a user's worker did.
     if (settings.workload.worker.empty()) out.fencing = t.fencing;
     out.processes = t.focus.processes;
-    out.locks.assign(t.focus.locks.begin(), t.focus.locks.end());
+    out.locks = std::vector(t.focus.locks.begin(), t.focus.locks.end());
     out.chain = chain_of(t, causes, shown.front());
     return out;
 }
