@@ -53,9 +53,9 @@ std::string violation_text(const Report& report, bool intended, const Printing& 
         const std::string text =
             fmt::format("at {}: {}", seconds_text(report.first->at.ns), report.first->evidence);
         out += fmt::format("{:{}}{}\n", "", text_column, wrapped(text, text_column, how.width));
-        if (report.first->excused_by)
-            out += fmt::format("{:{}}excused: {}\n", "", text_column,
-                               broken_text(*report.first->excused_by));
+        if (const auto& need = report.first->excused_by)
+            out += fmt::format("{:{}}excused: {}{}\n", "", text_column, broken_text(*need),
+                               how.verbose ? "; the property needs " + need_text(*need) : "");
     }
     if (how.verbose && report.violations > 1)
         out += fmt::format("{:{}}further violations of this property: {}\n", "", text_column,

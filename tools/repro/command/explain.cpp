@@ -38,9 +38,9 @@ std::optional<properties::PropertyId> property_named(std::string_view name) {
     return std::nullopt;
 }
 
-/// Returns the property's section of docs/properties.md, without the heading.
-std::string_view section_of(std::string_view code) {
-    const std::string heading = fmt::format("\n### {} ", code);
+/// Returns the section of docs/properties.md whose heading starts so, without the heading.
+std::string_view section_of(const std::string& start) {
+    const std::string heading = "\n" + start;
     const std::string_view page = properties_page();
     const auto at = page.find(heading);
     if (at == std::string_view::npos) return "";
@@ -94,6 +94,19 @@ std::vector<std::string> paragraphs(std::string_view markdown) {
     return out;
 }
 
+/// Returns a sentence for each assumption that the text names.
+std::vector<std::string> assumptions_in(std::string_view text) {
+    std::vector<std::string> sentences;
+    for (const std::string& row : paragraphs(section_of("## Assumptions"))) {
+        if (!row.starts_with("- ")) continue;
+        const std::size_t colon = row.find(':');
+        const std::string name = row.substr(2, colon - 2);
+        if (text.find(name) != std::string_view::npos)
+            sentences.push_back(fmt::format("{} is broken by{}.", name, row.substr(colon + 1)));
+    }
+    return sentences;
+}
+
 /// Returns the first scenario of this program's own service that violates the property on purpose,
 /// or "".
 std::string scenario_that_breaks(properties::PropertyId id) {
@@ -128,8 +141,12 @@ ExitCode explain(const ExplainArguments& arguments) {
     const std::size_t width = columns == 0 ? 100 : columns;
     fmt::print("{}\n",
                paint(harness::Tone::Strong, fmt::format("{} {}", property.code, property.name)));
-    for (const std::string& text : paragraphs(section_of(property.code)))
+    for (const std::string& text : paragraphs(section_of(fmt::format("### {} ", property.code)))) {
         fmt::print("\n{}\n", harness::wrapped(text, text.starts_with("- ") ? 2 : 0, width));
+        if (!text.starts_with("- Needs")) continue;
+        for (const std::string& sentence : assumptions_in(text))
+            fmt::print("    {}\n", harness::wrapped(sentence, 4, width));
+    }
     if (const std::string name = scenario_that_breaks(*id); !name.empty())
         fmt::print("\nSee a violation:  {} run {}\n",
                    harness::program_word(harness::program_name()), name);
