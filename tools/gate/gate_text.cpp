@@ -140,8 +140,9 @@ std::string standing_line(const GateFailure& failure) {
     return line;
 }
 
-std::string failure_lines(const GateReport& report, const GateFailure& failure, const Paint& paint,
-                          std::size_t width, bool with_story) {
+std::string failure_lines(const GateReport& report, const DistinctFailure& distinct,
+                          const Paint& paint, std::size_t width, bool with_story) {
+    const GateFailure& failure = report.failures[distinct.shown];
     std::string out;
     if (failure.report.empty() || !with_story) {
         out = paint(tone_of(failure.standing),
@@ -160,8 +161,12 @@ std::string failure_lines(const GateReport& report, const GateFailure& failure, 
         out = failure.report;
     }
     const std::string also = failure.also.empty() ? "" : "; also " + also_text(failure);
-    out += fmt::format("      {}{}\n      found in the {}: {}\n", to_string(failure.why), also,
-                       failure.stage == GateStage::Corpus ? "corpus" : "fresh seeds",
+    const std::uint64_t more = distinct.runs - failure.runs;
+    const std::string elsewhere =
+        more == 0 ? ""
+                  : fmt::format(", and in {} other run{}", grouped(more), more == 1 ? "" : "s");
+    out += fmt::format("      {}{}\n      found in the {}{}: {}\n", to_string(failure.why), also,
+                       failure.stage == GateStage::Corpus ? "corpus" : "fresh seeds", elsewhere,
                        standing_line(failure));
     if (!failure.unmatched_known.empty())
         out += fmt::format("      a known failure has another kind or cause: {}\n",
@@ -197,7 +202,7 @@ std::string gate_result_text(const GateReport& report, const Printing& how) {
     out += warning_lines(report, how) + regression_lines(report, paint, width);
     bool is_first = true;
     for (const DistinctFailure& distinct : distinct_failures(report))
-        out += failure_lines(report, report.failures[distinct.shown], paint, width,
+        out += failure_lines(report, distinct, paint, width,
                              std::exchange(is_first, false) || how.verbose);
 
     out += "\n" + result_lines(report, width);
