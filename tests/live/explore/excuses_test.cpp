@@ -4,6 +4,7 @@
 #include "tests/support/catch.hpp"
 #include "tools/live/adapter/history_file.hpp"
 #include "tools/live/explore/disturbances.hpp"
+#include "tools/live/situations/hand_overs.hpp"
 #include "tools/live/situations/judge.hpp"
 
 #include <cstddef>
@@ -99,6 +100,24 @@ TEST_CASE("explore-rules: overlapping pauses are one, and another's pause excuse
     run.fault(Kind::Pause, party_c, 9'100, 20'000);
     CHECK_FALSE(run.objects_to_check_at(12'020));
     CHECK(run.objects_to_check_at(12'100));
+}
+
+TEST_CASE("explore-rules: a paused waiter may hold up a queue, but a paused holder may not") {
+    const auto hand_over = [](Party paused, std::int64_t granted) {
+        Sketch run;
+        run.setup.hand_over = milliseconds(2);
+        run.hold(party_a, 0, 1, 2, 1'000);
+        run.hold(party_b, 200, granted, granted + 1, granted + 10).wanted = ms(200);
+        if (paused.number != party_a.number) {
+            run.trace.holds.front().ending = Hold::Ending::Released;
+            run.trace.calls.push_back({0, Verb::Release, ms(1'000), ms(1'001), Answer::Ok});
+        }
+        run.trace.faults.push_back({Fault::Kind::Pause, paused.number, ms(500), ms(90'000)});
+        return judge_hand_overs(run.trace, run.setup).outcome;
+    };
+    CHECK(hand_over(party_a, 2'600) == Outcome::Passed);
+    CHECK(hand_over(party_a, 30'000) == Outcome::LeftUnused);
+    CHECK(hand_over(party_c, 30'000) == Outcome::Passed);
 }
 
 TEST_CASE("explore-rules: only a server that forgets excuses a holder") {
