@@ -130,8 +130,12 @@ std::string held_text(const Tally& tally) {
     std::vector<std::string> parts;
     for (const auto& [id, words, runs] : held_promises(tally)) {
         std::string note(properties::code_of(id));
+        const std::string count = fmt::format("{} run{}", grouped(runs), runs == 1 ? "" : "s");
+        // The table of properties also counts the runs in which the risk did not arise.
+        const std::string_view risk = runs < verdicts_on(tally, id).held ? risk_to(id).words : "";
         if (runs < tally.runs())
-            note += fmt::format(", exercised in {} run{}", grouped(runs), runs == 1 ? "" : "s");
+            note += risk.empty() ? ", exercised in " + count
+                                 : fmt::format(", in {} with {}", count, risk);
         parts.push_back(fmt::format("{} ({})", words, note));
     }
     return joined(parts);

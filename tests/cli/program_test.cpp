@@ -334,7 +334,7 @@ TEST_CASE("cli: show prints a scenario, explain a property") {
         CHECK(told.code == 0);
         CHECK(says(told, "FENCE-2 NoLostUpdate"));
         CHECK(says(told, "If it breaks:"));
-        CHECK(says(told, "disk-honest is broken by a disk that"));
+        CHECK(says(told, "What breaks disk-honest: a disk that"));
         CHECK_FALSE(says(told, "clock-rate"));
         CHECK(says(told, "lockstep run fencing-none"));
     }

@@ -55,6 +55,24 @@ TEST_CASE("screen: a green gate says what it tested, and what weakens that") {
     CHECK_FALSE(says(unfenced, "mutual exclusion"));
 }
 
+TEST_CASE("screen: a regression that fails on purpose hides no other one") {
+    const Folder folder;
+    folder.lockstep_says("shrink fencing-none --out a.toml");
+    const std::string cut = std::string(places::source_dir) + "/examples/cut-off-holder.toml";
+    folder.lockstep_says("shrink " + cut + " --set resource.fencing=none --out b.toml");
+    folder.lockstep_says("accept a.toml");
+    folder.lockstep_says("accept b.toml");
+    const Answer gate = folder.lockstep_says("gate calm --corpus 1 --seeds 0");
+    INFO(gate.out);
+    CHECK(gate.code == 1);
+    CHECK(says(gate, "1 of 2 failed as expected; 1 did not go as expected"));
+}
+
+TEST_CASE("screen: the count of a promise says which runs it counts") {
+    CHECK(says(Folder().lockstep_says("explore chaos --seeds 10 --verbose"),
+               " with a leader that loses its majority)"));
+}
+
 TEST_CASE("screen: a promise of one service is not credited to another") {
     const Folder folder;
     const Answer answer = folder.lockstep_says("explore calm redis-calm --seeds 2 --out r");

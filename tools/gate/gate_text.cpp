@@ -57,8 +57,11 @@ std::string regressions_sentence(const GateReport& report) {
             ++(one.must_fail ? failed_as_expected : held);
     const std::size_t all = report.regressions.size();
     if (failed_as_expected == 0) return fmt::format("{} of {} held{}", held, all, unsearched);
-    return fmt::format("{} of {} failed as expected{}{}", failed_as_expected, all,
-                       held > 0 ? fmt::format(", and {} held", held) : "", unsearched);
+    const std::size_t others = all - held - failed_as_expected;
+    return fmt::format("{} of {} failed as expected{}{}{}", failed_as_expected, all,
+                       held > 0 ? fmt::format(", and {} held", held) : "",
+                       others > 0 ? fmt::format("; {} did not go as expected", others) : "",
+                       unsearched);
 }
 
 /// Says what the runs tested and what held. A gate that has failed vouches for nothing.
@@ -161,12 +164,12 @@ std::string failure_lines(const GateReport& report, const DistinctFailure& disti
         out = failure.report;
     }
     const std::string also = failure.also.empty() ? "" : "; also " + also_text(failure);
-    const std::uint64_t more = distinct.runs - failure.runs;
-    const std::string elsewhere =
-        more == 0 ? ""
-                  : fmt::format(", and in {} other run{}", grouped(more), more == 1 ? "" : "s");
+    const std::string counts = distinct.runs == failure.runs
+                                   ? ""
+                                   : fmt::format(" ({} of the gate's {} runs with this failure)",
+                                                 grouped(failure.runs), grouped(distinct.runs));
     out += fmt::format("      {}{}\n      found in the {}{}: {}\n", to_string(failure.why), also,
-                       failure.stage == GateStage::Corpus ? "corpus" : "fresh seeds", elsewhere,
+                       failure.stage == GateStage::Corpus ? "corpus" : "fresh seeds", counts,
                        standing_line(failure));
     if (!failure.unmatched_known.empty())
         out += fmt::format("      a known failure has another kind or cause: {}\n",

@@ -102,7 +102,7 @@ TEST_CASE("explore-rules: overlapping pauses are one, and another's pause excuse
     CHECK(run.objects_to_check_at(12'100));
 }
 
-TEST_CASE("explore-rules: a paused waiter may hold up a queue, but a paused holder may not") {
+TEST_CASE("explore-rules: a pause excuses a slow hand-over, unless it hits the holder") {
     const auto hand_over = [](Party paused, std::int64_t granted) {
         Sketch run;
         run.setup.hand_over = milliseconds(2);
@@ -117,6 +117,7 @@ TEST_CASE("explore-rules: a paused waiter may hold up a queue, but a paused hold
     };
     CHECK(hand_over(party_a, 2'600) == Outcome::Passed);
     CHECK(hand_over(party_a, 30'000) == Outcome::LeftUnused);
+    // A fair queue may keep the place of a paused waiter for longer than any lease.
     CHECK(hand_over(party_c, 30'000) == Outcome::Passed);
 }
 

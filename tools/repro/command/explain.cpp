@@ -102,7 +102,7 @@ std::vector<std::string> assumptions_in(std::string_view text) {
         const std::size_t colon = row.find(':');
         const std::string name = row.substr(2, colon - 2);
         if (text.find(name) != std::string_view::npos)
-            sentences.push_back(fmt::format("{} is broken by{}.", name, row.substr(colon + 1)));
+            sentences.push_back(fmt::format("What breaks {}{}.", name, row.substr(colon)));
     }
     return sentences;
 }
