@@ -131,7 +131,7 @@ std::string held_text(const Tally& tally) {
     for (const auto& [id, words, runs] : held_promises(tally)) {
         std::string note(properties::code_of(id));
         const std::string count = fmt::format("{} run{}", grouped(runs), runs == 1 ? "" : "s");
-        // The table of properties also counts the runs in which the risk did not arise.
+        // If the table of properties shows a higher count, say which runs are counted here.
         const std::string_view risk = runs < verdicts_on(tally, id).held ? risk_to(id).words : "";
         if (runs < tally.runs())
             note += risk.empty() ? ", exercised in " + count

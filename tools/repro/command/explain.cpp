@@ -38,7 +38,7 @@ std::optional<properties::PropertyId> property_named(std::string_view name) {
     return std::nullopt;
 }
 
-/// Returns the section of docs/properties.md whose heading starts so, without the heading.
+/// Returns the text under the heading of docs/properties.md that begins with `start`.
 std::string_view section_of(const std::string& start) {
     const std::string heading = "\n" + start;
     const std::string_view page = properties_page();
