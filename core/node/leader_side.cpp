@@ -305,6 +305,8 @@ Reply LeaderSide::read(NodeId from, const Ask& ask, LocalTime now) {
         return too_large(ask, bytes, reply.session);
     bool settled =
         ask.kind != Ask::Kind::RenewGrant || !reply.token || may_name(ask.order.name.text());
+    if (ask.kind == Ask::Kind::Await && reply.token && minimum_times_.is_needed())
+        settled = !minimum_times_.is_cut_short(table().number_of(ask.order.name));
     for (LockView& lock : reply.locks) {
         if (!lock.token) continue;
         settled = settled && may_name(lock.name);
@@ -318,6 +320,7 @@ bool LeaderSide::may_name(std::string_view name) {
     const LockId lock = table().number_of(name);
     Tenures::Tenure& tenure = tenures_.of({lock, table().token_of(lock)});
     if (tenure.abandoned_in == term_) return false;
+    if (minimum_times_.is_needed() && minimum_times_.is_cut_short(lock)) return false;
     tenure.unnamed_in = {};
     return true;
 }

@@ -19,6 +19,11 @@ Duration MinimumTimes::left(const lock::Hold& hold, LocalTime now) const {
     return found == counts_.end() ? Duration() : std::max(found->second.end, now) - now;
 }
 
+bool MinimumTimes::is_cut_short(LockId lock) const {
+    const lock::Table& table = server_.table();
+    return in_table({lock, table.token_of(lock)}).ns > 0 && server_.is_expiring(table.holder(lock));
+}
+
 void MinimumTimes::note(const events::Event& event, LocalTime now) {
     if (const auto* applied = std::get_if<events::Applied>(&event)) {
         if (applied->index == noted_.next()) noted_ = applied->index;

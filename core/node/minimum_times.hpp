@@ -27,6 +27,9 @@ public:
     void attend(LocalTime now);
     /// Zero if the grant has no minimum time.
     Duration left(const lock::Hold& hold, LocalTime now) const;
+    /// True if the grant has come too late for its minimum time: the expiry of its session was
+    /// proposed before the grant was applied. No answer may name such a grant.
+    bool is_cut_short(LockId lock) const;
 
 private:
     struct Count {

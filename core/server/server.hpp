@@ -138,6 +138,8 @@ public:
     LocalTime promised_end(SessionId id, LocalTime now) const {
         return std::min(lease_end(id), now + table_.ttl_of(id));
     }
+    /// True if this leader has proposed the session's expiry, which nothing can take back.
+    bool is_expiring(SessionId id) const { return leading_ && leading_->leases.taken(id); }
     /// Lets the lease end at `end`, but not before promised_end(). Only this leader knows of it.
     void move_lease_end(SessionId id, LocalTime end, LocalTime now) {
         if (leading_) leading_->leases.move(id, std::max(end, promised_end(id, now)));
