@@ -112,8 +112,12 @@ ChangeStatus Replica::may_change(const Change& asked, LocalTime now) const {
     if (asked.kind == ChangeKind::Promote && !keeps_up(asked.server, now))
         return ChangeStatus::Behind;
     const std::vector<NodeId> voters = next.voters();
-    const auto reached = std::ranges::count_if(
-        voters, [&](NodeId id) { return id == config_.self || reaches(id, now); });
+    // A voter whose disk hangs still answers heartbeats, but cannot help to commit.
+    const auto helps = [&](NodeId id) {
+        return reaches(id, now) && peer_of(id)->match() >= leader->committed_lately;
+    };
+    const auto reached =
+        std::ranges::count_if(voters, [&](NodeId id) { return id == config_.self || helps(id); });
     if (std::cmp_less(reached, quorum_of(voters.size()))) return ChangeStatus::NoMajority;
     return ChangeStatus::Begun;
 }
