@@ -26,6 +26,7 @@ public:
         for (properties::Suite& suite : suites_) suite.on({s.at, s.process, s.ordinal}, event);
     }
     void finish(sim::SimTime end);
+    const properties::Hindrances& hindrances() const { return suites_.front().hindrances(); }
     /// One report for each property, with the worst verdict of any group.
     std::vector<properties::Report> reports() const;
 

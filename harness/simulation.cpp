@@ -9,11 +9,13 @@
 #include "harness/observers.hpp"
 #include "harness/own_worker.hpp"
 #include "harness/services.hpp"
+#include "properties/facts/hindrances.hpp"
 #include "properties/facts/property_traits.hpp"
 #include "scenarios/operations.hpp"
 #include "scenarios/services/adversary/scheduler.hpp"
 #include "scenarios/services/lockstepd/restore.hpp"
 #include "scenarios/services/lockstepd/rude_settings.hpp"
+#include "scenarios/services/lockstepd/settings.hpp"
 #include "scenarios/services/raft/operator.hpp"
 #include "scenarios/services/raft/server_settings.hpp"
 #include "scenarios/workloads/client_program.hpp"
@@ -137,6 +139,15 @@ Duration longest_request(const scenario::Resolved& settings) {
            settings.server_link.delay.max * 2 * reordered + settings.timer_resolution;
 }
 
+/// AVAIL-1 in docs/properties.md. Clients have timeouts of their own, so they need more than ten
+/// election timeouts if those are short. Returns zero for services that make no such promise.
+Duration longest_outage(const scenario::Resolved& settings) {
+    const ServiceEntry* service = find_service(settings.service);
+    if (service == nullptr || (service->name != "raft" && service->built_in_as != "lockstepd"))
+        return {};
+    return std::clamp(seconds(20), settings.live1_bound(), settings.live1_bound() * 2);
+}
+
 bool restores(const scenario::Resolved& settings) {
     const ServiceEntry* service = find_service(settings.service);
     return service != nullptr && service->built_in_as == "lockstepd" &&
@@ -150,7 +161,7 @@ scenario::Resolved with_possible_audits(scenario::Resolved settings) {
 }
 
 /// Before `lockstepd` tells a waiter of its grant, it renews the lease. That takes five messages
-/// between servers, so on a slow or lossy network a prompt notice looks like a late one.
+/// between servers, so on a slow network a prompt notice looks like a late one.
 bool can_be_judged(const scenario::Resolved& settings, properties::PropertyId id) {
     const ServiceEntry& service = *find_service(settings.service);
     if (!settings.workload.worker.empty() && !is_judged_in(properties::JudgedIn::Worker, id))
@@ -159,16 +170,20 @@ bool can_be_judged(const scenario::Resolved& settings, properties::PropertyId id
     // Without pre-votes, any server that comes back may depose the leader.
     if (id == properties::PropertyId::Avail2 && service.name == "raft")
         return services::pre_vote.in(settings);
+    // A shard that is nearly full of names logs each time that it fills up, and no event shows
+    // that.
+    using services::lockstepd::name_bytes;
+    if (id == properties::PropertyId::Cost3 && service.built_in_as == "lockstepd")
+        return name_bytes.in(settings) >= name_bytes.by_default;
     if (service.built_in_as != "lockstepd" || id != properties::PropertyId::Wake2)
         return has_evidence(service, id);
     if (services::lockstepd::crowds.in(settings)) return false;  // they disturb each waiter
     const Duration notice = settings.server_link.delay.max * 5 + settings.client_link.delay.max +
                             settings.disk.sync_max + settings.timer_resolution;
-    const auto held_up = [](const sim::LinkModel& link) {
-        return std::int64_t{link.loss_ppm} + link.delay.tail_ppm;
-    };
-    return notice <= properties::prompt + settings.renew_every / 10 &&
-           held_up(settings.server_link) * 5 + held_up(settings.client_link) <= million / 10;
+    // No event reports a short tail.
+    const std::int64_t tails =
+        std::int64_t{settings.server_link.delay.tail_ppm} * 5 + settings.client_link.delay.tail_ppm;
+    return notice <= properties::prompt + settings.renew_every / 10 && tails <= million / 10;
 }
 
 sim::FaultInjector::Groups groups_of(const scenario::Resolved& settings) {
@@ -329,9 +344,12 @@ properties::Setup Simulation::setup() const {
     setup.served_within = settings_.workload.served_within.value_or(Duration::max());
     setup.checkpoint_every = settings_.checkpoint_every.value_or(Duration{});
     setup.probe = probe_of(settings_);
-    for (const sim::LinkModel& link : {settings_.server_link, settings_.client_link})
-        if (link.loss_ppm != 0 || link.delay.tail_ppm != 0) setup.lossy = true;
-    if (!setup.lossy) setup.request_time = longest_request(settings_);
+    const auto is_regular = [](const sim::LinkModel& link) {
+        return link.loss_ppm == 0 && link.delay.tail_ppm == 0;
+    };
+    if (is_regular(settings_.server_link) && is_regular(settings_.client_link))
+        setup.request_time = longest_request(settings_);
+    setup.longest_outage = longest_outage(settings_);
     setup.tail_entries = settings_.tail_entries;
     setup.large_table = settings_.large_table;
     setup.leaders_make_way = bound_raft(settings_.service) == nullptr &&
@@ -364,11 +382,7 @@ void Simulation::run() {
     injector_->arm();
     world_.at(sim::SimTime{settings_.faults_for.ns}, heal_order, [this] { heal(); });
     if (!advance(sim::SimTime{settings_.faults_for.ns})) return;
-    const sim::SimTime give_up = world_.now() + longest_settling();
-    while (!healed_) {
-        unsettled_ = world_.now() >= give_up;
-        if (unsettled_ || !advance(world_.now() + settle_step)) return;
-    }
+    if (!settle()) return;
     if (!advance(world_.now() + settings_.quiet)) return;
     while (application_ && application_->wants_more_time())
         if (!advance(world_.now() + seconds(1))) return;
@@ -379,6 +393,21 @@ void Simulation::run() {
     if (!restart_servers()) return;
     properties_->finish(world_.now());
     if (node_properties_) node_properties_->finish();
+}
+
+/// Waits until the run has healed. If hiccups leave the service too little time for that, the run
+/// ends without a verdict on progress.
+bool Simulation::settle() {
+    const sim::SimTime from = world_.now();
+    const Duration limit = longest_settling();
+    while (!healed_) {
+        if (world_.now() >= from + limit) {
+            unsettled_ = world_.now() >= properties_->hindrances().after(from, limit);
+            if (unsettled_ || world_.now() >= from + limit * 2) return false;
+        }
+        if (!advance(world_.now() + settle_step)) return false;
+    }
+    return true;
 }
 
 /// Lets the workers finish. After Lockstep's own workers, it also examines the idle service.
@@ -426,10 +455,15 @@ bool Simulation::count_idle_messages() {
 /// longest permitted time has passed.
 bool Simulation::probe() {
     const auto locks = static_cast<std::int64_t>(settings_.locks.size());
-    const sim::SimTime give_up = world_.now() + settings_.longest_wait() + settings_.slack * locks;
+    const Duration patience = settings_.longest_wait() + settings_.slack * locks;
+    const sim::SimTime began = world_.now();
+    // Hiccups give the client more time, but even the worst network must not keep the run going.
+    const auto give_up = [&] {
+        return std::min(properties_->hindrances().after(began, patience), began + patience * 4);
+    };
     world_.emit(sim::ProcessId(), sim::Probing{});
     world_.start(probe_of(settings_));
-    while (world_.now() < give_up && !marks_.probed_all(settings_.locks.size()))
+    while (world_.now() < give_up() && !marks_.probed_all(settings_.locks.size()))
         if (!advance(world_.now() + settle_step)) return false;
     return true;
 }

@@ -59,6 +59,7 @@ private:
     void add_probe();
     bool count_idle_messages();
     bool probe();
+    bool settle();
     bool wind_down();
     bool restart_servers();
     void start_all();

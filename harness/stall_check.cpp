@@ -4,6 +4,7 @@
 #include "harness/group_properties.hpp"
 #include "harness/services.hpp"
 #include "properties/facts/context.hpp"
+#include "scenarios/world/hindrances_of.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -15,7 +16,6 @@ namespace {
 
 /// A single acquire may fail by chance, for example because its caller hangs up.
 constexpr int attempts_beyond_chance = 8;
-constexpr std::int64_t heartbeats_for_a_repeat = 4;
 
 template <class... Kinds, class Variant>
 bool is_any_of(const Variant& event) {
@@ -67,6 +67,7 @@ StallCheck::StallCheck(const scenario::Resolved& settings)
       limit_(longest_gap(settings)),
       first_worker_(settings.servers.size() + 1),
       workers_(settings.clients.size()),
+      hindrances_(world::hindrances_of(settings)),
       leaders_(settings.shards) {}
 
 bool StallCheck::is_worker(sim::ProcessId process) const {
@@ -74,7 +75,7 @@ bool StallCheck::is_worker(sim::ProcessId process) const {
 }
 
 bool StallCheck::healthy() const {
-    return !over_ && faults_ == 0 && troubled_.empty() &&
+    return !over_ && !hindrances_.any_fault() &&
            std::ranges::count(leaders_, sim::ProcessId()) == 0 &&
            std::ranges::none_of(holds_, [](const auto& hold) { return hold.second.rude; });
 }
@@ -92,19 +93,11 @@ void StallCheck::on(const world::Stamp& stamp, const events::Event& event) {
 
 void StallCheck::on(const world::Stamp& stamp, const sim::WorldEvent& event) {
     if (!applies_ || is_any_of<sim::DeadlinePassed, sim::FaultMissed, sim::Healed>(event)) return;
-    if (const auto* hiccup = std::get_if<sim::LinkHiccup>(&event)) return excuse(stamp, *hiccup);
+    hindrances_.on({stamp.at, stamp.process, stamp.ordinal}, event);
+    // If a hiccup began a new gap, no stall could be seen on a network that has one now and then.
+    if (is_any_of<sim::LinkHiccup>(event)) return;
     end_gap(stamp);
-    const auto follow = [&](sim::ProcessId peer, bool on) {
-        if (on)
-            troubled_.emplace(stamp.process, peer);
-        else
-            troubled_.erase({stamp.process, peer});
-    };
-    if (is_any_of<sim::FaultStarted>(event)) ++faults_;
-    if (is_any_of<sim::FaultEnded>(event)) --faults_;
     if (is_any_of<sim::Stopping>(event)) over_ = true;
-    if (const auto* link = std::get_if<sim::LinkTroubled>(&event)) follow(link->peer, link->on);
-    if (const auto* disk = std::get_if<sim::DiskTroubled>(&event)) follow({}, disk->on);
     // A clock that was wrong is right again when its fault ends. Lost data stays lost.
     if (const auto* broken = std::get_if<sim::AssumptionBroken>(&event))
         over_ = over_ || broken->assumption == sim::Assumption::DiskHonest ||
@@ -114,18 +107,6 @@ void StallCheck::on(const world::Stamp& stamp, const sim::WorldEvent& event) {
         forget_waits(stamp.process);
     }
     resume(stamp.at);
-}
-
-/// A lost or late message excuses the time until it is repeated. If it began a new gap, no stall
-/// could be seen on a network that loses a message now and then.
-void StallCheck::excuse(const world::Stamp& stamp, const sim::LinkHiccup& hiccup) {
-    const std::size_t servers = settings_.servers.size();
-    const bool between_servers = stamp.process.value <= servers && hiccup.peer.value <= servers;
-    const Duration repeat = between_servers ? settings_.heartbeat * heartbeats_for_a_repeat
-                                            : settings_.election_max + settings_.renew_every;
-    const sim::SimTime until = std::max(excused_until_, stamp.at + hiccup.lasts + repeat);
-    excused_ += until - std::max(excused_until_, stamp.at);
-    excused_until_ = until;
 }
 
 /// AVAIL-2 and AVAIL-3 judge how often and how long a group elects.
@@ -212,7 +193,6 @@ void StallCheck::resume(sim::SimTime now) {
 void StallCheck::begin_gap(sim::SimTime now) {
     since_ = now;
     attempts_ = 0;
-    excused_ = std::max(excused_until_, now) - now;
 }
 
 /// The holder of a lock may be dead. LIVE-3 gives the service this much time to find out.
@@ -231,7 +211,11 @@ void StallCheck::end_gap(const world::Stamp& stamp) {
 }
 
 void StallCheck::judge_gap(const world::Stamp& stamp, sim::SimTime from) {
-    const Duration allowed = limit_ + excused_ + excused_by_holds(stamp.at);
+    const Duration withheld =
+        hindrances_.withheld(from, stamp.at, [](const auto&) { return true; });
+    const Duration allowed = limit_ + withheld + excused_by_holds(stamp.at);
+    if (!waits_.empty() && waits_.front().at <= from)
+        properties::Margins::note("LIVE-4 work", stamp.at - from - withheld, allowed - withheld);
     if (stall_ || stamp.at - from <= allowed) return;
     const bool waits = !waits_.empty() && stamp.at - waits_.front().at > allowed;
     if (!waits && attempts_ < attempts_beyond_chance) return;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/base/flat_map.hpp"
+#include "properties/facts/hindrances.hpp"
 #include "properties/facts/property.hpp"
 #include "scenarios/resolve.hpp"
 #include "scenarios/world/recorder.hpp"
@@ -51,7 +52,6 @@ private:
     void follow_table(const world::Stamp& stamp, const events::Event& event);
     void follow_worker(const world::Stamp& stamp, const events::Event& event);
     void end_session(const world::Stamp& stamp, const events::SessionEnded& ended);
-    void excuse(const world::Stamp& stamp, const sim::LinkHiccup& hiccup);
     void forget_waits(sim::ProcessId worker);
     /// Judges the gap that ends now. The next one begins with `resume`.
     void end_gap(const world::Stamp& stamp);
@@ -67,17 +67,14 @@ private:
     const std::size_t workers_;
 
     bool over_ = false;  ///< the workers were told to stop, or an assumption is broken
-    int faults_ = 0;
-    std::set<std::pair<sim::ProcessId, sim::ProcessId>> troubled_;  ///< links; disks have no peer
-    std::vector<sim::ProcessId> leaders_;                           ///< by group; zero if none
+    properties::Hindrances hindrances_;
+    std::vector<sim::ProcessId> leaders_;  ///< by group; zero if none
     std::set<Session> sessions_of_workers_;
     FlatMap<LockId, Hold> holds_;
     std::vector<Request> waits_;  ///< open acquires of workers
 
     std::optional<sim::SimTime> since_;  ///< the beginning of the gap; absent unless healthy
     int attempts_ = 0;                   ///< acquires of workers that have ended in this gap
-    Duration excused_;                   ///< by lost and late messages, in this gap
-    sim::SimTime excused_until_;
     Request last_attempt_;
     std::optional<properties::Violation> stall_;
 };

@@ -115,6 +115,10 @@ std::vector<Report> Suite::reports() const {
     return reports;
 }
 
+const Hindrances& Suite::hindrances() const {
+    return checkers_->context.majority.hindrances();
+}
+
 std::uint64_t Suite::violations() const {
     return checkers_->context.ledger.violations();
 }

@@ -10,6 +10,8 @@
 
 namespace lockstep::properties {
 
+class Hindrances;
+
 /// Checks all properties on one run. Pass every event in the order of the run, then call `finish`.
 ///
 ///     Suite suite(setup);
@@ -39,6 +41,7 @@ public:
     /// The number of violations so far, including excused ones. This call is cheap, so a caller can
     /// check it after each event, for example to stop the run there.
     std::uint64_t violations() const;
+    const Hindrances& hindrances() const;
 
 private:
     struct Checkers;

@@ -101,6 +101,8 @@ std::string what(const Fault& fault) {
             return fmt::format("black hole {}", on_links);
         case FaultKind::Reset:
             return fmt::format("connections reset {}", on_links);
+        case FaultKind::DeadConnection:
+            return fmt::format("silent death of the connections {}", on_links);
         case FaultKind::ClockStrobe:
             return fmt::format("wall clock of {} moved by {} and back every {}", aim,
                                to_string(fault.amount), to_string(fault.period));

@@ -41,8 +41,10 @@ enum class FaultKind : std::uint8_t {
     CrashLoop,    ///< killed every `period`, down for `amount` each time
     RestartAll,   ///< a whole group loses power at once; restarts at the end
     ZoneLoss,     ///< one zone loses power; restarts at the end
+    /// The open connections with the peers die, and neither end learns of it. New ones work.
+    DeadConnection,
 };
-inline constexpr std::size_t fault_kinds = 27;
+inline constexpr std::size_t fault_kinds = 28;
 
 /// Returns the name in scenarios and output: `pause`, `stall-fiber`, ...
 std::string_view to_string(FaultKind kind);

@@ -27,6 +27,7 @@ void FaultInjector::apply(std::size_t fault) {
         case FaultKind::Duplicate:
         case FaultKind::Reorder:
         case FaultKind::Reset:
+        case FaultKind::DeadConnection:
             links(fault, true);
             break;
         case FaultKind::Swizzle:
@@ -125,9 +126,10 @@ void FaultInjector::undo(std::size_t fault) {
             disk(fault, false);
             break;
         case FaultKind::Reset:
+        case FaultKind::DeadConnection:
         case FaultKind::DiskRot:
         case FaultKind::DropMessage:
-            break;  // these have no lasting effect
+            break;  // these cannot be undone
     }
 }
 

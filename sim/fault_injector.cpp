@@ -366,7 +366,7 @@ void FaultInjector::miss(std::size_t fault) {
 }
 
 bool FaultInjector::quiet() const {
-    return active_ == 0 && world_.restarts_pending() == 0;
+    return active_ == 0 && dead_.empty() && world_.restarts_pending() == 0;
 }
 
 void FaultInjector::heal() {

@@ -9,6 +9,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -108,7 +109,8 @@ public:
     /// Ends all active faults and counts all faults that have not started as missed. Call this from
     /// the main stack, in a step of its own.
     void heal();
-    /// True if no fault is active and no failed process still waits for its restart.
+    /// True if no fault is active, no connection is dead, and no failed process still waits for its
+    /// restart.
     bool quiet() const;
 
     const FaultPlan& plan() const { return plan_; }
@@ -187,12 +189,16 @@ private:
     void link(std::size_t fault, ProcessId from, ProcessId to, bool on);
     static Network::Trouble trouble_of(const Fault& fault);
     void message_dropped(std::size_t fault, ProcessId from, ProcessId to);
+    void kill_connection(ProcessId a, ProcessId b);
+    void await_new_connection(ProcessId a, ProcessId b);
     void swizzle(std::size_t fault);
     void swizzle_one(std::size_t fault);
     void cut_off(ProcessId p, bool on);
     std::size_t place_of(ProcessId from, ProcessId to) const {
         return (from.value - 1) * loads_.size() + (to.value - 1);
     }
+    Network::Health health_of(ProcessId from, ProcessId to) const;
+    void tell_links(ProcessId a, ProcessId b);
     void tell_link(ProcessId from, ProcessId to);
     void tell_link(ProcessId from, ProcessId to, Network::Health health);
     void blip(ProcessId from, ProcessId to);
@@ -229,6 +235,7 @@ private:
     /// Number of faults that wait for a trigger. Indices: Trigger::On, number of the event, point,
     /// message kind or disk operation.
     std::array<std::vector<std::uint32_t>, 4> watched_;
+    std::set<std::pair<ProcessId, ProcessId>> dead_;  ///< connections that are not replaced yet
     std::size_t active_ = 0;
     std::size_t seeking_ = 0;
     bool retry_due_ = false;

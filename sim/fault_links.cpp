@@ -63,6 +63,8 @@ void FaultInjector::link(std::size_t fault, ProcessId from, ProcessId to, bool o
             network.reset_connection(from, to);
             blip(from, to);
             return;
+        case FaultKind::DeadConnection:
+            return kill_connection(std::min(from, to), std::max(from, to));
         case FaultKind::Cut:
             if (on)
                 network.cut(from, to);
@@ -94,6 +96,46 @@ Network::Trouble FaultInjector::trouble_of(const Fault& fault) {
 void FaultInjector::message_dropped(std::size_t fault, ProcessId from, ProcessId to) {
     pounce(fault);
     blip(from, to);
+}
+
+// Dead connections. Both directions share one connection, so `a` is the lower of the two ends.
+
+void FaultInjector::kill_connection(ProcessId a, ProcessId b) {
+    const auto tells = [this](ProcessId end, ProcessId peer) {
+        Program* program = world_.process(end).program();
+        return program != nullptr && program->on_connections_die(peer);
+    };
+    const bool a_watches = tells(a, b);
+    const bool ends_watch = tells(b, a) || a_watches;
+    Network& network = world_.network();
+    if ((!ends_watch && !network.is_connected(a, b)) || !dead_.emplace(a, b).second) return;
+    if (ends_watch) return await_new_connection(a, b);
+    network.cut(a, b);
+    network.cut(b, a);
+    tell_links(a, b);
+    const SimTime noticed = world_.now() + network.model(a, b).connection_timeout;
+    world_.at(noticed, hash_words(purpose("fault/dead"), a.value, b.value), [this, &network, a, b] {
+        network.reset_connection(a, b);
+        heal_link(world_, a, b);
+        heal_link(world_, b, a);
+        dead_.erase({a, b});
+        tell_links(a, b);
+    });
+}
+
+/// The links count as troubled until both programs have closed their dead connections.
+void FaultInjector::await_new_connection(ProcessId a, ProcessId b) {
+    const auto keeps = [this](ProcessId end, ProcessId peer) {
+        const Program* program = world_.process(end).program();
+        return program != nullptr && program->keeps_dead_connection(peer);
+    };
+    if (keeps(a, b) || keeps(b, a))
+        world_.at(world_.now() + milliseconds(50),
+                  hash_words(purpose("fault/dead"), a.value, b.value),
+                  [this, a, b] { await_new_connection(a, b); });
+    else
+        dead_.erase({a, b});
+    tell_links(a, b);
 }
 
 // Swizzles. The duration is divided into equal parts. In the first half, the members leave one
@@ -145,11 +187,22 @@ void FaultInjector::cut_off(ProcessId p, bool on) {
 
 // Reports.
 
+Network::Health FaultInjector::health_of(ProcessId from, ProcessId to) const {
+    const Network::Health health = world_.network().health(from, to);
+    const bool dead = dead_.contains(std::minmax(from, to));
+    return dead ? std::max(health, Network::Health::Troubled) : health;
+}
+
+void FaultInjector::tell_links(ProcessId a, ProcessId b) {
+    tell_link(a, b);
+    tell_link(b, a);
+}
+
 /// A link counts as troubled until all delayed messages have arrived, because later messages must
 /// wait behind them.
 void FaultInjector::tell_link(ProcessId from, ProcessId to) {
     using Health = Network::Health;
-    const Health health = world_.network().health(from, to);
+    const Health health = health_of(from, to);
     const std::size_t place = place_of(from, to);
     if (health != Health::Good || told_.at(place) == Health::Good)
         return tell_link(from, to, health);
@@ -158,7 +211,7 @@ void FaultInjector::tell_link(ProcessId from, ProcessId to) {
     if (clear == world_.now()) return tell_link(from, to, health);
     tell_link(from, to, Health::Troubled);
     world_.at(clear, hash_words(purpose("fault/link"), from.value, to.value), [this, from, to] {
-        const bool good = world_.network().health(from, to) == Health::Good;
+        const bool good = health_of(from, to) == Health::Good;
         if (good && world_.now() >= clears_.at(place_of(from, to)))
             tell_link(from, to, Health::Good);
     });

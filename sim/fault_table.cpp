@@ -124,6 +124,10 @@ constexpr std::array rows{
     row(ZoneLoss, "zone-loss", "all servers of a zone lose power at once, and restart at the end",
         {.group = true}, Effect::Crash, Hinders::Always, decisive, Awaits::Nothing, Amount::None,
         CrashPower, {half, 4, Breaks::Nothing}),
+    row(DeadConnection, "dead-connection",
+        "the open connections with the peers die silently and for good; new ones work",
+        {.peers = true, .lasts = false}, Effect::Mishap, Hinders::Always, decisive, Awaits::Nothing,
+        Amount::None, Reset, {half, 3, Breaks::Nothing}),
 };
 static_assert(rows.size() == fault_kinds, "each kind of fault needs a row");
 

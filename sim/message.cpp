@@ -45,6 +45,12 @@ bool chance(std::uint32_t ppm, std::uint64_t luck) {
     return {static_cast<std::int64_t>(product >> 32)};
 }
 
+/// True if a late message would have been in time without the bytes that wait for the link.
+bool is_late_by_load(const Link& link, Duration takes, SimTime now) {
+    const Duration sending = std::max(link.busy_until, now) - now;
+    return takes - sending <= link.model.delay.max + LinkHiccup::noticeable;
+}
+
 /// Time until the first retransmission. Each further one takes twice as long.
 constexpr Duration first_retransmission = milliseconds(200);
 
@@ -97,10 +103,10 @@ void Network::trace(const InFlight& message, const char* dropped) {
 
 /// Reports a lost or late message if no fault affects the link. LinkTroubled reports the effects of
 /// faults.
-[[gnu::noinline]] void Network::tell_hiccup(const Link& link, Duration lasts) {
+[[gnu::noinline]] void Network::tell_hiccup(const Link& link, Duration lasts, bool by_load) {
     const bool by_nature = link.cuts == 0 && link.holes == 0 && link.loss_trouble == 0 &&
                            link.extra_delay == Duration{};
-    if (by_nature) world_.emit(link.from, LinkHiccup{link.to, lasts});
+    if (by_nature) world_.emit(link.from, LinkHiccup{link.to, lasts, by_load});
 }
 
 // Sending.
@@ -146,7 +152,7 @@ void Network::send_datagram(Link& link, std::uint32_t slot, std::uint64_t luck) 
     Duration takes = draw_delay(link, luck);
     if (link.model.per_kib.ns > 0) takes += transmit(link, message.envelope.payload);
     if (takes > link.model.delay.max + LinkHiccup::noticeable) {
-        tell_hiccup(link, Duration{});
+        tell_hiccup(link, Duration{}, is_late_by_load(link, takes, world_.now_));
         link.last_arrival = std::max(link.last_arrival, world_.now_ + takes);
     }
     if (link.reorder_ppm > 0 && chance(link.reorder_ppm, draw(luck, Reorder)))
@@ -208,7 +214,8 @@ void Network::send_datagram(Link& link, std::uint32_t slot, std::uint64_t luck) 
     Duration takes = draw_delay(link, luck);
     if (link.model.per_kib.ns > 0) takes += transmit(link, message.envelope.payload);
     if (link.loss_ppm > 0) takes += retransmissions(link, luck);
-    if (takes > link.model.delay.max + LinkHiccup::noticeable) tell_hiccup(link, takes);
+    if (takes > link.model.delay.max + LinkHiccup::noticeable)
+        tell_hiccup(link, takes, is_late_by_load(link, takes, world_.now_));
     if (!link.plain && (link.starved || link.cuts > 0)) {
         hold(message);
     } else {

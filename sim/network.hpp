@@ -167,6 +167,8 @@ public:
                         const Trouble& trouble, std::uint64_t order);
     void forget_trouble(std::uint64_t order);
     Health health(ProcessId from, ProcessId to) const;
+    /// True if the link is ordered, and its connection has carried a message.
+    bool is_connected(ProcessId a, ProcessId b) const { return link(a, b).open || link(b, a).open; }
     /// Resets the connection as a middlebox would. Both ends learn of it in steps of the current
     /// instant. Does nothing if no connection is open.
     void reset_connection(ProcessId a, ProcessId b);
@@ -274,7 +276,7 @@ private:
 
     // Connections.
     void send_ordered(Link& link, InFlight& message, std::uint32_t slot, std::uint64_t luck);
-    void tell_hiccup(const Link& link, Duration lasts);
+    void tell_hiccup(const Link& link, Duration lasts, bool by_load = false);
     Duration retransmissions(Link& link, std::uint64_t luck);
     bool accept(Link& link, InFlight& message);
     void hold(InFlight& message);

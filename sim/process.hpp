@@ -34,6 +34,14 @@ public:
     /// The connection with the peer is gone. Requests without an answer may have taken effect or
     /// not.
     virtual void on_reset(Process&, ProcessId /*peer*/) {}
+
+    /// For a program that simulates its own sockets: those that lead to the peer have died. It must
+    /// return true, let nothing pass through them any more, and hide this from the code that it
+    /// runs. It is called even during a pause. If both ends return false, the network resets their
+    /// connection after LinkModel::connection_timeout.
+    virtual bool on_connections_die(ProcessId /*peer*/) { return false; }
+    /// True until the code has closed all those sockets.
+    virtual bool keeps_dead_connection(ProcessId /*peer*/) const { return false; }
 };
 
 /// Fibers of one process can wait on a condition. Woken fibers run in the order in which they began
@@ -131,6 +139,8 @@ public:
     /// end.
     void point(std::uint32_t point);
 
+    /// Null while the process is down.
+    Program* program() { return program_.get(); }
     /// The fibers of this life, for debuggers.
     const std::vector<std::unique_ptr<Strand>>& strands() const { return strands_; }
 

@@ -12,6 +12,7 @@ bool Dimension::wanted() {
     if (!rng_.chance(share.runs_ppm)) return false;
     if (share.breaks == SwarmShare::Breaks::Clocks) return in_.break_clocks;
     if (share.breaks == SwarmShare::Breaks::Disks) return in_.break_disks;
+    if (kind_ == FaultKind::DeadConnection) return in_.servers_connect;
     return kind_ != FaultKind::ZoneLoss || !losable_zones().empty();
 }
 
@@ -58,6 +59,12 @@ void Dimension::newer(Fault& fault) {
         case FaultKind::Reset:
             fault.aim = someone(true);
             peers(fault);
+            break;
+        case FaultKind::DeadConnection:
+            fault.aim = rng_.chance(half) && has_role("leader") ? Aim{Aim::By::Role, "leader"}
+                                                                : process(one_of(in_.servers));
+            fault.peers = {rng_.chance(half) ? "servers" : one_of(in_.servers)};
+            if (fault.peers.front() == fault.aim.name) fault.peers = {"servers"};
             break;
         case FaultKind::Swizzle:
         case FaultKind::RestartAll:

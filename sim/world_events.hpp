@@ -115,9 +115,12 @@ struct LinkHiccup {
     static constexpr Duration noticeable = milliseconds(50);
     ProcessId peer;
     Duration lasts;  ///< later messages have to wait this long, too; zero on datagram links
+    /// It is late only because the link needs time for the bytes that the process has sent.
+    bool by_load = false;
     void visit(auto&& f) const {
         f("peer", peer);
         f("lasts", lasts);
+        if (by_load) f("by_load", by_load);
     }
 };
 /// A fault of the process's disk has begun (`on`) or is over.

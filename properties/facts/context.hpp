@@ -5,6 +5,7 @@
 #include "properties/facts/leadership.hpp"
 #include "properties/facts/ledger.hpp"
 #include "properties/facts/majority.hpp"
+#include "properties/facts/margins.hpp"
 #include "properties/facts/members.hpp"
 #include "properties/facts/node_map.hpp"
 #include "properties/facts/setup.hpp"
@@ -99,6 +100,15 @@ struct Context {
         return fmt::format("{} (session {})", name(known->client), session.value);
     }
 
+    /// Returns when a time limit ends that began at `from`, as far as that is known `now`. Hiccups
+    /// stop its clock. `limit` names it for Margins.
+    sim::SimTime due(std::string_view limit, sim::SimTime from, Duration span, sim::SimTime now) {
+        const Hindrances& hindrances = majority.hindrances();
+        if (Margins::are_collected()) [[unlikely]]
+            Margins::note(limit, now - from - hindrances.withheld(from, now), span);
+        return now <= later(from, span) ? later(from, span) : hindrances.after(from, span);
+    }
+
     const Setup setup;
     Ledger ledger;
     Stalls stalls;
@@ -122,11 +132,6 @@ inline std::string say(Duration d) {
 }
 inline std::string say(sim::SimTime t) {
     return say(Duration{t.ns});
-}
-
-/// Adds a duration to a time. Returns SimTime::never() instead of overflowing.
-inline sim::SimTime later(sim::SimTime t, Duration d) {
-    return d.ns > INT64_MAX - t.ns ? sim::SimTime::never() : t + d;
 }
 
 }  // namespace lockstep::properties

@@ -3,10 +3,11 @@
 #include <algorithm>
 #include <bit>
 #include <utility>
+#include <variant>
 
 namespace lockstep::properties {
 
-Majority::Majority(const Setup& setup) {
+Majority::Majority(const Setup& setup) : hindrances_(setup) {
     for (const Setup::Process& process : setup.roster) {
         if (process.kind != sim::ProcessKind::Server) continue;
         servers_.push_back(process.id);
@@ -35,100 +36,56 @@ void Majority::on(const Stamp& stamp, const Regrouped& e) {
         group_ |= voters_.back() | set_of(view.learners);
     }
     choose(stamp);
-    since_ = stamp.at;
+    since_ = regrouped_ = stamp.at;
 }
 
-void Majority::on(const Stamp& stamp, const sim::ProcessStarted&) {
-    nodes_[stamp.process].up = true;
-    for (const sim::ProcessId server : servers_)
-        if (Trouble* inward = links_.find({server, stamp.process}))
-            inward->receiver_returned = true;
-    changed(stamp, nodes_[stamp.process]);
-}
-
-void Majority::on(const Stamp& stamp, const sim::ProcessStopped&) {
-    nodes_[stamp.process].up = false;
-    changed(stamp, nodes_[stamp.process]);
+void Majority::on(const Stamp& stamp, const sim::WorldEvent& event) {
+    hindrances_.on(stamp, event);
+    if (const auto* link = std::get_if<sim::LinkTroubled>(&event))
+        link_changed(stamp, link->peer);
+    else if (!std::holds_alternative<sim::LinkHiccup>(event))
+        changed(stamp);
 }
 
 void Majority::on(const Stamp& stamp, const events::StorageRefused&) {
-    nodes_[stamp.process].up = false;
-    changed(stamp, nodes_[stamp.process]);
+    hindrances_.on_useless(stamp);
+    changed(stamp);
 }
 
-void Majority::on(const Stamp& stamp, const sim::Paused& e) {
-    nodes_[stamp.process].stalled |= std::uint64_t{1} << std::min<std::uint32_t>(e.strand, 63);
-    changed(stamp, nodes_[stamp.process]);
-}
-
-void Majority::on(const Stamp& stamp, const sim::Resumed& e) {
-    nodes_[stamp.process].stalled &= ~(std::uint64_t{1} << std::min<std::uint32_t>(e.strand, 63));
-    changed(stamp, nodes_[stamp.process]);
-}
-
-void Majority::on(const Stamp& stamp, const sim::DiskTroubled& e) {
-    nodes_[stamp.process].disk_troubled = e.on;
-    changed(stamp, nodes_[stamp.process]);
-}
-
-void Majority::on(const Stamp& stamp, const sim::DiskStalled& e) {
-    nodes_[stamp.process].disk_stalled = e.on;
-    changed(stamp, nodes_[stamp.process]);
-}
-
-void Majority::on(const Stamp& stamp, const sim::FaultStarted&) {
-    ++nodes_[stamp.process].faults;
-    changed(stamp, nodes_[stamp.process]);
-}
-
-void Majority::on(const Stamp& stamp, const sim::FaultEnded&) {
-    Node& node = nodes_[stamp.process];
-    if (node.faults != 0) --node.faults;
-    changed(stamp, node);
-}
-
-void Majority::on(const Stamp& stamp, const sim::LinkTroubled& e) {
-    const Link link{stamp.process, e.peer};
-    if (e.on) {
-        Trouble& trouble = links_[link];
-        trouble.cut = e.cut;
-        trouble.slow |= !e.cut;
-    } else {
-        links_.erase(link);
-        if (Trouble* back = links_.find({e.peer, stamp.process})) back->receiver_returned = true;
-    }
+void Majority::link_changed(const Stamp& stamp, sim::ProcessId peer) {
     const bool from_server = is_server(stamp.process);
-    const bool to_server = is_server(e.peer);
+    const bool to_server = is_server(peer);
     if (from_server && to_server) choose(stamp);
-    if (from_server && !to_server) nodes_[e.peer].changed = stamp.at;
+    if (from_server && !to_server) nodes_[peer].changed = stamp.at;
     if (to_server && !from_server) nodes_[stamp.process].changed = stamp.at;
 }
 
-void Majority::changed(const Stamp& stamp, Node& node) {
+void Majority::changed(const Stamp& stamp) {
+    Node& node = nodes_[stamp.process];
     node.changed = stamp.at;
     if (node.place != 0) choose(stamp);
 }
 
 bool Majority::reaches(sim::ProcessId id) {
-    if (!nodes_[id].fit()) return false;
-    if (links_.empty()) return true;
+    if (!state(id).fit()) return false;
+    if (hindrances_.troubles().empty()) return true;
     for (std::size_t i = 0; i < servers_.size(); ++i)
         if ((members_ >> i & 1) != 0 && troubled(id, servers_[i])) return false;
     return true;
 }
 
 bool Majority::all_or_nothing(sim::ProcessId client) {
-    for (const auto& [link, trouble] : links_)
+    for (const auto& [link, trouble] : hindrances_.troubles())
         if (trouble.slow && is_server(link.first) && is_server(link.second)) return false;
     return std::ranges::none_of(servers_, [&](sim::ProcessId server) {
         return troubled(client, server) ||
-               (nodes_[server].disk_troubled && !nodes_[server].disk_stalled);
+               (state(server).disk_troubled && !state(server).disk_stalled);
     });
 }
 
 bool Majority::any_disk_troubled() {
     return std::ranges::any_of(servers_,
-                               [&](sim::ProcessId server) { return nodes_[server].disk_troubled; });
+                               [&](sim::ProcessId server) { return state(server).disk_troubled; });
 }
 
 bool Majority::in_touch(sim::ProcessId server) {
@@ -138,15 +95,15 @@ bool Majority::in_touch(sim::ProcessId server) {
 bool Majority::in_touch(sim::ProcessId server, events::ServerSet voters) {
     Set heard = only(server);
     for (const sim::ProcessId other : servers_) {
-        const Trouble* trouble = links_.find({other, server});
+        const Trouble* trouble = hindrances_.trouble(other, server);
         const bool old_answers = trouble != nullptr && trouble->slow;
         // A black hole swallows only new messages. Delayed ones and late copies still arrive.
-        const Trouble* outward = links_.find({server, other});
+        const Trouble* outward = hindrances_.trouble(server, other);
         const bool old_questions = outward != nullptr && trouble == nullptr &&
                                    (outward->slow || outward->receiver_returned);
         const bool is_cut =
             (trouble != nullptr && trouble->cut) || (outward != nullptr && outward->cut);
-        const bool answers = !nodes_[other].stopped() && (old_questions || !is_cut);
+        const bool answers = !state(other).stopped() && (old_questions || !is_cut);
         if (old_answers || answers) heard |= only(other);
     }
     const Set all = set_of(voters);
@@ -156,32 +113,61 @@ bool Majority::in_touch(sim::ProcessId server, events::ServerSet voters) {
 Majority::Set Majority::heard_by(sim::ProcessId server) {
     Set heard = only(server);
     for (const sim::ProcessId other : servers_) {
-        const Trouble* trouble = links_.find({other, server});
-        if (nodes_[other].up && (trouble == nullptr || !trouble->cut)) heard |= only(other);
+        const Trouble* trouble = hindrances_.trouble(other, server);
+        if (state(other).up && (trouble == nullptr || !trouble->cut)) heard |= only(other);
     }
     return heard;
 }
 
 Majority::Set Majority::in_good_touch(sim::ProcessId server) {
-    if (!nodes_[server].fit()) return 0;
+    if (!state(server).fit()) return 0;
     Set found = 0;
     for (const sim::ProcessId other : servers_)
-        if (nodes_[other].fit() && (other == server || !troubled(server, other)))
+        if (state(other).fit() && (other == server || !troubled(server, other)))
             found |= bit(nodes_[other]);
     return found;
 }
 
 bool Majority::cut(sim::ProcessId a, sim::ProcessId b) const {
-    const Trouble* there = links_.find({a, b});
-    const Trouble* back = links_.find({b, a});
+    const Trouble* there = hindrances_.trouble(a, b);
+    const Trouble* back = hindrances_.trouble(b, a);
     return (there && there->cut) || (back && back->cut);
 }
 
-void Majority::choose(const Stamp& stamp) {
+/// Only the voters and learners.
+Majority::Set Majority::fit_servers() {
     Set fit = 0;
     for (const sim::ProcessId server : servers_)
-        if (nodes_[server].fit()) fit |= bit(nodes_[server]);
-    const Set members = largest(fit & group_);
+        if (state(server).fit()) fit |= bit(nodes_[server]);
+    return fit & group_;
+}
+
+sim::SimTime Majority::unbroken_since(sim::ProcessId client,
+                                      NodeMap<sim::ProcessId, sim::SimTime>& led_until) {
+    const Set fit = fit_servers();
+    sim::SimTime earliest = sim::SimTime::never();
+    if (std::cmp_greater(std::popcount(fit), servers_at_most)) return earliest;
+    for (Set set = fit; set != 0; set = (set - 1) & fit) {  // each subset
+        if (!is_majority(set)) continue;
+        sim::SimTime since = std::max(regrouped_, hindrances_.works_since(client));
+        for (const sim::ProcessId server : servers_) {
+            if ((set & only(server)) == 0) {
+                since = std::max(since, led_until[server]);
+                continue;
+            }
+            since = std::max(
+                {since, hindrances_.works_since(server), hindrances_.works_since(server, client)});
+            for (const sim::ProcessId other : servers_)
+                if (other < server && (set & only(other)) != 0)
+                    since = std::max(since, hindrances_.works_since(server, other));
+        }
+        earliest = std::min(earliest, since);
+    }
+    return earliest;
+}
+
+void Majority::choose(const Stamp& stamp) {
+    const Set members = largest(fit_servers());
     const bool cut_off = all_cut_off(members);
     const bool same = members == members_ && cut_off && others_cut_off_;
     if (!same) since_ = stamp.at;
@@ -213,7 +199,7 @@ Majority::Set Majority::largest(Set fit) const {
 bool Majority::all_cut_off(Set members) {
     for (const sim::ProcessId other : servers_) {
         const Node& node = nodes_[other];
-        if ((bit(node) & group_ & ~members) == 0 || node.stopped()) continue;
+        if ((bit(node) & group_ & ~members) == 0 || state(other).stopped()) continue;
         for (std::size_t i = 0; i < servers_.size(); ++i)
             if ((members >> i & 1) != 0 && !cut(other, servers_[i])) return false;
     }

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "core/base/flat_map.hpp"
 #include "core/events/raft_events.hpp"
+#include "properties/facts/hindrances.hpp"
 #include "properties/facts/members.hpp"
 #include "properties/facts/node_map.hpp"
 #include "properties/facts/property.hpp"
@@ -32,19 +32,14 @@ public:
 
     explicit Majority(const Setup& setup);
 
-    void on(const Stamp&, const sim::ProcessStarted&);
-    void on(const Stamp&, const sim::ProcessStopped&);
+    void on(const Stamp&, const sim::WorldEvent&);
     void on(const Stamp&, const events::StorageRefused&);  ///< the process runs, but does nothing
-    void on(const Stamp&, const sim::Paused&);
-    void on(const Stamp&, const sim::Resumed&);
-    void on(const Stamp&, const sim::DiskTroubled&);
-    void on(const Stamp&, const sim::DiskStalled&);
-    void on(const Stamp&, const sim::LinkTroubled&);
-    void on(const Stamp&, const sim::FaultStarted&);
-    void on(const Stamp&, const sim::FaultEnded&);
     void on(const Stamp& stamp, const events::LogMissing&) { on(stamp, events::StorageRefused{}); }
     void on(const Stamp& stamp, const events::TransferBegan&) { since_ = stamp.at; }
     void on(const Stamp&, const Regrouped&);
+
+    /// The account from which the majority is chosen.
+    Hindrances& hindrances() { return hindrances_; }
 
     bool is_server(sim::ProcessId id) { return nodes_[id].place != 0; }
     bool stands() const { return members_ != 0; }
@@ -73,6 +68,13 @@ public:
     /// When the fitness of the process or one of its links to servers last changed.
     sim::SimTime changed(sim::ProcessId id) { return nodes_[id].changed; }
 
+    /// Returns since when the same majority and this client have worked and reached each other
+    /// without a break, and no other server has led. Unlike since(), it ignores all else that
+    /// happens to the other servers. `led_until` says when each server last led. Returns
+    /// SimTime::never() if there is no such majority.
+    sim::SimTime unbroken_since(sim::ProcessId client,
+                                NodeMap<sim::ProcessId, sim::SimTime>& led_until);
+
     /// Returns the server and all fit servers that have an undisturbed link to it. They may be
     /// unable to talk to each other. Returns the empty set if the server is not fit.
     Set in_good_touch(sim::ProcessId server);
@@ -91,44 +93,32 @@ private:
 
     struct Node {
         std::size_t place = 0;  ///< number of the server, from 1; zero for other processes
-        bool up = false;
-        bool disk_troubled = false;
-        bool disk_stalled = false;
-        std::uint64_t stalled = 0;  ///< one bit for each paused strand
-        std::uint32_t faults = 0;   ///< number of current faults aimed at the process
         sim::SimTime changed;
-
-        bool fit() const { return up && !disk_troubled && stalled == 0 && faults == 0; }
-        bool stopped() const { return !up || (stalled & 1) != 0; }
     };
-    using Link = std::pair<sim::ProcessId, sim::ProcessId>;
-    struct Trouble {
-        bool cut = false;  ///< no message comes through
-        /// Some messages may have been delayed for long since the trouble began.
-        bool slow = false;
-        /// The receiver has become able to answer since the trouble began. A late copy may then
-        /// get the answer that its original never got.
-        bool receiver_returned = false;
-    };
+    using Trouble = Hindrances::Trouble;
 
+    const Hindrances::Process& state(sim::ProcessId id) { return hindrances_.process(id); }
+    Set fit_servers();
     static Set bit(const Node& node) { return node.place == 0 ? 0 : Set{1} << (node.place - 1); }
     bool troubled(sim::ProcessId a, sim::ProcessId b) const {
-        return links_.contains({a, b}) || links_.contains({b, a});
+        return hindrances_.trouble(a, b) != nullptr || hindrances_.trouble(b, a) != nullptr;
     }
     bool cut(sim::ProcessId a, sim::ProcessId b) const;
-    void changed(const Stamp&, Node&);
+    void changed(const Stamp&);
+    void link_changed(const Stamp&, sim::ProcessId peer);
     Set set_of(events::ServerSet servers) const;
     void choose(const Stamp&);
     Set largest(Set fit) const;
     bool all_cut_off(Set members);
 
+    Hindrances hindrances_;
     NodeMap<sim::ProcessId, Node> nodes_;
     std::vector<sim::ProcessId> servers_;  ///< by place - 1
-    FlatMap<Link, Trouble> links_;         ///< the disturbed links
     Set members_ = 0;
     std::vector<Set> voters_;  ///< one set for each of Members::possible()
     Set group_ = 0;            ///< all their voters and learners
     sim::SimTime since_;
+    sim::SimTime regrouped_;
     bool others_cut_off_ = false;
 };
 

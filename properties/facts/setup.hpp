@@ -61,7 +61,7 @@ struct Setup {
     Duration served_within = Duration::max();
     /// The client that acquires every lock at the end (LIVE-4). Zero if there is none.
     sim::ProcessId probe;
-    /// True if the network loses some messages or delays them for long, even without any fault.
+    /// True if the network may lose or delay messages, and no event reports that.
     bool lossy = false;
     /// The share of messages that datagram links deliver twice, without any fault.
     Ppm duplicate_requests;  ///< between clients and servers
@@ -104,6 +104,9 @@ struct Setup {
     bool link_heartbeats = false;
     /// The longest time for a message to a client, without faults, losses and tails.
     Duration client_delay{};
+    /// The longest time without service beside a healthy majority, whatever the other servers do.
+    /// `slack` comes on top. Zero if the service and its clients promise none.
+    Duration longest_outage{};
 
     /// How long after healing there must be a leader again.
     Duration live1_bound() const { return election_timeout_max * 10; }

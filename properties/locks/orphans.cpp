@@ -194,9 +194,9 @@ void Orphans::ended(const Stamp& stamp, LockId id, Lock& lock) {
 void Orphans::given_up_in_time(const Stamp& stamp, LockId id, const Lock& lock, bool over) {
     if (!lock.leaving.gave_up || !judged()) return;
     const Setup& setup = context_.setup;
-    const sim::SimTime due =
-        later(from(lock, *lock.leaving.gave_up),
-              setup.live1_bound() + stretch(lock.ttl, setup.drift_bound) + setup.slack);
+    const sim::SimTime due = context_.due(
+        "LOCK-5 release", from(lock, *lock.leaving.gave_up),
+        setup.live1_bound() + stretch(lock.ttl, setup.drift_bound) + setup.slack, stamp.at);
     if (!over && stamp.at <= due) return;  // the run ended before the deadline
     context_.ledger.checked(PropertyId::Lock5);
     if (stamp.at <= due) return;
@@ -221,7 +221,8 @@ void Orphans::freed_in_time(const Stamp& stamp, sim::SimTime at, LockId id, Lock
     const Duration wait = stretch(lock.ttl, setup.drift_bound) +
                           stretch(setup.lock_delay, setup.drift_bound) + setup.recovery;
     const sim::SimTime due =
-        later(std::max(*died, *healed_), setup.live1_bound() + wait + setup.slack);
+        context_.due("LIVE-3 dead holder", std::max(*died, *healed_),
+                     setup.live1_bound() + wait + setup.slack, std::min(at, stamp.at));
     const bool free = at != sim::SimTime::never();
     if (!free && stamp.at <= due) return;  // the run ended before the deadline
     context_.ledger.checked(PropertyId::Live3);

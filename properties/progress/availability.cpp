@@ -1,6 +1,7 @@
 #include "properties/progress/availability.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace lockstep::properties {
 namespace {
@@ -40,7 +41,7 @@ void Availability::before_change(const Stamp& stamp, sim::ProcessId changing) {
 void Availability::on(const Stamp& stamp, const sim::ProcessStopped& e) {
     change(stamp, e);
     clients_[stamp.process] = {};
-    if (stamp.process == leader_) leader_ = {};
+    if (stamp.process == leader_) leader_leaves(stamp);
 }
 
 void Availability::on(const Stamp& stamp, const sim::LinkTroubled& e) {
@@ -56,14 +57,20 @@ void Availability::on(const Stamp& stamp, const events::BecameLeader& e) {
     if (e.term < term_) return;
     if (!majority_.others_cut_off()) before_change(stamp, stamp.process);
     term_ = e.term;
+    leader_leaves(stamp);
     leader_ = stamp.process;
+    led_until_[leader_] = sim::SimTime::never();
     leads_since_ = stamp.at;
 }
 
 void Availability::on(const Stamp& stamp, const events::SteppedDown&) {
     if (stamp.process != leader_) return;
     if (!majority_.others_cut_off()) before_change(stamp, stamp.process);
-    leader_ = {};
+    leader_leaves(stamp);
+}
+
+void Availability::leader_leaves(const Stamp& stamp) {
+    led_until_[std::exchange(leader_, {})] = stamp.at;
 }
 
 /// The service turned the client away because of a limit. The client will try again later.
@@ -204,42 +211,67 @@ void Availability::dropped(const Stamp& stamp, sim::ProcessId id, Which&& which)
 
 // Deadlines of the service
 
-std::optional<sim::SimTime> Availability::owed_from(sim::ProcessId client) {
+/// If disks have lost committed entries, the servers that still have them rightly follow nobody,
+/// and old requests can reach a new session with the same number.
+bool Availability::has_lost_entries() const {
+    const Ledger& ledger = context_.ledger;
+    return !servers_sound_ &&
+           (ledger.objected(PropertyId::Raft3) || ledger.objected(PropertyId::Raft4) ||
+            ledger.objected(PropertyId::Raft5));
+}
+
+std::optional<Availability::Owed> Availability::owed_to(sim::ProcessId client) {
     // If the service reports no leaders, nothing is known about a majority.
-    if (!term_ || !majority_.stands() || !majority_.reaches(client)) return std::nullopt;
-    // If disks have lost committed entries, the servers that still have them rightly follow nobody,
-    // and old requests can reach a new session with the same number.
-    if (!servers_sound_)
-        for (const PropertyId id : {PropertyId::Raft3, PropertyId::Raft4, PropertyId::Raft5})
-            if (context_.ledger.objected(id)) return std::nullopt;
+    if (!term_ || !majority_.stands() || !majority_.reaches(client) || has_lost_entries())
+        return std::nullopt;
     const sim::SimTime steady = std::max(majority_.since(), majority_.changed(client));
-    const sim::SimTime from = later(steady, context_.setup.live1_bound());
-    if (majority_.others_cut_off()) return from;
+    const Owed owed{steady, later(steady, context_.setup.live1_bound())};
+    if (majority_.others_cut_off()) return owed;
     if (!leader_ || !majority_.has(leader_)) {
-        if (makes_way_ && servers_sound_ && majority_.all_or_nothing(client)) return from;
+        if (makes_way_ && servers_sound_ && majority_.all_or_nothing(client)) return owed;
         return std::nullopt;
     }
-    return std::max(from, leads_since_);
+    return Owed{std::max(steady, leads_since_), std::max(owed.from, leads_since_)};
+}
+
+sim::SimTime Availability::outage_began(sim::ProcessId client, const Operation& operation,
+                                        const std::optional<Owed>& owed) {
+    sim::SimTime steady = owed ? owed->steady : sim::SimTime::never();
+    if (term_ && makes_way_ && servers_sound_)
+        steady = std::min(steady, majority_.unbroken_since(client, led_until_));
+    return std::max(steady, operation.called);
 }
 
 void Availability::judge(const Stamp& stamp, sim::ProcessId id, Client& client,
                          Operation& operation, bool done) {
     if (operation.late) return;
-    const std::optional<sim::SimTime> owed = owed_from(id);
-    if (!owed || stamp.at < *owed) return;
     const Setup& setup = context_.setup;
-    Duration allowed = setup.slack;
-    if (setup.lossy || !client.served || *client.served < *owed) allowed += setup.live1_bound();
-    const sim::SimTime due = later(std::max(operation.called, *owed), allowed);
-    if (!done && stamp.at <= due) return;
-    context_.ledger.checked(PropertyId::Avail1);
-    if (stamp.at <= due) return;
-    operation.late = true;
-    late(stamp, id, operation, due);
+    const std::optional<Owed> owed = owed_to(id);
+    const bool is_owed = owed && stamp.at >= owed->from;
+    if (is_owed && done) context_.ledger.checked(PropertyId::Avail1);
+    if (stamp.at - operation.called <= setup.slack) return;
+
+    if (is_owed) {
+        const bool may_search =
+            !client.served || *client.served < owed->from ||
+            majority_.hindrances().hiccuped_since(operation.called - setup.live1_bound());
+        const sim::SimTime due =
+            context_.due("AVAIL-1 answer", std::max(operation.called, owed->from),
+                         may_search ? setup.slack + setup.live1_bound() : setup.slack, stamp.at);
+        if (stamp.at > due) return late(stamp, id, operation, majority_.since(), due);
+    }
+    if (setup.longest_outage.ns == 0) return;
+    const sim::SimTime began = outage_began(id, operation, owed);
+    if (began >= stamp.at) return;
+    const sim::SimTime due =
+        context_.due("AVAIL-1 outage", began, setup.longest_outage + setup.slack, stamp.at);
+    if (stamp.at > due) late(stamp, id, operation, began, due);
 }
 
-void Availability::late(const Stamp& stamp, sim::ProcessId client, const Operation& operation,
-                        sim::SimTime due) {
+void Availability::late(const Stamp& stamp, sim::ProcessId client, Operation& operation,
+                        sim::SimTime steady, sim::SimTime due) {
+    operation.late = true;
+    context_.ledger.checked(PropertyId::Avail1);
     context_.ledger.object(PropertyId::Avail1, unanswered[static_cast<std::size_t>(operation.kind)],
                            {due, client, stamp.ordinal}, [&] {
                                return fmt::format(
@@ -248,7 +280,7 @@ void Availability::late(const Stamp& stamp, sim::ProcessId client, const Operati
                                    "majority of servers that had been up and steady since {}{}",
                                    context_.name(client),
                                    actions[static_cast<std::size_t>(operation.kind)],
-                                   say(operation.called), say(due), say(majority_.since()),
+                                   say(operation.called), say(due), say(steady),
                                    doubt_about_slack(context_.setup, due - operation.called));
                            });
 }

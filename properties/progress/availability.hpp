@@ -16,9 +16,11 @@ namespace lockstep::properties {
 /// operations of its clients must finish within `slack`. A client belongs to the majority if it
 /// runs well and has reached each of its servers for the same time.
 ///
-/// LIVE-1's bound is added to this time in two cases. A client that has not been served since the
-/// majority became steady may still be looking for the leader. And if the network loses messages
-/// without any fault, each client may have to repeat its request.
+/// LIVE-1's bound is added to this time if the client may have to find the leader first: it has not
+/// been served since the majority became steady, or the network has had a hiccup.
+///
+/// Some services also promise a longest outage. That limit needs only an unbroken majority, so
+/// nothing that happens to the other servers moves it, unless one of them leads.
 ///
 /// Openings, renewals, releases, attempts and cancels are judged. Acquires that wait are not,
 /// because they wait for the holder. If a server outside of the majority is still connected to it,
@@ -47,6 +49,7 @@ public:
         makes_way_ = context_.setup.leaders_make_way;
     }
     void on(const Stamp&, const sim::LinkTroubled&);
+    void on(const Stamp& stamp, const sim::LinkHiccup& e) { majority_.on(stamp, e); }
     void on(const Stamp&, const sim::DeadlinePassed&);
 
     void on(const Stamp&, const events::BecameLeader&);
@@ -99,13 +102,22 @@ private:
     template <class Which>
     void dropped(const Stamp&, sim::ProcessId client, Which&& which);
     void session_lost(const Stamp&, SessionId session);
-    /// Since when the service must answer the client within the bounds. Returns std::nullopt if the
-    /// service owes the client nothing now.
-    std::optional<sim::SimTime> owed_from(sim::ProcessId client);
+    /// A time in which the service owes a client answers.
+    struct Owed {
+        sim::SimTime steady;  ///< since then, nothing has kept the client from being served
+        sim::SimTime from;    ///< from then on, the answers must come within `slack`
+    };
+    /// Returns std::nullopt if the service owes the client nothing now.
+    std::optional<Owed> owed_to(sim::ProcessId client);
+    bool has_lost_entries() const;
+    /// Returns SimTime::never() if the operation cannot count as an outage now.
+    sim::SimTime outage_began(sim::ProcessId client, const Operation&,
+                              const std::optional<Owed>& owed);
+    void leader_leaves(const Stamp&);
     /// `done`: the operation finishes now. Otherwise it is still open, or the client has given it
     /// up.
     void judge(const Stamp&, sim::ProcessId, Client&, Operation&, bool done);
-    void late(const Stamp&, sim::ProcessId, const Operation&, sim::SimTime due);
+    void late(const Stamp&, sim::ProcessId, Operation&, sim::SimTime steady, sim::SimTime due);
 
     Context& context_;
     Majority& majority_;
@@ -113,6 +125,7 @@ private:
     Term term_;  ///< the highest term that had a leader
     sim::ProcessId leader_;
     sim::SimTime leads_since_;
+    NodeMap<sim::ProcessId, sim::SimTime> led_until_;  ///< SimTime::never() for `leader_`
     bool servers_sound_ = true;  ///< no clock or disk of a server has broken an assumption
     bool makes_way_ = false;  ///< the service reports its log, and promises Setup::leaders_make_way
 };

@@ -15,7 +15,7 @@ constexpr std::int64_t worst_chance_ppm = 750'000;
 void ElectionLuck::advance(sim::SimTime since, sim::SimTime now) {
     Vacancy& v = vacancy_;
     if (v.since != since) v = {since};
-    const sim::SimTime until = std::min(now, std::max(v.spoilt_until, v.held_until));
+    const sim::SimTime until = std::min(now, v.spoilt_until);
     if (until > v.counted_until) v.forgiven += until - v.counted_until;
     v.counted_until = now;
 }
@@ -79,18 +79,6 @@ void ElectionLuck::campaigns(const Stamp& stamp, sim::SimTime since, Term term) 
         return;
     }
     v.spoilt_until = later(stamp.at, longest_round());
-}
-
-void ElectionLuck::hiccup(const Stamp& stamp, sim::SimTime since, const sim::LinkHiccup& e) {
-    Majority& majority = context_.majority;
-    if (since == sim::SimTime::never() || !majority.has(stamp.process) || !majority.has(e.peer))
-        return;
-    advance(since, stamp.at);
-    Vacancy& v = vacancy_;
-    v.held_until = std::max(v.held_until, later(stamp.at, e.lasts + longest_round()));
-    if (stamp.at < v.next_hiccup) return;
-    v.next_hiccup = later(stamp.at, context_.setup.election_timeout_min);
-    spoil(worst_chance_ppm);
 }
 
 Duration ElectionLuck::forgiven(sim::SimTime since, sim::SimTime now) {

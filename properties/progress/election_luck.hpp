@@ -12,9 +12,9 @@ namespace lockstep::properties {
 /// Finds the time that an election loses by chance. No fixed limit fits that time, because a
 /// correct Raft can be unlucky any number of times in a row.
 ///
-/// Chance spoils a round if two candidates tie, if the candidate lacks entries, or if the network
-/// loses a message. Each has a highest probability. The time of these rounds is forgiven until the
-/// product of their probabilities falls below one in a billion. Then none of it is forgiven.
+/// Chance spoils a round if two candidates tie, or if the candidate lacks entries. Each has a
+/// highest probability. The time of these rounds is forgiven until the product of their
+/// probabilities falls below one in a billion. Then none of it is forgiven.
 ///
 /// A *vacancy* is a time in which a steady majority has no leader. `since` is its beginning, or
 /// SimTime::never() if there is none.
@@ -26,7 +26,6 @@ public:
         ends_[server] = {term, index};
     }
     void campaigns(const Stamp& stamp, sim::SimTime since, Term term);
-    void hiccup(const Stamp& stamp, sim::SimTime since, const sim::LinkHiccup& e);
 
     /// Returns the time of this vacancy that chance explains.
     Duration forgiven(sim::SimTime since, sim::SimTime now);
@@ -53,8 +52,6 @@ private:
         Duration forgiven{};
         sim::SimTime counted_until{};  ///< `forgiven` covers the time up to here
         sim::SimTime spoilt_until{};   ///< by the last campaign
-        sim::SimTime held_until{};     ///< by the network
-        sim::SimTime next_hiccup{};    ///< earlier ones belong to a round that is already spoilt
         // The last campaign.
         Term term{};
         sim::SimTime began{};

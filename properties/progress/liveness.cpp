@@ -13,7 +13,9 @@ void LeaderReturns::on(const Stamp& stamp, const events::BecameLeader& e) {
         term_ = e.term;
         leader_ = stamp.process;
     }
-    if (waiting_) leads(stamp);
+    if (!waiting_) return;
+    context_.due("LIVE-1 leader", healed_, context_.setup.live1_bound(), stamp.at);
+    leads(stamp);
 }
 
 void LeaderReturns::on(const Stamp& stamp, const events::SteppedDown&) {
@@ -26,20 +28,24 @@ void LeaderReturns::on(const Stamp& stamp, const sim::ProcessStopped&) {
 void LeaderReturns::gone(const Stamp& stamp) {
     if (!leader_ || stamp.process != leader_) return;
     // This server led from healing until after the bound, so there was a leader in time.
-    if (waiting_ && stamp.at >= due_) leads({due_, stamp.process, stamp.ordinal});
+    if (waiting_ && stamp.at >= due()) leads({due(), stamp.process, stamp.ordinal});
     leader_ = {};
 }
 
 void LeaderReturns::on(const Stamp& stamp, const sim::Healed&) {
     waiting_ = context_.setup.recoverable;
-    due_ = later(stamp.at, context_.setup.live1_bound());
+    healed_ = stamp.at;
+}
+
+sim::SimTime LeaderReturns::due() const {
+    return context_.majority.hindrances().after(healed_, context_.setup.live1_bound());
 }
 
 // A server that led at healing and has not stepped down since has led all the time. It may have had
 // nothing to commit for longer than the bound.
 void LeaderReturns::commits(const Stamp& stamp) {
-    if (stamp.process == leader_ && stamp.at > due_)
-        leads({due_, stamp.process, stamp.ordinal});
+    if (stamp.process == leader_ && stamp.at > due())
+        leads({due(), stamp.process, stamp.ordinal});
     else
         leads(stamp);
 }
@@ -47,30 +53,32 @@ void LeaderReturns::commits(const Stamp& stamp) {
 void LeaderReturns::leads(const Stamp& stamp) {
     waiting_ = false;
     context_.ledger.checked(PropertyId::Live1);
-    if (stamp.at <= due_) return;
-    context_.ledger.object(PropertyId::Live1, "no-leader", {due_, stamp.process, stamp.ordinal},
+    if (stamp.at <= due()) return;
+    context_.ledger.object(PropertyId::Live1, "no-leader", {due(), stamp.process, stamp.ordinal},
                            [&] {
                                return fmt::format(
                                    "no server led within {} after all faults were over (by {}); "
                                    "the next leader was {}, "
                                    "at {}",
-                                   say(context_.setup.live1_bound()), say(due_),
+                                   say(context_.setup.live1_bound()), say(due()),
                                    context_.name(stamp.process), say(stamp.at));
                            });
 }
 
 void LeaderReturns::finish(const Stamp& stamp) {
-    if (!waiting_ || stamp.at < due_) return;
+    if (!waiting_ || stamp.at < due()) return;
     context_.ledger.checked(PropertyId::Live1);
     // A server that led at healing counts as the leader if no client asked it for anything.
-    const bool answer_due = later(asked_, context_.setup.live1_bound()) <= stamp.at;
+    const bool answer_due =
+        context_.majority.hindrances().after(asked_, context_.setup.live1_bound()) <= stamp.at;
     if (leader_ && !answer_due) return;
-    context_.ledger.object(
-        PropertyId::Live1, leader_ ? "leader-silent" : "no-leader", {due_, {}, stamp.ordinal}, [&] {
-            return fmt::format("no {} within {} after all faults were over (by {}) or later",
-                               leader_ ? "leader answered or committed anything" : "server led",
-                               say(context_.setup.live1_bound()), say(due_));
-        });
+    context_.ledger.object(PropertyId::Live1, leader_ ? "leader-silent" : "no-leader",
+                           {due(), {}, stamp.ordinal}, [&] {
+                               return fmt::format(
+                                   "no {} within {} after all faults were over (by {}) or later",
+                                   leader_ ? "leader answered or committed anything" : "server led",
+                                   say(context_.setup.live1_bound()), say(due()));
+                           });
 }
 
 // LIVE-2 and TIME-4
@@ -194,8 +202,8 @@ void WaitersServed::drop(const Stamp& stamp, Over&& over) {
 
 void WaitersServed::overdue(const Stamp& stamp, Wait& wait) {
     if (!judged()) return;
-    if (wait.granted && !wait.answered && stamp.at > telling_due(wait)) told(stamp, wait);
-    if (stamp.at > return_due(wait)) returned(stamp, wait);
+    if (wait.granted && !wait.answered && stamp.at > telling_due(stamp, wait)) told(stamp, wait);
+    if (stamp.at > return_due(stamp, wait)) returned(stamp, wait);
 }
 
 sim::SimTime WaitersServed::from(const Wait& wait, sim::SimTime beginning) {
@@ -203,19 +211,20 @@ sim::SimTime WaitersServed::from(const Wait& wait, sim::SimTime beginning) {
     return std::max(awake, *healed_);
 }
 
-sim::SimTime WaitersServed::telling_due(const Wait& wait) {
+sim::SimTime WaitersServed::telling_due(const Stamp& stamp, const Wait& wait) {
     const Setup& setup = context_.setup;
-    return later(from(wait, *wait.granted), setup.live1_bound() + setup.renew_every + setup.slack);
+    return context_.due("LIVE-2 grant", from(wait, *wait.granted),
+                        setup.live1_bound() + setup.renew_every + setup.slack, stamp.at);
 }
 
 /// The client's own clock times the wait. Then the client cancels the request, and a leader must
 /// answer the cancel.
-sim::SimTime WaitersServed::return_due(const Wait& wait) {
+sim::SimTime WaitersServed::return_due(const Stamp& stamp, const Wait& wait) {
     const Setup& setup = context_.setup;
     if (wait.wait_max > longest_wait) return sim::SimTime::never();
-    return later(from(wait, wait.called), stretch(wait.wait_max, setup.drift_bound) +
-                                              setup.live1_bound() + setup.renew_every +
-                                              setup.slack);
+    return context_.due("LIVE-2 wait",
+                        later(from(wait, wait.called), stretch(wait.wait_max, setup.drift_bound)),
+                        setup.live1_bound() + setup.renew_every + setup.slack, stamp.at);
 }
 
 void WaitersServed::told(const Stamp& stamp, Wait& wait) {
@@ -223,7 +232,7 @@ void WaitersServed::told(const Stamp& stamp, Wait& wait) {
     wait.answered = true;
     if (!owed || !judged() || context_.stalls.stalled(wait.client)) return;
     context_.ledger.checked(PropertyId::Live2);
-    const sim::SimTime due = telling_due(wait);
+    const sim::SimTime due = telling_due(stamp, wait);
     if (stamp.at <= due) return;
     context_.ledger.object(
         PropertyId::Live2, "grant-not-told", {due, wait.client, stamp.ordinal}, [&] {
@@ -235,7 +244,7 @@ void WaitersServed::told(const Stamp& stamp, Wait& wait) {
 
 void WaitersServed::returned(const Stamp& stamp, Wait& wait) {
     if (!judged() || context_.stalls.stalled(wait.client)) return;
-    const sim::SimTime due = return_due(wait);
+    const sim::SimTime due = return_due(stamp, wait);
     if (due == sim::SimTime::never()) return;
     context_.ledger.checked(PropertyId::Live2);
     if (stamp.at <= due) return;
@@ -283,8 +292,12 @@ void WaitersServed::noticed(const Stamp& stamp, const Wait& wait) {
                              std::max({majority.since(), majority.changed(wait.client),
                                        context_.leadership.timing_since()}) <= wait.called;
     if (!wait.queued || !wait.granted || !undisturbed) return;
-    // The notice itself may have been delayed.
-    if (held_up_until_[wait.client] >= *wait.granted) return;
+    // The notice itself may have been delayed, also on its way through another server.
+    const auto delays_notice = [&](const Hindrances::Hiccup& hiccup) {
+        const auto& [from, to] = hiccup.link;
+        return to == wait.client || (majority.is_server(from) && majority.is_server(to));
+    };
+    if (majority.hindrances().hiccuped_since(*wait.granted, delays_notice)) return;
     ++notices_;
     const Setup& setup = context_.setup;
     if (stamp.at - *wait.granted <= prompt + std::max(setup.renew_every / 10, setup.client_delay))

@@ -45,11 +45,12 @@ private:
             asked_ = stamp.at;
     }
     void gone(const Stamp&);
+    sim::SimTime due() const;
 
     Context& context_;
     Term term_;              ///< the highest term that had a leader
     sim::ProcessId leader_;  ///< the leader of that term; zero if it no longer leads
-    sim::SimTime due_;
+    sim::SimTime healed_;
     bool waiting_ = false;  ///< healed, but no leader was seen since
     /// When a client, after healing, first sent a request that a leader would have answered.
     sim::SimTime asked_ = sim::SimTime::never();
@@ -81,10 +82,6 @@ public:
     void on(const Stamp&, const sim::DeadlinePassed&);
     void on(const Stamp&, const sim::ProcessStopped&);
     void on(const Stamp& stamp, const sim::Healed&) { healed_ = stamp.at; }
-    void on(const Stamp& stamp, const sim::LinkHiccup& e) {
-        sim::SimTime& until = held_up_until_[e.peer];
-        until = std::max(until, later(stamp.at, e.lasts));
-    }
     void finish(const Stamp&);
 
 private:
@@ -106,8 +103,8 @@ private:
     bool judged() const { return context_.setup.recoverable && healed_.has_value(); }
     /// The latest of `beginning`, healing, and the end of the client's last pause.
     sim::SimTime from(const Wait&, sim::SimTime beginning);
-    sim::SimTime telling_due(const Wait&);
-    sim::SimTime return_due(const Wait&);
+    sim::SimTime telling_due(const Stamp&, const Wait&);
+    sim::SimTime return_due(const Stamp&, const Wait&);
     void told(const Stamp&, Wait&);
     void returned(const Stamp&, Wait&);
     void lasted(const Stamp&, const Wait&, events::AcquireOutcome);
@@ -121,8 +118,6 @@ private:
     Context& context_;
     FlatMap<Key, Wait> waits_;
     std::optional<sim::SimTime> healed_;
-    /// Until when messages to each process are delayed.
-    NodeMap<sim::ProcessId, sim::SimTime> held_up_until_;
     std::uint64_t notices_ = 0;  ///< grants that waiters learned of while nothing disturbed them
     std::uint64_t late_notices_ = 0;
     Stamp last_late_;

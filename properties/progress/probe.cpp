@@ -29,9 +29,10 @@ void Probe::finish(const Stamp& stamp) {
     // The same time limit as in LIVE-2, for a waiter that must learn of its grant.
     const Setup& setup = context_.setup;
     const Duration patience = setup.live1_bound() + setup.renew_every + setup.slack;
-    if (!answered_ && stamp.at >= later(opens_since_, patience)) {
+    const Hindrances& hindrances = context_.majority.hindrances();
+    if (!answered_ && stamp.at >= hindrances.after(opens_since_, patience)) {
         context_.ledger.checked(PropertyId::Live4);
-        const Stamp violated{later(opens_since_, patience), setup.probe, stamp.ordinal};
+        const Stamp violated{hindrances.after(opens_since_, patience), setup.probe, stamp.ordinal};
         context_.ledger.object(PropertyId::Live4, "lock-never-granted", violated, [&] {
             return fmt::format(
                 "the fresh client {} asked for a session at {} and had none when the run ended at "
@@ -41,8 +42,11 @@ void Probe::finish(const Stamp& stamp) {
     }
     locks_.for_each_item([&](LockId id, const Lock& lock) {
         if (!lock.wanted || lock.granted) return;
-        if (lock.moved > lock.asked && stamp.at < later(lock.moved, patience)) return;
-        const sim::SimTime due = later(std::max(lock.asked, lock.moved), patience);
+        const sim::SimTime from = std::max(lock.asked, lock.moved);
+        const sim::SimTime due = hindrances.after(from, patience);
+        // Without hiccups and other clients, the run has given the client all the time it needs.
+        const bool undisturbed = lock.moved <= lock.asked && due == later(from, patience);
+        if (!undisturbed && stamp.at < due) return;
         context_.ledger.checked(PropertyId::Live4);
         const Stamp violated{std::min(due, stamp.at), setup.probe, stamp.ordinal};
         context_.ledger.object(PropertyId::Live4, "lock-never-granted", violated, [&] {

@@ -8,7 +8,9 @@ void SnapshotCosts::on(const Stamp& stamp, const events::SnapshotSent& e) {
     Server& peer = servers_[e.peer];
     // Each of the peer's last answers may still cause a snapshot.
     constexpr int last_answers = 5;
-    if (peer.down && !slow_links_ && ++peer.sent_while_down > last_answers)
+    const Hindrances& hindrances = context_.majority.hindrances();
+    if (peer.down && hindrances.works_since(stamp.process, e.peer) <= *peer.down &&
+        ++peer.sent_while_down > last_answers)
         context_.ledger.object(PropertyId::Cost1, "snapshots-to-dead-server", stamp, [&] {
             return fmt::format("server {} was sent {} snapshots while it was down",
                                context_.name(e.peer), peer.sent_while_down);
@@ -22,7 +24,8 @@ void SnapshotCosts::on(const Stamp& stamp, const events::SnapshotSent& e) {
     Majority& majority = context_.majority;
     const bool healthy = majority.complete() && majority.has(stamp.process) && majority.has(e.peer);
     // A new server needs a snapshot in any case.
-    if (sound_ && peer.durable && !setup.lossy && healthy &&
+    if (sound_ && peer.durable && healthy &&
+        !hindrances.hiccuped_since(stamp.at - setup.live1_bound()) &&
         stamp.at > later(steady, setup.live1_bound()) && behind + 1'000 < setup.tail_entries)
         context_.ledger.object(PropertyId::Cost1, "snapshot-to-healthy-server", stamp, [&] {
             return fmt::format(

@@ -3,6 +3,8 @@
 #include "core/events/raft_events.hpp"
 #include "properties/facts/context.hpp"
 
+#include <optional>
+
 namespace lockstep::properties {
 
 /// Parts of COST-1 and COST-2: no snapshots go to a server that is dead or keeps up, and snapshots
@@ -18,15 +20,16 @@ public:
         servers_[stamp.process].durable = e.index;
     }
     void on(const Stamp& stamp, const sim::ProcessStarted&) { servers_[stamp.process] = {}; }
-    void on(const Stamp& stamp, const sim::ProcessStopped&) { servers_[stamp.process].down = true; }
-    void on(const Stamp&, const sim::LinkTroubled& e) { slow_links_ |= e.on && !e.cut; }
+    void on(const Stamp& stamp, const sim::ProcessStopped&) {
+        servers_[stamp.process].down = stamp.at;
+    }
     void on(const Stamp&, const sim::AssumptionBroken& e) {
         sound_ = sound_ && e.kind != sim::ProcessKind::Server;
     }
 
 private:
     struct Server {
-        bool down = false;
+        std::optional<sim::SimTime> down;  ///< since then
         int sent_while_down = 0;
         LogIndex durable;
         LogIndex unwritten;    ///< a snapshot that is not on the disk yet; zero if none is watched
@@ -35,8 +38,7 @@ private:
 
     Context& context_;
     NodeMap<sim::ProcessId, Server> servers_;
-    bool slow_links_ = false;  ///< answers of a dead server may still be on their way
-    bool sound_ = true;        ///< no assumption was broken
+    bool sound_ = true;  ///< no assumption was broken
 };
 
 }  // namespace lockstep::properties

@@ -20,9 +20,15 @@ void SteadyMajority::on(const Stamp& stamp, const events::VoteCast& e) {
     if (voted_in_ <= term_) {
         overtaken_at_ = stamp.at;
         // The candidate may count on a pre-vote that has been on a slow link for long.
-        for (const Trouble& link : troubles_)
-            if (link.to == stamp.process && link.from != leader_ && !link.cut)
-                overtaken_at_ = std::min(overtaken_at_, link.since);
+        Majority& majority = context_.majority;
+        for (const auto& [link, trouble] : majority.hindrances().troubles())
+            if (link.second == stamp.process && link.first != leader_ &&
+                majority.is_server(link.first) && !trouble.cut)
+                overtaken_at_ = std::min(overtaken_at_, trouble.since);
+        for (const Hindrances::Hiccup& hiccup : majority.hindrances().hiccups_since(stamp.at))
+            if (hiccup.link.second == stamp.process && hiccup.link.first != leader_ &&
+                majority.is_server(hiccup.link.first))
+                overtaken_at_ = std::min(overtaken_at_, hiccup.at);
     }
     voted_in_ = std::max(voted_in_, e.term);
     if (e.candidate == stamp.process) luck_.campaigns(stamp, vacant_since(), e.term);
@@ -31,13 +37,6 @@ void SteadyMajority::on(const Stamp& stamp, const events::VoteCast& e) {
 void SteadyMajority::on(const Stamp& stamp, const sim::LinkTroubled& e) {
     if (!context_.majority.is_server(e.peer) || !context_.majority.is_server(stamp.process)) return;
     changes(stamp, !e.on);
-    sim::SimTime since = stamp.at;
-    std::erase_if(troubles_, [&](const Trouble& link) {
-        if (link.from != stamp.process || link.to != e.peer) return false;
-        since = link.since;
-        return true;
-    });
-    if (e.on) troubles_.push_back({stamp.process, e.peer, since, e.cut});
 }
 
 void SteadyMajority::on(const Stamp& stamp, const events::BecameLeader& e) {
@@ -115,27 +114,31 @@ void SteadyMajority::office_ends(const Stamp& stamp, Office office) {
     });
 }
 
-void SteadyMajority::on(const Stamp& stamp, const sim::LinkHiccup& e) {
-    luck_.hiccup(stamp, vacant_since(), e);
-    const bool leads = stamp.process == leader_;
-    if (!leads && e.peer != leader_) return;
+bool SteadyMajority::missed_leader(const Stamp& stamp, sim::ProcessId server) {
     const Setup& setup = context_.setup;
     const Duration heartbeat = stretch(setup.heartbeat, setup.drift_bound);
-    Silence& silence = silences_[leads ? e.peer : stamp.process];
-    if (stamp.at > later(silence.until, prompt)) silence.since = stamp.at;
-    silence.until = std::max(silence.until, later(stamp.at, std::max(e.lasts, heartbeat)));
-    // The last message before the hiccup may have been sent a heartbeat earlier.
-    const Duration felt = silence.until - silence.since + heartbeat + sim::LinkHiccup::noticeable;
-    if (felt >= shrink(setup.election_timeout_min, setup.drift_bound))
-        silence.felt_until = silence.until;
+    const Duration timeout = stretch(setup.election_timeout_max, setup.drift_bound);
+    // News of a campaign can take long to reach the leader.
+    const sim::SimTime ends = voted_in_ > term_ ? overtaken_at_ : stamp.at;
+    const sim::SimTime lately = ends - timeout * timeouts_to_settle;
+    sim::SimTime since;
+    sim::SimTime until;
+    for (const auto& hiccup : context_.majority.hindrances().hiccups_since(lately - timeout)) {
+        if (!hiccup.joins(leader_, server)) continue;
+        if (hiccup.at > later(until, prompt)) since = hiccup.at;
+        until = std::max({until, hiccup.until, later(hiccup.at, heartbeat)});
+        // The last message before the hiccup may have been sent a heartbeat earlier.
+        const Duration felt = until - since + heartbeat + sim::LinkHiccup::noticeable;
+        if (until > lately && felt >= shrink(setup.election_timeout_min, setup.drift_bound))
+            return true;
+    }
+    return false;
 }
 
 bool SteadyMajority::heard_by_majority(const Stamp& stamp) {
-    const Setup& setup = context_.setup;
-    const Duration timeout = stretch(setup.election_timeout_max, setup.drift_bound);
     Majority::Set heard = company_;
-    for (const Setup::Process& process : setup.roster)
-        if (stamp.at < later(silences_[process.id].felt_until, timeout * 2))
+    for (const Setup::Process& process : context_.setup.roster)
+        if (context_.majority.is_server(process.id) && missed_leader(stamp, process.id))
             heard &= ~context_.majority.only(process.id);
     return context_.majority.is_majority(heard);
 }
@@ -161,8 +164,16 @@ void SteadyMajority::vacancy_ends(const Stamp& stamp, bool elected) {
     Duration timeout = stretch(setup.election_timeout_max, setup.drift_bound);
     if (spread < setup.vote_time * 4) timeout = (timeout + setup.vote_time * 2) * 2;
     const Duration left = timeout * (elections_ + 1) * 3 / 2 + timeout * spare_timeouts - spent_;
-    const Duration forgiven = luck_.forgiven(since, stamp.at);
+    Majority& majority = context_.majority;
+    const Duration withheld =
+        majority.hindrances().withheld(since, stamp.at, [&](const Hindrances::Hiccup& hiccup) {
+            return majority.has(hiccup.link.first) && majority.has(hiccup.link.second) &&
+                   !hiccup.by_load;
+        });
+    const Duration forgiven =
+        std::min(luck_.forgiven(since, stamp.at) + withheld, stamp.at - since);
     const Duration took = stamp.at - since - forgiven;
+    Margins::note("AVAIL-3 elections", took, left);
     if (took <= left) luck_.vacancy_ends(since, stamp.at, elected);
     if (!elected && took <= left) return;
     context_.ledger.checked(PropertyId::Avail3);
@@ -251,8 +262,18 @@ void SteadyMajority::judge_follower(const Stamp& stamp, sim::ProcessId server) {
     const sim::SimTime next_step =
         std::max(begun, later(progress.stored_at, timeout * timeouts_to_catch_up)) +
         setup.vote_time * 4 + setup.entry_bytes_time * entries;
-    const sim::SimTime due =
-        std::min(begun + setup.entry_time * entries + setup.vote_time * progress.pieces, next_step);
+    const sim::SimTime from = std::max(appended, context_.majority.since());
+    const Duration allowed =
+        std::min(begun + setup.entry_time * entries + setup.vote_time * progress.pieces,
+                 next_step) -
+        from;
+    const Hindrances::Concerns of_follower = [&](const Hindrances::Hiccup& hiccup) {
+        return hiccup.joins(leader_, server) && !hiccup.by_load;
+    };
+    const Hindrances& hindrances = context_.majority.hindrances();
+    const sim::SimTime due = hindrances.after(from, allowed, of_follower);
+    Margins::note("AVAIL-4 follower",
+                  stamp.at - from - hindrances.withheld(from, stamp.at, of_follower), allowed);
     if (stamp.at <= due) return;
     context_.ledger.checked(PropertyId::Avail4);
     const auto evidence = [&] {

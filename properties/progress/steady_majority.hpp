@@ -47,7 +47,6 @@ public:
     void on(const Stamp& stamp, const sim::FaultStarted&) { changes(stamp, false); }
     void on(const Stamp& stamp, const sim::FaultEnded&) { changes(stamp, true); }
     void on(const Stamp& stamp, const sim::LinkTroubled& e);
-    void on(const Stamp&, const sim::LinkHiccup&);
     void finish(const Stamp& stamp) { before_change(stamp); }
     const ElectionLuck& luck() const { return luck_; }
 
@@ -69,6 +68,8 @@ private:
     /// True if a majority of servers could talk to the leader during the last election timeouts, in
     /// spite of hiccups.
     bool heard_by_majority(const Stamp&);
+    /// True if hiccups have lately kept this server and the leader apart for an election timeout.
+    bool missed_leader(const Stamp&, sim::ProcessId server);
     /// Since when the majority has had no leader. Returns SimTime::never() if there is a leader, or
     /// no majority that could elect one.
     sim::SimTime vacant_since() const;
@@ -83,28 +84,12 @@ private:
     Term voted_in_;  ///< the highest term in which a server has voted
     /// If `voted_in_` is above `term_`: the earliest time at which that campaign may have begun.
     sim::SimTime overtaken_at_;
-    struct Trouble {
-        sim::ProcessId from;
-        sim::ProcessId to;
-        sim::SimTime since;
-        bool cut = false;
-    };
-    std::vector<Trouble> troubles_;  ///< of links between servers
-    sim::SimTime left_at_;           ///< when the last leader stopped leading
-    sim::SimTime last_change_;       ///< of any server, or of any link between servers
-    sim::SimTime last_return_;       ///< when a server or such a link last recovered
+    sim::SimTime left_at_;      ///< when the last leader stopped leading
+    sim::SimTime last_change_;  ///< of any server, or of any link between servers
+    sim::SimTime last_return_;  ///< when a server or such a link last recovered
     /// Servers with which the leader has talked undisturbed since `company_since_`.
     Majority::Set company_ = 0;
     sim::SimTime company_since_;
-    /// A period in which the network lost or delayed messages between a server and the leader,
-    /// without any fault.
-    struct Silence {
-        sim::SimTime since;
-        sim::SimTime until;
-        /// End of the last period that was long enough to cause an election.
-        sim::SimTime felt_until;
-    };
-    NodeMap<sim::ProcessId, Silence> silences_;
     LogIndex last_;  ///< the end of the leader's log; zero if this service reports no log
     struct Progress {
         LogIndex durable;           ///< the end of the server's log on its disk

@@ -55,7 +55,6 @@ void LoneLeaders::may_answer_late(const Stamp& stamp) {
 }
 
 void LoneLeaders::on(const Stamp& stamp, const sim::DiskStalled& e) {
-    disks_[stamp.process].hangs = e.on;
     if (!e.on) may_answer_late(stamp);
     for (Leader& leader : leaders_) {
         if (leader.process != stamp.process) continue;
@@ -67,7 +66,7 @@ void LoneLeaders::on(const Stamp& stamp, const sim::DiskStalled& e) {
 /// The leader's time to stop begins with the first entry that it appends while its disk hangs.
 /// Whether it still waits for earlier entries is unknown.
 void LoneLeaders::on(const Stamp& stamp, const events::Appended&) {
-    if (!disks_[stamp.process].hangs) return;
+    if (!context_.majority.hindrances().process(stamp.process).disk_stalled) return;
     for (Leader& leader : leaders_)
         if (leader.process == stamp.process && !context_.stalls.stalled(stamp.process))
             leader.stuck_since = std::min(leader.stuck_since, stamp.at);
@@ -108,7 +107,8 @@ void LoneLeaders::stopped_within(const Stamp& stamp, const Leader& leader, sim::
     const Duration timeout = stretch(setup.election_timeout_max, setup.drift_bound);
     if (stamp.at < later(since, timeout * judged_after)) return;
     context_.ledger.checked(PropertyId::Time8);
-    const sim::SimTime due = later(since, timeout * timeouts);
+    const sim::SimTime due =
+        context_.due("TIME-8 leader stops", since, timeout * timeouts, stamp.at);
     if (stamp.at <= due) return;
     context_.ledger.object(PropertyId::Time8, kind, {due, leader.process, stamp.ordinal}, [&] {
         return fmt::format(

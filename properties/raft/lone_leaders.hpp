@@ -36,10 +36,6 @@ private:
         sim::SimTime stuck_since = sim::SimTime::never();
     };
 
-    struct Disk {
-        bool hangs = false;
-    };
-
     void look(const Stamp&);
     void may_answer_late(const Stamp& stamp);
     void over(const Stamp&, sim::ProcessId);
@@ -51,7 +47,6 @@ private:
 
     Context& context_;
     std::vector<Leader> leaders_;  ///< servers that believe that they lead; usually one
-    NodeMap<sim::ProcessId, Disk> disks_;
 };
 
 }  // namespace lockstep::properties

@@ -76,13 +76,16 @@ bool MemberChanges::leaves_no_majority(const Stamp& stamp, events::ServerSet vot
     const Setup& setup = context_.setup;
     // After a pause, a leader reads old answers as new ones.
     const Duration known_after = stretch(setup.election_timeout_max, setup.drift_bound) * 2;
-    if (late_answers_ || setup.lossy ||
+    const sim::SimTime lately = stamp.at - known_after;
+    const Hindrances& hindrances = context_.majority.hindrances();
+    if (!servers_sound_ || hindrances.hiccuped_since(lately) ||
         stamp.at < later(context_.stalls.resumed(stamp.process), known_after))
         return false;
     events::ServerSet alive;
     for (const Setup::Process& process : setup.roster)
         if (process.kind == sim::ProcessKind::Server &&
-            stamp.at < later(servers_[process.id].silent_since, known_after))
+            (servers_[process.id].silent_since > lately ||
+             hindrances.works_since(stamp.process, process.id) > lately))
             alive.value |= events::only(process.id).value;
     return !Members::is_majority(alive, voters);
 }

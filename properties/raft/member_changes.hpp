@@ -25,9 +25,8 @@ public:
     void on(const Stamp& stamp, const events::Recovered& /*e*/) { servers_[stamp.process] = {}; }
     void on(const Stamp& stamp, const sim::ProcessStopped& /*e*/) { silent(stamp); }
     void on(const Stamp& stamp, const events::LogMissing& /*e*/) { silent(stamp); }
-    void on(const Stamp& /*stamp*/, const sim::LinkTroubled& e) { late_answers_ |= e.on; }
     void on(const Stamp& /*stamp*/, const sim::AssumptionBroken& e) {
-        late_answers_ |= e.kind == sim::ProcessKind::Server;
+        servers_sound_ = servers_sound_ && e.kind != sim::ProcessKind::Server;
     }
 
 private:
@@ -45,7 +44,7 @@ private:
 
     Context& context_;
     NodeMap<sim::ProcessId, Server> servers_;
-    bool late_answers_ = false;  ///< a leader may have good reason to take a dead server for alive
+    bool servers_sound_ = true;  ///< no clock or disk of a server has broken an assumption
 };
 
 }  // namespace lockstep::properties

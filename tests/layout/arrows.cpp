@@ -36,7 +36,7 @@ const std::vector<Arrows>& arrows() {
         {"support/input", {"support/text"}},
         {"scenarios", {"support/input", "core/server", "core/client", "core/resource", "sim"}},
         {"scenarios/audit", {"core/server", "core/client", "core/resource"}},
-        {"scenarios/world", {"scenarios", "scenarios/audit"}},
+        {"scenarios/world", {"scenarios", "scenarios/audit", "properties/facts"}},
         {"scenarios/services/kv", {"scenarios/world"}},
         {"scenarios/services", {"scenarios/services/kv"}},
         {"scenarios/services/lockstepd",

@@ -283,6 +283,8 @@ const std::vector<Exception>& exceptions() {
         {"sim/fiber.cpp", "catch-all",
          "the entry of a fiber hands every exception to the main stack"},
         {"sim/process_stall.cpp", "sort", "sources are sorted by their keys, which are distinct"},
+        {"properties/facts/margins.hpp", "thread", "each thread collects the margins of its runs"},
+        {"properties/facts/margins.hpp", "static-state", "no run reads the margins"},
         {"scenarios/operations.cpp", "static-state", "services are added before anything runs"},
         {"scenarios/scenario_toml.cpp", "sort",
          "entries are sorted by line, then by key, which is distinct"},

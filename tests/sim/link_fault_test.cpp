@@ -140,6 +140,29 @@ TEST_CASE("fault: a black hole that is healed lets through what is sent from the
     CHECK(w.troubles() == "1>2 cut, 2>1 cut, 1>2 off, 2>1 off");
 }
 
+TEST_CASE("fault: a dead connection carries nothing, until its timeout resets it") {
+    Three w({make(FaultKind::DeadConnection, milliseconds(10), {}),
+             make(FaultKind::DeadConnection, milliseconds(10), {}, "c")});
+    w.run_to(1);
+    w.send(a, b, 1);
+    w.run_to(11);
+    CHECK(w.said() == Lines{"b got 1"});
+    CHECK(w.troubles() == "1>2 cut, 2>1 cut");  // with c there was no connection
+    w.send(a, b, 2);
+    w.send(a, c, 3);
+    w.run_to(5'000);
+    CHECK_FALSE(w.injector->quiet());
+    w.run_to(5'100);
+    CHECK(w.injector->quiet());
+    CHECK(w.troubles() == "1>2 off, 2>1 off");
+    w.send(a, b, 4);
+    w.run_to(6'000);
+    const Lines said = w.said();
+    for (const char* line : {"c got 3", "a reset by 2", "b reset by 1", "b got 4"})
+        CHECK(std::ranges::count(said, line) == 1);
+    CHECK(std::ranges::count(said, "b got 2") == 0);
+}
+
 TEST_CASE("fault: a reset loses what is in flight, tells both ends, and is over at once") {
     Three w({make(FaultKind::Reset, milliseconds(10), {}),
              make(FaultKind::Reset, milliseconds(10), {}, "c")});

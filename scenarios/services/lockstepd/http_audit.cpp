@@ -270,8 +270,8 @@ void HttpAudit::check_failure(const Record& record, const Answer& answer) {
     const bool changes = call.verb == Verb::Change;
     // If one datagram overtakes another, an append may have to be repeated.
     const bool overtakes = scene_.settings.server_link.mode == sim::LinkMode::Datagram;
-    const Duration enough =
-        scene_.times.request * 4 + (overtakes ? scene_.settings.election_max * 2 : Duration());
+    const Duration enough = scene_.times.request * 4 + scene_.times.jitter +
+                            (overtakes ? scene_.settings.election_max * 2 : Duration());
     const bool healthy = (!changes || call.idle) && !servers_[record.server.value].leaving &&
                          scene_.serves_all(record.server) &&
                          scene_.weather.healthy_since(record.received) &&

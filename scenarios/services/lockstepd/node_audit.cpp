@@ -97,15 +97,18 @@ void NodeAudit::check_progress() {
     const sim::SimTime now = process_.true_now();
     for (std::uint32_t group = 0; group < groups_.size(); ++group)
         scene_.committed[group] = std::max(scene_.committed[group], replica(group).commit_index());
-    if (!settings.recoverable || now.ns < settings.faults_for.ns) return;
-    if (!catch_up_by_) {
-        catch_up_by_ = now + settings.live1_bound() + settings.slack;
+    if (!settings.recoverable || !scene_.weather.healed() || caught_up_) return;
+    if (!behind_since_) {
+        behind_since_ = now;
         if (!scene_.serves_all(process_.id())) return;
         for (std::uint32_t group = 0; group < groups_.size(); ++group)
             groups_[group].owed = scene_.committed[group];
     }
-    if (now < *catch_up_by_) return;
-    catch_up_by_ = sim::SimTime::never();
+    const Duration time = settings.live1_bound() + settings.slack;
+    if (now < *behind_since_ + time ||
+        now < scene_.weather.hindrances().after(*behind_since_, time))
+        return;
+    caught_up_ = true;
     if (!scene_.serves_all(process_.id()) || !scene_.weather.disks_honest()) return;
     for (std::uint32_t group = 0; group < groups_.size(); ++group)
         LOCKSTEP_DEMAND(
@@ -120,9 +123,7 @@ void NodeAudit::check_exit(sim::SimTime asked) const {
     if (!scene_.serves_all(process_.id()) || !scene_.weather.healthy_since(asked)) return;
     LOCKSTEP_DEMAND("sigterm-stops-server", node_.has_left(),
                     "it does not stop after SIGTERM, beside a healthy cluster");
-    const sim::LinkModel& link = scene_.settings.server_link;
-    if (link.loss_ppm != 0 || link.delay.tail_ppm != 0 ||
-        scene_.times.request > scene_.settings.heartbeat)
+    if (scene_.times.request + scene_.times.jitter > scene_.settings.heartbeat)
         return;  // the others may have seemed silent
     const auto could_lead = [this](NodeId voter) {
         return voter != process_.id() && !scene_.weather.down(voter);

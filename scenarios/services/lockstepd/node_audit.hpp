@@ -37,7 +37,7 @@ private:
         audit::ReplicaAudit audit;
         raft::MembersWatch members{};
         sim::SimTime wrong_since = sim::SimTime::never();  ///< its address in these members
-        LogIndex owed{};  ///< it must have this entry when `catch_up_by_` comes
+        LogIndex owed{};  ///< it must have this entry soon after `behind_since_`
     };
 
     const raft::Replica& replica(std::uint32_t group) const { return groups_[group].replica; }
@@ -50,7 +50,8 @@ private:
     sim::Process& process_;
     Scene& scene_;
     std::vector<Group> groups_;
-    std::optional<sim::SimTime> catch_up_by_;           ///< set when the run has healed
+    std::optional<sim::SimTime> behind_since_;  ///< set when the run has healed
+    bool caught_up_ = false;
     std::optional<std::uint64_t> unconfirmed_;          ///< this step's ask for a change of members
     std::set<std::pair<NodeId, std::uint64_t>> stale_;  ///< unanswered asks of other terms
 };

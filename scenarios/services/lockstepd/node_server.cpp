@@ -192,6 +192,16 @@ void NodeServer::on_reset(sim::Process& process, sim::ProcessId peer) {
             step([&](node::Node& node) { node.on_hangup(id, now(), effects_); });
 }
 
+bool NodeServer::on_connections_die(sim::ProcessId peer) {
+    if (!sockets_ || peer.value > scene_.settings.servers.size()) return false;
+    sockets_->on_connections_die(peer);
+    return true;
+}
+
+bool NodeServer::keeps_dead_connection(sim::ProcessId peer) const {
+    return sockets_ && !failed() && sockets_->keeps_dead_connection(peer);
+}
+
 void NodeServer::on_timer(sim::Process& process, sim::TimerId timer) {
     if (failed()) return;
     if (timer == Tick) step([&](node::Node& node) { node.tick(now(), effects_); }, true);

@@ -29,6 +29,8 @@ public:
     void on_message(sim::Process& process, sim::Envelope& message) override;
     void on_timer(sim::Process& process, sim::TimerId timer) override;
     void on_reset(sim::Process& process, sim::ProcessId peer) override;
+    bool on_connections_die(sim::ProcessId peer) override;
+    bool keeps_dead_connection(sim::ProcessId peer) const override;
 
 private:
     enum Timer : std::uint8_t { Tick, Flush, Signal, Exit, Links, Move };

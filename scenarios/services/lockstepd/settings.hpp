@@ -2,6 +2,7 @@
 
 #include "scenarios/resolve.hpp"
 #include "scenarios/world/guest_settings.hpp"
+#include "sim/world_events.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -51,7 +52,8 @@ struct Times {
                   s.timer_resolution * 2),
           patience(std::max(std::min(s.slack / 3, s.election_max * 3), request * 2)),
           poll(std::min(s.renew_every + s.election_max * 5, seconds(3'600))),
-          pause(std::max(std::min(s.election_min, s.ttl) / 8, milliseconds(1))) {}
+          pause(std::max(std::min(s.election_min, s.ttl) / 8, milliseconds(1))),
+          jitter(s.server_link.delay.tail_ppm > 0 ? sim::LinkHiccup::noticeable * 4 : Duration()) {}
 
     Duration lease;     ///< the TTL in whole milliseconds
     Duration request;   ///< enough for one call to a healthy cluster
@@ -59,6 +61,8 @@ struct Times {
     /// The longest wait of one call. A waiting client cannot tell that its connection is dead.
     Duration poll;
     Duration pause;  ///< before a retry
+    /// What a call's four messages between servers can lose in delays too short to be reported.
+    Duration jitter;
 };
 
 }  // namespace lockstep::services::lockstepd

@@ -1,6 +1,8 @@
 #include "scenarios/services/lockstepd/sockets.hpp"
 
 #include "core/node/ask.hpp"
+#include "properties/facts/margins.hpp"
+#include "scenarios/world/audited.hpp"
 
 #include <algorithm>
 #include <string>
@@ -41,6 +43,7 @@ std::optional<node::LinkId> Sockets::receiving_end(sim::ProcessId from, Connecti
 
 bool Sockets::on_frame(sim::ProcessId from, const PeerFrame& frame) {
     const auto id = receiving_end(from, frame.sender);
+    if (id && sockets_.at(*id).died) return false;
     if (id) return links_.on_frame(*id, frame.bytes.bytes(), process_.now(), effects_);
     signal({from, frame.sender.connection, !frame.sender.dialed}, LinkSignal::What::Close);
     return false;
@@ -55,6 +58,7 @@ void Sockets::on_signal(sim::ProcessId from, const LinkSignal& signal) {
         return;
     }
     const auto id = receiving_end(from, signal.sender);
+    if (id && sockets_.at(*id).died) return;
     if (signal.what == What::Frame) {
         if (id) links_.on_connected(*id, node::link_version);
         // If a greeting was lost, this is one too many, and the node would refuse it.
@@ -74,6 +78,34 @@ void Sockets::on_reset(sim::ProcessId peer) {
     });
 }
 
+void Sockets::on_connections_die(sim::ProcessId peer) {
+    for (auto& [id, socket] : sockets_)
+        if (socket.peer == peer && !socket.died) socket.died = process_.now();
+}
+
+bool Sockets::keeps_dead_connection(sim::ProcessId peer) const {
+    return std::ranges::any_of(sockets_, [peer](const auto& entry) {
+        return entry.second.peer == peer && entry.second.died;
+    });
+}
+
+/// docs/protocol.md promises when a member closes a silent connection. Call this after the member
+/// has run its timers.
+void Sockets::check_dead_connections() {
+    const Duration promised = std::max(scene_.settings.election_max, seconds(2)) * 3 / 2;
+    for (const auto& [id, socket] : sockets_) {
+        if (!socket.died) continue;
+        const Duration silent = process_.now() - *socket.died;
+        const std::string& peer = scene_.settings.servers[socket.peer.value - 1];
+        properties::Margins::note("dead-connection-is-closed", silent, promised);
+        world::audited(scene_.recorder, world::Judge::Audits, process_.id(), [&] {
+            LOCKSTEP_DEMAND("dead-connection-is-closed", silent <= promised,
+                            "it keeps its connection with {}, which has been dead for {} ms", peer,
+                            silent.ns / million);
+        });
+    }
+}
+
 /// A connection also ends without a reset of the network: a peer restarts, loses a message, or
 /// gives up after a long silence. The properties must know that its frames may be lost.
 void Sockets::report_end(const Socket& socket) {
@@ -86,6 +118,7 @@ void Sockets::tick() {
     if (process_.now() < sweep_at_) return;
     sweep_at_ = process_.now() + settings_.sweep_every;
     links_.sweep(process_.now(), effects_);
+    has_ticked_ = true;
 }
 
 LocalTime Sockets::flush() {
@@ -96,6 +129,7 @@ LocalTime Sockets::flush() {
         carry_out();
         report_unsent();
     } while (links_.wake_at() <= now);
+    if (std::exchange(has_ticked_, false)) check_dead_connections();
     LocalTime due = std::min(sweep_at_, links_.wake_at());
     for (const auto& [id, socket] : sockets_) {
         if (!links_.is_busy(id)) continue;
@@ -146,6 +180,7 @@ void Sockets::send(node::LinkEffects::Send& send) {
     Socket& socket = found->second;
     if (!send.for_node) return signal(socket, LinkSignal::What::Frame, send.frame);
     socket.carried_frames = true;
+    if (socket.died) return;
     occupy(socket.peer, send.frame.size());
     process_.send_value(socket.peer, PeerFrame{scene_.arrived.size(),
                                                std::move(send.frame),
@@ -154,6 +189,7 @@ void Sockets::send(node::LinkEffects::Send& send) {
 }
 
 void Sockets::signal(const Socket& socket, LinkSignal::What what, const Blob& frame) {
+    if (socket.died) return;
     occupy(socket.peer, frame.size());
     process_.send_value(socket.peer, LinkSignal{scene_.arrived.size(),
                                                 {socket.connection, socket.dialed},

@@ -25,6 +25,9 @@ public:
     bool on_frame(sim::ProcessId from, const PeerFrame& frame);
     void on_signal(sim::ProcessId from, const LinkSignal& signal);
     void on_reset(sim::ProcessId peer);
+    /// See sim::Program::on_connections_die.
+    void on_connections_die(sim::ProcessId peer);
+    bool keeps_dead_connection(sim::ProcessId peer) const;
     void queue(NodeId to, Blob frame) { links_.queue(to, std::move(frame)); }
     void tick();
     /// Call this after all functions above. Returns the latest time for the next tick.
@@ -38,11 +41,13 @@ private:
         sim::ProcessId peer;
         std::uint64_t connection = 0;
         bool dialed = false;
-        bool carried_frames = false;  ///< the node has sent on it
+        bool carried_frames = false;      ///< the node has sent on it
+        std::optional<LocalTime> died{};  ///< since then, nothing passes in either direction
     };
 
     std::optional<node::LinkId> receiving_end(sim::ProcessId from, ConnectionEnd sender);
     void report_end(const Socket& socket);
+    void check_dead_connections();
     void carry_out();
     void dial(const node::LinkEffects::Dial& dial);
     void send(node::LinkEffects::Send& send);
@@ -60,6 +65,7 @@ private:
     std::map<node::LinkId, Socket> sockets_;
     std::vector<sim::SimTime> busy_until_;  ///< by peer
     LocalTime sweep_at_;
+    bool has_ticked_ = false;  ///< since the last flush
 };
 
 }  // namespace lockstep::services::lockstepd

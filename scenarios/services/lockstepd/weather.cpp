@@ -30,9 +30,8 @@ void Weather::on(const world::Stamp& stamp, const sim::WorldEvent& event) {
     if (holds_any<sim::DeadlinePassed, sim::Stopping, sim::Probing, sim::MessagesCounted>(event))
         return;
     disturb(stamp.at);
-    if (holds_any<sim::FaultStarted, sim::Healed>(event)) faults_ = !holds_any<sim::Healed>(event);
-    if (holds_any<sim::FaultStarted>(event)) ++active_faults_;
-    if (holds_any<sim::FaultEnded>(event)) --active_faults_;
+    hindrances_.on({stamp.at, stamp.process, stamp.ordinal}, event);
+    healed_ = healed_ || holds_any<sim::Healed>(event);
     if (holds_any<sim::ProcessStarted, sim::ProcessStopped>(event)) {
         down_[stamp.process] = holds_any<sim::ProcessStopped>(event);
         for (Leader& leader : leaders_)
@@ -53,9 +52,10 @@ void Weather::disturb(sim::SimTime now) {
 
 sim::SimTime Weather::calm_from() const {
     const bool calm =
-        (!faults_ || active_faults_ == 0) &&
+        !hindrances_.any_fault() &&
         std::ranges::all_of(leaders_, [](const Leader& leader) { return bool(leader.server); });
-    return calm ? disturbed_ + settings_.election_max * 3 : sim::SimTime::never();
+    if (!calm) return sim::SimTime::never();
+    return std::max(disturbed_, hindrances_.delayed_until()) + settings_.election_max * 3;
 }
 
 sim::SimTime Weather::after_calm(sim::SimTime from, Duration span, Duration lost) const {

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "core/base/flat_map.hpp"
 #include "scenarios/resolve.hpp"
+#include "scenarios/world/hindrances_of.hpp"
 #include "scenarios/world/recorder.hpp"
 
 #include <cstdint>
@@ -14,7 +14,9 @@ namespace lockstep::services::lockstepd {
 class Weather {
 public:
     explicit Weather(const scenario::Resolved& settings)
-        : settings_(settings), leaders_(settings.shards) {}
+        : settings_(settings),
+          hindrances_(world::hindrances_of(settings)),
+          leaders_(settings.shards) {}
 
     void on(const world::Stamp& stamp, const events::Event& event);
     void on(const world::Stamp& stamp, const sim::WorldEvent& event);
@@ -30,6 +32,9 @@ public:
     /// When the cluster has had `span` of calm since `from`, also between faults, if it stays as it
     /// is. The first `lost` of each calm stretch do not count.
     sim::SimTime after_calm(sim::SimTime from, Duration span, Duration lost) const;
+    /// True once all faults are over, and all that they held back has arrived.
+    bool healed() const { return healed_; }
+    const properties::Hindrances& hindrances() const { return hindrances_; }
     bool disks_honest() const { return disks_honest_; }
     /// Those of the servers.
     bool clocks_sound() const { return clocks_sound_; }
@@ -50,13 +55,13 @@ private:
     sim::SimTime calm_from() const;
 
     const scenario::Resolved& settings_;
+    properties::Hindrances hindrances_;
     std::vector<Stretch> calm_;
-    std::int64_t active_faults_ = 0;
     bool all_clocks_sound_ = true;
-    std::vector<Leader> leaders_;  ///< by group
-    FlatMap<sim::ProcessId, bool> down_;
+    std::vector<Leader> leaders_;         ///< by group
+    FlatMap<sim::ProcessId, bool> down_;  ///< of the processes that have been started
     sim::SimTime disturbed_;
-    bool faults_ = false;  ///< from the first fault until healing
+    bool healed_ = false;
     bool disks_honest_ = true;
     bool clocks_sound_ = true;
 };

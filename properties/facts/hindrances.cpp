@@ -1,0 +1,146 @@
+#include "properties/facts/hindrances.hpp"
+
+#include "core/base/overloaded.hpp"
+
+#include <algorithm>
+#include <variant>
+
+namespace lockstep::properties {
+namespace {
+
+/// All strands from number 63 on share the last bit.
+std::uint64_t bit_of_strand(std::uint32_t strand) {
+    return std::uint64_t{1} << std::min<std::uint32_t>(strand, 63);
+}
+
+}  // namespace
+
+/// docs/properties.md: servers make up for a lost message within an election timeout. A waiter may
+/// notice only at its next renewal that it has missed a message.
+Hindrances::Hindrances(const Setup& setup)
+    : servers_repeat_(stretch(setup.election_timeout_max + setup.heartbeat, setup.drift_bound)),
+      clients_repeat_(servers_repeat_ + setup.renew_every),
+      hiccups_unknown_(setup.lossy) {
+    for (const Setup::Process& process : setup.roster)
+        if (process.kind == sim::ProcessKind::Server) servers_.push_back(process.id);
+}
+
+Hindrances::Process& Hindrances::change(const Stamp& stamp) {
+    Process& process = processes_[stamp.process];
+    process.changed = stamp.at;
+    return process;
+}
+
+void Hindrances::on(const Stamp& stamp, const sim::WorldEvent& event) {
+    std::visit(
+        Overloaded{
+            [&](const sim::ProcessStarted&) {
+                change(stamp).up = true;
+                for (auto& [link, trouble] : troubles_)
+                    trouble.receiver_returned |= link.second == stamp.process;
+            },
+            [&](const sim::ProcessStopped&) { change(stamp).up = false; },
+            [&](const sim::Paused& e) { change(stamp).stalled |= bit_of_strand(e.strand); },
+            [&](const sim::Resumed& e) { change(stamp).stalled &= ~bit_of_strand(e.strand); },
+            [&](const sim::DiskStalled& e) { change(stamp).disk_stalled = e.on; },
+            [&](const sim::DiskTroubled& e) {
+                if (std::exchange(change(stamp).disk_troubled, e.on) == e.on) return;
+                troubled_disks_ = e.on ? troubled_disks_ + 1 : troubled_disks_ - 1;
+            },
+            [&](const sim::FaultStarted&) {
+                ++change(stamp).faults;
+                ++faults_;
+            },
+            [&](const sim::FaultEnded&) {
+                Process& process = change(stamp);
+                if (process.faults == 0) return;
+                --process.faults;
+                --faults_;
+            },
+            [&](const sim::LinkTroubled& e) { on_link(stamp, e); },
+            [&](const sim::LinkHiccup& e) { on_hiccup(stamp, e); },
+            [](const auto&) {},
+        },
+        event);
+}
+
+void Hindrances::on_useless(const Stamp& stamp) {
+    change(stamp).up = false;
+}
+
+void Hindrances::on_link(const Stamp& stamp, const sim::LinkTroubled& event) {
+    const Link link{stamp.process, event.peer};
+    if (event.on) {
+        if (!troubles_.contains(link)) troubles_[link].since = stamp.at;
+        Trouble& trouble = troubles_[link];
+        trouble.cut = event.cut;
+        trouble.slow |= !event.cut;
+        return;
+    }
+    troubles_.erase(link);
+    recovered_[link] = stamp.at;
+    if (Trouble* back = troubles_.find({event.peer, stamp.process})) back->receiver_returned = true;
+}
+
+void Hindrances::on_hiccup(const Stamp& stamp, const sim::LinkHiccup& event) {
+    const bool between_servers = std::ranges::count(servers_, stamp.process) > 0 &&
+                                 std::ranges::count(servers_, event.peer) > 0;
+    const sim::SimTime until = later(stamp.at, event.lasts);
+    // Even a message that arrives in the end may have come too late for its purpose.
+    const sim::SimTime made_up =
+        later(until, between_servers || event.lasts.ns > 0 ? servers_repeat_ : clients_repeat_);
+    const sim::SimTime reach =
+        hiccups_.empty() ? made_up : std::max(made_up, hiccups_.back().reach);
+    hiccups_.push_back(
+        {{stamp.process, event.peer}, stamp.at, until, made_up, event.by_load, reach});
+    delayed_until_ = std::max(delayed_until_, until);
+}
+
+sim::SimTime Hindrances::works_since(sim::ProcessId id) {
+    const Process& process = processes_[id];
+    return process.fit() ? process.changed : sim::SimTime::never();
+}
+
+sim::SimTime Hindrances::works_since(sim::ProcessId a, sim::ProcessId b) const {
+    sim::SimTime since;
+    for (const Link& link : {Link(a, b), Link(b, a)}) {
+        if (troubles_.contains(link)) return sim::SimTime::never();
+        if (const sim::SimTime* recovered = recovered_.find(link))
+            since = std::max(since, *recovered);
+    }
+    return since;
+}
+
+std::span<const Hindrances::Hiccup> Hindrances::hiccups_since(sim::SimTime time) const {
+    return {std::ranges::upper_bound(hiccups_, time, {}, &Hiccup::reach), hiccups_.end()};
+}
+
+sim::SimTime Hindrances::after(sim::SimTime from, Duration span, const Concerns& which) const {
+    for (const Hiccup& hiccup : hiccups_since(from)) {
+        if (hiccup.at > later(from, span)) break;
+        if (!which(hiccup)) continue;
+        if (hiccup.at > from) span = span - (hiccup.at - from);
+        from = std::max(from, hiccup.made_up);
+    }
+    return later(from, span);
+}
+
+Duration Hindrances::withheld(sim::SimTime from, sim::SimTime to, const Concerns& which) const {
+    Duration sum;
+    for (const Hiccup& hiccup : hiccups_since(from)) {
+        const sim::SimTime begin = std::max(from, hiccup.at);
+        const sim::SimTime end = std::min(to, hiccup.made_up);
+        if (end <= begin || !which(hiccup)) continue;
+        sum += end - begin;
+        from = end;
+    }
+    return sum;
+}
+
+bool Hindrances::hiccuped_since(sim::SimTime time, const Concerns& which) const {
+    return hiccups_unknown_ || std::ranges::any_of(hiccups_since(time), [&](const Hiccup& hiccup) {
+               return hiccup.made_up > time && which(hiccup);
+           });
+}
+
+}  // namespace lockstep::properties

@@ -1,0 +1,22 @@
+#pragma once
+
+#include "properties/facts/hindrances.hpp"
+#include "scenarios/resolve.hpp"
+
+#include <cstdint>
+
+namespace lockstep::world {
+
+/// Returns an empty account, for a judge that is no part of a properties::Suite.
+inline properties::Hindrances hindrances_of(const scenario::Resolved& settings) {
+    properties::Setup setup;
+    for (std::uint32_t id = 1; id <= settings.servers.size(); ++id)
+        setup.roster.push_back({sim::ProcessId(id), sim::ProcessKind::Server, {}});
+    setup.drift_bound = settings.drift_bound;
+    setup.renew_every = settings.renew_every;
+    setup.election_timeout_max = settings.election_max;
+    setup.heartbeat = settings.heartbeat;
+    return properties::Hindrances(setup);
+}
+
+}  // namespace lockstep::world
