@@ -144,7 +144,7 @@ tool_tests(cli quick "cli|guest|mutants" shrink timeline services_lockstepd)
 # All other tests are about whole runs.
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS scenarios/*.cpp)
 set_source_files_properties(${sources} PROPERTIES UNITY_GROUP scenarios)
-tool_tests(runs quick "[a-z_]+" gate services_lockstepd)
+tool_tests(runs quick "[a-z_]+" gate services_lockstepd services_adversary)
 
 python_test(tests_lease.browser long ${CMAKE_CURRENT_SOURCE_DIR}/lease/page_browser_test.py)
 

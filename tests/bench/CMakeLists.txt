@@ -9,6 +9,7 @@ foreach(source IN LISTS sources)
   list(APPEND programs bench_${name})
 endforeach()
 target_link_libraries(bench_scenario PRIVATE lockstep_services_lockstepd)
+target_link_libraries(bench_margins PRIVATE lockstep_services_lockstepd lockstep_services_adversary)
 target_link_libraries(bench_lease_model PRIVATE lockstep_lease_known)
 target_link_libraries(bench_election_downtime PRIVATE lockstep_lease)
 # As in a user's debug build, the workers are not optimised.

@@ -1,6 +1,7 @@
 #include "scenarios/services/adversary/adversary_service.hpp"
 
 #include "scenarios/services/adversary/cluster.hpp"
+#include "scenarios/services/adversary/scale.hpp"
 
 #include <optional>
 #include <string>
@@ -13,7 +14,7 @@ namespace {
 class Adversary final : public world::Service, public Scheduler {
 public:
     Adversary(const scenario::Resolved& settings, world::Recorder& recorder)
-        : stage_{settings, recorder} {}
+        : settings_(at_scale(settings)), stage_{settings_, recorder} {}
 
     void play(const Advance& advance) override;
     void report(std::vector<properties::Report>& reports) const override;
@@ -30,6 +31,7 @@ public:
     void on_world_event(const world::Stamp&, const sim::WorldEvent&) override {}
 
 private:
+    const scenario::Resolved settings_;
     Stage stage_;
     std::optional<properties::Violation> violation_;
 };
@@ -83,6 +85,9 @@ world::ServiceFace adversary_face() {
                      adversary::joiners,
                      adversary::shards,
                      adversary::pre_vote,
+                     adversary::time_scale,
+                     adversary::colliding_names,
+                     adversary::asks_releases,
                      {scenario::moves_setting, scenario::drawn_moves,
                       "the moves to play, as in a repro", adversary::objection_to_moves}};
     face.roles.clear();

@@ -12,8 +12,20 @@ using holder::Setback;
 constexpr Duration late_acquire = seconds(3);
 /// docs/client.md: a lock survives so much of its lease without a leader.
 constexpr std::int64_t survived_percent = 45;
-/// A request may need so many calls in a row: to give back, close, open, acquire and renew.
-constexpr std::int64_t most_calls = 6;
+/// docs/client.md: a connection that has died silently delays a call by at most so long.
+constexpr Duration dead_connection = seconds(5);
+/// A request may need five calls in a row: to give back, close, open, acquire and renew.
+constexpr std::int64_t most_calls = 5;
+
+/// A client measures its wait by its own clock, which may be 1% slow.
+sim::SimTime end_of_wait(const Claim& claim) {
+    return claim.asked.time + stretch(claim.wish.wait.value_or(Duration()), Ppm{10'000});
+}
+
+/// docs/client.md: the least time that the application has to stop after it has lost a lock.
+Duration time_to_stop(Duration lease) {
+    return std::min(lease * 15 / 100, seconds(6));
+}
 
 }  // namespace
 
@@ -39,16 +51,25 @@ sim::SimTime ClientJudge::free_since(const Process& process) const {
     return std::max(stage_.calm_since, process.held_up_until);
 }
 
-/// Only a timeout shows that a connection is dead, and only a later renewal does so for a wait.
+bool ClientJudge::met_dead_connection(const Process& process) const {
+    const Duration lately = process.lease + late_acquire + dead_connection * 2;
+    return process.met_dead_connection > stage_.now.time - lately;
+}
+
 Duration ClientJudge::delay_of(const Process& process) const {
-    const bool met_dead = process.met_dead_connection > stage_.now.time - process.lease * 3;
-    return answer_time * most_calls + (met_dead ? process.lease + late_acquire * 2 : Duration());
+    return answer_time * most_calls + (met_dead_connection(process) ? dead_connection : Duration());
+}
+
+/// docs/client.md: if a dead connection has swallowed a call that waits, the client repeats the
+/// call after a lease.
+Duration ClientJudge::delay_of_wait(const Process& process) const {
+    return delay_of(process) + (met_dead_connection(process) ? process.lease : Duration());
 }
 
 /// An application gives up soon after its wait. Was that enough for the calls that it needed?
 bool ClientJudge::had_time_for(const Claim& claim) const {
     const Process& process = *claim.process;
-    const sim::SimTime lately = claim.asked.time - delay_of(process);
+    const sim::SimTime lately = claim.asked.time - delay_of_wait(process);
     const auto has_session = [&](const Claim* other) {
         return other->process == &process && other->token && other->granted < claim.asked.time;
     };
@@ -62,7 +83,7 @@ bool ClientJudge::had_time_for(const Claim& claim) const {
                                                 &CallModel::State::taken);
     const Duration had = stage_.now.time - claim.asked.time - claim.wish.wait.value_or(Duration());
     if (is_simple && claim.wish.wait == Duration()) return answer_time * 2 < had;
-    return delay_of(process) < had;
+    return delay_of_wait(process) < had;
 }
 
 void ClientJudge::on_grant(Claim& claim, FencingToken token, sim::SimTime stops,
@@ -94,8 +115,7 @@ void ClientJudge::on_extension(Claim& claim, sim::SimTime stops, sim::SimTime en
                      "{} may be used until {} ms after the time that the servers have promised",
                      text_of(claim), (std::max(stops, ends) - promised).ns / million);
     LOCKSTEP_PROMISE(
-        stage_, Time6, "no-time-to-stop",
-        ends - stops + milliseconds(1) >= std::min(claim.process->lease / 5, seconds(10)),
+        stage_, Time6, "no-time-to-stop", ends - stops >= time_to_stop(claim.process->lease),
         "{} leaves its holder only {} ms to stop", text_of(claim), (ends - stops).ns / million);
     claim.stops = stops;
     claim.ends = ends;
@@ -220,16 +240,17 @@ void ClientJudge::check() {
 
 void ClientJudge::check_wait(const Claim& claim) {
     const sim::SimTime now = stage_.now.time;
-    const Duration enough = late_acquire + stage_.soon() + delay_of(*claim.process);
+    const Duration enough = late_acquire + stage_.soon() + delay_of_wait(*claim.process);
     // A fault may have lost the call. A client may repeat it more rarely the longer it has waited.
     sim::SimTime from = std::max(free_since(*claim.process), claim.asked.time);
     if (claim.asked.time < stage_.calm_since)
         from = from + std::max(claim.process->lease, stage_.calm_since - claim.asked.time) * 2;
     if (claim.wish.wait)
-        LOCKSTEP_PROMISE(stage_, Time4, "wait-too-long",
-                         now <= std::max(from, claim.asked.time + *claim.wish.wait) + enough,
-                         "{} still waits after {} ms, although the cluster is healthy",
-                         text_of(claim), (now - claim.asked.time).ns / million);
+        LOCKSTEP_PROMISE(
+            stage_, Time4, "wait-too-long",
+            stage_.is_within("client: end of a wait", std::max(from, end_of_wait(claim)), enough),
+            "{} still waits after {} ms, although the cluster is healthy", text_of(claim),
+            (now - claim.asked.time).ns / million);
     const CallModel::State& state = http_.model(claim.lock).now();
     const bool follows_own = std::ranges::any_of(open_, [&](const Claim* other) {
         return other->process == claim.process && other->lock == claim.lock &&
@@ -237,7 +258,8 @@ void ClientJudge::check_wait(const Claim& claim) {
     });
     if (state.taken || follows_own) return;
     from = std::max({from, claim.first_since, state.began.time});
-    LOCKSTEP_PROMISE(stage_, Live2, "free-lock-not-taken", now <= from + enough,
+    LOCKSTEP_PROMISE(stage_, Live2, "free-lock-not-taken",
+                     stage_.is_within("client: a free lock", from, enough),
                      "{} still waits, although the cluster is healthy, and the lock has been free "
                      "for {} ms",
                      text_of(claim), (now - state.began.time).ns / million);
@@ -264,7 +286,8 @@ void ClientJudge::check_leftover(std::size_t lock) {
         if (uses_it(&claim)) from = std::max(from, claim.over.value_or(from));
     }
     LOCKSTEP_PROMISE(stage_, Lock5, "client-leaves-grant",
-                     stage_.now.time <= from + late_acquire + stage_.soon() + delay_of(process),
+                     stage_.is_within("client: an unwanted grant", from,
+                                      late_acquire + stage_.soon() + delay_of(process)),
                      "{} keeps {} with token {}, which its application does not use, although the "
                      "cluster is healthy",
                      grant->label, stage_.settings.locks[lock], grant->token.value);
@@ -277,7 +300,7 @@ void ClientJudge::check_order(const Claim& claim) {
             other->process->has_left_call || free_since(*other->process) > other->asked.time)
             continue;
         const sim::SimTime asked_before =
-            claim.asked.time - late_acquire - stage_.soon() - delay_of(*other->process);
+            claim.asked.time - late_acquire - stage_.soon() - delay_of_wait(*other->process);
         const bool is_first = std::ranges::none_of(open_, [&](const Claim* own) {
             return own->process == other->process && own->lock == other->lock &&
                    own->asked.step < other->asked.step;
@@ -317,11 +340,12 @@ void ClientJudge::check_watch(const Claim& watch) {
     const auto seen =
         std::ranges::find(states.rbegin(), states.rend(), watch.token, &CallModel::State::token);
     sim::SimTime due = seen == states.rbegin() ? sim::SimTime::never() : seen.base()->began.time;
-    if (watch.wish.wait) due = std::min(due, watch.asked.time + *watch.wish.wait);
+    if (watch.wish.wait) due = std::min(due, end_of_wait(watch));
     due = std::max({due, watch.asked.time, stage_.calm_since});
     LOCKSTEP_PROMISE(
         stage_, Wake2, "observer-not-told",
-        stage_.now.time - std::max(stage_.soon(), seconds(1)) - delay_of(*watch.process) <= due,
+        stage_.now.time - std::max(stage_.soon(), seconds(1)) - delay_of_wait(*watch.process) <=
+            due,
         "an observer of {} still waits {} ms after its answer was due, although the "
         "cluster is healthy",
         stage_.settings.locks[watch.lock], (stage_.now.time - due).ns / million);

@@ -84,6 +84,8 @@ private:
     sim::SimTime free_since(const Process& process) const;
     /// How long slow answers and dead connections may delay the process in getting one thing done.
     Duration delay_of(const Process& process) const;
+    Duration delay_of_wait(const Process& process) const;
+    bool met_dead_connection(const Process& process) const;
     bool had_time_for(const Claim& claim) const;
     std::string text_of(const Claim& claim) const;
 

@@ -16,6 +16,8 @@ namespace {
 
 /// A client with six requests and five servers that all fail makes a third of these in a second.
 constexpr std::uint64_t most_calls_in_a_second = 600;
+/// docs/client.md: a shorter lease need not survive a connection that dies silently.
+constexpr Duration shortest_lease_for_dead_connections = milliseconds(1'500);
 
 HttpCall meaning_of(const holder::Call& call, const Process& process, const Stage& stage) {
     // In the order of holder::Call::Verb.
@@ -139,6 +141,7 @@ void Clients::start_process(Seat& seat, Choices& choices) {
 /// died, too, or took long.
 void Clients::forget_connections() {
     const Duration lease = stage.settings.ttl;
+    if (lease < shortest_lease_for_dead_connections) return;
     if (forgotten_ > stage.now.time - lease || client_judge().answer_time > lease / 10) return;
     forgotten_ = stage.now.time;
     stage.tell({}, "FAULT: a firewall forgets the open connections of all clients");

@@ -2,6 +2,7 @@
 
 #include "core/raft/codec.hpp"
 #include "core/wire/codec.hpp"
+#include "scenarios/services/adversary/scale.hpp"
 #include "scenarios/services/raft/server_settings.hpp"
 
 #include <algorithm>
@@ -16,6 +17,13 @@ constexpr std::size_t most_past = 256;
 constexpr std::uint32_t most_steps_at_once = 20'000;
 /// The last grants can wait for each other, and each can have a minimum time of some leases.
 constexpr std::int64_t leases_to_end = 12;
+
+/// In a large world, the servers have run for weeks. Their milliseconds soon need one more bit.
+LocalTime first_reading(const scenario::Resolved& settings, NodeId id) {
+    if (time_scale.in(settings) == 1) return LocalTime() + seconds(1'000) * id.value;
+    return LocalTime() + milliseconds(std::int64_t{1} << (31 + id.value % 2)) -
+           std::min(settings.election_max * 4 * id.value, seconds(1'000'000));
+}
 
 }  // namespace
 
@@ -44,10 +52,13 @@ void Cluster::play(const std::vector<Move>& moves, const Scheduler::Advance& adv
 }
 
 void Cluster::begin() {
+    if (time_scale.in(stage.settings) > 1)
+        stage.tell({}, "the usual lease is {}, and the election timeout at most {}",
+                   sim::to_string(stage.settings.ttl), sim::to_string(stage.settings.election_max));
     for (NodeId id(1); id.value <= stage.settings.servers.size(); id = id.next()) {
         Host& host = hosts_.emplace_back();
         host.id = id;
-        host.clock = LocalTime() + seconds(1'000) * id.value;
+        host.clock = first_reading(stage.settings, id);
         for (std::uint32_t group = 0; group < groups_; ++group)
             host.disks.emplace_back(stage, raft::Identity{1, id, group, groups_});
     }

@@ -24,6 +24,8 @@ inline constexpr world::Setting<std::uint64_t> joiners{
     "joiners", 0, "so many of the servers are no members at first", 0, 8};
 inline constexpr world::Setting<bool> pre_vote{"pre_vote", true,
                                                "a server asks before it begins an election"};
+inline constexpr world::Setting<bool> asks_releases{
+    "asks_releases", false, "in the layers node and client, members ask for each other's release"};
 
 /// How many servers are members at first. They have the lowest ids.
 std::uint32_t founders_of(const scenario::Resolved& settings);
@@ -142,8 +144,12 @@ private:
     std::string unsettled(std::uint32_t group, std::uint64_t since, Servers down);
     bool can_spare(Servers down) const;
     void recover(Choices& choices);
+    Servers hang_minority(Servers stalled, Choices& choices);
+    void hand_over_in_vain(Servers down);
+    bool draws_once_in(std::uint64_t n) const;
     void demand_progress(Servers down);
     void work(Choices& choices);
+    void call_for_each_lock(Move::Kind kind, Choices& choices);
     void lag(Host& host, Choices& choices);
 
     // cluster_moves.cpp

@@ -9,8 +9,10 @@
 namespace lockstep::services::adversary {
 namespace {
 
-/// Without faults and with instant messages, a cluster needs one or two election timeouts.
-constexpr std::int64_t timeouts_to_recover = 60;
+/// LIVE-1 promises a leader within ten election timeouts. It then has as long for its followers.
+constexpr std::int64_t timeouts_to_recover = 20;
+/// With so many locks, callers now and then ask for all of them at once.
+constexpr std::size_t many_locks = 16;
 
 }  // namespace
 
@@ -64,11 +66,11 @@ Servers Cluster::members() const {
     return all;
 }
 
-/// Returns what the group still lacks, or nothing. The servers in `down` do not count.
+/// Returns what the group still lacks, or nothing. The servers in `down` may lag.
 std::string Cluster::unsettled(std::uint32_t group, std::uint64_t since, Servers down) {
     std::string lack = "has no leader that a majority answers";
     for (const Host& host : hosts_) {
-        if (!host.up || (down & only(host.id)) != 0) continue;
+        if (!host.up || (paused_ & only(host.id)) != 0) continue;
         const raft::Replica& own = replica(host, group);
         if (!own.leads() || !judge(group).is_confirmed(host.id, since)) continue;
         const auto lags = [&](const raft::Member& member) {
@@ -87,6 +89,8 @@ std::string Cluster::unsettled(std::uint32_t group, std::uint64_t since, Servers
             lack = "has a member whose term is above the leader's";
         else if (own.commit_index() < own.last_index())
             lack = fmt::format("has not committed entry {}", own.last_index().value);
+        else if (own.transfers())
+            lack = "has a leader that takes no requests, because it still hands over";
         else
             return {};
     }
@@ -113,7 +117,10 @@ void Cluster::demand_progress(Servers down) {
         const auto lack = [&] {
             return down == 0 || can_spare(down) ? unsettled(group, healed, down) : "";
         };
-        run_for(stage.settings.election_max * timeouts_to_recover, [&] { return lack().empty(); });
+        const sim::SimTime from = stage.now.time;
+        const Duration limit = stage.settings.election_max * timeouts_to_recover;
+        run_for(limit, [&] { return lack().empty(); });
+        properties::Margins::note("adversary: recovery", stage.now.time - from, limit);
         LOCKSTEP_PROMISE(stage, Live1, down == 0 ? "no-recovery" : "majority-stuck", lack().empty(),
                          "{} election timeouts after the last fault, {} {}{}", timeouts_to_recover,
                          down == 0 ? "the cluster" : "the healthy majority", lack(),
@@ -121,11 +128,61 @@ void Cluster::demand_progress(Servers down) {
     }
 }
 
+/// Returns the servers that hang from now on, if any. A server that still answers in part can do
+/// more harm than one that is silent. Disks that hung before are the likeliest to go on doing so.
+Servers Cluster::hang_minority(Servers stalled, Choices& choices) {
+    enum Way : std::uint8_t { Stops, DiskHangs, HearsNothing, IsNotHeard, Ways };
+    constexpr std::array<const char*, Ways> words{"stops", "has a disk that hangs", "hears nothing",
+                                                  "is not heard"};
+    Servers down = 0;
+    const std::uint64_t tries = choices.below(hosts_.size() + 1);
+    for (std::uint64_t left = tries; left > 0; --left)
+        if (const Servers one = only(hosts_[choices.below(hosts_.size())].id);
+            can_spare(down | one))
+            down |= one;
+    // Without pre-votes, a server that hears nothing may depose each leader.
+    const std::uint64_t ways = pre_vote.in(stage.settings) ? Ways : HearsNothing;
+    std::uint64_t way = hash_words(stage.settings.seed, tries) % ways;
+    if (down != 0 && stalled != 0 && can_spare(stalled)) {
+        way = DiskHangs;
+        down = stalled;
+    }
+    if (down == 0) return 0;
+
+    loses_ = true;
+    if (way == Stops) paused_ = down;
+    if (way == DiskHangs) stalled_ = down;
+    std::vector<std::string> names;
+    for (const Host& host : hosts_) {
+        const bool hangs = (down & only(host.id)) != 0;
+        if (hangs) names.push_back(stage.name(host.id));
+        if (hangs && (way == Stops || way == HearsNothing)) deaf_[host.id.value] = ~Servers{0};
+        if (!hangs && way == IsNotHeard) deaf_[host.id.value] = down;
+    }
+    stage.tell({}, "FAULT: {} {}; all other faults end, and time passes", joined(names),
+               words.at(way));
+    return down;
+}
+
+/// The leader does not know yet that its successor hangs. Leases become due while it waits.
+void Cluster::hand_over_in_vain(Servers down) {
+    const auto hangs = [down](const Host& host) { return (down & only(host.id)) != 0; };
+    Choices plain(0);
+    operate(Move::Kind::Transfer, *std::ranges::find_if(hosts_, hangs), plain);
+    run_for(stage.settings.election_max, [] { return false; });
+}
+
+/// Takes nothing from a move's Choices, so the moves of stored repros keep their other choices.
+bool Cluster::draws_once_in(std::uint64_t n) const {
+    return hash_words(stage.settings.seed, stage.now.step) % n == 0;
+}
+
 /// With all servers, a fresh one could make up for a server that is stuck. So a majority goes
 /// first.
 void Cluster::recover(Choices& choices) {
     pass(milliseconds(1));
     if (stage.calm_since != sim::SimTime::never()) return;
+    const Servers stalled = stalled_;
     heal();
     for (Host& host : hosts_)
         if (host.up && is_stopping(host)) restart(host);
@@ -137,19 +194,8 @@ void Cluster::recover(Choices& choices) {
     while (!all_up() && take_step(true, plain)) {
     }
     heal();
-    Servers down = 0;
-    std::vector<std::string> names;
-    for (std::uint64_t tries = choices.below(hosts_.size() + 1); tries > 0; --tries) {
-        const NodeId id = hosts_[choices.below(hosts_.size())].id;
-        if ((down & only(id)) != 0 || !can_spare(down | only(id))) continue;
-        down |= only(id);
-        deaf_[id.value] = ~Servers{0};
-        names.push_back(stage.name(id));
-    }
-    if (down != 0) {
-        stage.tell({}, "FAULT: {} stops; all other faults end, and time passes", joined(names));
-        paused_ = down;
-        loses_ = true;
+    if (const Servers down = hang_minority(stalled, choices); down != 0) {
+        if (draws_once_in(2)) hand_over_in_vain(down);
         demand_progress(down);
         heal();
     }
@@ -169,12 +215,20 @@ void Cluster::work(Choices& choices) {
         act(kind, host, choices);
         run_for(then, [] { return false; });
     };
+    if (stage.settings.locks.size() >= many_locks && choices.rarely(2)) {
+        call_for_each_lock(Acquire, choices);
+        if (choices.rarely(2)) call_for_each_lock(Revoke, choices);
+    }
     // A burst gives one session several locks, and the silence at the end shows how long each
     // lasts.
     if (choices.rarely(2)) {
         call(Open, {});
         for (std::uint64_t left = 2 + choices.below(5); left > 0; --left) call(Acquire, {});
         if (choices.rarely(2)) call(Release, {});
+    }
+    if (draws_once_in(4)) {
+        end_calm();
+        recover(choices);
     }
     if (choices.rarely(4)) return run_for(stage.settings.ttl * 2, [] { return false; });
     const Duration span = stage.settings.ttl / (std::int64_t{1} << choices.below(5));
@@ -183,6 +237,16 @@ void Cluster::work(Choices& choices) {
         call(kind, span * std::int64_t(1 + choices.below(8)) / 8);
     }
     if (choices.rarely(2)) run_for(stage.settings.ttl * 3 / 2, [] { return false; });
+}
+
+void Cluster::call_for_each_lock(Move::Kind kind, Choices& choices) {
+    Choices plain(0);
+    for (std::size_t lock = 0; lock < stage.settings.locks.size(); ++lock) {
+        stage.subject = lock;
+        act(kind, hosts_[choices.below(hosts_.size())], choices);
+        flow(Move::all, plain);
+    }
+    stage.subject.reset();
 }
 
 /// Leaves the server behind the leader's snapshot, and stops in the middle of its transfer.

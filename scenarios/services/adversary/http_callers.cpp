@@ -62,8 +62,13 @@ std::string draw_flag(bool& flag, std::uint64_t one_in, Choices& choices) {
     return choices.rarely(4) ? "false" : "";
 }
 
-Duration whole_ms(Duration span) {
-    return milliseconds(std::clamp<std::int64_t>(span.ns / million, 1, 600'000));
+/// docs/http.md: the default of the servers' --wait-max.
+constexpr Duration longest_wait = seconds(3'600);
+/// Each quarter of a minute of it costs a log entry.
+constexpr Duration longest_minimum_time = seconds(1'200);
+
+Duration whole_ms(Duration span, Duration most) {
+    return milliseconds(std::clamp<std::int64_t>(span.ns / million, 1, most.ns / million));
 }
 
 }  // namespace
@@ -155,6 +160,10 @@ void HttpCallers::draw_subject(HttpCall& call, Choices& choices) {
     // A second draw makes free locks more likely.
     if (acquires && judge_.model(subject.lock).now().taken)
         subject.lock = choices.below(stage_.settings.locks.size());
+    if (stage_.subject) {
+        subject.lock = *stage_.subject;
+        subject.token = {};
+    }
     call.caller = subject.caller;
     call.lock = subject.lock;
     call.token = subject.token;
@@ -215,7 +224,8 @@ std::string HttpCallers::draw_member(std::string_view name, HttpCall& call, Choi
     if (name == "leaseDurationMs") {
         if (!call.session.empty() && !choices.rarely(50)) return "";
         call.contradicts_itself = call.contradicts_itself || !call.session.empty();
-        return json_of(call.lease = whole_ms(ttl * (choices.rarely(4) ? 3 : 1)));
+        return json_of(call.lease =
+                           whole_ms(ttl * (choices.rarely(4) ? 3 : 1), scenario::limits::longest));
     }
     if (name == "waitMs") return draw_wait(call, choices);
     if (name == "keepPlace") {
@@ -230,7 +240,7 @@ std::string HttpCallers::draw_member(std::string_view name, HttpCall& call, Choi
     if (name == "atLeastMs") {
         constexpr std::array<std::int64_t, 4> half_leases{0, 1, 4, 8};
         const Duration time = ttl * half_leases.at(choices.below(half_leases.size())) / 2;
-        return time.ns == 0 ? "" : json_of(call.at_least = whole_ms(time));
+        return time.ns == 0 ? "" : json_of(call.at_least = whole_ms(time, longest_minimum_time));
     }
     if (name == "fencingToken") {
         if (call.verb == Verb::Revoke && choices.rarely(2)) call.token = {};
@@ -254,7 +264,8 @@ std::string HttpCallers::draw_wait(HttpCall& call, Choices& choices) const {
         call.wait = watches ? seconds(30) : Duration();  // the documented defaults
         return "";
     }
-    return json_of(call.wait = leases == 0 ? Duration() : whole_ms(stage_.settings.ttl * leases));
+    return json_of(call.wait = leases == 0 ? Duration()
+                                           : whole_ms(stage_.settings.ttl * leases, longest_wait));
 }
 
 std::string HttpCallers::draw_page(std::string_view name, HttpCall& call, Choices& choices) const {

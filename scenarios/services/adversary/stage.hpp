@@ -3,6 +3,7 @@
 #include "core/base/format.hpp"
 #include "core/base/hash.hpp"
 #include "core/base/prng.hpp"
+#include "properties/facts/margins.hpp"
 #include "properties/facts/property.hpp"
 #include "scenarios/resolve.hpp"
 #include "scenarios/services/adversary/scheduler.hpp"
@@ -10,8 +11,10 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <stdexcept>
 #include <string>
+#include <string_view>
 #include <utility>
 
 namespace lockstep::services::adversary {
@@ -47,7 +50,8 @@ struct Stage {
     /// From then on, no fault has an effect: each group has a leader that keeps all members up to
     /// date, and timers fire when they are due. It may be in the future, or never.
     sim::SimTime calm_since = sim::SimTime::never();
-    Servers members = 0;  ///< of all groups, while it is calm
+    Servers members = 0;                   ///< of all groups, while it is calm
+    std::optional<std::size_t> subject{};  ///< if set, the next call is about this lock
 
     bool is_calm() const { return calm_since <= now.time; }
     /// True if the server has been a member of a calm cluster since that time.
@@ -56,6 +60,12 @@ struct Stage {
     }
     /// Messages take no time in a calm cluster, so this is ample for whatever is done "at once".
     Duration soon() const { return settings.election_min; }
+
+    /// True if at most `limit` has passed since `from`. `name` is for properties::Margins.
+    bool is_within(std::string_view name, sim::SimTime from, Duration limit) const {
+        properties::Margins::note(name, now.time - from, limit);
+        return now.time - from <= limit;
+    }
 
     /// Begins a step, and returns its moment.
     Moment step() {

@@ -1,0 +1,99 @@
+// Rare events made common, and large numbers. The planted bugs in tests/mutants show that these
+// worlds can fail.
+#include "core/base/hash.hpp"
+#include "harness/built_in.hpp"
+#include "harness/catalogue.hpp"
+#include "harness/judge.hpp"
+#include "harness/run.hpp"
+#include "harness/services.hpp"
+#include "properties/facts/margins.hpp"
+#include "scenarios/services/adversary/adversary_service.hpp"
+#include "scenarios/services/adversary/scale.hpp"
+#include "scenarios/services/adversary/scheduler.hpp"
+#include "tests/support/catch.hpp"
+
+#include <cstdint>
+#include <set>
+#include <span>
+#include <string>
+#include <vector>
+
+namespace lockstep::harness::large_world {
+namespace {
+
+/// As cli_main does. The regressions need this service, too.
+bool add_adversary() noexcept {
+    add_built_in(services::adversary::service_name, services::make_adversary,
+                 services::adversary_face());
+    return true;
+}
+[[maybe_unused]] const bool adversary_added = add_adversary();
+
+Outcome passing_run(const std::string& name, std::uint64_t seed,
+                    const std::vector<std::string>& sets = {}) {
+    const Outcome outcome = run(load_scenario(name, sets).value(), seed);
+    INFO(name << " seed " << seed << " " << outcome.end_detail);
+    for (const properties::Report& report : outcome.reports)
+        if (report.first) UNSCOPED_INFO(report.first->evidence);
+    CHECK(judge({}, outcome).as_expected());
+    return outcome;
+}
+
+void check_bad_weather(std::uint64_t seeds) {
+    const properties::Margins margins;
+    for (const char* name : {"bad-weather", "bad-weather-on-lockstepd"})
+        for (std::uint64_t seed = 1; seed <= seeds; ++seed) passing_run(name, seed);
+    // Chance decides how much of these limits a run uses, so the next seed may need more.
+    for (const char* limit : {"AVAIL-1 outage", "AVAIL-3 elections", "AVAIL-4 follower",
+                              "LIVE-1 leader", "LIVE-2 grant"}) {
+        INFO(limit);
+        CHECK(margins.highest().at(limit) <= 75);
+    }
+}
+
+}  // namespace
+
+TEST_CASE("weather: common hiccups raise no alarm, and leave room below the time limits") {
+    check_bad_weather(60);
+}
+
+TEST_CASE("weather: nor do they in many seeds", "[long]") {
+    check_bad_weather(1'500);
+}
+
+TEST_CASE("weather: a dead connection is replaced within the promised time") {
+    const properties::Margins margins;
+    passing_run("lockstepd-long-leases", 1, {"service_settings.connections=true"});
+    CHECK(margins.highest().at("dead-connection-is-closed") >= 50);
+}
+
+TEST_CASE("scale: the adversary's names collide, and the numbers after their hashes are taken") {
+    const std::vector<std::string> sets{"service_settings.colliding_names=true", "cluster.locks=9"};
+    const auto settings =
+        services::adversary::at_scale(resolve(load_scenario("adversary-node", sets).value(), 1));
+    std::multiset<std::uint32_t> hashes;
+    for (const std::string& name : settings.locks)
+        hashes.insert(static_cast<std::uint32_t>(hash_bytes(std::as_bytes(std::span(name)))));
+    const std::uint32_t lowest = *hashes.begin();
+    CHECK(hashes.count(lowest) == 4);
+    CHECK(hashes.count(lowest + 1) == 2);
+    CHECK(hashes.count(UINT32_MAX) == 2);
+}
+
+TEST_CASE("scale: leases of an hour hold, and cost about as many steps as short ones") {
+    const auto outcome_at = [](const std::string& scale) {
+        return passing_run("adversary-server", 1,
+                           {"lease.ttl=5s", "service_settings.time_scale=" + scale});
+    };
+    const Outcome small = outcome_at("1");
+    const Outcome large = outcome_at("720");
+    CHECK(large.simulated > small.simulated * 200);
+    CHECK(large.steps < small.steps * 3);
+}
+
+TEST_CASE("scale: a client whose clock is slow may end a long watch late") {
+    for (std::uint64_t seed = 1; seed <= 8; ++seed)
+        passing_run("adversary-client", seed, {"lease.ttl=100s"});
+}
+
+}  // namespace lockstep::harness::large_world
