@@ -213,7 +213,8 @@ std::string property_counts(std::span<const Tally> tallies) {
     }
     std::string text = fmt::format("{} of {} properties", held, properties::property_count);
     if (not_exercised > 0)
-        text += fmt::format("; {} not exercised", count_of(not_exercised, "was", "were"));
+        text +=
+            fmt::format("; nothing happened that could violate {} of the others", not_exercised);
     return text;
 }
 
@@ -246,6 +247,12 @@ std::string what_broke(const std::string& need) {
 
 }  // namespace
 
+bool is_own_service(const std::string& service) {
+    const ServiceEntry* entry = find_service(service);
+    return entry != nullptr && (entry->built_in_as == "raft" || entry->built_in_as == "lockstepd" ||
+                                entry->built_in_as == "adversary");
+}
+
 std::string subject_text(std::span<const scenario::Scenario> scenarios) {
     std::vector<std::string> parts;
     std::vector<std::string> models;
@@ -256,7 +263,7 @@ std::string subject_text(std::span<const scenario::Scenario> scenarios) {
             add_once(parts, "your worker " + printable(scenario.workload.worker));
         else if (usual.empty())
             add_once(parts, "the service " + printable(scenario.service));
-        else if (usual == "raft" || usual == "lockstepd" || usual == "adversary")
+        else if (is_own_service(scenario.service))
             add_once(parts, "Lockstep's own lock service");
         else if (usual == "none")
             add_once(parts, "workers without a lock");
@@ -278,7 +285,7 @@ std::vector<scenario::Scenario> those_that_ran(std::span<const scenario::Scenari
     return ran;
 }
 
-ResultLine faults_line(std::span<const Tally> tallies) {
+ResultLine faults_line(std::span<const Tally> tallies, bool with_adversary) {
     std::array<std::uint64_t, fault_words.size()> counts{};
     for (const Tally& tally : tallies)
         for (const auto& [kind, fault] : tally.faults())
@@ -287,11 +294,14 @@ ResultLine faults_line(std::span<const Tally> tallies) {
     for (std::size_t i = 0; i < counts.size(); ++i)
         if (counts.at(i) > 0)
             parts.push_back(count_of(counts.at(i), fault_words.at(i).one, fault_words.at(i).many));
-    const auto is_adversary = [](const Tally& tally) {
-        return tally.runs() > 0 && tally.scenario().starts_with("adversary-");
-    };
-    if (std::ranges::any_of(tallies, is_adversary)) parts.emplace_back("the adversary's moves");
+    if (with_adversary) parts.emplace_back("the adversary's moves");
     return {"faults", parts.empty() ? "none" : joined(parts)};
+}
+
+ResultLine faults_line(std::span<const Tally> tallies) {
+    return faults_line(tallies, std::ranges::any_of(tallies, [](const Tally& tally) {
+                           return tally.runs() > 0 && tally.scenario().starts_with("adversary-");
+                       }));
 }
 
 std::vector<ResultLine> held_lines(std::span<const Tally> tallies) {

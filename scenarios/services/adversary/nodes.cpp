@@ -1,6 +1,7 @@
 #include "scenarios/services/adversary/nodes.hpp"
 
 #include "core/node/ask.hpp"
+#include "scenarios/services/adversary/decisions.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -114,6 +115,9 @@ void Nodes::hang_up(Host& host, std::size_t number) {
 }
 
 void Nodes::collect(Host& host) {
+    if (stage.tells())
+        for (const node::Effects::Report& report : effects_.reports)
+            tell_decision(stage, host.id, report.group, report.event);
     const node::Node& node = node_of(host);
     for (std::uint32_t group = 0; group < groups(); ++group) {
         writes_.clear();

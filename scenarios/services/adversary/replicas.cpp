@@ -1,5 +1,6 @@
 // The layer `raft`: bare replicas, whose commands and snapshots are arbitrary bytes.
 #include "scenarios/services/adversary/cluster.hpp"
+#include "scenarios/services/adversary/decisions.hpp"
 
 #include <algorithm>
 #include <map>
@@ -103,6 +104,8 @@ void Replicas::act(Move::Kind kind, Host& host, Choices& choices) {
 }
 
 void Replicas::collect(Host& host) {
+    if (stage.tells())
+        for (const events::Event& event : effects_.events) tell_decision(stage, host.id, 0, event);
     stepped(host, 0, effects_.persist);
     if (effects_.install.index) {
         stage.tell(host.id, "installs a snapshot up to entry {}", effects_.install.index.value);

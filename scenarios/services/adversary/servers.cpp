@@ -3,6 +3,7 @@
 #include "core/base/overloaded.hpp"
 #include "core/wire/codec.hpp"
 #include "scenarios/services/adversary/cluster.hpp"
+#include "scenarios/services/adversary/decisions.hpp"
 #include "scenarios/services/adversary/grant_judge.hpp"
 
 #include <algorithm>
@@ -174,6 +175,8 @@ Consent LockServers::consent_to(const Grant& grant) const {
 }
 
 void LockServers::collect(Host& host) {
+    if (stage.tells())
+        for (const events::Event& event : effects_.events) tell_decision(stage, host.id, 0, event);
     stepped(host, 0, effects_.persist);
     grants_.follow(judge(0), host.id, server_of(host).table());
     for (raft::Send& one : effects_.to_peers)

@@ -53,6 +53,7 @@ struct ShrinkArguments {
     bool reproduce_without_config =
         false;                ///< the command that reproduces the run needs --no-config
     bool seed_given = false;  ///< on the command line; otherwise a repro has its own seed
+    bool verbose = false;
 };
 ExitCode shrink(const ShrinkArguments& arguments);
 
@@ -62,6 +63,7 @@ struct ReplayArguments {
     std::string against;
     std::string events;  ///< file for the events as JSON lines; "-": standard output
     std::vector<std::string> sets = {};  ///< a repair to try
+    bool verbose = false;
 };
 ExitCode replay(const ReplayArguments& arguments);
 

@@ -23,6 +23,7 @@ void add_shrink(CommandLine& line) {
         ->add_option("--out", arguments.out,
                      "File for the repro (default: one in .lockstep/repros)")
         ->type_name("FILE");
+    command->add_flag("-v,--verbose", arguments.verbose, "Tells each step of the adversary");
     add_sets(command, arguments.sets);
     command->footer(
         "Removes faults, processes and settings as long as the run still fails in the same\n"
@@ -49,6 +50,7 @@ void add_replay(CommandLine& line) {
     command
         ->add_option("--events", arguments.events, "Writes the events as JSON lines; - for stdout")
         ->type_name("FILE");
+    command->add_flag("-v,--verbose", arguments.verbose, "Tells each step of the adversary");
     add_sets(command, arguments.sets);
     command->footer(
         "With --set, tries a repair, and leaves the file as it is. A repro of `live` runs\n"

@@ -38,10 +38,11 @@ bool is_own_run(const Repro& repro, const Replay& replay) {
 }
 
 std::string why_text(const Repro& repro, const Replay& replay, const Fingerprint& why,
-                     const Paint& paint) {
+                     const Paint& paint, bool verbose) {
     const auto* violation = harness::violation_of(replay.outcome, why);
     const auto settings = harness::resolve(scenario_of(repro, replay), replay.outcome.seed);
-    const auto text_of = [&](const harness::Explanation& explanation) {
+    const auto text_of = [&](harness::Explanation explanation) {
+        if (verbose) harness::tell_whole_story(explanation);
         return harness::explanation_text(explanation, replay.outcome.process_names, paint,
                                          harness::width_for(STDOUT_FILENO));
     };
@@ -62,15 +63,15 @@ void print_story(const scenario::Scenario& scenario, const harness::Outcome& out
                harness::tell_story(outcome, harness::resolve(scenario, outcome.seed).plan, story));
 }
 
-void print_result(const Repro& repro, const Replay& replay, const Paint& paint) {
+void print_result(const Repro& repro, const Replay& replay, const Paint& paint, bool verbose) {
     const std::string was = to_string(repro.fingerprint);
     switch (replay.result) {
         case Replay::Result::FailsAgain:
-            fmt::print("{}", why_text(repro, replay, repro.fingerprint, paint));
+            fmt::print("{}", why_text(repro, replay, repro.fingerprint, paint, verbose));
             fmt::print("{}  {}\n", paint(Tone::Bad, "FAILS AGAIN"), was);
             return;
         case Replay::Result::FailsOtherwise:
-            fmt::print("{}", why_text(repro, replay, replay.found.front(), paint));
+            fmt::print("{}", why_text(repro, replay, replay.found.front(), paint, verbose));
             fmt::print("{}  {}\n", paint(Tone::Bad, "FAILS OTHERWISE"),
                        to_string(replay.found.front()));
             fmt::print("  the failure of the repro, {}, did not occur\n", was);
@@ -78,7 +79,7 @@ void print_result(const Repro& repro, const Replay& replay, const Paint& paint) 
         case Replay::Result::Held:
             if (harness::failed_at(replay.outcome, repro.fingerprint, true))
                 return fmt::print("{}{}  {} occurred, but only after an assumption was broken\n",
-                                  why_text(repro, replay, repro.fingerprint, paint),
+                                  why_text(repro, replay, repro.fingerprint, paint, verbose),
                                   paint(Tone::Warn, "EXCUSED"), was);
             fmt::print("{}  {} did not occur, and every fault hit its target\n",
                        paint(Tone::Good, "HELD"), was);
@@ -255,7 +256,7 @@ ExitCode replay(const ReplayArguments& arguments) {
     const Paint paint = harness::paint_for(STDOUT_FILENO);
     if (replay.outcome.end == harness::End::Crashed)
         print_story(scenario_of(repro, replay), replay.outcome, paint);
-    print_result(repro, replay, paint);
+    print_result(repro, replay, paint, arguments.verbose);
     const bool is_decided = arguments.sets.empty() || print_repair(arguments, repro, replay);
     print_seeds(repro, replay, !arguments.sets.empty());
     if (wants_events && !is_own_run(repro, replay))

@@ -128,6 +128,7 @@ ExitCode shrink(const ShrinkArguments& arguments) {
     const auto path = harness::keep_repro(told.repro, directory, name);
     if (!path) return bad_input(path.error());
     harness::tell_where(told.facts, path.value(), told.repro.seed);
+    if (arguments.verbose) harness::tell_whole_story(told.facts);
     fmt::print("{}", harness::failure_report(told.facts, harness::paint_for(STDOUT_FILENO),
                                              harness::width_for(STDOUT_FILENO)));
     fmt::print("\n{} scenarios were tried in {}; the repro is {}\n",

@@ -6,6 +6,7 @@
 #include "properties/facts/property_traits.hpp"
 #include "tools/repro/explain/causality.hpp"
 #include "tools/repro/explain/one_group.hpp"
+#include "tools/repro/explain/tell_background.hpp"
 #include "tools/repro/explain/tell_moves.hpp"
 #include "tools/repro/explain/traces.hpp"
 
@@ -166,7 +167,8 @@ void merge_twins(Telling& t, std::vector<Place>& shown) {
         const auto stands_alone = [&](Place place) {
             const auto* line = std::get_if<MessageLine>(&t.log.at(place).what);
             return (line != nullptr && !line->is_note) ||
-                   t.log.world_event<sim::FaultStarted>(place);
+                   t.log.world_event<sim::FaultStarted>(place) ||
+                   t.log.world_event<sim::LinkHiccup>(place);
         };
         if (!twins || marked || stands_alone(a) || stands_alone(b)) {
             ++i;
@@ -299,6 +301,8 @@ std::string cause_of(const Telling& t) {
     std::string next;
     if (t.violation.excused_by)
         next = "The violation is excused: " + sentence(excuse(t));
+    else if (t.delay_explains)
+        next = "That delay can explain the failure.";
     else if (!t.looks_like.empty())
         next = fmt::format("It looks like {}.", t.looks_like);
     else
@@ -370,13 +374,18 @@ Explanation explain(const Outcome& outcome, const scenario::Resolved& settings,
     const Causality causes(log);
     const WorkerFailure* of_worker = tell_worker(t);
     if (of_worker == nullptr) tell_service(t, causes);
+    auto shown = shown_steps(t);
+    if (of_worker == nullptr)
+        for (const std::vector<Place>& more : {tell_delays(t), tell_decisions(t)})
+            shown.insert(shown.end(), more.begin(), more.end());
+    std::sort(shown.begin(), shown.end());
+    shown.erase(std::unique(shown.begin(), shown.end()), shown.end());
     for (auto& [place, step] : t.steps)
         if (step.text.empty()) step.text = words.text(place);
     t.step(t.at, Rank::Needed);
     if (!t.by_event) t.steps[t.at].text = due_text(t);
     if (t.steps[t.at].text.empty()) t.steps[t.at].text = words.text(t.at);
     if (t.decisive == nowhere && t.by_event) t.decide(t.at);
-    auto shown = shown_steps(t);
     merge_twins(t, shown);
     shown.push_back(t.at);
     for (const Place place : shown)

@@ -30,13 +30,15 @@ struct Explanation {
     std::string cause;
     std::string looks_like;  ///< the broken assumption, or the kind of bug; may be empty
     std::string fencing;     ///< whether the resource's fencing prevented the harm; may be empty
-    std::vector<ExplainedStep> story;  ///< six to ten steps in order; the violation comes last
+    std::vector<ExplainedStep> story;  ///< a few steps in order; the violation comes last
     /// Everything that led to the violation: positions in Outcome::log of events and messages, in
     /// ascending order. The violating event comes last. Includes the steps of `story`.
     std::vector<std::size_t> chain;
     /// The processes that are involved. Those that the evidence names come first.
     std::vector<sim::ProcessId> processes;
     std::vector<LockId> locks;
+    /// For a run of the adversary, all steps in their full length. `story` has the main ones.
+    std::vector<ExplainedStep> whole_story = {};
 };
 
 /// The outcome must have a log with messages. `violation` must be the first violation of one of its

@@ -20,7 +20,7 @@ std::string name_of(const std::vector<std::string>& names, sim::ProcessId proces
 
 Tone tone_of(const ExplainedStep& step, bool last) {
     if (step.decisive || last) return Tone::Bad;
-    if (step.text.starts_with("FAULT")) return Tone::Warn;
+    if (step.text.starts_with("FAULT") || step.text.starts_with("DELAY")) return Tone::Warn;
     return Tone::Plain;
 }
 
@@ -39,6 +39,12 @@ std::string story_text(const Explanation& explanation, const std::vector<std::st
                                              wrapped(text, when_width + who_width + 4, width));
         out += paint(tone_of(step, last), line) + "\n";
     }
+    const std::size_t all = explanation.whole_story.size();
+    if (!explanation.story.empty() && explanation.story.size() < all)
+        out +=
+            paint(Tone::Faint, fmt::format("{:>{}}  these are {} of {} steps; --verbose shows all",
+                                           "...", when_width, explanation.story.size(), all)) +
+            "\n";
     return out;
 }
 
@@ -57,6 +63,15 @@ std::string command(std::string_view label, const std::string& text, const Paint
 }
 
 }  // namespace
+
+void tell_whole_story(Explanation& explanation) {
+    if (!explanation.whole_story.empty()) explanation.story = explanation.whole_story;
+}
+
+void tell_whole_story(FailureFacts& facts) {
+    tell_whole_story(facts.explanation);
+    tell_whole_story(facts.before_end);
+}
 
 std::string baseline_text(Baseline baseline, const std::string& name) {
     const std::string who = name.empty() ? "the baseline" : name;
@@ -103,18 +118,20 @@ std::string failure_report(const FailureFacts& facts, const Paint& paint, std::s
     out += labelled("shrunk", facts.reduction, paint, width);
     out += labelled("baseline", baseline_text(facts.baseline, facts.baseline_name), paint, width,
                     facts.baseline == Baseline::Held ? Tone::Bad : Tone::Plain);
-    const bool other_run = !facts.story_of.empty();
-    const std::string original = other_run ? command("original", facts.again, paint) : "";
-    out += command("reproduce", other_run ? facts.story_again : facts.again, paint);
+    // The first command needs no file that this program has written, so it works on any machine.
+    out += command("reproduce", facts.again, paint);
+    if (!facts.story_of.empty()) out += command("this story", facts.story_again, paint);
     if (!facts.doubt.empty())
-        return out + original +
-               labelled("warning",
-                        facts.doubt + ". Keep the seed instead, and check with `digest " +
-                            "--twice` that the service is deterministic.",
-                        paint, width, Tone::Warn);
+        return out + labelled("warning",
+                              facts.doubt + ". Keep the seed instead, and check with `digest " +
+                                  "--twice` that the service is deterministic.",
+                              paint, width, Tone::Warn);
     out += command("timeline", facts.look, paint);
-    out += command("keep", facts.keep, paint);
-    return out + original;
+    if (facts.never_passes.empty()) return out + command("keep", facts.keep, paint);
+    return out +
+           labelled("keep",
+                    "not as a regression: it would fail every gate, because " + facts.never_passes,
+                    paint, width);
 }
 
 }  // namespace lockstep::harness

@@ -44,7 +44,13 @@ struct FailureFacts {
     std::string story_of = {};
     /// The command that shows that other run. Empty if none does.
     std::string story_again = {};
+    /// Why the repro is no regression; see why_it_never_passes(). The report then omits `keep`.
+    std::string never_passes = {};
 };
+
+/// Replaces a shortened story by the whole one, for --verbose.
+void tell_whole_story(Explanation& explanation);
+void tell_whole_story(FailureFacts& facts);
 
 /// Returns the report for a terminal. Wraps lines at `width` columns; 0 means no wrapping. The text
 /// ends with a line feed.

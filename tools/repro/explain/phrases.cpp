@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "harness/verdict/tally.hpp"
+#include "scenarios/world/decision_words.hpp"
 #include "tools/repro/story/member_words.hpp"
 
 #include <algorithm>
@@ -22,9 +23,7 @@ public:
     std::string operator()(const events::BecameLeader& e) const {
         return fmt::format("is elected leader, term {}", e.term.value);
     }
-    std::string operator()(const events::SteppedDown& e) const {
-        return fmt::format("steps down as leader of term {}", e.term.value);
-    }
+    std::string operator()(const events::SteppedDown& e) const { return world::step_down_words(e); }
     std::string operator()(const events::MembersChanged& e) const {
         return sentence(words_.names(), e);
     }
@@ -301,6 +300,9 @@ public:
     }
     std::string operator()(const sim::LinkWasReset& e) const {
         return fmt::format("loses its connection with {}", words_.who(e.peer));
+    }
+    std::string operator()(const sim::LinkHiccup& e) const {
+        return fmt::format("has a hiccup on its link to {}", words_.who(e.peer));
     }
     std::string operator()(const sim::LinkTroubled& e) const {
         return fmt::format("{} {}", e.on ? "can no longer reliably reach" : "can reach again",

@@ -1,47 +1,123 @@
+// A run of the adversary has hundreds of notes, and no events. So this file weighs each note by
+// its kind, and by whether it names what the broken promise names.
 #include "tools/repro/explain/tell_moves.hpp"
 
-#include "core/base/format.hpp"
+#include "scenarios/services/adversary/decisions.hpp"
 #include "scenarios/services/adversary/scheduler.hpp"
+#include "tools/repro/explain/note_words.hpp"
+#include "tools/repro/explain/phrases.hpp"
 
 #include <algorithm>
+#include <array>
+#include <map>
+#include <set>
+#include <string_view>
+#include <utility>
+#include <vector>
 
 namespace lockstep::harness {
 namespace {
 
-/// Only a run that was not shrunk has more.
-constexpr std::size_t most_told_moves = 80;
-/// Of the single messages and syncs, the story shows only the last ones.
-constexpr std::size_t last_details = 6;
+/// With the other lines of a report, these fill a screen.
+constexpr std::size_t most_told_notes = 18;
+
+enum class NoteKind : std::uint8_t { Detail, Routine, Answer, Call, Leader, Decision, Fault };
+
+struct WeighedNote {
+    ExplainedStep step;
+    NoteKind kind = NoteKind::Routine;
+    std::set<std::string> names = {};  ///< see numbered_names()
+    int weight = 0;
+};
+
+// The weights of the kinds, and what adds to them.
+constexpr std::array kind_weights{0, 10, 25, 40, 55, 70, 75};
+constexpr int if_named_by_evidence = 65;
+constexpr int if_named_by_such_a_note = 35;
+constexpr int if_about_its_lock = 15;
+constexpr int if_among_the_last = 100;
+constexpr std::size_t last_notes = 2;
+/// Each later note that begins with the same words takes this much off. So a hundred faults or
+/// renewals leave room for the one decision among them.
+constexpr int for_each_repetition = 9;
+
+NoteKind kind_of_note(const Outcome& outcome, sim::ProcessId process, std::string_view text) {
+    if (text.starts_with(services::adversary::detail)) return NoteKind::Detail;
+    if (text.starts_with(services::adversary::decision)) return NoteKind::Decision;
+    if (text.starts_with("FAULT") || text.starts_with("all faults end")) return NoteKind::Fault;
+    if (text.starts_with("leads ") || text.find("the members") != text.npos)
+        return NoteKind::Leader;
+    if (text.starts_with("answers ") || text.starts_with("the log ")) return NoteKind::Answer;
+    const bool of_caller = process && process.value <= outcome.process_kinds.size() &&
+                           outcome.process_kinds[process.value - 1] != sim::ProcessKind::Server;
+    return of_caller || text.starts_with("the operator") ? NoteKind::Call : NoteKind::Routine;
+}
+
+std::vector<WeighedNote> notes_of(const Outcome& outcome) {
+    std::vector<WeighedNote> notes;
+    for (std::size_t place = 0; place < outcome.log.size(); ++place) {
+        const LoggedEvent& logged = outcome.log[place];
+        const auto* line = std::get_if<MessageLine>(&logged.what);
+        if (line == nullptr) continue;
+        const NoteKind kind = kind_of_note(outcome, logged.process, line->text);
+        const bool is_marked = kind == NoteKind::Detail || kind == NoteKind::Decision;
+        std::string text = line->text.substr(is_marked ? line->text.find(' ') + 1 : 0);
+        notes.push_back(
+            {{logged.at, logged.process, text, false, place}, kind, numbered_names(text)});
+    }
+    return notes;
+}
+
+bool share_a_name(const std::set<std::string>& some, const std::set<std::string>& others) {
+    return std::ranges::any_of(some,
+                               [&](const std::string& name) { return others.contains(name); });
+}
+
+void weigh(std::vector<WeighedNote>& notes, const Outcome& outcome, const std::string& ending) {
+    const std::set<std::string> named = numbered_names(ending);
+    // The evidence names a token. An answer names that token and a call, so that call matters, too.
+    std::set<std::string> linked;
+    for (const WeighedNote& note : notes)
+        if (note.kind != NoteKind::Detail && share_a_name(named, note.names))
+            linked.insert(note.names.begin(), note.names.end());
+    const std::vector<LockId> locks = locks_in(outcome, ending);
+    std::map<std::string, int> repetitions;
+    std::size_t later = 0;
+    for (auto note = notes.rbegin(); note != notes.rend(); ++note) {
+        const std::string& text = note->step.text;
+        const bool is_named = share_a_name(named, note->names);
+        const bool is_linked = share_a_name(linked, note->names);
+        const std::vector<LockId> own = locks_in(outcome, text);
+        note->weight = kind_weights.at(static_cast<std::size_t>(note->kind));
+        if (is_linked) note->weight += is_named ? if_named_by_evidence : if_named_by_such_a_note;
+        if (std::ranges::find_first_of(own, locks) != own.end()) note->weight += if_about_its_lock;
+        if (later++ < last_notes) note->weight += if_among_the_last;
+        const std::string verb = text.substr(0, text.find(' '));
+        note->weight -= for_each_repetition * repetitions[is_linked ? verb + " linked" : verb]++;
+    }
+}
 
 }  // namespace
 
 Explanation tell_moves(const Outcome& outcome, sim::SimTime at, const std::string& ending) {
-    using services::adversary::detail;
     Explanation out;
     out.at = out.begins = at;
     out.harm = ending;
-    std::size_t details = 0;
-    std::size_t left_out = 0;
-    for (std::size_t place = outcome.log.size(); place-- > 0;) {
-        const LoggedEvent& logged = outcome.log[place];
-        const auto* note = std::get_if<MessageLine>(&logged.what);
-        if (note == nullptr) continue;
-        const bool is_detail = note->text.starts_with(detail);
-        if (is_detail && ++details > last_details) continue;
-        if (out.story.size() == most_told_moves) {
-            ++left_out;
-            continue;
-        }
-        out.story.push_back({logged.at, logged.process,
-                             note->text.substr(is_detail ? detail.size() : 0), false, place});
-        out.chain.push_back(place);
-        out.begins = logged.at;
+    std::vector<WeighedNote> notes = notes_of(outcome);
+    if (notes.empty()) return out;
+    for (const WeighedNote& note : notes) out.whole_story.push_back(note.step);
+    weigh(notes, outcome, ending);
+    std::ranges::sort(notes, std::greater(), [](const WeighedNote& note) {
+        return std::pair(note.weight, note.step.position);
+    });
+    notes.resize(std::min(notes.size(), most_told_notes));
+    std::ranges::sort(notes, {}, [](const WeighedNote& note) { return note.step.position; });
+    for (WeighedNote& note : notes) {
+        note.step.text = shortened_note(note.step.text);
+        out.chain.push_back(note.step.position);
+        out.story.push_back(std::move(note.step));
     }
-    std::ranges::reverse(out.story);
-    std::ranges::reverse(out.chain);
-    if (left_out > 0)
-        out.cause = fmt::format(
-            "The story leaves out {} earlier steps. `shrink` finds those that matter.", left_out);
+    out.begins = out.story.front().at;
     return out;
 }
 

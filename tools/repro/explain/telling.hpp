@@ -58,6 +58,7 @@ public:
     std::map<Place, Step> steps;
     Place decisive = nowhere;
     Focus focus;
+    bool delay_explains = false;  ///< the last sentence of `pivot` names that delay
 
     /// Adds a step to the story. Without `text`, the step describes its event. If a place is added
     /// twice, the higher rank and the first text are kept.

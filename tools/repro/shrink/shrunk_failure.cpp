@@ -10,6 +10,7 @@
 #include "support/text/program_word.hpp"
 #include "tools/repro/explain/every_fault.hpp"
 #include "tools/repro/explain/last_steps.hpp"
+#include "tools/repro/never_passes.hpp"
 
 #include <filesystem>
 #include <fstream>
@@ -133,12 +134,14 @@ ShrunkFailure shrink_and_explain(const FailureToTell& failure, const ShrinkOptio
                        ? facts.explanation.harm + "\n\n" + facts.explanation.cause
                        : told.outcome.end_detail;
     told.repro = make_repro(pinned, told.outcome, failure.why);
+    facts.never_passes = why_it_never_passes(told.repro, told.outcome);
     if (told.outcome.end != End::OutOfTime) facts.doubt = replay_doubt(told.repro, options.stop);
     return told;
 }
 
 void tell_without_repro(const FailureToTell& failure, ShrunkFailure& told) {
     FailureFacts& facts = told.facts;
+    facts.never_passes.clear();
     if (told.shrunk.minimal && facts.doubt.empty()) {
         facts.story_again = shrink_command(failure);
         return;

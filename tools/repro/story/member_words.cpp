@@ -1,6 +1,7 @@
 #include "tools/repro/story/member_words.hpp"
 
 #include "core/base/format.hpp"
+#include "scenarios/world/decision_words.hpp"
 
 #include <array>
 #include <string_view>
@@ -13,12 +14,11 @@ std::string sentence(const Names& names, const events::MembersChanged& e) {
 }
 
 std::string sentence(const Names& names, const events::TransferBegan& e) {
-    return fmt::format("begins to hand leadership to {}", names.process(e.successor));
+    return world::transfer_began_words(names.process(e.successor));
 }
 
 std::string sentence(const Names& names, const events::TransferAborted& e) {
-    return fmt::format("goes on leading, because {} has not taken over",
-                       names.process(e.successor));
+    return world::transfer_aborted_words(names.process(e.successor));
 }
 
 std::string sentence(const Names& names, const events::ChangeTold& e) {

@@ -3,6 +3,7 @@
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/verdict/tally.hpp"
+#include "scenarios/world/decision_words.hpp"
 #include "tools/repro/story/member_words.hpp"
 
 #include <algorithm>
@@ -128,12 +129,7 @@ void Storyteller::tell(const events::BecameLeader& e) {
 }
 void Storyteller::tell(const events::SteppedDown& e) {
     if (leaders_[group_] == process_) leaders_.erase(group_);
-    const char* why = "it learned of a higher term";
-    if (e.reason == events::StepDownReason::QuorumLost) why = "no majority answers it";
-    if (e.reason == events::StepDownReason::DiskHangs) why = "its disk does not answer";
-    if (e.reason == events::StepDownReason::CannotCommit) why = "no majority stores its entries";
-    if (e.reason == events::StepDownReason::Removed) why = "it is no voter";
-    important(in_group(fmt::format("steps down as leader of term {}: {}", e.term.value, why)));
+    important(in_group(world::step_down_words(e)));
 }
 void Storyteller::tell(const events::Recovered& e) {
     if (leaders_[group_] == process_) leaders_.erase(group_);

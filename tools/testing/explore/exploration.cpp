@@ -311,7 +311,7 @@ std::string Exploration::tell(const Failure& failure) const {
         harness::tell_without_repro(asked, told);
     }
     // The line below shows this very story again.
-    told.facts.again = told.facts.story_of = "";
+    told.facts.again = told.facts.story_of = told.facts.never_passes = "";
     std::string report = harness::failure_report(told.facts, {}, report_width);
     const std::string line = repeat_line(failure.seed);
     if (!line.empty()) report += "reproduce\n" + line;

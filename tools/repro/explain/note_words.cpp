@@ -1,0 +1,100 @@
+#include "tools/repro/explain/note_words.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <utility>
+#include <vector>
+
+namespace lockstep::harness {
+namespace {
+
+/// After the time and the process, such a line has 120 columns.
+constexpr std::size_t widest_note = 98;
+
+/// Splits "a":1,"b":[2,3] at its outer commas, and writes each member as a=1.
+std::vector<std::string> members_of(std::string_view json) {
+    std::vector<std::string> members(1);
+    int depth = 0;
+    bool quoted = false;
+    for (const char c : json) {
+        if (c == '"') {
+            quoted = !quoted;
+        } else if (!quoted && c == ',' && depth == 0) {
+            members.emplace_back();
+        } else {
+            if (!quoted && (c == '[' || c == '{')) ++depth;
+            if (!quoted && (c == ']' || c == '}')) --depth;
+            members.back() += !quoted && c == ':' ? '=' : c;
+        }
+    }
+    return members;
+}
+
+std::string with_plain_members(std::string_view note) {
+    // They go in this order, as long as the line is too long.
+    constexpr std::array<std::string_view, 8> dispensable{
+        "cluster=", "members=[", "expiresAt=",   "newExpiresAt=",
+        "value=",   "clientId=", "members=true", "keepPlace=false"};
+    const std::size_t open = note.find('{');
+    const std::size_t close = note.rfind('}');
+    if (open == note.npos || close == note.npos || close < open) return std::string(note);
+    std::vector<std::string> members = members_of(note.substr(open + 1, close - open - 1));
+    const auto line = [&] {
+        std::string text(note.substr(0, note.find_last_not_of(' ', open - 1) + 1));
+        for (const std::string& member : members) text += member.empty() ? "" : " " + member;
+        return text.append(note.substr(close + 1));
+    };
+    for (const std::string_view start : dispensable)
+        if (line().size() > widest_note)
+            std::erase_if(members, [&](const std::string& one) { return one.starts_with(start); });
+    return line();
+}
+
+}  // namespace
+
+std::set<std::string> numbered_names(std::string_view text) {
+    static const std::array<std::pair<std::string_view, std::string>, 9> spellings{
+        {{"session", "session"},
+         {"sessionId", "session"},
+         {"token", "token"},
+         {"fencingToken", "token"},
+         {"call", "call"},
+         {"entry", "entry"},
+         {"index", "entry"},
+         {"term", "term"},
+         {"request", "request"}}};
+    std::set<std::string> names;
+    std::string_view before;
+    const auto is_sign = [](char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0; };
+    while (!text.empty()) {
+        const auto length =
+            static_cast<std::size_t>(std::ranges::find_if_not(text, is_sign) - text.begin());
+        const std::string_view word = text.substr(0, length);
+        text.remove_prefix(std::max<std::size_t>(length, 1));
+        if (word.empty()) continue;
+        if (word.find_first_not_of("0123456789") == word.npos)
+            for (const auto& [spelling, name] : spellings)
+                if (before == spelling) names.insert(name + " " + std::string(word));
+        before = word;
+    }
+    return names;
+}
+
+std::string shortened_note(std::string_view note) {
+    constexpr std::string_view long_key = " with the Idempotency-Key ";
+    constexpr std::string_view gap = " ... ";
+    constexpr std::size_t kept_end = 30;
+    std::string text(note);
+    if (const std::size_t key = text.find(long_key); key != std::string::npos)
+        text.replace(key, long_key.size(), " key=");
+    text = with_plain_members(text);
+    if (text.size() <= widest_note) return text;
+    // The rare options of a request come last, so the middle goes. It goes in whole words.
+    const std::size_t tail = text.find(' ', text.size() - kept_end);
+    const std::string end = tail == std::string::npos ? "" : text.substr(tail + 1);
+    const std::size_t room = widest_note - gap.size() - end.size();
+    return text.substr(0, std::min(text.rfind(' ', room), room)).append(gap) + end;
+}
+
+}  // namespace lockstep::harness
