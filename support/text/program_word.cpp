@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdlib>
+#include <filesystem>
 #include <string_view>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -33,7 +34,12 @@ bool shell_finds(const std::string& name, const std::string& file) {
 std::string program_word(const std::string& name) {
     const std::string started = program_invocation_name;
     const bool needs_folder = started.ends_with("/" + name) && !shell_finds(name, started);
-    return shell_word(needs_folder ? started : name);
+    if (!needs_folder) return shell_word(name);
+    // On another machine, the working directory is somewhere else.
+    std::error_code code;
+    const std::string here = std::filesystem::current_path(code).string() + "/";
+    return shell_word(!code && started.starts_with(here) ? "./" + started.substr(here.size())
+                                                         : started);
 }
 
 }  // namespace lockstep::harness

@@ -132,7 +132,7 @@ TEST_CASE("crash: regressions cannot damage the processes of later runs", "[long
     const std::string gate = "gate s.toml --regressions kept --corpus 1 --seeds 0 --jobs 1";
     const Answer passes = bench.crashing("CRASH=entry CRASH_IN_RUN=2", gate);
     CHECK(passes.code == 0);
-    CHECK(says(passes, "2 of 2 held"));
+    CHECK(says(passes, "2 of 2 passed"));
     const Answer fails = bench.crashing("CRASH=entry", gate + " --no-shrink");
     CHECK(says(fails, "blocks: the regression kept/b.toml fails again\n"));
 }

@@ -122,7 +122,7 @@ TEST_CASE("failures: exploring shrinks one failure of each kind") {
     CHECK(says(told, "AVAIL-1"));
     CHECK(says(told, "3 of 3 runs"));
     CHECK(says(told, "shrunk"));
-    CHECK(says(told, "lockstep accept o/repros/calm-AVAIL-1-1.toml"));
+    CHECK(says(told, "lockstep run o/repros/calm-AVAIL-1-1.toml"));
     CHECK(folder.lockstep_says("replay o/repros/calm-AVAIL-1-1.toml").code == 1);
     const Answer plain = folder.lockstep_says(calm + " --out p --no-shrink");
     CHECK(plain.code == 1);

@@ -82,7 +82,7 @@ TEST_CASE("repair: a repro runs with its own seed, unless the command line has a
 
 TEST_CASE("repair: replay says whether a setting prevents the failure") {
     const Folder folder;
-    REQUIRE(folder.lockstep_says("accept --to . --name r " + power_loss()).code == 0);
+    REQUIRE(folder.lockstep_says("shrink --out r.toml " + power_loss()).code == 0);
     const std::string before = folder.read("r.toml");
     const auto replay = [&](const std::string& sets) {
         return folder.lockstep_says("replay r.toml " + sets);

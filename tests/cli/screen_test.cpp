@@ -47,8 +47,9 @@ TEST_CASE("screen: a green gate says what it tested, and what weakens that") {
     INFO(gate.out);
     CHECK(gate.code == 0);
     for (const char* text :
-         {"Lockstep's own lock service (not your code)", "2 pauses", "1 of 1 failed as expected",
-          "mutual exclusion under fencing, and no lost grant", "  note "})
+         {"Lockstep's own lock service (not your code)", "2 pauses",
+          "1 of 1 passed, including 1 whose scenario must keep showing a failure",
+          "mutual exclusion under fencing held and no grant was lost", "  note "})
         CHECK(says(gate, text));
     const Answer unfenced = folder.lockstep_says("gate fencing-none --corpus 2 --seeds 0");
     CHECK(says(unfenced, "on purpose in fencing-none"));
@@ -61,11 +62,11 @@ TEST_CASE("screen: a regression that fails on purpose hides no other one") {
     const std::string cut = std::string(places::source_dir) + "/examples/cut-off-holder.toml";
     folder.lockstep_says("shrink " + cut + " --set resource.fencing=none --out b.toml");
     folder.lockstep_says("accept a.toml");
-    folder.lockstep_says("accept b.toml");
+    folder.write("scenarios/regressions/b.toml", folder.read("b.toml"));
     const Answer gate = folder.lockstep_says("gate calm --corpus 1 --seeds 0");
     INFO(gate.out);
     CHECK(gate.code == 1);
-    CHECK(says(gate, "1 of 2 failed as expected; 1 did not go as expected"));
+    CHECK(says(gate, "1 of 2 passed, including 1 whose"));
 }
 
 TEST_CASE("screen: the count of a promise says which runs it counts") {
@@ -91,7 +92,7 @@ TEST_CASE("screen: a promise that a broken assumption leaves unproven is named")
     for (const char* command : {"run disks-that-lie", "explore disks-that-lie --seeds 1"}) {
         const Answer answer = folder.lockstep_says(command);
         CHECK(says(answer, "24 more properties unproven, including \"no lost grant\""));
-        CHECK(says(answer, "; 17 were not exercised"));
+        CHECK(says(answer, "; nothing happened that could violate 17 of the others"));
     }
     CHECK_FALSE(says(lockstep_says("run calm"), "unproven"));
 }

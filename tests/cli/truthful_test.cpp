@@ -36,7 +36,8 @@ struct Told {
     explicit Told(const std::string& text) {
         std::istringstream lines(text.substr(text.find("FAIL s")));
         for (std::string line; std::getline(lines, line) && reproduce.empty();) {
-            if (line.starts_with("reproduce  ")) reproduce = line.substr(line.find(' ', 11));
+            if (line.starts_with(story_of.empty() ? "reproduce  " : "this story "))
+                reproduce = line.substr(line.find(' ', 11));
             if (line.starts_with("story  ")) story_of = line;
             if (line.starts_with("  ") && line.find('.') == 6) steps.push_back(line.substr(0, 10));
         }
@@ -72,7 +73,7 @@ TEST_CASE("truthful: the command beside a story shows the run of that story", "[
         REQUIRE(told.steps.size() > 2);
         CHECK(told.steps != original);
         CHECK(told.steps == steps_of(folder, told.reproduce));
-        CHECK(says({0, report}, "\noriginal   lockstep run s.toml --seed 1\n"));
+        CHECK(says({0, report}, "\nreproduce  lockstep run s.toml --seed 1\n"));
     }
 
     // No command repeats a shrinking that time has ended.

@@ -123,7 +123,7 @@ TEST_CASE("gate: a failure ends the swarm seeds only if it is sure to block") {
             options);
         INFO(said.out);
         CHECK(says(said, "gate: FAILED"));
-        CHECK(says(said, "after 4 of 4 planned runs") != options.empty());
+        CHECK(says(said, " of 4 runs failed") != options.empty());
         CHECK(says(said, "because a failure blocks the change") == options.empty());
     }
 }

@@ -75,10 +75,12 @@ TEST_CASE("gate: a failure of several stages and scenarios is told once") {
     CHECK(json["summary"]["failures"][0]["runs"] == 4);
     CHECK(lines_with(gate.out, "FAIL ") == 1);
     CHECK(lines_with(gate.out, "  failure       blocks: AVAIL-1/") == 1);
-    CHECK(says(gate, "found in the corpus (1 of the gate's 4 runs with this failure): blocks\n"));
-    CHECK(says(gate, " in 4 runs of a (seed 1) and b\n"));
+    CHECK(says(gate, "found in the corpus: blocks\n"));
+    CHECK(says(gate, " in a (seed 1) and b\n"));
     CHECK(lines_with(folder.read("g.md"), "| blocks |") == 1);
-    CHECK(last_line(gate.out).starts_with("gate: FAILED after 4 of 4 planned runs"));
+    CHECK(last_line(gate.out).starts_with("gate: FAILED after "));
+    CHECK(lines_with(last_line(gate.out), ": 4 of 4 runs failed; ") == 1);
+    CHECK(lines_with(gate.out, " runs") == 1);
 }
 
 }  // namespace

@@ -164,7 +164,9 @@ TEST_CASE("released: a repro whose seed no longer fails is tried with other seed
     files.expect("replay repro.toml", 1, "shows it; `");
     files.write("regressions/paused.toml", files.read("repro.toml"));
     files.expect("gate calm --regressions regressions --corpus 1 --seeds 1", 1, "paused.toml");
-    files.expect("accept repro.toml --to . --name new", 0, "still fails");
+    files.expect("accept repro.toml --to . --name new", 2, "checks no fencing tokens");
+    files.edit("repro.toml", "[repro]", "[[expect]]\nviolated = \"FENCE-2\"\n[repro]");
+    files.expect("accept repro.toml --to . --name new", 0, "accepted");
     files.expect("replay new.toml", 1, "the same as in the repro");
 
     files.edit("repro.toml", "ttl = \"2s\"", "ttl = \"1s..9s\"");

@@ -141,8 +141,9 @@ GateRegression replay_regression(const RegressionFile& file, bool searches) {
             .outcome;
     });
     if (!second) {
-        one.result = GateRegression::Result::NoLongerExercises;
-        one.missed = {StopSignals::caught() ? "a result (interrupted)" : "a result (timed out)"};
+        one = regression_of(file);
+        one.result = StopSignals::caught() ? GateRegression::Result::Interrupted
+                                           : GateRegression::Result::TimedOut;
     } else if (second->digest != first->digest) {
         one.result = GateRegression::Result::Untrustworthy;
     }
@@ -189,8 +190,7 @@ void write_failure(const scenario::Scenario& scenario, const std::string& name,
     // budget.
     shrinking.budget = options.shrink ? options.shrink_for : std::chrono::milliseconds(1);
     shrinking.stop = options.stop;
-    const FailureToTell original{&scenario,   {name, {}},      failure.seed,
-                                 failure.why, failure.of_runs, failure.runs};
+    const FailureToTell original{&scenario, {name, {}}, failure.seed, failure.why};
     auto told = shrink_and_explain(original, shrinking);
     told.facts.scenario = name;
     if (!options.shrink) {
@@ -209,6 +209,7 @@ void write_failure(const scenario::Scenario& scenario, const std::string& name,
         told.shrunk.minimal = false;  // `original` lacks the settings that `shrink` would need
         tell_without_repro(original, told);
     }
+    if (options.verbose) tell_whole_story(told.facts);
     failure.report = failure_report(told.facts);
 }
 

@@ -94,12 +94,20 @@ std::string_view to_string(GateRegression::Result result) {
             return "no longer exercises its failure";
         case Replayed::Untrustworthy:
             return "not deterministic: the same program computed another digest";
+        case Replayed::Interrupted:
+            return "not replayed: the gate was interrupted";
+        case Replayed::TimedOut:
+            return "no result within the time limit";
     }
     return "";
 }
 
 bool failed(const GateRegression& regression) {
     return regression.result == Replayed::Fails || regression.result == Replayed::FailsOtherwise;
+}
+
+bool has_result(const GateRegression& regression) {
+    return regression.result != Replayed::Interrupted && regression.result != Replayed::TimedOut;
 }
 
 std::string baseline_words(const BaselineAnswer& answer) {
@@ -155,7 +163,7 @@ void set_standings(GateReport& report, const std::vector<KnownFailure>& known, D
 std::vector<std::string> too_little(const GateReport& report) {
     std::vector<std::string> all;
     if (report.interrupted) all.emplace_back("interrupted before all runs had finished");
-    if (!report.stopped_at_failure) add_missing_runs(report, all);
+    if (!report.stopped_at_failure && !report.interrupted) add_missing_runs(report, all);
     for (const Batch* batch : {&report.corpus, &report.fresh})
         for (const GivenUp& seed : batch->exploration.given_up)
             all.push_back(
@@ -163,7 +171,10 @@ std::vector<std::string> too_little(const GateReport& report) {
                             batch->tallies[seed.subject].scenario(), seed.seed,
                             repeat_command(batch->repeats[seed.subject], seed.seed)));
     for (const GateRegression& regression : report.regressions)
-        if (regression.result == Replayed::NoLongerExercises) {
+        if (regression.result == Replayed::TimedOut) {
+            all.push_back(fmt::format("{} had no result within the time limit; reproduce: {}",
+                                      regression.file, regression.again));
+        } else if (regression.result == Replayed::NoLongerExercises) {
             std::string missed;
             for (const auto& fault : regression.missed)
                 missed += (missed.empty() ? "" : ", ") + fault;
@@ -172,6 +183,7 @@ std::vector<std::string> too_little(const GateReport& report) {
                 "delete it",
                 regression.file, missed.empty() ? "a fault" : missed));
         }
+    if (report.interrupted) return all;  // more time would not have helped
     if (report.without_cause > 0)
         all.push_back(
             fmt::format("{} failing runs may be known failures, but their causes were not found; "

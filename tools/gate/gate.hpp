@@ -3,6 +3,7 @@
 #include "harness/report/batch.hpp"
 #include "tools/gate/known.hpp"
 #include "tools/gate/minimums.hpp"
+#include "tools/gate/run_counts.hpp"
 #include "tools/repro/fingerprint.hpp"
 
 #include <chrono>
@@ -73,7 +74,9 @@ struct GateRegression {
         Fails,
         FailsOtherwise,
         NoLongerExercises,
-        Untrustworthy
+        Untrustworthy,
+        Interrupted,  ///< a signal came before its result
+        TimedOut,
     };
     std::string file;
     std::string scenario;
@@ -91,6 +94,8 @@ struct GateRegression {
 };
 std::string_view to_string(GateRegression::Result result);
 bool failed(const GateRegression& regression);
+/// False if the replay has not finished, and so says nothing about the repro.
+bool has_result(const GateRegression& regression);
 
 /// A run whose second execution had a different digest.
 struct Differing {
@@ -153,6 +158,11 @@ struct GateReport {
     std::vector<RandomSearch> searches = {};
     bool stopped_at_failure = false;  ///< the verdict was certain, so no more seeds were started
     std::string subject = {};         ///< what was tested; see subject_text()
+    std::vector<RunCounts> run_counts = {};  ///< of the runs of `all`
+    /// Where `base` comes from: "--base", the name of a variable, "git", or "nothing".
+    std::string base_from = {};
+    /// For each scenario, what else its commands need on another machine. May be empty.
+    std::vector<std::string> reproduce_needs = {};
 };
 
 /// Returns the reasons why the gate is undecided, such as an unfinished corpus. Empty if there are

@@ -2,6 +2,7 @@
 #include "harness/report/export_json.hpp"
 #include "scenarios/resolve.hpp"
 #include "tools/gate/gate_totals.hpp"
+#include "tools/gate/gate_verdict.hpp"
 #include "tools/gate/unchecked.hpp"
 
 #include <nlohmann/json.hpp>
@@ -67,6 +68,18 @@ Json stage_json(const Batch& batch, std::uint64_t first, std::uint64_t seeds) {
             {"elapsed_ms", batch.exploration.elapsed.count()}};
 }
 
+Json run_counts_json(const RunCounts& counts) {
+    const auto both = counts.sound.find({KeptPromises::Exclusion::UnderFencing, true});
+    return {{"code", to_string(counts.code)},
+            {"subject", counts.subject},
+            {"runs", counts.runs()},
+            {"within_assumptions", counts.sound_runs()},
+            {"tested_both_promises", both == counts.sound.end() ? 0 : both->second},
+            {"beyond_assumptions", counts.beyond_assumptions},
+            {"intended_failure", counts.intended},
+            {"not_as_expected", counts.failed}};
+}
+
 Json summary_json(const GateReport& report) {
     Json stages = Json::array();
     for (const StageCount& stage : stage_counts(report))
@@ -95,7 +108,11 @@ Json summary_json(const GateReport& report) {
                             {"least", one.least},
                             {"processor_ms", one.time.count() / 1'000}});
     const StageCount all = all_stages(report);
-    return {{"runs", all.runs},
+    Json subjects = Json::array();
+    for (const RunCounts& counts : report.run_counts) subjects.push_back(run_counts_json(counts));
+    return {{"verdict", verdict_sentences(report)},
+            {"subjects", subjects},
+            {"runs", all.runs},
             {"planned", all.planned},
             {"out_of_time", all.out_of_time},
             {"budget_ms", report.budget.count()},
@@ -116,6 +133,7 @@ std::string gate_json(const GateReport& report, const Provenance& provenance) {
               {"exit_code", static_cast<int>(exit_code(report))},
               {"summary", summary_json(report)},
               {"base", report.base},
+              {"base_from", report.base_from},
               {"pr", report.pr},
               {"corpus", stage_json(report.corpus, 1, report.corpus_seeds)},
               {"fresh", stage_json(report.fresh, report.fresh_from, report.fresh_seeds)},

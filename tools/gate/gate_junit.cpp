@@ -1,6 +1,7 @@
 #include "core/base/format.hpp"
 #include "tools/gate/gate.hpp"
 #include "tools/gate/gate_totals.hpp"
+#include "tools/gate/gate_verdict.hpp"
 #include "tools/gate/junit.hpp"
 #include "tools/gate/unchecked.hpp"
 
@@ -72,6 +73,8 @@ JunitSuite regressions(const GateReport& report) {
             one.body = regression.evidence + "\n  reproduce: " + regression.again + "\n";
         if (failed(regression))
             one.result = blocks(regression.standing) ? CaseResult::Failed : CaseResult::Skipped;
+        else if (regression.result == GateRegression::Result::Interrupted)
+            one.result = CaseResult::Skipped;
         else if (regression.result != GateRegression::Result::Held)
             one.result = CaseResult::Error;
         suite.cases.push_back(std::move(one));
@@ -95,8 +98,9 @@ JunitCase summary_case(const GateReport& report) {
     const StageCount all = all_stages(report);
     JunitCase one;
     one.name = "summary";
-    one.body = fmt::format("{} of {} planned runs; {}\n", grouped(all.runs), grouped(all.planned),
-                           why_it_ended(report));
+    for (const std::string& sentence : verdict_sentences(report)) one.body += sentence + "\n";
+    one.body += fmt::format("{} of {} planned runs; {}\n", grouped(all.runs), grouped(all.planned),
+                            why_it_ended(report));
     for (const std::string& line : failure_sentences(report)) one.body += line + "\n";
     for (const std::string& demand : unchecked_demands(report))
         one.body += "not checked: " + demand + "\n";

@@ -345,6 +345,7 @@ private:
         const std::uint64_t failed_before = tally.failed();
         tally.add(outcome);
         report_.all.tallies[subject].add(outcome);
+        harness::count_run(report_.run_counts, plan_.scenarios, subject, tally.demands(), outcome);
         sampler_.offer(subject, outcome);
         count_time(subject, outcome);
         if (stage.batch == &report_.fresh && !outcome.measured.empty())

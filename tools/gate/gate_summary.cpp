@@ -6,6 +6,7 @@
 #include "support/text/paths.hpp"
 #include "support/text/program_word.hpp"
 #include "tools/gate/gate_totals.hpp"
+#include "tools/gate/gate_verdict.hpp"
 #include "tools/gate/unchecked.hpp"
 
 #include <algorithm>
@@ -73,10 +74,13 @@ std::string failures_table(const GateReport& report) {
     }
     for (const DistinctFailure& distinct : distinct_failures(report)) {
         const GateFailure& one = report.failures[distinct.shown];
-        out += fmt::format("\n    # the original run\n    {}\n", printable(one.again));
+        out += fmt::format("\n    # reproduce\n    {}\n", printable(one.again));
+        if (const std::string needs = reproduce_needs(report, one); !needs.empty())
+            out += fmt::format("    # {}\n", printable(needs));
         if (!one.repro.empty())
-            out += fmt::format("    # its repro\n    {} replay {}\n", program_word(program_name()),
-                               shell_path(one.repro));
+            out +=
+                fmt::format("    # its repro, a file that the gate has written\n    {} replay {}\n",
+                            program_word(program_name()), shell_path(one.repro));
         if (one.report.empty()) continue;
         out += fmt::format("\n<details><summary>{}</summary>\n\n{}\n</details>\n",
                            escaped(to_string(one.why)), markdown_block(one.report));
@@ -87,7 +91,7 @@ std::string failures_table(const GateReport& report) {
 std::string regressions_table(const GateReport& report) {
     std::string rows;
     for (const GateRegression& one : report.regressions) {
-        if (one.result == GateRegression::Result::Held) continue;
+        if (one.result == GateRegression::Result::Held || !has_result(one)) continue;
         rows += markdown_row({markdown_code(one.file), std::string(to_string(one.result)),
                               markdown_code(to_string(one.was))});
     }
@@ -113,21 +117,24 @@ std::string unchecked_list(const GateReport& report) {
 }  // namespace
 
 std::string gate_markdown(const GateReport& report) {
-    const auto held = std::count_if(
-        report.regressions.begin(), report.regressions.end(),
-        [](const GateRegression& one) { return one.result == GateRegression::Result::Held; });
-    std::string out = fmt::format("## Lockstep gate: {}\n\n{}.\n\n", headline(exit_code(report)),
-                                  runs_sentence(report));
+    const auto replayed = std::ranges::count_if(report.regressions, has_result);
+    const auto held = std::ranges::count(report.regressions, GateRegression::Result::Held,
+                                         &GateRegression::result);
+    std::string out = fmt::format("## Lockstep gate: {}\n\n", headline(exit_code(report)));
+    for (const std::string& sentence : verdict_sentences(report))
+        out += markdown_escaped(sentence) + "\n\n";
+    out += fmt::format("After {}.\n\n", runs_sentence(report));
     out += "| stage | runs | planned | not as expected |\n|---|---|---|---|\n";
-    out += fmt::format("| regressions | {0} | {0} | {1} |\n", report.regressions.size(),
-                       static_cast<std::ptrdiff_t>(report.regressions.size()) - held);
+    out += fmt::format("| regressions | {} | {} | {} |\n", replayed, report.regressions.size(),
+                       replayed - held);
     for (const StageCount& stage : stage_counts(report))
         out += fmt::format("| {} | {} | {} | {} |\n", stage.name, grouped(stage.runs),
                            grouped(stage.planned), grouped(stage.failed));
-    out += fmt::format(
-        "\nBase {}, fresh seeds from {}. Repeated {} of {} sampled runs; {} had another result.\n",
-        markdown_code(report.base), report.fresh_from, grouped(report.ran_twice),
-        grouped(report.sampled), report.differing.size());
+    out += "\n";
+    if (const std::string seeds = seeds_sentence(report.base, report.base_from); !seeds.empty())
+        out += fmt::format("Seeds: {}.\n", markdown_escaped(seeds));
+    out += fmt::format("Repeated {} of {} sampled runs; {} had another result.\n",
+                       grouped(report.ran_twice), grouped(report.sampled), report.differing.size());
     out += fmt::format("Random search: {}.\n", markdown_escaped(search_sentence(report)));
     if (const std::string shares = shares_sentence(report); !shares.empty())
         out += fmt::format("Services: {}.\n", shares);
@@ -147,7 +154,7 @@ std::string gate_annotations(const GateReport& report) {
             fmt::format("{}\n{}", one.evidence, one.again));
     }
     for (const GateRegression& one : report.regressions)
-        if (one.result != GateRegression::Result::Held)
+        if (one.result != GateRegression::Result::Held && has_result(one))
             out += annotation(!failed(one) || blocks(one.standing),
                               fmt::format("{}: {}", one.scenario, to_string(one.result)),
                               one.evidence.empty() ? one.again : one.evidence + "\n" + one.again,

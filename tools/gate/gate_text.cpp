@@ -1,10 +1,10 @@
 #include "core/base/format.hpp"
 #include "harness/verdict/result_lines.hpp"
 #include "tools/gate/gate_totals.hpp"
+#include "tools/gate/gate_verdict.hpp"
 #include "tools/gate/unchecked.hpp"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 namespace lockstep::harness {
@@ -20,7 +20,7 @@ Tone tone_of(Standing standing) {
 std::string regression_lines(const GateReport& report, const Paint& paint, std::size_t width) {
     std::string out;
     for (const GateRegression& one : report.regressions) {
-        if (one.result == GateRegression::Result::Held) continue;
+        if (one.result == GateRegression::Result::Held || !has_result(one)) continue;
         out += paint(tone_of(one.standing),
                      fmt::format("FAIL  {}  {}", one.file, to_string(one.result))) +
                "\n";
@@ -41,31 +41,25 @@ std::string summary_line(std::string_view label, const std::string& text, std::s
     return fmt::format("  {:<13} {}\n", label, wrapped(printable(text), column, width));
 }
 
-std::string regressions_sentence(const GateReport& report) {
-    if (report.regressions.empty()) return report.regressions_note;
-    const auto lacking = std::ranges::count_if(report.regressions, &GateRegression::lacks_search);
-    const std::string unsearched =
-        lacking == 0
-            ? ""
-            : fmt::format(
-                  "; for {}, no other seeds were tried, because the gate has failed already",
-                  lacking);
-    std::size_t held = 0;
-    std::size_t failed_as_expected = 0;
-    for (const GateRegression& one : report.regressions)
-        if (one.result == GateRegression::Result::Held)
-            ++(one.must_fail ? failed_as_expected : held);
-    const std::size_t all = report.regressions.size();
-    if (failed_as_expected == 0) return fmt::format("{} of {} held{}", held, all, unsearched);
-    const std::size_t others = all - held - failed_as_expected;
-    return fmt::format("{} of {} failed as expected{}{}{}", failed_as_expected, all,
-                       held > 0 ? fmt::format(", and {} held", held) : "",
-                       others > 0 ? fmt::format("; {} did not go as expected", others) : "",
-                       unsearched);
+/// Names the violations that are no failures. Each line is about one subject, so that nobody takes
+/// the fault of another lock for one of the tested code.
+void add_permitted_violations(const GateReport& report, bool with_excused,
+                              std::vector<ResultLine>& lines) {
+    for (const RunCounts& counts : report.run_counts) {
+        std::vector<Tally> own;
+        own.reserve(counts.scenarios.size());
+        for (const std::size_t i : counts.scenarios) own.push_back(report.all.tallies[i]);
+        for (ResultLine line :
+             {intended_line(own), with_excused ? excused_line(own) : ResultLine()}) {
+            if (!line.text.empty() && report.run_counts.size() > 1)
+                line.text = fmt::format("{}: {}", counts.subject, line.text);
+            lines.push_back(std::move(line));
+        }
+    }
 }
 
-/// Says what the runs tested and what held. A gate that has failed vouches for nothing.
-std::string result_lines(const GateReport& report, std::size_t width) {
+/// Says what the runs tested.
+std::string result_lines(const GateReport& report, const Printing& how) {
     const std::vector<Tally>& tallies = report.all.tallies;
     const std::size_t ran =
         tallies.size() - static_cast<std::size_t>(std::ranges::count(tallies, 0U, &Tally::runs));
@@ -75,16 +69,21 @@ std::string result_lines(const GateReport& report, std::size_t width) {
     std::vector<ResultLine> lines{
         {"tested",
          ran == 0 ? "nothing" : report.subject + (report.subject.empty() ? "" : ", in ") + where}};
-    if (exit_code(report) != ExitCode::Violated && ran > 0) {
-        lines.push_back(faults_line(tallies));
-        std::ranges::move(held_lines(tallies), std::back_inserter(lines));
-        lines.push_back(intended_line(tallies));
-        lines.push_back(excused_line(tallies));
+    const ExitCode code = exit_code(report);
+    if (code != ExitCode::Violated && ran > 0) {
+        const auto has_adversary = [](const RunCounts& counts) { return counts.of_adversary > 0; };
+        lines.push_back(
+            faults_line(tallies, std::ranges::any_of(report.run_counts, has_adversary)));
+        if (code == ExitCode::AsExpected) lines.push_back({"also held", also_held_text(report)});
+        if (how.verbose || tallies.size() == 1)
+            add_permitted_violations(report, how.verbose, lines);
     }
+    if (report.fresh.exploration.total > 0)
+        lines.push_back({"seeds", seeds_sentence(report.base, report.base_from)});
     lines.push_back({"regressions", regressions_sentence(report)});
     std::string out;
     for (const ResultLine& line : lines)
-        if (!line.text.empty()) out += summary_line(line.label, line.text, width);
+        if (!line.text.empty()) out += summary_line(line.label, line.text, how.width);
     return out;
 }
 
@@ -127,7 +126,10 @@ std::string minimums_line(const GateReport& report, std::size_t width) {
                                            [](const Minimum& m) { return m.least > 0 && m.met(); });
     const auto demanded = report.minimums.size() - not_demanded(report).size();
     if (demanded == 0) return "";
-    return summary_line("minimums", fmt::format("{} of {} met", met, demanded), width);
+    return summary_line(
+        "minimums",
+        fmt::format("{} of {} faults and states occurred as often as they must", met, demanded),
+        width);
 }
 
 /// Says whether the failure blocks, and what known.toml and the baseline say about it.
@@ -151,7 +153,7 @@ std::string failure_lines(const GateReport& report, const DistinctFailure& disti
         out = paint(tone_of(failure.standing),
                     fmt::format("FAIL  {} seed {}", report.all.tallies[failure.subject].scenario(),
                                 failure.seed)) +
-              fmt::format("  {} of {} runs\n", grouped(failure.runs), grouped(failure.of_runs));
+              "\n";
         if (!failure.evidence.empty())
             out += fmt::format(
                 "      {}\n",
@@ -164,13 +166,11 @@ std::string failure_lines(const GateReport& report, const DistinctFailure& disti
         out = failure.report;
     }
     const std::string also = failure.also.empty() ? "" : "; also " + also_text(failure);
-    const std::string counts = distinct.runs == failure.runs
-                                   ? ""
-                                   : fmt::format(" ({} of the gate's {} runs with this failure)",
-                                                 grouped(failure.runs), grouped(distinct.runs));
-    out += fmt::format("      {}{}\n      found in the {}{}: {}\n", to_string(failure.why), also,
-                       failure.stage == GateStage::Corpus ? "corpus" : "fresh seeds", counts,
+    out += fmt::format("      {}{}\n      found in the {}: {}\n", to_string(failure.why), also,
+                       failure.stage == GateStage::Corpus ? "corpus" : "fresh seeds",
                        standing_line(failure));
+    if (const std::string needs = reproduce_needs(report, failure); !needs.empty())
+        out += fmt::format("      {}\n", printable(needs));
     if (!failure.unmatched_known.empty())
         out += fmt::format("      a known failure has another kind or cause: {}\n",
                            failure.unmatched_known);
@@ -201,24 +201,30 @@ std::string gate_text(const GateReport& report, const Paint& paint, std::size_t 
 std::string gate_result_text(const GateReport& report, const Printing& how) {
     const Paint& paint = how.paint;
     const std::size_t width = how.width;
-    std::string out = how.verbose ? unchecked_text(report, width) : "";
+    std::string out;
+    for (const std::string& sentence : verdict_sentences(report))
+        out += wrapped(printable(sentence), 0, width, paint,
+                       out.empty() ? Tone::Strong : Tone::Plain) +
+               "\n";
+    if (how.verbose) out += unchecked_text(report, width);
     out += warning_lines(report, how) + regression_lines(report, paint, width);
     bool is_first = true;
     for (const DistinctFailure& distinct : distinct_failures(report))
         out += failure_lines(report, distinct, paint, width,
                              std::exchange(is_first, false) || how.verbose);
 
-    out += "\n" + result_lines(report, width);
+    out += "\n" + result_lines(report, how);
     if (how.verbose) out += stage_lines(report, width);
-    out += minimums_line(report, width);
-    if (!how.verbose && !unchecked_demands(report).empty())
+    const bool has_failed = exit_code(report) == ExitCode::Violated;
+    if (how.verbose || !has_failed) out += minimums_line(report, width);
+    if (!how.verbose && !has_failed && !unchecked_demands(report).empty())
         out += summary_line("note",
-                            "the gate did not insist that each rare fault and state occurred "
-                            "(--verbose lists them)",
+                            "too few runs to tell whether the scenarios still reach all their rare "
+                            "faults and states (--verbose lists them)",
                             width);
     for (const std::string& line : failure_sentences(report))
         out += summary_line("failure", line, width);
-    if (report.not_looked_at > 0)
+    if (report.not_looked_at > 0 && (how.verbose || !has_failed))
         out += summary_line(
             "not examined",
             fmt::format("the causes of {} failing runs", grouped(report.not_looked_at)), width);

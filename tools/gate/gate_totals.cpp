@@ -1,6 +1,7 @@
 #include "tools/gate/gate_totals.hpp"
 
 #include "core/base/format.hpp"
+#include "core/base/joined.hpp"
 
 #include <algorithm>
 
@@ -13,6 +14,10 @@ std::string wall_text(std::chrono::milliseconds time) {
 }
 
 }  // namespace
+
+std::string runs_text(std::uint64_t runs) {
+    return fmt::format("{} run{}", grouped(runs), runs == 1 ? "" : "s");
+}
 
 std::string why_it_ended(const GateReport& report) {
     const StageCount all = all_stages(report);
@@ -58,8 +63,51 @@ StageCount all_stages(const GateReport& report) {
 
 std::string runs_sentence(const GateReport& report) {
     const StageCount all = all_stages(report);
+    if (exit_code(report) == ExitCode::Violated)
+        return fmt::format(
+            "{}: {} of {} failed{}; {}", wall_text(report.elapsed), grouped(all.failed),
+            runs_text(all.runs),
+            std::ranges::any_of(report.regressions, failed)
+                ? all.failed > 0 ? ", and so did a regression" : ", but a regression did"
+                : "",
+            why_it_ended(report));
     return fmt::format("{} of {} planned runs in {}; {}", grouped(all.runs), grouped(all.planned),
                        wall_text(report.elapsed), why_it_ended(report));
+}
+
+std::string seeds_sentence(const std::string& base, const std::string& base_from) {
+    if (base_from.empty()) return "";
+    if (base_from == "nothing")
+        return "the same as in every gate, because this folder has no git commit; for new ones, "
+               "add "
+               "--base with any new text";
+    if (base_from == "--base") return "chosen by --base " + shell_word(base);
+    return fmt::format("new for this commit{}; to repeat them, add --base {}",
+                       base_from == "git" ? "" : " (" + base_from + ")", shell_word(base));
+}
+
+std::string regressions_sentence(const GateReport& report) {
+    if (report.regressions.empty()) return report.regressions_note;
+    std::size_t fixed = 0;
+    std::size_t examples = 0;
+    std::size_t unfinished = 0;
+    std::size_t unsearched = 0;
+    for (const GateRegression& one : report.regressions) {
+        if (one.result == GateRegression::Result::Held) ++(one.must_fail ? examples : fixed);
+        if (!has_result(one)) ++unfinished;
+        if (one.lacks_search) ++unsearched;
+    }
+    const std::size_t all = report.regressions.size();
+    if (unfinished == all && report.interrupted) return "none was replayed before the interruption";
+    std::vector<std::string> parts{fmt::format("{} of {} passed", fixed + examples, all)};
+    if (examples > 0)
+        parts.back() += fmt::format(", including {} whose scenario{} must keep showing a failure",
+                                    examples, examples == 1 ? "" : "s");
+    if (unfinished > 0) parts.push_back(fmt::format("{} did not run to the end", unfinished));
+    if (unsearched > 0)
+        parts.push_back(fmt::format(
+            "for {}, no other seeds were tried, because the gate has failed already", unsearched));
+    return joined(parts, "; ");
 }
 
 std::string search_sentence(const GateReport& report) {
@@ -117,19 +165,27 @@ std::vector<DistinctFailure> distinct_failures(const GateReport& report,
     return all;
 }
 
+std::string reproduce_needs(const GateReport& report, const GateFailure& failure) {
+    return failure.subject < report.reproduce_needs.size() ? report.reproduce_needs[failure.subject]
+                                                           : "";
+}
+
 std::vector<std::string> failure_sentences(const GateReport& report) {
     std::vector<std::string> lines;
-    for (const DistinctFailure& distinct : distinct_failures(report)) {
+    const std::vector<DistinctFailure> all = distinct_failures(report);
+    // The last line of a failed gate already counts the runs of its only failure.
+    const bool counts = all.size() > 1 || exit_code(report) != ExitCode::Violated;
+    for (const DistinctFailure& distinct : all) {
         const GateFailure& one = report.failures[distinct.shown];
         const std::size_t others = distinct.scenarios.size() - 1;
         const std::string elsewhere = others == 0 ? ""
                                       : others == 1
                                           ? " and " + distinct.scenarios.back()
                                           : fmt::format(" and {} other scenarios", others);
-        lines.push_back(fmt::format("{}: {} in {} run{} of {} (seed {}){}", to_string(one.standing),
-                                    to_string(one.why), grouped(distinct.runs),
-                                    distinct.runs == 1 ? "" : "s", distinct.scenarios.front(),
-                                    one.seed, elsewhere));
+        lines.push_back(fmt::format("{}: {} in {}{} (seed {}){}", to_string(one.standing),
+                                    to_string(one.why),
+                                    counts ? runs_text(distinct.runs) + " of " : "",
+                                    distinct.scenarios.front(), one.seed, elsewhere));
     }
     for (const GateRegression& one : report.regressions)
         if (failed(one))

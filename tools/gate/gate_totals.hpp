@@ -23,10 +23,20 @@ std::vector<StageCount> stage_counts(const GateReport& report);
 /// Returns the sum of these stages. `out_of_time` is also true if second runs are missing.
 StageCount all_stages(const GateReport& report);
 
+/// "1 run", "1,200 runs"
+std::string runs_text(std::uint64_t runs);
+
 /// Says whether the budget, or anything else, ended the gate before its last run.
 std::string why_it_ended(const GateReport& report);
-/// Returns "70 of 90 planned runs in 5 min; the budget of 5 min cut it short".
+/// Returns "70 of 90 planned runs in 5 min; the budget of 5 min cut it short". After a
+/// failure, returns "3 s: 2 of 70 runs failed; ...", and this is the only count of all runs.
 std::string runs_sentence(const GateReport& report);
+
+/// Says where the fresh seeds come from, and how to get the same ones or new ones.
+std::string seeds_sentence(const std::string& base, const std::string& base_from);
+
+/// Says how many regressions passed, and what that means for them.
+std::string regressions_sentence(const GateReport& report);
 
 /// Returns "71% of the processor time: 1,630 new runs of the swarms (1,000 needed)".
 std::string search_sentence(const GateReport& report);
@@ -45,6 +55,9 @@ struct DistinctFailure {
 /// Returns those that block first. With `subject`, looks only at the failures of that scenario.
 std::vector<DistinctFailure> distinct_failures(const GateReport& report,
                                                std::optional<std::size_t> subject = std::nullopt);
+
+/// Says what the failure's command needs on another machine, beside the checkout. May be empty.
+std::string reproduce_needs(const GateReport& report, const GateFailure& failure);
 
 /// Returns one line for each distinct failure, and for each regression that failed.
 std::vector<std::string> failure_sentences(const GateReport& report);

@@ -3,6 +3,7 @@
 #include "scenarios/scenario_toml.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/gate/command/commands.hpp"
+#include "tools/repro/never_passes.hpp"
 #include "tools/repro/repro.hpp"
 #include "tools/repro/shrink/shrunk_failure.hpp"
 
@@ -66,6 +67,14 @@ ExitCode accept(const AcceptArguments& arguments) {
     const Replay replay = harness::replay_any_seed(repro);
     if (const auto error = refuse(replay, arguments.file)) return bad_input(*error);
     if (replay.retimed) repro.scenario = *replay.retimed;
+    if (replay.result == Replay::Result::FailsAgain)
+        if (const std::string why = why_it_never_passes(repro, replay.outcome); !why.empty())
+            return bad_input(
+                {fmt::format("every gate would fail with this repro, because {}; change that "
+                             "setting, or add [[expect]] with violated = \"{}\" to keep the "
+                             "failure as an example",
+                             why, properties::code_of(*repro.fingerprint.property)),
+                 arguments.file});
     if (!arguments.story.empty()) repro.scenario.story = arguments.story;
     if (repro.scenario.story.empty())
         return bad_input({"has no story; describe the failure with --story", arguments.file});

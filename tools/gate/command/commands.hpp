@@ -19,7 +19,7 @@ void add_accept(CommandLine& line);
 struct GateArguments {
     std::vector<std::string> scenarios;  ///< empty: the whole catalogue
     bool pr = false;
-    std::string base;  ///< empty: the commit that CI names, or "lockstep"
+    std::string base;  ///< empty: the commit that CI names or that is checked out
     std::uint64_t seeds = 50;
     std::uint64_t corpus = 20;
     std::string min_seeds;  ///< empty: a tenth of `seeds`

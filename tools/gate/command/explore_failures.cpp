@@ -209,10 +209,11 @@ std::string tell(const ExploreArguments& arguments, const harness::Batch& batch,
     if (!is_first && !arguments.verbose) {
         told.facts.explanation.story.clear();
         told.facts.before_end.story.clear();
-        for (std::string* line :
-             {&told.facts.explanation.fencing, &told.facts.look, &told.facts.keep})
+        for (std::string* line : {&told.facts.explanation.fencing, &told.facts.look,
+                                  &told.facts.keep, &told.facts.never_passes})
             line->clear();
     }
+    if (arguments.verbose) harness::tell_whole_story(told.facts);
     fmt::print("\n{}", harness::failure_report(told.facts, harness::paint_for(STDOUT_FILENO),
                                                harness::width_for(STDOUT_FILENO)));
     return bug;

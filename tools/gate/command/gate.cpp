@@ -10,6 +10,7 @@
 #include "tools/cli/input.hpp"
 #include "tools/cli/progress.hpp"
 #include "tools/gate/baseline.hpp"
+#include "tools/gate/checkout.hpp"
 #include "tools/gate/command/commands.hpp"
 #include "tools/gate/command/gate_files.hpp"
 #include "tools/gate/failure_files.hpp"
@@ -23,6 +24,7 @@
 #include <ctime>
 #include <filesystem>
 #include <unistd.h>
+#include <utility>
 
 namespace lockstep::cli {
 namespace {
@@ -55,11 +57,39 @@ harness::Day today() {
     return (date.tm_year + 1900) * 10'000 + (date.tm_mon + 1) * 100 + date.tm_mday;
 }
 
-std::string base_of(const GateArguments& arguments) {
-    if (!arguments.base.empty()) return arguments.base;
+/// The text from which the fresh seeds are computed.
+struct SeedBase {
+    std::string text;
+    std::string from;  ///< see GateReport::base_from
+};
+
+SeedBase base_of(const GateArguments& arguments) {
+    if (!arguments.base.empty()) return {arguments.base, "--base"};
     for (const char* commit : {"GITHUB_SHA", "CI_COMMIT_SHA"})
-        if (auto value = variable(commit); !value.empty()) return value;
-    return "lockstep";
+        if (auto value = variable(commit); !value.empty()) return {value, commit};
+    if (auto commit = harness::commit_of("."); !commit.empty()) return {commit, "git"};
+    return {"lockstep", "nothing"};
+}
+
+/// Another machine has the same checkout, but in another place. So this makes the path of a
+/// scenario file in the checkout relative. Returns what else a command with that file needs.
+std::string make_portable(harness::Repeat& repeat) {
+    if (path_of(repeat.scenario).empty()) return "";
+    std::error_code code;
+    const fs::path here = fs::current_path(code);
+    const fs::path given = here / repeat.scenario;
+    const fs::path file = fs::weakly_canonical(given.parent_path(), code) / given.filename();
+    const auto checkout = harness::checkout_of(".");
+    const fs::path inside = file.lexically_relative(checkout.value_or(here));
+    if (code || inside.empty() || *inside.begin() == "..")
+        return fmt::format("on another machine, `reproduce` needs a copy of {}", repeat.scenario);
+    if (fs::path(repeat.scenario).is_absolute()) {
+        repeat.scenario = file.lexically_relative(here).string();
+        if (path_of(repeat.scenario).empty()) repeat.scenario.insert(0, "./");
+    }
+    if (!checkout || *checkout == here) return "";
+    return fmt::format("type `reproduce` in the folder {} of the checkout",
+                       here.lexically_relative(*checkout).string());
 }
 
 /// Parses "2%", "0.5%" or "0". Returns millionths.
@@ -133,7 +163,6 @@ Result<harness::GatePlan> plan_of(const GateArguments& arguments) {
     plan.scenarios = std::move(scenarios).value();
     for (const auto& name : names)
         plan.repeats.push_back({name, arguments.sets, arguments.reproduce_without_config});
-    plan.base = base_of(arguments);
     choose_seeds(arguments, plan);
     if (plan.min_seeds > plan.seeds)
         return Error{fmt::format("--min-seeds: found {}; expected at most {}, as --seeds",
@@ -164,6 +193,8 @@ struct Inputs {
     std::vector<harness::RegressionFile> regressions;
     std::string regressions_note;
     std::chrono::milliseconds shrink_for{0};
+    std::string base_from;
+    std::vector<std::string> reproduce_needs;
 };
 
 Result<Inputs> read_inputs(const GateArguments& arguments) {
@@ -171,6 +202,11 @@ Result<Inputs> read_inputs(const GateArguments& arguments) {
     auto plan = plan_of(arguments);
     if (!plan) return plan.error();
     in.plan = std::move(plan).value();
+    const SeedBase base = base_of(arguments);
+    in.plan.base = base.text;
+    in.base_from = base.from;
+    for (harness::Repeat& repeat : in.plan.repeats)
+        in.reproduce_needs.push_back(make_portable(repeat));
     auto rates = rates_of(arguments);
     if (!rates) return rates.error();
     in.rates = std::move(rates).value();
@@ -264,6 +300,7 @@ void write_repros(const GateArguments& arguments, const Inputs& in, GateTime beg
     options.directory = arguments.out;
     options.stop = harness::StopSignals::caught;
     options.version = version_number();
+    options.verbose = arguments.verbose;
     std::size_t written = 0;
     for (const harness::DistinctFailure& distinct : harness::distinct_failures(report)) {
         harness::GateFailure& failure = report.failures[distinct.shown];
@@ -290,14 +327,17 @@ ExitCode gate(const GateArguments& arguments) {
     auto files = GateFiles::open(arguments);
     if (!files) return bad_input(files.error());
     const harness::StopSignals signals;
-    fmt::print(stderr, "gate: base '{}', fresh seeds from {}\n", harness::printable(in.plan.base),
-               harness::seed_of(in.plan.base));
+    // The report says this, too. But a job that CI kills has no report.
+    const std::string seeds =
+        "gate: the seeds are " + harness::seeds_sentence(in.plan.base, in.base_from);
+    bool told_seeds = false;
 
     Progress progress("gate");
     const auto show = [&](const std::string& stage, const harness::ExploreProgress& p) {
         // The stages that run new seeds share one count.
         const bool has_own_count = stage == "second runs" || stage == "causes";
         if (!arguments.verbose && std::chrono::steady_clock::now() < begin + silent_for) return;
+        if (!std::exchange(told_seeds, true)) fmt::print(stderr, "{}\n", harness::printable(seeds));
         progress.enter(has_own_count ? stage : "running " + stage + "; in total");
         progress.show(p);
     };
@@ -306,13 +346,15 @@ ExitCode gate(const GateArguments& arguments) {
     if (!ran) return bad_input(ran.error());
     harness::GateReport& report = ran.value();
     report.regressions_note = in.regressions_note;
+    report.base_from = in.base_from;
+    report.reproduce_needs = in.reproduce_needs;
     const auto tested = harness::those_that_ran(in.plan.scenarios, report.all.tallies);
     report.subject = harness::subject_text(tested);
-    const auto is_users = [](const scenario::Scenario& scenario) {
-        return !scenario.workload.worker.empty() ||
-               harness::find_service(scenario.service)->built_in_as.empty();
+    const auto is_users = [](const harness::RunCounts& counts) {
+        return counts.code == harness::TestedCode::Worker ||
+               counts.code == harness::TestedCode::Service;
     };
-    if (!tested.empty() && std::ranges::none_of(tested, is_users))
+    if (!tested.empty() && std::ranges::none_of(report.run_counts, is_users))
         report.subject += " (not your code)";
     report.interrupted = report.interrupted || harness::StopSignals::caught();
     // Remove expired entries. Otherwise an expired failure could be hidden behind a known one in
@@ -326,7 +368,7 @@ ExitCode gate(const GateArguments& arguments) {
     harness::set_standings(report, in.known, today());
     // A bug can make the search around each regression take minutes. So it comes last, and only if
     // it can still change the verdict.
-    if (!in.regressions.empty())
+    if (!in.regressions.empty() && !report.interrupted && told_seeds)
         fmt::print(stderr, "gate: replaying the regressions ({})\n", in.regressions.size());
     report.regressions = harness::replay_regressions(
         in.regressions, harness::exit_code(report) != ExitCode::Violated);

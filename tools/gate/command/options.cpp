@@ -149,7 +149,7 @@ void add_gate(CommandLine& line) {
     command->add_option("scenarios", arguments.scenarios,
                         "Names or paths of .toml files (default: the catalogue)");
     command->add_flag("--pr", arguments.pr, "Lets failures pass if the baseline has them, too");
-    command->add_option("--base", arguments.base, "Determines the new seeds (default: the commit)")
+    command->add_option("--base", arguments.base, "Determines the new seeds (default: git commit)")
         ->type_name("TEXT");
     const auto number = [&](const char* name, auto& value, const char* help) {
         return command->add_option(name, value, help)->type_name("N")->check(whole_number());
@@ -231,8 +231,8 @@ void add_accept(CommandLine& line) {
                      "What the regression is about (default: the explanation)")
         ->type_name("TEXT");
     command->footer(
-        "Runs the repro first, and refuses it if a fault no longer hits anybody. Does not\n"
-        "overwrite files.\n"
+        "Runs the repro first, and refuses it if a fault no longer hits anybody, or if\n"
+        "its own settings cause the failure, as no fencing does. Does not overwrite files.\n"
         "\n"
         "Example:\n"
         "  lockstep accept .lockstep/repros/chaos-LOCK-3-4711.toml --name early-expiry");

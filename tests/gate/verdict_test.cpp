@@ -1,0 +1,208 @@
+// What a gate tells its user, and whether the user can act on it.
+#include "harness/catalogue.hpp"
+#include "harness/explore/stop_signals.hpp"
+#include "tests/cli/program.hpp"
+#include "tests/harness/fixtures.hpp"
+#include "tools/gate/failure_files.hpp"
+#include "tools/gate/gate_verdict.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <chrono>
+#include <csignal>
+#include <filesystem>
+#include <string>
+#include <vector>
+
+namespace lockstep::test::gate_verdict {
+namespace {
+
+using program::Answer;
+using program::Folder;
+using program::says;
+
+constexpr const char* both_promises =
+    " within its assumptions, mutual exclusion under fencing held and no grant was lost.";
+
+/// Two workers wanted the lock, and all properties held.
+Outcome with_rivals() {
+    Outcome outcome = held_outcome(1);
+    outcome.figures.runs = 1;
+    return outcome;
+}
+
+class CountedRuns {
+public:
+    /// Counts a run of a new scenario, whose name says nothing about it.
+    CountedRuns& add(const Outcome& outcome, const std::string& like = "calm",
+                     const std::string& worker = "") {
+        scenarios_.push_back(harness::load_scenario(like, {}).value());
+        const harness::Demands demands = harness::demands_of(scenarios_.back(), 1).value();
+        scenarios_.back().name = "adversary-redis";
+        scenarios_.back().workload.worker = worker;
+        count_run(report_.run_counts, scenarios_, scenarios_.size() - 1, demands, outcome);
+        return *this;
+    }
+    std::vector<std::string> sentences() const { return verdict_sentences(report_); }
+
+private:
+    std::vector<scenario::Scenario> scenarios_;
+    harness::GateReport report_;
+};
+
+TEST_CASE("verdict: the first sentence counts only runs that could have broken its promises") {
+    Outcome lying_disk = with_rivals();
+    violate(lying_disk, PropertyId::Grant1, {}, "lost");
+    Report& grants = report_of(lying_disk, PropertyId::Grant1);
+    grants.verdict = Verdict::Excused;
+    grants.needs = {{sim::Assumption::DiskHonest, sim::ProcessKind::Server}};
+    Outcome lost_update = with_rivals();
+    violate(lost_update, PropertyId::Fence2, {}, "lost");
+
+    CountedRuns runs;
+    runs.add(lying_disk, "redis-calm").add(with_rivals()).add(with_rivals());
+    runs.add(held_outcome(1)).add(with_rivals(), "lock-delay");
+    runs.add(lying_disk).add(lost_update, "fencing-none").add(lost_update);
+    const std::vector<std::string> told = runs.sentences();
+    REQUIRE(told.size() == 5);
+    CHECK(told[0] == std::string("In 2 runs of Lockstep's own lock service") + both_promises);
+    CHECK(told[1].starts_with("But 1 run of Lockstep's own lock service FAILED"));
+    CHECK(told[2].starts_with("2 more runs within its assumptions broke no promise either"));
+    CHECK(told[3].starts_with(
+        "2 more runs broke its assumptions on purpose (disks that lie or rot, no fencing)"));
+    CHECK(told[4].starts_with("1 run of a model of redis went as expected"));
+}
+
+TEST_CASE("verdict: a user's worker comes first, and no run is credited to other code") {
+    const std::vector<std::string> told =
+        CountedRuns().add(with_rivals()).add(held_outcome(1), "calm", "orders").sentences();
+    REQUIRE(told.size() == 2);
+    CHECK(told[0].starts_with(
+        "In 1 run of your worker orders within the assumptions of a lock, no grant was lost. None "
+        "of them tested fencing"));
+    CHECK(told[1] == std::string("In 1 run of Lockstep's own lock service") + both_promises);
+}
+
+TEST_CASE("verdict: a green gate begins with it in each format, and its counts add up") {
+    const Folder folder;
+    const Answer gate = folder.lockstep_says(
+        "gate pause-past-lease fencing-none disks-that-lie redis-calm adversary-raft --corpus 2 "
+        "--seeds 0 --jobs 1 --json g.json --summary g.md 2>/dev/null");
+    INFO(gate.out);
+    const std::string first =
+        std::string("In 2 runs of Lockstep's own lock service") + both_promises;
+    CHECK(gate.out.starts_with(first + "\n"));
+    CHECK_FALSE(says(gate, "excused"));
+    CHECK(folder.read("g.md").starts_with("## Lockstep gate: passed\n\nIn 2 runs of "));
+    const auto summary = nlohmann::json::parse(folder.read("g.json"))["summary"];
+    CHECK(summary["verdict"][0] == first);
+    REQUIRE(summary["subjects"].size() == 2);
+    const auto& core = summary["subjects"][0];
+    CHECK(core["tested_both_promises"] == 2);
+    CHECK(core["within_assumptions"] == 4);
+    CHECK(core["beyond_assumptions"] == 4);
+    CHECK(summary["subjects"][1]["runs"] == 2);
+    CHECK(summary["runs"] == 10);
+}
+
+/// Runs the commands in the folder, without the variables by which CI names a commit.
+Answer in_folder(const Folder& folder, const std::string& commands) {
+    return program::shell("cd " + folder.path() + " && unset GITHUB_SHA CI_COMMIT_SHA GIT_DIR && " +
+                          commands);
+}
+
+TEST_CASE("verdict: each commit has its own seeds, however it is checked out") {
+    if (program::shell("command -v git").code != 0) {
+        skipped("needs git");
+        return;
+    }
+    const Folder folder;
+    // Without PATH, the gate cannot ask git.
+    const std::string gate = std::string("PATH= ") + places::program +
+                             " gate calm --set run.faults_for=1s --corpus 0 --seeds 1 --twice 0";
+    CHECK(says(in_folder(folder, gate), "the same as in every gate"));
+    const std::string commit =
+        "git -c user.name=n -c user.email=e -c commit.gpgsign=false commit -q --allow-empty -m m";
+    for (const std::string& steps :
+         {"git init -q r && cd r && " + commit, "mkdir -p r/a/b && cd r/a/b && " + commit,
+          "cd r && " + commit + " && git pack-refs --all",
+          "cd r && git worktree add -q -b other ../w && cd ../w && " + commit,
+          "cd w && git checkout -q --detach && " + commit}) {
+        const Answer answer = in_folder(folder, steps + " && git rev-parse HEAD && " + gate);
+        INFO(steps << "\n" << answer.out);
+        CHECK(says(answer, "add --base " + answer.out.substr(0, answer.out.find('\n') + 1)));
+    }
+    CHECK(says(in_folder(folder, "cd r && GITHUB_SHA=abc " + gate), "add --base abc\n"));
+}
+
+TEST_CASE("verdict: the first command of a failure works in another copy of the files") {
+    const Folder runner;
+    const Folder laptop;
+    for (const Folder* folder : {&runner, &laptop})
+        folder->write("s.toml", "run.faults_for = '5s'");
+    const std::string options = " --set run.slack=1ms --corpus 1 --seeds 0 --no-shrink";
+    const Answer gate = runner.lockstep_says("gate " + runner.path() + "/s.toml" + options);
+    INFO(gate.out);
+    const std::string again = "run s.toml --seed 1 --set run.slack=1ms";
+    const std::size_t line = gate.out.find("\nreproduce  lockstep " + again + "\n");
+    REQUIRE(line != std::string::npos);
+    CHECK(line < gate.out.find(".lockstep/gate"));
+    CHECK(laptop.lockstep_says(again).code == 1);
+    CHECK_FALSE(says(gate, "needs a copy"));
+    CHECK(
+        says(laptop.lockstep_says("gate " + runner.path() + "/s.toml" + options), "needs a copy"));
+}
+
+TEST_CASE("verdict: a regression that a signal has kept from running has not failed") {
+    const auto files =
+        harness::load_regressions(std::string(places::source_dir) + "/scenarios/regressions");
+    REQUIRE(files);
+    const harness::StopSignals signals;
+    REQUIRE(std::raise(SIGINT) == 0);
+    harness::GateReport report;
+    report.interrupted = true;
+    report.regressions = harness::replay_regressions(files.value());
+    CHECK(exit_code(report) == harness::ExitCode::Undecided);
+    CHECK(says({0, gate_text(report, {})}, "none was replayed"));
+    for (const std::string& text : {gate_text(report, {}), gate_markdown(report),
+                                    gate_annotations(report), gate_junit(report)})
+        for (const char* wrong : {"FAIL", "no longer", "delete", "--budget"}) {
+            INFO(text);
+            CHECK_FALSE(says({0, text}, wrong));
+        }
+}
+
+TEST_CASE("verdict: a repro that its own settings make fail becomes no regression") {
+    const std::string cut = std::string(places::source_dir) + "/examples/cut-off-holder.toml";
+    for (const auto& [failing, setting] : std::vector<std::pair<std::string, std::string>>{
+             {cut + " --set resource.fencing=none", "resource.fencing"},
+             {"calm --set workload.mistake=reuses-state", "workload.mistake"},
+             {"calm --set workload.served_within=1ms", "workload.served_within"},
+             {"calm --set run.slack=1ms", "run.slack"},
+             {std::string(places::source_dir) + "/tests/repro/files/redis-power-loss-0.2.0.toml",
+              "the model redis-failover"}}) {
+        const Folder folder;
+        const Answer shrunk = folder.lockstep_says("shrink --for 200ms --out r.toml " + failing);
+        const Answer accepted = folder.lockstep_says("accept r.toml");
+        INFO(shrunk.out << accepted.out);
+        CHECK(says(shrunk, "not as a regression"));
+        CHECK_FALSE(says(shrunk, "lockstep accept"));
+        CHECK(accepted.code == 2);
+        CHECK(says(accepted, setting));
+        CHECK_FALSE(std::filesystem::exists(folder.path() + "/scenarios"));
+    }
+}
+
+TEST_CASE("verdict: script/mutants ends a gate after --at-most", "[long]") {
+    const auto begin = std::chrono::steady_clock::now();
+    const Answer answer = program::shell(
+        std::string(places::source_dir) + "/script/mutants --build " + places::build_dir +
+        " --gate --at-most 2 --starts 1 harmless-renewals-redirected-first");
+    INFO(answer.out);
+    CHECK(answer.code == 0);
+    // A whole gate takes over four minutes.
+    CHECK(std::chrono::steady_clock::now() - begin < std::chrono::minutes(3));
+}
+
+}  // namespace
+}  // namespace lockstep::test::gate_verdict

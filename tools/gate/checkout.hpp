@@ -1,0 +1,17 @@
+#pragma once
+
+#include <filesystem>
+#include <optional>
+#include <string>
+
+/// What the gate must know about the git checkout in which it runs.
+namespace lockstep::harness {
+
+/// Returns the top folder of the checkout that contains `folder`, or std::nullopt.
+std::optional<std::filesystem::path> checkout_of(const std::filesystem::path& folder);
+
+/// Returns the commit that is checked out there, in hexadecimal digits. Returns "" outside of a
+/// checkout, and before its first commit.
+std::string commit_of(const std::filesystem::path& folder);
+
+}  // namespace lockstep::harness

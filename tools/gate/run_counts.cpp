@@ -1,0 +1,148 @@
+#include "tools/gate/run_counts.hpp"
+
+#include "harness/built_in.hpp"
+#include "harness/services.hpp"
+#include "harness/verdict/promises.hpp"
+#include "harness/verdict/result_lines.hpp"
+#include "properties/facts/property_traits.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+namespace lockstep::harness {
+namespace {
+
+using properties::PropertyId;
+
+bool checks_all_tokens(const scenario::Scenario& scenario, std::uint64_t seed) {
+    const bool is_drawn =
+        std::ranges::count(scenario.draws, "resource.fencing", &scenario::Choice::key) > 0;
+    return (is_drawn ? harness::resolve(scenario, seed).fencing : scenario.resource.fencing) ==
+           scenario::Fencing::Fenced;
+}
+
+BrokenOnPurpose broken_kind(sim::Assumption assumption) {
+    switch (assumption) {
+        case sim::Assumption::ClockRate:
+        case sim::Assumption::ClockRuns:
+            return BrokenOnPurpose::Clocks;
+        case sim::Assumption::DiskHonest:
+            return BrokenOnPurpose::Disks;
+        case sim::Assumption::MajorityLives:
+            return BrokenOnPurpose::Majority;
+        default:
+            return BrokenOnPurpose::Other;
+    }
+}
+
+/// A report says only that one of its property's assumptions was broken. So this leaves out the
+/// assumptions that another report shows to be intact.
+std::set<BrokenOnPurpose> assumptions_broken_in(const Outcome& outcome) {
+    std::set<BrokenOnPurpose> broken;
+    for (const properties::Report& report : outcome.reports) {
+        if (!report.excusable && report.verdict != properties::Verdict::Excused) continue;
+        const auto is_intact = [&](const properties::Need& need) {
+            return std::ranges::any_of(outcome.reports, [&](const properties::Report& other) {
+                return other.verdict == properties::Verdict::Held && !other.excusable &&
+                       std::ranges::count(other.needs, need) > 0;
+            });
+        };
+        std::set<BrokenOnPurpose> suspects;
+        for (const properties::Need& need : report.needs)
+            if (!is_intact(need)) suspects.insert(broken_kind(need.assumption));
+        if (suspects.size() == 1) broken.insert(*suspects.begin());
+        if (broken.empty()) broken.insert(BrokenOnPurpose::Other);
+    }
+    if (broken.size() > 1) broken.erase(BrokenOnPurpose::Other);
+    return broken;
+}
+
+void count_sound_run(RunCounts& counts, const Outcome& outcome, bool is_fenced) {
+    std::set<PropertyId> shown;
+    bool checked_tokens = false;
+    for (const properties::Report& report : outcome.reports) {
+        if (report.id == PropertyId::Fence1)
+            checked_tokens = is_fenced && report.verdict == properties::Verdict::Held;
+        if (std::ranges::count(main_promise_ids(), report.id) > 0 && shows_promise(outcome, report))
+            shown.insert(report.id);
+    }
+    using enum KeptPromises::Exclusion;
+    KeptPromises kept{NotTested, shown.contains(PropertyId::Grant1)};
+    if (shown.contains(PropertyId::Belief1)) kept.exclusion = OfBeliefs;
+    if (checked_tokens && shown.contains(PropertyId::Fence2)) kept.exclusion = UnderFencing;
+    ++counts.sound[kept];
+    counts.held.merge(shown);
+}
+
+RunCounts& counts_for(std::vector<RunCounts>& all, const scenario::Scenario& scenario) {
+    const TestedCode code = tested_code(scenario);
+    const std::string& name =
+        code == TestedCode::Service ? scenario.service : scenario.workload.worker;
+    const auto key = [](const RunCounts& counts) { return std::tie(counts.code, counts.name); };
+    const auto place = std::ranges::lower_bound(all, std::tie(code, name), {}, key);
+    if (place != all.end() && key(*place) == std::tie(code, name)) return *place;
+    return *all.insert(place, {code, name});
+}
+
+}  // namespace
+
+std::string_view to_string(TestedCode code) {
+    switch (code) {
+        case TestedCode::Worker:
+            return "worker";
+        case TestedCode::Service:
+            return "service";
+        case TestedCode::Core:
+            return "core";
+        case TestedCode::Models:
+            return "models";
+    }
+    return "";
+}
+
+TestedCode tested_code(const scenario::Scenario& scenario) {
+    if (!scenario.workload.worker.empty()) return TestedCode::Worker;
+    const ServiceEntry* service = find_service(scenario.service);
+    if (service == nullptr || service->built_in_as.empty()) return TestedCode::Service;
+    return is_own_service(scenario.service) ? TestedCode::Core : TestedCode::Models;
+}
+
+std::uint64_t RunCounts::sound_runs() const {
+    std::uint64_t sum = 0;
+    for (const auto& [kept, count] : sound) sum += count;
+    return sum;
+}
+
+void count_run(std::vector<RunCounts>& all, const std::vector<scenario::Scenario>& scenarios,
+               std::size_t subject, const Demands& demands, const Outcome& outcome) {
+    const scenario::Scenario& scenario = scenarios[subject];
+    RunCounts& counts = counts_for(all, scenario);
+    if (counts.scenarios.insert(subject).second) {
+        std::vector<scenario::Scenario> ran;
+        for (const std::size_t i : counts.scenarios) ran.push_back(scenarios[i]);
+        counts.subject = subject_text(ran);
+    }
+    const Judgement judgement = judge(demands, outcome);
+    if (!judgement.as_expected()) {
+        ++counts.failed;
+        return;
+    }
+    const bool is_fenced = checks_all_tokens(scenario, outcome.seed);
+    const auto follows_from_no_fencing = [&](PropertyId id) {
+        return !is_fenced && properties::traits_of(id).topic == properties::Topic::Resource;
+    };
+    std::set<BrokenOnPurpose> broken = assumptions_broken_in(outcome);
+    if (!judgement.as_intended.empty()) broken.insert(BrokenOnPurpose::Fencing);
+    if (!std::ranges::all_of(judgement.as_intended, follows_from_no_fencing)) {
+        ++counts.intended;
+        counts.violated.insert(judgement.as_intended.begin(), judgement.as_intended.end());
+    } else if (!broken.empty()) {
+        ++counts.beyond_assumptions;
+        counts.broken.merge(broken);
+    } else {
+        count_sound_run(counts, outcome, is_fenced);
+        if (is_adversary(scenario.service)) ++counts.of_adversary;
+    }
+}
+
+}  // namespace lockstep::harness

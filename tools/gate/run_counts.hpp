@@ -1,0 +1,69 @@
+#pragma once
+
+#include "harness/judge.hpp"
+#include "harness/run.hpp"
+#include "scenarios/scenario.hpp"
+
+#include <compare>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+/// Sorts the runs of a gate by whose code they tested, and by what they prove. Each run counts
+/// exactly once.
+namespace lockstep::harness {
+
+/// The code that a scenario tests. A report tells them in this order.
+enum class TestedCode : std::uint8_t { Worker, Service, Core, Models };
+/// "worker", "service", "core", "models"
+std::string_view to_string(TestedCode code);
+TestedCode tested_code(const scenario::Scenario& scenario);
+
+/// The main promises that a run has kept, although it could have broken them. More is greater.
+struct KeptPromises {
+    enum class Exclusion : std::uint8_t {
+        NotTested,
+        OfBeliefs,     ///< no two clients believed that they held the lock
+        UnderFencing,  ///< a store checked the tokens of rival workers
+    };
+    Exclusion exclusion = Exclusion::NotTested;
+    bool no_lost_grant = false;
+
+    auto operator<=>(const KeptPromises&) const = default;
+};
+
+/// An assumption of a lock, in the words of a report.
+enum class BrokenOnPurpose : std::uint8_t { Clocks, Disks, Majority, Fencing, Other };
+
+/// The runs of one user's worker, of one user's service, of the core, or of all models.
+struct RunCounts {
+    TestedCode code = TestedCode::Core;
+    std::string name = {};     ///< of the worker or the user's service
+    std::string subject = {};  ///< see subject_text()
+
+    /// Runs that broke no assumption and violated nothing.
+    std::map<KeptPromises, std::uint64_t> sound = {};
+    /// Runs that broke an assumption, and violated only promises that need it.
+    std::uint64_t beyond_assumptions = 0;
+    /// Runs with a violation that their scenario intends, unless it only follows from no fencing.
+    std::uint64_t intended = 0;
+    std::uint64_t failed = 0;
+
+    std::uint64_t of_adversary = 0;                  ///< among `sound`
+    std::set<properties::PropertyId> held = {};      ///< main promises that a sound run has shown
+    std::set<BrokenOnPurpose> broken = {};           ///< by `beyond_assumptions`
+    std::set<properties::PropertyId> violated = {};  ///< by `intended`
+    std::set<std::size_t> scenarios = {};            ///< that had a run; places in the gate's plan
+
+    std::uint64_t sound_runs() const;
+    std::uint64_t runs() const { return sound_runs() + beyond_assumptions + intended + failed; }
+};
+
+/// Counts a run of `scenarios[subject]`. Keeps `all` in the order of TestedCode.
+void count_run(std::vector<RunCounts>& all, const std::vector<scenario::Scenario>& scenarios,
+               std::size_t subject, const Demands& demands, const Outcome& outcome);
+
+}  // namespace lockstep::harness
