@@ -123,12 +123,13 @@ TEST_CASE("verdict: each commit has its own seeds, however it is checked out") {
     CHECK(says(in_folder(folder, gate), "the same as in every gate"));
     const std::string commit =
         "git -c user.name=n -c user.email=e -c commit.gpgsign=false commit -q --allow-empty -m m";
+    const std::string then_gate = " && git rev-parse HEAD && " + gate;
     for (const std::string& steps :
          {"git init -q r && cd r && " + commit, "mkdir -p r/a/b && cd r/a/b && " + commit,
           "cd r && " + commit + " && git pack-refs --all",
           "cd r && git worktree add -q -b other ../w && cd ../w && " + commit,
           "cd w && git checkout -q --detach && " + commit}) {
-        const Answer answer = in_folder(folder, steps + " && git rev-parse HEAD && " + gate);
+        const Answer answer = in_folder(folder, steps + then_gate);
         INFO(steps << "\n" << answer.out);
         CHECK(says(answer, "add --base " + answer.out.substr(0, answer.out.find('\n') + 1)));
     }

@@ -161,7 +161,7 @@ TEST_CASE("released: a repro whose seed no longer fails is tried with other seed
     const Stored files("d62095c");
     files.edit("repro.toml", "[[expect]]\nviolated = \"FENCE-2\"", "");
     use_seed_that_holds(files);
-    files.expect("replay repro.toml", 1, "shows it; `");
+    files.expect("replay repro.toml", 1, " shows it\n");
     files.write("regressions/paused.toml", files.read("repro.toml"));
     files.expect("gate calm --regressions regressions --corpus 1 --seeds 1", 1, "paused.toml");
     files.expect("accept repro.toml --to . --name new", 2, "checks no fencing tokens");

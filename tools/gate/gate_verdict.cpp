@@ -39,6 +39,7 @@ std::string broken_words(const std::set<BrokenOnPurpose>& broken) {
                                                     "disks that lie or rot", "a lost majority",
                                                     "no fencing", "other faults"};
     std::vector<std::string_view> parts;
+    parts.reserve(broken.size());
     for (const BrokenOnPurpose one : broken)
         parts.push_back(words.at(static_cast<std::size_t>(one)));
     return joined(parts);
@@ -91,6 +92,7 @@ void add_sentences(const RunCounts& counts, std::vector<std::string>& all) {
             broken_words(counts.broken)));
     if (counts.intended > 0) {
         std::vector<std::string> failures;
+        failures.reserve(counts.violated.size());
         for (const auto id : counts.violated) failures.push_back(failure_name(id));
         all.push_back(fmt::format("{} showed a failure that the scenario intends: {}.",
                                   further_runs(counts.intended, counted), joined(failures)));

@@ -119,6 +119,7 @@ void count_run(std::vector<RunCounts>& all, const std::vector<scenario::Scenario
     RunCounts& counts = counts_for(all, scenario);
     if (counts.scenarios.insert(subject).second) {
         std::vector<scenario::Scenario> ran;
+        ran.reserve(counts.scenarios.size());
         for (const std::size_t i : counts.scenarios) ran.push_back(scenarios[i]);
         counts.subject = subject_text(ran);
     }

@@ -12,6 +12,7 @@
 #include "tools/repro/command/commands.hpp"
 #include "tools/repro/explain/every_fault.hpp"
 #include "tools/repro/explain/failure_report.hpp"
+#include "tools/repro/never_passes.hpp"
 #include "tools/repro/repro.hpp"
 #include "tools/repro/shrink/shrunk_failure.hpp"
 #include "tools/repro/story/story.hpp"
@@ -115,8 +116,10 @@ void print_seeds(const Repro& repro, const Replay& replay, bool with_sets) {
     fmt::print("  another {} wrote this repro, and its seed {} no longer shows the failure\n",
                writer, repro.seed);
     if (replay.result == Replay::Result::FailsAgain)
-        return fmt::print("  tried {}: {} shows it; `{} accept` keeps that run\n", tried, run,
-                          harness::program_name());
+        return fmt::print("  tried {}: {} shows it{}\n", tried, run,
+                          harness::why_it_never_passes(repro, replay.outcome).empty()
+                              ? fmt::format("; `{} accept` keeps that run", harness::program_name())
+                              : "");
     fmt::print(
         "  tried {}: none shows it, and {} of the seeds hold with all faults; `{} confirm --seeds "
         "N` tries more\n",
@@ -153,10 +156,11 @@ bool print_control(const ReplayArguments& arguments, const Repro& original, cons
         return true;
     }
     if (!is_own_run(original, before) && replay.other_seeds == 0) {
+        const bool can_be_kept = harness::why_it_never_passes(original, before.outcome).empty();
         fmt::print(
-            "  this very run does not fail without {} either, but a nearby one does; `{} accept` "
-            "the repro, and try again\n",
-            sets, harness::program_name());
+            "  this very run does not fail without {} either, but a nearby one does; `{} {}\n",
+            sets, harness::program_name(),
+            can_be_kept ? "accept` the repro, and try again" : "confirm` tries more seeds");
         return false;
     }
     fmt::print(

@@ -165,8 +165,8 @@ std::vector<Place> tell_delays(Telling& t) {
 std::vector<Place> tell_decisions(Telling& t) {
     std::vector<Place> places;
     std::set<std::pair<sim::ProcessId, std::string>> told;
-    for (Place place = t.at; place-- > 0 && places.size() < most_decisions &&
-                             t.log.time(place) >= background_begins(t);) {
+    for (Place place = t.at; place-- > 0;) {
+        if (places.size() == most_decisions || t.log.time(place) < background_begins(t)) break;
         const std::string text = decision_step(t, place);
         // Of the decisions of one server that begin with the same verb, the last one is enough.
         if (text.empty() ||
