@@ -12,6 +12,7 @@
 #include "tools/repro/command/commands.hpp"
 #include "tools/repro/explain/every_fault.hpp"
 #include "tools/repro/explain/failure_report.hpp"
+#include "tools/repro/never_passes.hpp"
 #include "tools/repro/repro.hpp"
 #include "tools/repro/shrink/shrunk_failure.hpp"
 #include "tools/repro/story/story.hpp"
@@ -38,10 +39,11 @@ bool is_own_run(const Repro& repro, const Replay& replay) {
 }
 
 std::string why_text(const Repro& repro, const Replay& replay, const Fingerprint& why,
-                     const Paint& paint) {
+                     const Paint& paint, bool verbose) {
     const auto* violation = harness::violation_of(replay.outcome, why);
     const auto settings = harness::resolve(scenario_of(repro, replay), replay.outcome.seed);
-    const auto text_of = [&](const harness::Explanation& explanation) {
+    const auto text_of = [&](harness::Explanation explanation) {
+        if (verbose) harness::tell_whole_story(explanation);
         return harness::explanation_text(explanation, replay.outcome.process_names, paint,
                                          harness::width_for(STDOUT_FILENO));
     };
@@ -62,15 +64,15 @@ void print_story(const scenario::Scenario& scenario, const harness::Outcome& out
                harness::tell_story(outcome, harness::resolve(scenario, outcome.seed).plan, story));
 }
 
-void print_result(const Repro& repro, const Replay& replay, const Paint& paint) {
+void print_result(const Repro& repro, const Replay& replay, const Paint& paint, bool verbose) {
     const std::string was = to_string(repro.fingerprint);
     switch (replay.result) {
         case Replay::Result::FailsAgain:
-            fmt::print("{}", why_text(repro, replay, repro.fingerprint, paint));
+            fmt::print("{}", why_text(repro, replay, repro.fingerprint, paint, verbose));
             fmt::print("{}  {}\n", paint(Tone::Bad, "FAILS AGAIN"), was);
             return;
         case Replay::Result::FailsOtherwise:
-            fmt::print("{}", why_text(repro, replay, replay.found.front(), paint));
+            fmt::print("{}", why_text(repro, replay, replay.found.front(), paint, verbose));
             fmt::print("{}  {}\n", paint(Tone::Bad, "FAILS OTHERWISE"),
                        to_string(replay.found.front()));
             fmt::print("  the failure of the repro, {}, did not occur\n", was);
@@ -78,7 +80,7 @@ void print_result(const Repro& repro, const Replay& replay, const Paint& paint) 
         case Replay::Result::Held:
             if (harness::failed_at(replay.outcome, repro.fingerprint, true))
                 return fmt::print("{}{}  {} occurred, but only after an assumption was broken\n",
-                                  why_text(repro, replay, repro.fingerprint, paint),
+                                  why_text(repro, replay, repro.fingerprint, paint, verbose),
                                   paint(Tone::Warn, "EXCUSED"), was);
             fmt::print("{}  {} did not occur, and every fault hit its target\n",
                        paint(Tone::Good, "HELD"), was);
@@ -114,8 +116,10 @@ void print_seeds(const Repro& repro, const Replay& replay, bool with_sets) {
     fmt::print("  another {} wrote this repro, and its seed {} no longer shows the failure\n",
                writer, repro.seed);
     if (replay.result == Replay::Result::FailsAgain)
-        return fmt::print("  tried {}: {} shows it; `{} accept` keeps that run\n", tried, run,
-                          harness::program_name());
+        return fmt::print("  tried {}: {} shows it{}\n", tried, run,
+                          harness::why_it_never_passes(repro, replay.outcome).empty()
+                              ? fmt::format("; `{} accept` keeps that run", harness::program_name())
+                              : "");
     fmt::print(
         "  tried {}: none shows it, and {} of the seeds hold with all faults; `{} confirm --seeds "
         "N` tries more\n",
@@ -152,10 +156,11 @@ bool print_control(const ReplayArguments& arguments, const Repro& original, cons
         return true;
     }
     if (!is_own_run(original, before) && replay.other_seeds == 0) {
+        const bool can_be_kept = harness::why_it_never_passes(original, before.outcome).empty();
         fmt::print(
-            "  this very run does not fail without {} either, but a nearby one does; `{} accept` "
-            "the repro, and try again\n",
-            sets, harness::program_name());
+            "  this very run does not fail without {} either, but a nearby one does; `{} {}\n",
+            sets, harness::program_name(),
+            can_be_kept ? "accept` the repro, and try again" : "confirm` tries more seeds");
         return false;
     }
     fmt::print(
@@ -255,7 +260,7 @@ ExitCode replay(const ReplayArguments& arguments) {
     const Paint paint = harness::paint_for(STDOUT_FILENO);
     if (replay.outcome.end == harness::End::Crashed)
         print_story(scenario_of(repro, replay), replay.outcome, paint);
-    print_result(repro, replay, paint);
+    print_result(repro, replay, paint, arguments.verbose);
     const bool is_decided = arguments.sets.empty() || print_repair(arguments, repro, replay);
     print_seeds(repro, replay, !arguments.sets.empty());
     if (wants_events && !is_own_run(repro, replay))
