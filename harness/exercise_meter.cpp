@@ -1,5 +1,6 @@
 #include "harness/exercise_meter.hpp"
 
+#include "scenarios/world/hindrances_of.hpp"
 #include "sim/fault_traits.hpp"
 
 #include <algorithm>
@@ -52,6 +53,7 @@ bool does_lasting_harm(const sim::Fault& fault) {
 
 WorkMeter::WorkMeter(const scenario::Resolved& settings, bool random_faults)
     : settings_(settings),
+      hindrances_(world::hindrances_of(settings)),
       counting_(!random_faults),
       faults_(1 + settings.servers.size() + settings.clients.size() + settings.resources.size()) {
     if (counting_) since_ = sim::SimTime{};
@@ -71,6 +73,7 @@ void WorkMeter::on(const world::Stamp& stamp, const events::Event& event) {
 }
 
 void WorkMeter::on(const world::Stamp& stamp, const sim::WorldEvent& event) {
+    hindrances_.on({stamp.at, stamp.process, stamp.ordinal}, event);
     const auto count = [&](std::uint32_t fault, int change) {
         const bool at_server = stamp.process.value <= settings_.servers.size();
         if (stamp.process.value < faults_.size() &&
@@ -136,7 +139,8 @@ bool WorkMeter::healthy() const {
 
 void WorkMeter::end_gap(sim::SimTime now) {
     if (!since_) return;
-    if (now - *since_ > longest_) {
+    if (now - *since_ > std::max(longest_, settings_.election_max) &&
+        now - *since_ - hindrances_.withheld(*since_, now) > usual_gap(settings_)) {
         longest_ = now - *since_;
         longest_from_ = *since_;
     }
@@ -149,7 +153,7 @@ void WorkMeter::report(Exercise& exercise) const {
     // Only its own promises say what the work of a user's worker is.
     if (!settings_.workload.worker.empty()) return;
     exercise.no_work = !worked_;
-    if (longest_ <= usual_gap(settings_) || cuts_work_short(settings_)) return;
+    if (longest_.ns == 0 || cuts_work_short(settings_)) return;
     exercise.idle = longest_;
     exercise.idle_from = longest_from_;
 }

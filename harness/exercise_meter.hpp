@@ -34,13 +34,14 @@ private:
     void follow_health(sim::SimTime now);
 
     const scenario::Resolved& settings_;
+    properties::Hindrances hindrances_;
     bool counting_;
     bool granted_ = false;
     bool worked_ = false;
     std::vector<int> faults_;            ///< active ones, by process; 0 stands for a whole group
     std::optional<sim::SimTime> since_;  ///< begin of the current gap; absent unless healthy
     FlatMap<LockId, sim::ProcessId> rude_holds_;
-    Duration longest_;
+    Duration longest_;  ///< of the gaps that neither a turn, a takeover nor hiccups explain
     sim::SimTime longest_from_;
 };
 

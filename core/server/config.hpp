@@ -39,6 +39,9 @@ struct Config {
     /// While lock::Table::text_bytes() is so high, the table takes no new session, and no order
     /// adds a lock. Requests that are in the log already can still exceed it.
     std::uint64_t text_bytes = UINT64_MAX;
+    /// After an election, all leases of one length are due together. A leader proposes the expiry
+    /// of so many sessions, or locks of large ones, and then waits until they are applied.
+    std::uint64_t expiries_at_once = 1'024;
 };
 
 }  // namespace lockstep::server

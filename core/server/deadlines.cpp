@@ -4,12 +4,6 @@
 
 /// The timers of a leader: leases, holds, delays and lease checkpoints. ADR 7 explains checkpoints.
 namespace lockstep::server {
-namespace {
-
-/// After an election, all leases of one length are due at the same time.
-constexpr std::size_t expiries_at_once = 1'024;  ///< sessions, or the locks of large ones
-
-}  // namespace
 
 LocalTime Server::Leadership::next_due() const {
     return std::min(std::min(expiring ? LocalTime::never() : leases.next_due(), holds.next_due()),
@@ -98,7 +92,7 @@ void Server::expire_due(LocalTime now, Effects& effects) {
         effects.events.push_back(events::ExpiryProposed{*session, term, *index});
         const lock::Callers::Caller* caller = table_.callers().find(*session);
         count += caller == nullptr ? 1 : std::max<std::size_t>(caller->keys.size(), 1);
-        if (count >= expiries_at_once) leading_->expiring = *index;
+        if (count >= config_.expiries_at_once) leading_->expiring = *index;
     }
 }
 

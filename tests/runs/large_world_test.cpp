@@ -43,6 +43,9 @@ void check_bad_weather(std::uint64_t seeds) {
     const properties::Margins margins;
     for (const char* name : {"bad-weather", "bad-weather-on-lockstepd"})
         for (std::uint64_t seed = 1; seed <= seeds; ++seed) passing_run(name, seed);
+    // On such a network, the service hardly ever works. That is no failure of its own.
+    for (std::uint64_t seed = 1; seed <= seeds / 10; ++seed)
+        passing_run("bad-weather", seed, {"network.tail_chance=10%", "network.tail=2s"});
     // Chance decides how much of these limits a run uses, so the next seed may need more.
     for (const char* limit : {"AVAIL-1 outage", "AVAIL-3 elections", "AVAIL-4 follower",
                               "LIVE-1 leader", "LIVE-2 grant"}) {

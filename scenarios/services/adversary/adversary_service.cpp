@@ -87,6 +87,10 @@ world::ServiceFace adversary_face() {
                      adversary::pre_vote,
                      adversary::time_scale,
                      adversary::colliding_names,
+                     adversary::first_index,
+                     adversary::expiries_at_once,
+                     adversary::lowers_lease_max,
+                     adversary::one_address,
                      adversary::asks_releases,
                      {scenario::moves_setting, scenario::drawn_moves,
                       "the moves to play, as in a repro", adversary::objection_to_moves}};

@@ -30,6 +30,7 @@ sim::SimTime Application::simulated(LocalTime time) const {
 
 Claim Application::draw_claim(Choices& choices) {
     Claim claim{&process, choices.below(stage.settings.locks.size())};
+    claim.lock = stage.subject.value_or(claim.lock);
     claim.wish.lock = stage.settings.locks[claim.lock];
     if (choices.below(3) != 0)
         claim.wish.wait =
@@ -56,6 +57,7 @@ std::vector<NodeId> given_servers(const Stage& stage, const Process& process) {
     servers.reserve(founders);
     for (std::size_t place = 0; place < founders; ++place)
         servers.emplace_back(static_cast<std::uint32_t>(1 + (place + process.number) % founders));
+    if (one_address.in(stage.settings)) servers.resize(1);
     return servers;
 }
 
@@ -71,7 +73,7 @@ holder::Terms with_addresses(holder::Terms terms, const Stage& stage, const Proc
 }
 
 holder::Terms library_terms(const Stage& stage, const Process& process) {
-    return with_addresses(holder::library_terms(founders_of(stage.settings), process.lease,
+    return with_addresses(holder::library_terms(given_servers(stage, process).size(), process.lease,
                                                 overtime, fmt::format("p{}", process.number)),
                           stage, process);
 }
@@ -86,7 +88,7 @@ public:
 
     void act(MoveKind kind, Choices& choices) override {
         if (closing_) return;
-        if (kind == MoveKind::Acquire && requests_.size() < most_threads) {
+        if (kind == MoveKind::Acquire && (requests_.size() < most_threads || stage.subject)) {
             Claim& claim = request(draw_claim(choices));
             const auto& wait = claim.wish.wait;
             requests_[session_.acquire(claim.wish, now())] = {
@@ -179,7 +181,7 @@ public:
     Job(Stage& run, ClientJudge& its_judge, std::size_t caller, Choices& choices)
         : Application(run, its_judge, caller),
           claim_(request(with_minimum_time(draw_claim(choices), choices))),
-          holder_(with_addresses({.servers = founders_of(run.settings),
+          holder_(with_addresses({.servers = given_servers(run, process).size(),
                                   .lease = process.lease,
                                   .grace = holder::margin_of(process.lease),
                                   .key = fmt::format("p{}", process.number)},

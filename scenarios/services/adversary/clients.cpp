@@ -92,6 +92,7 @@ private:
     void kill(Seat& seat, Choices& choices);
     void forget_connections();
     void slow_down(Choices& choices);
+    void lose_routes(Choices& choices);
     void run(Seat& seat);
     void carry_out(Seat& seat);
     void connect(Seat& seat, const holder::Call& call);
@@ -104,6 +105,7 @@ private:
     std::deque<Connection> connections_;
     std::vector<std::size_t> places_;  ///< by the HttpJudge's number; from one, and zero for none
     std::optional<sim::SimTime> forgotten_;  ///< when the firewall last forgot the connections
+    Servers unreachable_ = 0;                ///< for all clients
 };
 
 void Clients::act(Move::Kind kind, Host& host, Choices& choices) {
@@ -111,11 +113,13 @@ void Clients::act(Move::Kind kind, Host& host, Choices& choices) {
     if (kind == Open || kind == Read || kind == Revoke || kind == Stop)
         return Nodes::act(kind, host, choices);
     if (kind == Forget) return forget_connections();
+    if (kind == Slow && one_address.in(stage.settings)) return lose_routes(choices);
     if (kind == Slow) return slow_down(choices);
     if (kind != Acquire && kind != Release && kind != Cancel && kind != Close && kind != Watch)
         return;
     on_time();
-    Seat& seat = kind == Watch ? seats_.back() : seats_[choices.below(seats_.size() - 1)];
+    const std::size_t drawn = kind == Watch ? seats_.size() - 1 : choices.below(seats_.size() - 1);
+    Seat& seat = seats_[stage.subject ? 0 : drawn];
     if (!seat.application && (kind == Acquire || kind == Watch)) start_process(seat, choices);
     if (!seat.application) return;
     if (kind != Close)
@@ -163,6 +167,14 @@ void Clients::slow_down(Choices& choices) {
     time = stage.settings.ttl * percent_of_lease.at(choices.below(percent_of_lease.size())) / 100;
     stage.tell({}, "FAULT: from now on, each answer takes {} ms to reach its client",
                time.ns / million);
+}
+
+/// The servers still reach each other, so a client that knows another one must be served.
+void Clients::lose_routes(Choices& choices) {
+    unreachable_ = choices.below(Servers{1} << stage.settings.servers.size()) << 1;
+    for (NodeId id(1); id.value <= stage.settings.servers.size(); id = id.next())
+        if ((unreachable_ & only(id)) != 0)
+            stage.tell(id, "FAULT: refuses all clients from now on");
 }
 
 /// The servers notice a process that is killed, but not a machine that loses power.
@@ -242,7 +254,7 @@ void Clients::connect(Seat& seat, const holder::Call& call) {
     }
     if (connection.dead) process.met_dead_connection = stage.now.time;
     // A server that is no member has not been started yet, or has been turned off.
-    if ((members() & only(server)) == 0) {
+    if ((members() & ~unreachable_ & only(server)) == 0) {
         connection.answer.kind = holder::Answer::Kind::NotSent;
         return post(place, Packet::Part::Answer);
     }
@@ -354,6 +366,7 @@ void Clients::on_time() {
 
 /// Once the network works, TCP reports each connection whose call or answer was lost.
 void Clients::on_calm() {
+    stage.members &= ~unreachable_;
     for (const Seat& seat : seats_)
         for (const std::size_t place : std::vector(seat.open)) {
             const Connection& connection = connections_[place];

@@ -47,8 +47,10 @@ void Cluster::play(const std::vector<Move>& moves, const Scheduler::Advance& adv
     Choices choices(static_cast<std::uint32_t>(stage.settings.seed) | 1U);
     recover(choices);
     on_end();
-    run_for(stage.settings.ttl * leases_to_end + stage.settings.election_max * 4,
+    run_for(stage.settings.ttl * leases_to_end + stage.settings.election_max * 4 +
+                stage.settings.lock_delay,
             [this] { return is_idle(); });
+    check_leftovers();
 }
 
 void Cluster::begin() {
@@ -87,7 +89,9 @@ server::Config Cluster::settings_of(const Host& host) const {
     server::Config config = server_settings(stage.settings);
     mix_settings(config, stage.settings.ttl, Prng(~prng_of(host).next()));
     config.ttl_min = milliseconds(1);
-    config.ttl_max = scenario::limits::longest;
+    const bool is_lowered = lowers_lease_max.in(stage.settings) && host.lives % 2 == 0;
+    config.ttl_max = is_lowered ? stage.settings.ttl + milliseconds(1) : scenario::limits::longest;
+    config.expiries_at_once = expiries_at_once.in(stage.settings);
     config.raft.self = host.id;
     config.raft.pre_vote = pre_vote.in(stage.settings);
     return config;

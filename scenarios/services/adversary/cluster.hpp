@@ -26,6 +26,11 @@ inline constexpr world::Setting<bool> pre_vote{"pre_vote", true,
                                                "a server asks before it begins an election"};
 inline constexpr world::Setting<bool> asks_releases{
     "asks_releases", false, "in the layers node and client, members ask for each other's release"};
+inline constexpr world::Setting<bool> lowers_lease_max{
+    "lowers_lease_max", false, "a server may restart with a limit below the leases that exist"};
+inline constexpr world::Setting<bool> one_address{
+    "one_address", false,
+    "clients are given one server and must learn the others, of which some become unreachable"};
 
 /// How many servers are members at first. They have the lowest ids.
 std::uint32_t founders_of(const scenario::Resolved& settings);
@@ -103,6 +108,8 @@ protected:
     virtual void on_calm() {}
     /// The moves are over.
     virtual void on_end() {}
+    /// The run is over, and each lease has had time to end.
+    virtual void check_leftovers() {}
     /// True while a call of the operator may still change the members or the leader.
     virtual bool is_changing() const { return false; }
 

@@ -217,7 +217,8 @@ void Cluster::work(Choices& choices) {
     };
     if (stage.settings.locks.size() >= many_locks && choices.rarely(2)) {
         call_for_each_lock(Acquire, choices);
-        if (choices.rarely(2)) call_for_each_lock(Revoke, choices);
+        flow(Move::all, choices);
+        if (choices.rarely(2)) call_for_each_lock(choices.rarely(2) ? Revoke : Release, choices);
     }
     // A burst gives one session several locks, and the silence at the end shows how long each
     // lasts.
@@ -240,11 +241,9 @@ void Cluster::work(Choices& choices) {
 }
 
 void Cluster::call_for_each_lock(Move::Kind kind, Choices& choices) {
-    Choices plain(0);
     for (std::size_t lock = 0; lock < stage.settings.locks.size(); ++lock) {
         stage.subject = lock;
         act(kind, hosts_[choices.below(hosts_.size())], choices);
-        flow(Move::all, plain);
     }
     stage.subject.reset();
 }

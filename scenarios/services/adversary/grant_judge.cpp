@@ -1,14 +1,12 @@
 #include "scenarios/services/adversary/grant_judge.hpp"
 
 #include "scenarios/audit/objection.hpp"
+#include "scenarios/services/adversary/scale.hpp"
 
 #include <algorithm>
 
 namespace lockstep::services::adversary {
 namespace {
-
-/// server::first_state() begins each log with a snapshot of this entry.
-constexpr LogIndex first_entry(1);
 
 std::int64_t ms_between(sim::SimTime from, sim::SimTime to) {
     return ((to - from).ns + million - 1) / million;
@@ -20,10 +18,12 @@ GrantJudge::GrantJudge(Stage& stage, std::uint32_t group, ConsentTo consent, boo
     : stage_(stage),
       group_(group),
       consent_(std::move(consent)),
-      table_(lock::Table::after(first_entry)),
-      hashes_{lock::Table().state_hash(), table_.state_hash()},
+      table_(lock::Table::after(LogIndex(first_index.in(stage.settings)))),
+      hashes_(table_.applied().value),
       grants_(stage.settings.locks.size()) {
-    if (modelled) audit_.emplace(first_entry);
+    hashes_.push_back(lock::Table().state_hash());
+    hashes_.push_back(table_.state_hash());
+    if (modelled) audit_.emplace(table_.applied());
 }
 
 void GrantJudge::follow(const RaftJudge& log, NodeId server, const lock::Table& table) {
@@ -33,6 +33,11 @@ void GrantJudge::follow(const RaftJudge& log, NodeId server, const lock::Table& 
         follow_sessions();
         for (std::size_t lock = 0; lock < grants_.size(); ++lock) follow_lock(lock);
         if (after_entry) after_entry(table_);
+        LOCKSTEP_PROMISE(stage_, Audit1, "bytes-stay-counted",
+                         table_.size() > 0 || table_.text_bytes() == 0,
+                         "after entry {}{}, the table is empty, but {} bytes of names and values "
+                         "still count against its limit",
+                         entry.index.value, stage_.in_shard(group_), table_.text_bytes());
         hashes_.push_back(table_.state_hash());
     }
     const std::uint64_t applied = table.applied().value;

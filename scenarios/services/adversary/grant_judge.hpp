@@ -76,6 +76,8 @@ public:
     /// The lock's grants, oldest first.
     const std::vector<Grant>& grants_of(std::size_t lock) const { return grants_.at(lock); }
     sim::SimTime promised_until() const { return promised_until_; }
+    /// How many sessions and locks the committed log has.
+    std::size_t table_size() const { return table_.size(); }
 
     /// If it is set, it is called after each entry, with the table that the log gives.
     std::function<void(const lock::Table&)> after_entry;
@@ -95,7 +97,7 @@ private:
     std::optional<audit::TableAudit> audit_;
     lock::Table table_;
     lock::Outcome outcome_;
-    std::vector<std::uint64_t> hashes_;       ///< of the table, by index
+    ByIndex<std::uint64_t> hashes_;           ///< of the table
     std::vector<std::vector<Grant>> grants_;  ///< by lock
     std::map<SessionId, Lease> leases_;
     sim::SimTime promised_until_;

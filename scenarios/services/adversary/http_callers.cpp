@@ -161,8 +161,12 @@ void HttpCallers::draw_subject(HttpCall& call, Choices& choices) {
     if (acquires && judge_.model(subject.lock).now().taken)
         subject.lock = choices.below(stage_.settings.locks.size());
     if (stage_.subject) {
-        subject.lock = *stage_.subject;
-        subject.token = {};
+        const auto holder =
+            std::ranges::find(held_.rbegin(), held_.rend(), *stage_.subject, &Known::lock);
+        if (!names_grant)
+            subject.lock = *stage_.subject;
+        else if (holder != held_.rend())
+            subject = *holder;
     }
     call.caller = subject.caller;
     call.lock = subject.lock;

@@ -89,6 +89,15 @@ void HttpJudge::on_failure(const HttpCall& call) {
             call.target);
         return;
     }
+    // docs/protocol.md: a server remembers that all members have a release with watches.
+    const auto was_watch_here = [&](const HttpCall& other) {
+        return other.verb == Verb::Watch && other.fate.server == call.fate.server &&
+               other.succeeded_before(call.fate.sent.step);
+    };
+    LOCKSTEP_PROMISE(stage_, Live2, "upgrade-forgotten",
+                     call.fate.status != 501 || std::ranges::none_of(calls_, was_watch_here),
+                     "{} {} gets 501, although n{} has served a watch before", call.method,
+                     call.target, call.fate.server.value);
     const auto overlaps = [&](const HttpCall& other) {
         return &other != &call && other.fate.arrived != LocalTime() &&
                other.end().value_or(stage_.now).step > call.fate.sent.step;

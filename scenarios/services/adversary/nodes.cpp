@@ -2,6 +2,7 @@
 
 #include "core/node/ask.hpp"
 #include "scenarios/services/adversary/decisions.hpp"
+#include "scenarios/services/adversary/scale.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -29,7 +30,7 @@ raft::Stored Nodes::first_log() const {
     raft::Membership members = raft::Membership::of_voters(founders());
     for (raft::Member& member : members.members)
         member.address = HttpCallers::address_of(member.id);
-    return server::first_state(std::move(members));
+    return server::first_state(std::move(members), LogIndex(first_index.in(stage.settings)));
 }
 
 void Nodes::start(Host& host, std::vector<raft::Stored> logs) {
@@ -86,6 +87,8 @@ void Nodes::act(Move::Kind kind, Host& host, Choices& choices) {
         node_of(host).leave({host.clock}, effects_);
         collect(host);
     } else if (std::optional<HttpCall> call = callers_->draw(kind, choices)) {
+        // The server would only say that the call is invalid.
+        if (std::max(call->lease, call->at_least) > node_of(host).config().server.ttl_max) return;
         if (call->changes_members()) end_calm();
         take_call(host, http().on_sent(*std::move(call), host.id));
     }
@@ -136,12 +139,42 @@ void Nodes::collect(Host& host) {
         LOCKSTEP_PROMISE(stage, Http1, "one-answer", answer.call && answer.call.value <= own.size(),
                          "n{} answers a call that it has not got", host.id.value);
         const std::size_t number = own[answer.call.value - 1];
-        if (const std::optional<HttpAnswer> told = http().on_answer(number, answer.response))
+        if (const std::optional<HttpAnswer> told = http().on_answer(number, answer.response)) {
             callers_->learn(http().calls()[number], told->token, told->session);
+            check_timer(http().calls()[number], *told);
+        }
         on_response(number, answer.response);
     }
     effects_.clear();
     http().check_times(host.id, node, host.clock);
+}
+
+/// The lease that an answer promises must be on the leader's timer at once. If the judge waited for
+/// an early expiry, nearly every such fault would be hidden by the next renewal.
+void Nodes::check_timer(const HttpCall& call, const HttpAnswer& answer) {
+    if (call.verb != Verb::Acquire && call.verb != Verb::Renew) return;
+    const Grant* grant =
+        http().find(call.lock, call.verb == Verb::Renew ? call.token : answer.token);
+    const std::uint32_t group = http().group_of(call.lock);
+    const Host* newest = nullptr;
+    for (NodeId id(1); id.value <= programs_.size(); id = id.next()) {
+        const Host& host = host_of(id);
+        if (!host.up) return;  // it may know of a later term
+        const auto rank = [&](const Host& one) {
+            return std::pair(replica(one, group).term(), replica(one, group).leads());
+        };
+        if (newest == nullptr || rank(host) > rank(*newest)) newest = &host;
+    }
+    if (grant == nullptr || newest == nullptr) return;
+    const server::Server& leader = node_of(*newest).server(group);
+    if (!leader.serves() || !leader.table().live(grant->session)) return;
+    const Duration promised = call.fate.sent.time + answer.valid_for - stage.now.time;
+    const Duration timed = leader.lease_end(grant->session) - newest->clock;
+    LOCKSTEP_PROMISE(stage, Lock3, "lease-not-timed", promised.ns <= 0 || timed >= promised,
+                     "{} {} promises a lease for another {} ms, but its leader n{} would end it "
+                     "after {} ms",
+                     call.method, call.target, promised.ns / million, newest->id.value,
+                     timed.ns / million);
 }
 
 void Nodes::post(const Host& host, node::Effects::Frame frame) {

@@ -58,6 +58,7 @@ private:
     bool is_changing() const override;
 
     void collect(Host& host);
+    void check_timer(const HttpCall& call, const HttpAnswer& answer);
     void post(const Host& host, node::Effects::Frame frame);
 
     std::vector<Program> programs_;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <bit>
 #include <functional>
+#include <set>
 #include <string>
 
 namespace lockstep::services::adversary {
@@ -40,9 +41,13 @@ const raft::Entry* own_entry(const raft::Replica& replica, std::span<const raft:
 
 RaftJudge::RaftJudge(Stage& stage, std::uint32_t group, const raft::Stored& first, Servers founders,
                      std::vector<LogDisk*> disks)
-    : stage_(stage), group_(group), founders_(founders), disks_(std::move(disks)) {
-    std::vector<const Made*> log;
-    for (LogIndex index; index <= first.snapshot.index; index = index.next()) {
+    : stage_(stage),
+      group_(group),
+      founders_(founders),
+      disks_(std::move(disks)),
+      committed_(first.snapshot.index.value) {
+    ByIndex<const Made*> log(first.snapshot.index.value);
+    for (const LogIndex index : std::set{LogIndex(), first.snapshot.index}) {
         const Term term = index ? first.snapshot.term : Term();
         log.push_back(&made_.emplace_back(Made{{index, term, {}}, founders}));
         committed_.push_back({log.back(), term});
@@ -155,8 +160,9 @@ void RaftJudge::on_elected(NodeId id, const raft::Replica& replica) {
     while (inherited >= replica.first_index() && replica.log().term_at(inherited) == term)
         inherited = inherited.prev();
     const Made& last = entry_of(id, replica, inherited);
-    const std::vector<const Made*>& before = reign(last.entry.term).log;
-    begun.log.assign(before.begin(), before.begin() + std::ptrdiff_t(inherited.next().value));
+
+    begun.log = reign(last.entry.term).log;
+    begun.log.end_at(inherited.value);
     begun.leader = id;
     seen(id).led = term;
 
@@ -178,7 +184,7 @@ void RaftJudge::on_elected(NodeId id, const raft::Replica& replica) {
 void RaftJudge::learn_entries(NodeId id, const raft::Replica& replica,
                               std::span<const raft::Persist> writes) {
     const Term term = seen(id).led;
-    std::vector<const Made*>& log = reign(term).log;
+    ByIndex<const Made*>& log = reign(term).log;
     if (replica.leads())
         LOCKSTEP_PROMISE(stage_, Raft2, "leader-truncated-log",
                          replica.last_index().next().value >= log.size(),
@@ -206,7 +212,7 @@ void RaftJudge::learn_entries(NodeId id, const raft::Replica& replica,
 void RaftJudge::check_log(NodeId id, const raft::Stored& stored, LogIndex from) {
     const raft::Entry base{stored.snapshot.index, stored.snapshot.term, {}};
     const raft::Entry& last = stored.entries.empty() ? base : stored.entries.back();
-    const std::vector<const Made*>& log = reign(last.term).log;
+    const ByIndex<const Made*>& log = reign(last.term).log;
     const auto check = [&](const raft::Entry& own) {
         const raft::Entry* made =
             own.index.value < log.size() ? &log[own.index.value]->entry : nullptr;
@@ -239,7 +245,7 @@ void RaftJudge::check_change(NodeId id, const Made& before, const Made& change) 
 void RaftJudge::on_commit(NodeId id, const raft::Replica& replica, Servers voters) {
     const LogIndex index = replica.commit_index();
     const Term term = entry_of(id, replica, index).entry.term;
-    const std::vector<const Made*>& log = reign(term).log;
+    const ByIndex<const Made*>& log = reign(term).log;
     const std::uint64_t common = std::min(index.value, committed());
     LOCKSTEP_PROMISE(stage_, Raft5, "commits-differ", log[common] == committed_[common].made,
                      "n{} commits entry {} of term {}{}, but that of term {} is committed",
@@ -329,7 +335,7 @@ void RaftJudge::check_kept(NodeId id, const raft::wal::Promises& left, bool rest
     // A later leader may replace the entry. It was then not committed.
     const auto [term, index] = seen(id).acknowledged;
     if (!index || left.hard.term > term) return;
-    const std::vector<const Made*>& log = reign(term).log;
+    const ByIndex<const Made*>& log = reign(term).log;
     LOCKSTEP_PROMISE(
         stage_, Raft7, restarted ? "entries-lost" : "entries-not-durable",
         index.value < log.size() && contains(left, index, log[index.value]->entry.term),

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/raft/replica.hpp"
+#include "scenarios/services/adversary/by_index.hpp"
 #include "scenarios/services/adversary/log_disk.hpp"
 #include "scenarios/services/adversary/stage.hpp"
 
@@ -60,7 +61,7 @@ private:
     struct Reign {
         NodeId leader;
         /// The leader's log, by index. Every log that ends in this term is a prefix of it.
-        std::vector<const Made*> log;
+        ByIndex<const Made*> log{};
         std::array<NodeId, ids> votes{};
         /// When each server sent the latest answer that the leader has received.
         std::array<std::uint64_t, ids> heard{};
@@ -104,7 +105,7 @@ private:
     const std::vector<LogDisk*> disks_;
     std::deque<Made> made_;
     std::map<std::uint64_t, Reign> reigns_;  ///< by term
-    std::vector<Commit> committed_;          ///< by index
+    ByIndex<Commit> committed_;
     std::array<Seen, ids> seen_{};
     std::uint64_t confirmed_ = 0;
 };

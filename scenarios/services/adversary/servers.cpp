@@ -5,6 +5,7 @@
 #include "scenarios/services/adversary/cluster.hpp"
 #include "scenarios/services/adversary/decisions.hpp"
 #include "scenarios/services/adversary/grant_judge.hpp"
+#include "scenarios/services/adversary/scale.hpp"
 
 #include <algorithm>
 #include <set>
@@ -46,7 +47,8 @@ private:
     }
 
     raft::Stored first_log() const override {
-        return server::first_state(raft::Membership::of_voters(founders()));
+        return server::first_state(raft::Membership::of_voters(founders()),
+                                   LogIndex(first_index.in(stage.settings)));
     }
     void start(Host& host, std::vector<raft::Stored> logs) override {
         servers_[host.id.value - 1] = std::make_unique<server::Server>(
@@ -72,7 +74,15 @@ private:
         collect(leader);
     }
     void act(Move::Kind kind, Host& host, Choices& choices) override;
-    bool is_idle() const override { return grants_.promised_until() <= stage.now.time; }
+    bool is_idle() const override {
+        return grants_.promised_until() <= stage.now.time && grants_.table_size() == 0;
+    }
+    void check_leftovers() override {
+        LOCKSTEP_PROMISE(stage, Live3, "session-overdue", grants_.table_size() == 0,
+                         "{} sessions and locks are left, although the cluster is healthy, and "
+                         "nobody has renewed anything for many leases",
+                         grants_.table_size());
+    }
 
     void collect(Host& host);
     std::optional<Sent> request_for(Move::Kind kind, Choices& choices);

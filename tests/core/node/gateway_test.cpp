@@ -42,4 +42,20 @@ TEST_CASE("node: a late reply does not undo a removal that one shard has committ
     CHECK(node::render(call.intent, call.ending, config, {}).status == (both_led ? 200 : 504));
 }
 
+TEST_CASE("node: a lease counts from the ask that was answered, and not from its repeat") {
+    const node::Config config{.self = NodeId(2)};
+    std::vector<node::Letter> mail;
+    node::Gateway gateway(config, Prng(1), mail);
+    const raft::Membership members;
+    gateway.follow(0, {NodeId(1), Term(2), &members}, {});
+    gateway.begin(node::CallId(1), {.verb = node::Verb::Renew}, {});
+    const LocalTime repeated = gateway.wake_at();
+    gateway.tick(repeated);
+    REQUIRE(mail.size() == 2);
+    gateway.on_reply({std::get<node::Ask>(mail.front().content).id, node::Reply::Status::Done},
+                     repeated);
+    REQUIRE(gateway.finished.size() == 1);
+    CHECK(gateway.finished.front().ending.lease_age == repeated - LocalTime());
+}
+
 }  // namespace lockstep::test

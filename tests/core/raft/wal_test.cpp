@@ -95,6 +95,15 @@ TEST_CASE("raft: good records that no replica can have written are refused") {
     CHECK_FALSE(refused(cut));
 }
 
+TEST_CASE("raft: a snapshot that is larger than a full table of names is read again") {
+    const Snapshot snapshot{LogIndex(7), Term(3), 11, 22, blob(std::string(80 << 20, 'x'))};
+    Writer writer;
+    wal::encode_file(HardState{Term(4), NodeId(2)}, snapshot, {}, writer);
+    const auto recovery = wal::recover(writer.bytes());
+    REQUIRE_FALSE(recovery.refused);
+    CHECK(recovery.stored.snapshot.state.size() == snapshot.state.size());
+}
+
 TEST_CASE("raft: a rewritten file is whole or refused") {
     const HardState hard{Term(4), NodeId(2)};
     const Snapshot snapshot{LogIndex(7), Term(3), 11, 22, blob("state")};
