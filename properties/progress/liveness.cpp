@@ -28,7 +28,8 @@ void LeaderReturns::on(const Stamp& stamp, const sim::ProcessStopped&) {
 void LeaderReturns::gone(const Stamp& stamp) {
     if (!leader_ || stamp.process != leader_) return;
     // This server led from healing until after the bound, so there was a leader in time.
-    if (waiting_ && stamp.at >= due()) leads({due(), stamp.process, stamp.ordinal});
+    const sim::SimTime bound = later(healed_, context_.setup.live1_bound());
+    if (waiting_ && stamp.at >= bound) leads({bound, stamp.process, stamp.ordinal});
     leader_ = {};
 }
 

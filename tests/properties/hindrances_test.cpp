@@ -142,6 +142,13 @@ TEST_CASE("hindrances: the limit for a leader after healing waits for the networ
     CHECK((story.end(Live1).verdict == Verdict::Held) == held_up);
 }
 
+TEST_CASE("hindrances: a leader that outlasts the limit counts, although hiccups extend the limit") {
+    Story story;
+    story.by(n1, leads(1)).healed().by(n1, sim::LinkHiccup{n2, seconds(10)});
+    story.at(seconds(25)).by(n1, sim::ProcessStopped{}).at(seconds(60));
+    CHECK(story.end(Live1).verdict == Verdict::Held);
+}
+
 TEST_CASE("hindrances: margins keep the highest share of each limit that was kept") {
     Margins::note("before", seconds(1), seconds(2));
     const Margins margins;
