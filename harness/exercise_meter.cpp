@@ -140,7 +140,10 @@ bool WorkMeter::healthy() const {
 void WorkMeter::end_gap(sim::SimTime now) {
     if (!since_) return;
     if (now - *since_ > std::max(longest_, settings_.election_max) &&
-        now - *since_ - hindrances_.withheld(*since_, now) > usual_gap(settings_)) {
+        now - *since_ -
+                hindrances_.withheld(*since_, now, properties::Hindrances::by_chance,
+                                     &properties::Hindrances::Hiccup::at_worst) >
+            usual_gap(settings_)) {
         longest_ = now - *since_;
         longest_from_ = *since_;
     }

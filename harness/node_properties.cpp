@@ -1,6 +1,7 @@
 #include "harness/node_properties.hpp"
 
 #include "core/base/format.hpp"
+#include "properties/facts/margins.hpp"
 #include "properties/facts/property_traits.hpp"
 #include "scenarios/services/lockstepd/hosts.hpp"
 #include "sim/process.hpp"
@@ -33,7 +34,19 @@ void NodeProperties::on_world_event(const world::Stamp& stamp, const sim::WorldE
     if (const auto* broken = std::get_if<sim::AssumptionBroken>(&event))
         of_callers_.broken({stamp.at, stamp.process, stamp.ordinal},
                            {broken->assumption, broken->kind});
+    const properties::Margins::Pause pause;
     of_servers_.on_world_event(stamp, event);
+}
+
+void NodeProperties::on_server_event(sim::ProcessId server, std::uint32_t group,
+                                     const events::Event& event) {
+    const properties::Margins::Pause pause;
+    of_servers_.on_event({now(), server, recorder_.events(), group}, event);
+}
+
+void NodeProperties::finish() {
+    const properties::Margins::Pause pause;
+    of_servers_.finish(now());
 }
 
 void NodeProperties::object(properties::PropertyId id, const char* kind, sim::ProcessId client,

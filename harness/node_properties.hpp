@@ -29,14 +29,12 @@ public:
 
     sim::SimTime now() const override { return world_.now(); }
     void on_server_event(sim::ProcessId server, std::uint32_t group,
-                         const events::Event& event) override {
-        of_servers_.on_event({now(), server, recorder_.events(), group}, event);
-    }
+                         const events::Event& event) override;
     void checked(properties::PropertyId id) override { of_callers_.checked(id); }
     void object(properties::PropertyId id, const char* kind, sim::ProcessId client,
                 const std::string& evidence) override;
 
-    void finish() { of_servers_.finish(now()); }
+    void finish();
     /// Replaces the reports of the properties that this class judges.
     void report(std::vector<properties::Report>& reports) const;
 

@@ -383,27 +383,32 @@ void Simulation::run() {
     world_.at(sim::SimTime{settings_.faults_for.ns}, heal_order, [this] { heal(); });
     if (!advance(sim::SimTime{settings_.faults_for.ns})) return;
     if (!settle()) return;
-    if (!advance(world_.now() + settings_.quiet)) return;
-    while (application_ && application_->wants_more_time())
-        if (!advance(world_.now() + seconds(1))) return;
-    // Workers finish their current work and release their locks.
-    stopping_ = true;
-    world_.emit(sim::ProcessId(), sim::Stopping{});
-    if (!wind_down()) return;
+    if (healed_ && !recover()) return;
     if (!restart_servers()) return;
     properties_->finish(world_.now());
     if (node_properties_) node_properties_->finish();
 }
 
+/// The quiet period after healing, and the end of the work.
+bool Simulation::recover() {
+    if (!advance(world_.now() + settings_.quiet)) return false;
+    while (application_ && application_->wants_more_time())
+        if (!advance(world_.now() + seconds(1))) return false;
+    // Workers finish their current work and release their locks.
+    stopping_ = true;
+    world_.emit(sim::ProcessId(), sim::Stopping{});
+    return wind_down();
+}
+
 /// Waits until the run has healed. If hiccups leave the service too little time for that, the run
-/// ends without a verdict on progress.
+/// never heals, and its recovery is not exercised. Returns false if the run is over.
 bool Simulation::settle() {
     const sim::SimTime from = world_.now();
     const Duration limit = longest_settling();
     while (!healed_) {
         if (world_.now() >= from + limit) {
             unsettled_ = world_.now() >= properties_->hindrances().after(from, limit);
-            if (unsettled_ || world_.now() >= from + limit * 2) return false;
+            if (unsettled_ || world_.now() >= from + limit * 4) return !unsettled_;
         }
         if (!advance(world_.now() + settle_step)) return false;
     }

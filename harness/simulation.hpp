@@ -60,6 +60,7 @@ private:
     bool count_idle_messages();
     bool probe();
     bool settle();
+    bool recover();
     bool wind_down();
     bool restart_servers();
     void start_all();

@@ -211,8 +211,9 @@ void StallCheck::end_gap(const world::Stamp& stamp) {
 }
 
 void StallCheck::judge_gap(const world::Stamp& stamp, sim::SimTime from) {
-    const Duration withheld =
-        hindrances_.withheld(from, stamp.at, [](const auto&) { return true; });
+    const Duration withheld = hindrances_.withheld(
+        from, stamp.at, [](const auto&) { return true; },
+        &properties::Hindrances::Hiccup::at_worst);
     const Duration allowed = limit_ + withheld + excused_by_holds(stamp.at);
     if (!waits_.empty() && waits_.front().at <= from)
         properties::Margins::note("LIVE-4 work", stamp.at - from - withheld, allowed - withheld);

@@ -148,8 +148,7 @@ sim::SwarmInput swarm_input(const Scenario& s, const Resolved& r, const Vocabula
     input.drift_bound = r.drift_bound;
     input.break_clocks = s.swarm->break_clocks;
     input.break_disks = s.swarm->break_disks;
-    input.servers_connect = r.service == "lockstepd" ||
-                            std::ranges::count(input.kinds, sim::FaultKind::DeadConnection) > 0;
+    input.kill_connections = std::ranges::count(input.kinds, sim::FaultKind::DeadConnection) > 0;
     input.unlimited = s.run.budget == Budget::Unlimited;
     for (std::size_t z = 1; z <= r.zones.size(); ++z)
         input.groups.push_back(fmt::format("zone-{}", z));

@@ -102,7 +102,8 @@ std::string what(const Fault& fault) {
         case FaultKind::Reset:
             return fmt::format("connections reset {}", on_links);
         case FaultKind::DeadConnection:
-            return fmt::format("silent death of the connections {}", on_links);
+            return fmt::format("silent death of the connections between {} and {}", aim,
+                               fault.peers.empty() ? "others" : joined(fault.peers));
         case FaultKind::ClockStrobe:
             return fmt::format("wall clock of {} moved by {} and back every {}", aim,
                                to_string(fault.amount), to_string(fault.period));

@@ -31,9 +31,9 @@ struct SwarmInput {
     /// If true, faults may take down more than a minority of the servers.
     bool unlimited = false;
     std::vector<std::string> groups;  ///< groups that may fail as a whole, such as `zone-1`
-    /// The servers must notice dead connections by themselves. For other servers, such a fault is
-    /// a cut and then a reset, so it is drawn only if `kinds` names it.
-    bool servers_connect = false;
+    /// Some seeds have dead connections. Only a scenario that names this kind asks for them, so the
+    /// seeds of other scenarios keep their plans.
+    bool kill_connections = false;
 };
 
 struct SwarmPlan {

@@ -12,7 +12,7 @@ bool Dimension::wanted() {
     if (!rng_.chance(share.runs_ppm)) return false;
     if (share.breaks == SwarmShare::Breaks::Clocks) return in_.break_clocks;
     if (share.breaks == SwarmShare::Breaks::Disks) return in_.break_disks;
-    if (kind_ == FaultKind::DeadConnection) return in_.servers_connect;
+    if (kind_ == FaultKind::DeadConnection) return in_.kill_connections;
     return kind_ != FaultKind::ZoneLoss || !losable_zones().empty();
 }
 

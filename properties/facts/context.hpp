@@ -102,11 +102,12 @@ struct Context {
 
     /// Returns when a time limit ends that began at `from`, as far as that is known `now`. Hiccups
     /// stop its clock. `limit` names it for Margins.
-    sim::SimTime due(std::string_view limit, sim::SimTime from, Duration span, sim::SimTime now) {
+    sim::SimTime due(std::string_view limit, sim::SimTime from, Duration span, sim::SimTime now,
+                     const Hindrances::Concerns& which = Hindrances::by_chance) {
         const Hindrances& hindrances = majority.hindrances();
         if (Margins::are_collected()) [[unlikely]]
-            Margins::note(limit, now - from - hindrances.withheld(from, now), span);
-        return now <= later(from, span) ? later(from, span) : hindrances.after(from, span);
+            Margins::note(limit, now - from - hindrances.withheld(from, now, which), span);
+        return now <= later(from, span) ? later(from, span) : hindrances.after(from, span, which);
     }
 
     const Setup setup;

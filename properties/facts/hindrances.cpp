@@ -15,11 +15,12 @@ std::uint64_t bit_of_strand(std::uint32_t strand) {
 
 }  // namespace
 
-/// docs/properties.md: servers make up for a lost message within an election timeout. A waiter may
-/// notice only at its next renewal that it has missed a message.
 Hindrances::Hindrances(const Setup& setup)
-    : servers_repeat_(stretch(setup.election_timeout_max + setup.heartbeat, setup.drift_bound)),
-      clients_repeat_(servers_repeat_ + setup.renew_every),
+    : heartbeat_(stretch(setup.heartbeat, setup.drift_bound)),
+      shortest_timeout_(shrink(setup.election_timeout_min, setup.drift_bound)),
+      election_(stretch(setup.election_timeout_max + setup.heartbeat, setup.drift_bound)),
+      retry_every_(setup.retry_every),
+      renew_every_(setup.renew_every),
       hiccups_unknown_(setup.lossy) {
     for (const Setup::Process& process : setup.roster)
         if (process.kind == sim::ProcessKind::Server) servers_.push_back(process.id);
@@ -86,13 +87,22 @@ void Hindrances::on_hiccup(const Stamp& stamp, const sim::LinkHiccup& event) {
     const bool between_servers = std::ranges::count(servers_, stamp.process) > 0 &&
                                  std::ranges::count(servers_, event.peer) > 0;
     const sim::SimTime until = later(stamp.at, event.lasts);
-    // Even a message that arrives in the end may have come too late for its purpose.
-    const sim::SimTime made_up =
-        later(until, between_servers || event.lasts.ns > 0 ? servers_repeat_ : clients_repeat_);
-    const sim::SimTime reach =
-        hiccups_.empty() ? made_up : std::max(made_up, hiccups_.back().reach);
-    hiccups_.push_back(
-        {{stamp.process, event.peer}, stamp.at, until, made_up, event.by_load, reach});
+    // docs/properties.md says what a hiccup costs.
+    Duration usual;
+    Duration worst;
+    if (event.lasts.ns == 0) {
+        usual = between_servers ? heartbeat_ : retry_every_;
+        worst = between_servers ? election_ : election_ + renew_every_;
+    } else if (between_servers) {
+        const Duration silence = event.lasts + heartbeat_ + sim::LinkHiccup::noticeable;
+        usual = worst = silence >= shortest_timeout_ ? election_ : Duration();
+    } else {
+        worst = election_;  // the client may have turned to another server
+    }
+    Hiccup hiccup{{stamp.process, event.peer},          stamp.at,      until, later(until, usual),
+                  later(until, std::max(usual, worst)), event.by_load, {}};
+    hiccup.reach = std::max(hiccup.at_worst, hiccups_.empty() ? until : hiccups_.back().reach);
+    hiccups_.push_back(hiccup);
     delayed_until_ = std::max(delayed_until_, until);
 }
 
@@ -125,11 +135,12 @@ sim::SimTime Hindrances::after(sim::SimTime from, Duration span, const Concerns&
     return later(from, span);
 }
 
-Duration Hindrances::withheld(sim::SimTime from, sim::SimTime to, const Concerns& which) const {
+Duration Hindrances::withheld(sim::SimTime from, sim::SimTime to, const Concerns& which,
+                              sim::SimTime Hiccup::* end_of) const {
     Duration sum;
     for (const Hiccup& hiccup : hiccups_since(from)) {
         const sim::SimTime begin = std::max(from, hiccup.at);
-        const sim::SimTime end = std::min(to, hiccup.made_up);
+        const sim::SimTime end = std::min(to, hiccup.*end_of);
         if (end <= begin || !which(hiccup)) continue;
         sum += end - begin;
         from = end;
@@ -139,7 +150,7 @@ Duration Hindrances::withheld(sim::SimTime from, sim::SimTime to, const Concerns
 
 bool Hindrances::hiccuped_since(sim::SimTime time, const Concerns& which) const {
     return hiccups_unknown_ || std::ranges::any_of(hiccups_since(time), [&](const Hiccup& hiccup) {
-               return hiccup.made_up > time && which(hiccup);
+               return hiccup.at_worst > time && which(hiccup);
            });
 }
 

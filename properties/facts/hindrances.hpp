@@ -49,10 +49,11 @@ public:
     struct Hiccup {
         Link link;
         sim::SimTime at;
-        sim::SimTime until;    ///< nothing that is sent after `at` arrives before this time
-        sim::SimTime made_up;  ///< by then, the protocol has made up for the message
-        bool by_load = false;  ///< see sim::LinkHiccup
-        sim::SimTime reach;    ///< the latest `made_up` of this hiccup and all before it
+        sim::SimTime until;     ///< nothing that is sent after `at` arrives before this time
+        sim::SimTime made_up;   ///< by then, the protocol has made up for a usual message
+        sim::SimTime at_worst;  ///< and by then for any, such as a vote or the notice of a grant
+        bool by_load = false;   ///< see sim::LinkHiccup
+        sim::SimTime reach;     ///< the latest `at_worst` of this hiccup and all before it
 
         bool joins(sim::ProcessId a, sim::ProcessId b) const {
             return link == Link(a, b) || link == Link(b, a);
@@ -90,11 +91,13 @@ public:
     /// Returns when `span` has passed since `from`, without the time that hiccups cost. Later
     /// hiccups can only move the result further away.
     sim::SimTime after(sim::SimTime from, Duration span, const Concerns& which = by_chance) const;
-    /// Returns the time between these two that hiccups have cost.
-    Duration withheld(sim::SimTime from, sim::SimTime to, const Concerns& which = by_chance) const;
+    /// Returns the time between these two that hiccups have cost. A limit that has no room for one
+    /// lost message of the worst kind passes &Hiccup::at_worst.
+    Duration withheld(sim::SimTime from, sim::SimTime to, const Concerns& which = by_chance,
+                      sim::SimTime Hiccup::* end_of = &Hiccup::made_up) const;
     /// True if a hiccup may have cost any time since then.
     bool hiccuped_since(sim::SimTime time, const Concerns& which = by_chance) const;
-    /// Returns the hiccups that were not made up for by this time, and all that began after them.
+    /// Returns the hiccups that may still matter at this time, and all that began after them.
     std::span<const Hiccup> hiccups_since(sim::SimTime time) const;
     /// When the last message that any hiccup has delayed arrives. It may be in the future.
     sim::SimTime delayed_until() const { return delayed_until_; }
@@ -105,8 +108,11 @@ private:
     Process& change(const Stamp& stamp);
 
     std::vector<sim::ProcessId> servers_;
-    Duration servers_repeat_;
-    Duration clients_repeat_;
+    Duration heartbeat_;
+    Duration shortest_timeout_;
+    Duration election_;  ///< the longest timeout, on the slowest clock
+    Duration retry_every_;
+    Duration renew_every_;
     bool hiccups_unknown_;
 
     NodeMap<sim::ProcessId, Process> processes_;

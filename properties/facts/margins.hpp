@@ -20,6 +20,19 @@ public:
     Margins(const Margins&) = delete;
     Margins& operator=(const Margins&) = delete;
 
+    /// While this exists, nothing is collected. It is for judges whose verdicts on time are not
+    /// used.
+    class Pause {
+    public:
+        Pause() : paused_(std::exchange(current(), nullptr)) {}
+        ~Pause() { current() = paused_; }
+        Pause(const Pause&) = delete;
+        Pause& operator=(const Pause&) = delete;
+
+    private:
+        Margins* paused_;
+    };
+
     static bool are_collected() { return current() != nullptr; }
     /// Judges call this with what a run has used of a limit. `limit` must be a literal.
     static void note(std::string_view limit, Duration used, Duration allowed) {

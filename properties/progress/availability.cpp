@@ -242,29 +242,43 @@ sim::SimTime Availability::outage_began(sim::ProcessId client, const Operation& 
     return std::max(steady, operation.called);
 }
 
+/// On a network that withholds messages nearly all the time, no answer could ever be late.
+bool Availability::limits_can_end(const Stamp& stamp) {
+    const Duration span = context_.setup.live1_bound();
+    if (!limits_can_end_)
+        limits_can_end_ = majority_.hindrances().withheld(stamp.at - span, stamp.at) < span * 3 / 4;
+    return limits_can_end_;
+}
+
 void Availability::judge(const Stamp& stamp, sim::ProcessId id, Client& client,
                          Operation& operation, bool done) {
     if (operation.late) return;
     const Setup& setup = context_.setup;
     const std::optional<Owed> owed = owed_to(id);
     const bool is_owed = owed && stamp.at >= owed->from;
-    if (is_owed && done) context_.ledger.checked(PropertyId::Avail1);
+    if (is_owed && done && limits_can_end(stamp)) context_.ledger.checked(PropertyId::Avail1);
     if (stamp.at - operation.called <= setup.slack) return;
 
+    const Hindrances::Concerns on_its_way = [&](const Hindrances::Hiccup& hiccup) {
+        const auto takes_part = [&](sim::ProcessId end) {
+            return end == id || majority_.is_server(end);
+        };
+        return !hiccup.by_load && takes_part(hiccup.link.first) && takes_part(hiccup.link.second);
+    };
     if (is_owed) {
-        const bool may_search =
-            !client.served || *client.served < owed->from ||
-            majority_.hindrances().hiccuped_since(operation.called - setup.live1_bound());
-        const sim::SimTime due =
-            context_.due("AVAIL-1 answer", std::max(operation.called, owed->from),
-                         may_search ? setup.slack + setup.live1_bound() : setup.slack, stamp.at);
+        const bool may_search = !client.served || *client.served < owed->from ||
+                                majority_.hindrances().hiccuped_since(
+                                    operation.called - setup.live1_bound(), on_its_way);
+        const sim::SimTime due = context_.due(
+            "AVAIL-1 answer", std::max(operation.called, owed->from),
+            may_search ? setup.slack + setup.live1_bound() : setup.slack, stamp.at, on_its_way);
         if (stamp.at > due) return late(stamp, id, operation, majority_.since(), due);
     }
     if (setup.longest_outage.ns == 0) return;
     const sim::SimTime began = outage_began(id, operation, owed);
     if (began >= stamp.at) return;
-    const sim::SimTime due =
-        context_.due("AVAIL-1 outage", began, setup.longest_outage + setup.slack, stamp.at);
+    const sim::SimTime due = context_.due("AVAIL-1 outage", began,
+                                          setup.longest_outage + setup.slack, stamp.at, on_its_way);
     if (stamp.at > due) late(stamp, id, operation, began, due);
 }
 

@@ -110,6 +110,7 @@ private:
     /// Returns std::nullopt if the service owes the client nothing now.
     std::optional<Owed> owed_to(sim::ProcessId client);
     bool has_lost_entries() const;
+    bool limits_can_end(const Stamp&);
     /// Returns SimTime::never() if the operation cannot count as an outage now.
     sim::SimTime outage_began(sim::ProcessId client, const Operation&,
                               const std::optional<Owed>& owed);
@@ -126,6 +127,7 @@ private:
     sim::ProcessId leader_;
     sim::SimTime leads_since_;
     NodeMap<sim::ProcessId, sim::SimTime> led_until_;  ///< SimTime::never() for `leader_`
+    bool limits_can_end_ = false;
     bool servers_sound_ = true;  ///< no clock or disk of a server has broken an assumption
     bool makes_way_ = false;  ///< the service reports its log, and promises Setup::leaders_make_way
 };

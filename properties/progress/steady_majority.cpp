@@ -165,11 +165,12 @@ void SteadyMajority::vacancy_ends(const Stamp& stamp, bool elected) {
     if (spread < setup.vote_time * 4) timeout = (timeout + setup.vote_time * 2) * 2;
     const Duration left = timeout * (elections_ + 1) * 3 / 2 + timeout * spare_timeouts - spent_;
     Majority& majority = context_.majority;
+    const auto of_majority = [&](const Hindrances::Hiccup& hiccup) {
+        return majority.has(hiccup.link.first) && majority.has(hiccup.link.second) &&
+               !hiccup.by_load;
+    };
     const Duration withheld =
-        majority.hindrances().withheld(since, stamp.at, [&](const Hindrances::Hiccup& hiccup) {
-            return majority.has(hiccup.link.first) && majority.has(hiccup.link.second) &&
-                   !hiccup.by_load;
-        });
+        majority.hindrances().withheld(since, stamp.at, of_majority, &Hindrances::Hiccup::at_worst);
     const Duration forgiven =
         std::min(luck_.forgiven(since, stamp.at) + withheld, stamp.at - since);
     const Duration took = stamp.at - since - forgiven;
@@ -271,9 +272,10 @@ void SteadyMajority::judge_follower(const Stamp& stamp, sim::ProcessId server) {
         return hiccup.joins(leader_, server) && !hiccup.by_load;
     };
     const Hindrances& hindrances = context_.majority.hindrances();
-    const sim::SimTime due = hindrances.after(from, allowed, of_follower);
-    Margins::note("AVAIL-4 follower",
-                  stamp.at - from - hindrances.withheld(from, stamp.at, of_follower), allowed);
+    const Duration withheld =
+        hindrances.withheld(from, stamp.at, of_follower, &Hindrances::Hiccup::at_worst);
+    const sim::SimTime due = later(from, allowed + withheld);
+    Margins::note("AVAIL-4 follower", stamp.at - from - withheld, allowed);
     if (stamp.at <= due) return;
     context_.ledger.checked(PropertyId::Avail4);
     const auto evidence = [&] {

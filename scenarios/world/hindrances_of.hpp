@@ -14,6 +14,7 @@ inline properties::Hindrances hindrances_of(const scenario::Resolved& settings) 
         setup.roster.push_back({sim::ProcessId(id), sim::ProcessKind::Server, {}});
     setup.drift_bound = settings.drift_bound;
     setup.renew_every = settings.renew_every;
+    setup.election_timeout_min = settings.election_min;
     setup.election_timeout_max = settings.election_max;
     setup.heartbeat = settings.heartbeat;
     return properties::Hindrances(setup);

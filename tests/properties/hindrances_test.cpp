@@ -15,7 +15,7 @@ constexpr sim::SimTime second(std::int64_t number) {
     return sim::SimTime() + seconds(number);
 }
 
-/// Servers make up for a message in 3 s, and clients in 7 s.
+/// A heartbeat takes 1 s, and an election 3 s. Clients renew every 4 s.
 Hindrances account() {
     Setup setup = cast();
     setup.drift_bound = {};
@@ -58,9 +58,32 @@ TEST_CASE("hindrances: a hiccup stops the clock of a limit, and overlaps count o
     CHECK_FALSE(hindrances.hiccuped_since(second(15)));
 
     const auto of_n3 = [](const Hindrances::Hiccup& hiccup) { return hiccup.joins(n3, n2); };
-    CHECK(hindrances.after(second(5), seconds(10), of_n3) == second(18));
+    CHECK(hindrances.after(second(5), seconds(10), of_n3) == second(16));
+    constexpr auto at_worst = &Hindrances::Hiccup::at_worst;
+    CHECK(hindrances.withheld(second(0), second(100), of_n3, at_worst) == seconds(3));
     hindrances.on({second(50), n1}, sim::LinkHiccup{alice, {}});
-    CHECK(hindrances.withheld(second(20), second(100)) == seconds(7));
+    CHECK(hindrances.withheld(second(20), second(100)) == cast().retry_every);
+    CHECK(hindrances.withheld(second(20), second(100), Hindrances::by_chance, at_worst) ==
+          seconds(7));
+}
+
+TEST_CASE("hindrances: frequent retransmissions hide no outage") {
+    Outage outage;
+    for (int at = 100; at < 130; ++at) {
+        outage.story.at(seconds(at)).by(n1, sim::LinkHiccup{n2, milliseconds(200)});
+        outage.story.by(bob, sim::LinkHiccup{n1, seconds(5)});
+    }
+    CHECK(outage.until(seconds(130)) == Verdict::Violated);
+}
+
+TEST_CASE("hindrances: an answer proves nothing while no limit could end") {
+    const bool withheld = GENERATE(false, true);
+    Story story;
+    all_up(story);
+    if (withheld) story.by(n1, sim::LinkHiccup{n2, seconds(100)});
+    story.at(seconds(60)).by(alice, acquires(5, 1, Duration()));
+    story.by(alice, returns(5, 1, events::AcquireOutcome::Held));
+    CHECK(story.end(Avail1).verdict == (withheld ? Verdict::NotExercised : Verdict::Held));
 }
 
 TEST_CASE("hindrances: a link that its sender floods excuses nothing") {
@@ -142,7 +165,8 @@ TEST_CASE("hindrances: the limit for a leader after healing waits for the networ
     CHECK((story.end(Live1).verdict == Verdict::Held) == held_up);
 }
 
-TEST_CASE("hindrances: a leader that outlasts the limit counts, although hiccups extend the limit") {
+TEST_CASE(
+    "hindrances: a leader that outlasts the limit counts, although hiccups extend the limit") {
     Story story;
     story.by(n1, leads(1)).healed().by(n1, sim::LinkHiccup{n2, seconds(10)});
     story.at(seconds(25)).by(n1, sim::ProcessStopped{}).at(seconds(60));

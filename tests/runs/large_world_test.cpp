@@ -72,8 +72,8 @@ TEST_CASE("weather: a dead connection is replaced within the promised time") {
 
 TEST_CASE("scale: the adversary's names collide, and the numbers after their hashes are taken") {
     const std::vector<std::string> sets{"service_settings.colliding_names=true", "cluster.locks=9"};
-    const auto settings =
-        services::adversary::at_scale(resolve(load_scenario("adversary-node", sets).value(), 1));
+    const auto settings = services::adversary::at_scale(
+        harness::resolve(load_scenario("adversary-node", sets).value(), 1));
     std::multiset<std::uint32_t> hashes;
     for (const std::string& name : settings.locks)
         hashes.insert(static_cast<std::uint32_t>(hash_bytes(std::as_bytes(std::span(name)))));

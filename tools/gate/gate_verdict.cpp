@@ -79,11 +79,13 @@ void add_sentences(const RunCounts& counts, std::vector<std::string>& all) {
         // The adversary has no store, so its runs are never those that tested fencing.
         const bool names_adversary =
             counts.of_adversary > 0 && best.exclusion == Exclusion::UnderFencing;
-        all.push_back(fmt::format(
-            "{} within {} broke no promise either, but did not test {}{}.",
-            further_runs(rest, counted), assumptions,
-            best.exclusion != Exclusion::NotTested && best.no_lost_grant ? "both of these" : "this",
-            names_adversary ? ": the adversary, for example, has no store" : ""));
+        all.push_back(
+            fmt::format("{} within {} broke no promise either, but did not test {}{}.",
+                        further_runs(rest, counted), assumptions,
+                        best.exclusion != Exclusion::NotTested && best.no_lost_grant
+                            ? "exclusion and lost grants together"
+                            : "this",
+                        names_adversary ? ": the adversary, for example, has no store" : ""));
     }
     if (counts.beyond_assumptions > 0)
         all.push_back(fmt::format(

@@ -393,6 +393,8 @@ void Storyteller::tell(const sim::FaultStarted& e) {
     say("FAULT", names_.fault_at(e.fault, process_), Tone::Warn, Weight::Important, "");
 }
 void Storyteller::tell(const sim::FaultEnded& e) {
+    // Its work is done in an instant, but the connection stays dead.
+    if (e.fault < plan_.size() && plan_[e.fault].kind == sim::FaultKind::DeadConnection) return;
     if (!lines_.empty() && lines_.back().at == at_ &&
         lines_.back().who == names_.process(process_) &&
         (lines_.back().text == runs_again || lines_.back().text.starts_with(starts_again)))

@@ -38,6 +38,7 @@ class Storyteller {
 public:
     Storyteller(const Outcome& outcome, const sim::FaultPlan& plan)
         : names_(outcome, plan),
+          plan_(plan),
           few_faults_(plan.size() <= 5),
           rows_(has_rows(outcome)),
           cut_off_(outcome) {}
@@ -133,6 +134,7 @@ private:
     static bool has_rows(const Outcome& outcome);
 
     Names names_;
+    const sim::FaultPlan& plan_;
     const bool few_faults_;  ///< if so, the end of each fault is important, too
     const bool rows_;        ///< the resources compare versions, so tokens mean nothing
     std::vector<StoryLine> lines_;
