@@ -95,8 +95,9 @@ TEST_CASE("adversary: a transfer stops half-way, and a majority must recover bef
     INFO(out);
     const std::size_t killed = out.find("is killed");
     CHECK(out.find("receives from n2: snapshot") < killed);
-    CHECK(killed < out.find("stops; all other faults end"));
-    CHECK(out.find("stops; all other faults end") < out.find("all faults end"));
+    const std::size_t minority_hangs = out.find("; all other faults end, and time passes");
+    CHECK(killed < minority_hangs);
+    CHECK(minority_hangs < out.find("all faults end"));
     CHECK(killed < out.find("installs a snapshot"));
     CHECK(out.find("installs a snapshot") != std::string::npos);
 }
