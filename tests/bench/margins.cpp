@@ -18,6 +18,7 @@
 #include <cstdint>
 #include <cstdio>
 #include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -32,8 +33,8 @@ using Closest = std::map<std::string_view, std::pair<std::int64_t, std::string>>
 /// Returns zero if the text is no number.
 std::uint64_t number_in(std::string_view text) {
     std::uint64_t number = 0;
-    const char* const end = text.data() + text.size();
-    return std::from_chars(text.data(), end, number).ptr == end ? number : 0;
+    const auto read = std::from_chars(text.data(), text.data() + text.size(), number);
+    return read.ptr == std::to_address(text.end()) ? number : 0;
 }
 
 /// Returns false if the run fails.

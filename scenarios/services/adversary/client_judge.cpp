@@ -51,6 +51,13 @@ sim::SimTime ClientJudge::free_since(const Process& process) const {
     return std::max(stage_.calm_since, process.held_up_until);
 }
 
+/// The answers that are on their way stay as slow as they were.
+void ClientJudge::set_answer_time(Duration time) {
+    if (time < answer_time)
+        for (Process& process : processes_) process.hold_up(stage_.now.time + answer_time);
+    answer_time = time;
+}
+
 bool ClientJudge::met_dead_connection(const Process& process) const {
     const Duration lately = process.lease + late_acquire + dead_connection * 2;
     return process.met_dead_connection > stage_.now.time - lately;
@@ -202,7 +209,7 @@ void ClientJudge::check() {
         check_belief(*claim);
         const Duration lease = claim->process->lease;
         if (claim->lost) {
-            claim->process->held_up_until = now;
+            claim->process->hold_up(now);
             continue;
         }
         LOCKSTEP_PROMISE(stage_, Act1, "loss-not-told", now < claim->stops,
@@ -341,7 +348,7 @@ void ClientJudge::check_watch(const Claim& watch) {
         std::ranges::find(states.rbegin(), states.rend(), watch.token, &CallModel::State::token);
     sim::SimTime due = seen == states.rbegin() ? sim::SimTime::never() : seen.base()->began.time;
     if (watch.wish.wait) due = std::min(due, end_of_wait(watch));
-    due = std::max({due, watch.asked.time, stage_.calm_since});
+    due = std::max({due, watch.asked.time, free_since(*watch.process)});
     LOCKSTEP_PROMISE(
         stage_, Wake2, "observer-not-told",
         stage_.now.time - std::max(stage_.soon(), seconds(1)) - delay_of_wait(*watch.process) <=

@@ -5,6 +5,7 @@
 #include "scenarios/services/adversary/http_judge.hpp"
 #include "scenarios/services/adversary/stage.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <deque>
 #include <optional>
@@ -21,7 +22,7 @@ struct Process {
     /// False once it has died, or has said that it could not reach the servers to give up its
     /// locks.
     bool answers_for_grants = true;
-    /// Until then, a lock that it has lost may keep it from changing its session.
+    /// Until then, a lost lock, a limit of the service or a slow answer may hold it up.
     sim::SimTime held_up_until{};
     /// The servers that it was given, and those that it has had the chance to learn of.
     Servers knows = 0;
@@ -29,6 +30,8 @@ struct Process {
     std::optional<sim::SimTime> met_dead_connection{};
     /// An acquire waits on at a server, which has not noticed that the connection is dead.
     bool has_left_call = false;
+
+    void hold_up(sim::SimTime until) { held_up_until = std::max(held_up_until, until); }
 };
 
 /// An application's request for a lock, and then its grant. All times are simulated times.
@@ -73,6 +76,7 @@ public:
     /// Call this whenever time has passed, after the clients have run their timers.
     void check();
 
+    void set_answer_time(Duration time);
     Duration answer_time{};  ///< how long each answer takes to reach its client
 
 private:

@@ -162,9 +162,12 @@ void Clients::forget_connections() {
 }
 
 void Clients::slow_down(Choices& choices) {
+    // docs/client.md: after 5 s, the client takes a connection for dead.
+    constexpr Duration slowest_answer = milliseconds(4500);
     constexpr std::array<std::int64_t, 4> percent_of_lease{7, 18, 0, 0};
-    Duration& time = client_judge().answer_time;
-    time = stage.settings.ttl * percent_of_lease.at(choices.below(percent_of_lease.size())) / 100;
+    const std::int64_t percent = percent_of_lease.at(choices.below(percent_of_lease.size()));
+    const Duration time = std::min(stage.settings.ttl * percent / 100, slowest_answer);
+    client_judge().set_answer_time(time);
     stage.tell({}, "FAULT: from now on, each answer takes {} ms to reach its client",
                time.ns / million);
 }
@@ -320,7 +323,7 @@ void Clients::on_response(std::size_t number, const node::Response& response) {
     if (connection.seat == nullptr) return;
     // A limit of the service delays a call.
     if (response.status == 429 || (response.status == 503 && stage.is_calm()))
-        connection.seat->application->process.held_up_until = stage.now.time + stage.soon();
+        connection.seat->application->process.hold_up(stage.now.time + stage.soon());
     connection.answer = holder::read_answer(connection.call, response.status, response.body).answer;
     if (const Duration time = client_judge().answer_time; time.ns > 0)
         connection.answer_due = stage.now.time + time;
@@ -366,7 +369,9 @@ void Clients::on_time() {
 
 /// Once the network works, TCP reports each connection whose call or answer was lost.
 void Clients::on_calm() {
-    stage.members &= ~unreachable_;
+    // An operator may have added a learner that does not exist.
+    const Servers existing = ((Servers{1} << stage.settings.servers.size()) - 1) << 1;
+    stage.members &= existing & ~unreachable_;
     for (const Seat& seat : seats_)
         for (const std::size_t place : std::vector(seat.open)) {
             const Connection& connection = connections_[place];

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::size_t most_flying = 80;  ///< beyond these, the oldest messages are lost
 constexpr std::size_t most_past = 256;
-/// Far more than it takes to send the longest log entry by entry.
+/// If no server catches up within so many steps, the messages will never end.
 constexpr std::uint32_t most_steps_at_once = 20'000;
 /// The last grants can wait for each other, and each can have a minimum time of some leases.
 constexpr std::int64_t leases_to_end = 12;
@@ -210,6 +210,18 @@ bool Cluster::take_step(bool in_order, Choices& choices) {
     return true;
 }
 
+std::uint64_t Cluster::entries_missing() const {
+    std::uint64_t missing = 0;
+    for (std::uint32_t group = 0; group < groups_; ++group) {
+        LogIndex longest;
+        for (const Host& host : hosts_)
+            if (host.up) longest = std::max(longest, replica(host, group).last_index());
+        for (const Host& host : hosts_)
+            if (host.up) missing += longest.value - replica(host, group).last_index().value;
+    }
+    return missing;
+}
+
 void Cluster::flow(std::uint32_t steps, Choices& choices) {
     const auto too_many = std::ssize(flying_) - std::ptrdiff_t{most_flying};
     for (std::ptrdiff_t i = 0; i < too_many; ++i) shelve(std::move(flying_[std::size_t(i)]));
@@ -222,8 +234,11 @@ void Cluster::flow(std::uint32_t steps, Choices& choices) {
     for (std::uint32_t taken = 0; taken < steps; ++taken)
         if (!take_step(in_order, choices)) return;
     if (steps < Move::all) return;
-    for (std::uint32_t taken = 0; taken < most_steps_at_once; ++taken)
-        if (!take_step(true, choices)) return;
+    // Hours of idle time make long logs. To copy one takes many steps, but it ends.
+    for (std::uint64_t before = UINT64_MAX, lag = 0; (lag = entries_missing()) < before;
+         before = lag)
+        for (std::uint32_t taken = 0; taken < most_steps_at_once; ++taken)
+            if (!take_step(true, choices)) return;
     LOCKSTEP_PROMISE(stage, Cost4, "never-quiet", false,
                      "the messages have not ended after {} steps in which no time has passed",
                      Move::all + most_steps_at_once);

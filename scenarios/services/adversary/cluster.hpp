@@ -143,6 +143,8 @@ private:
     void deliver(Packet packet);
     bool take_step(bool in_order, Choices& choices);
     void flow(std::uint32_t steps, Choices& choices);
+    /// How many entries the running servers lack, compared with the longest log.
+    std::uint64_t entries_missing() const;
     void pass(Duration span, Servers frozen = 0);
 
     // cluster_recovery.cpp
