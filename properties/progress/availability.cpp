@@ -73,6 +73,17 @@ void Availability::leader_leaves(const Stamp& stamp) {
     led_until_[std::exchange(leader_, {})] = stamp.at;
 }
 
+/// A call waits for the entries that were in the log before it. Each of them must come in time.
+void Availability::works_off_backlog(const Stamp& stamp, sim::SimTime appended) {
+    clients_.for_each_item([&](sim::ProcessId id, Client& client) {
+        for (Operation& operation : client.open) {
+            if (appended > std::max(operation.called, majority_.since())) continue;
+            judge(stamp, id, client, operation, false);
+            operation.queued_until = stamp.at;
+        }
+    });
+}
+
 /// The service turned the client away because of a limit. The client will try again later.
 void Availability::on(const Stamp& stamp, const events::LimitMet& e) {
     dropped(stamp, e.client, [&](const Operation& o) {
@@ -239,7 +250,7 @@ sim::SimTime Availability::outage_began(sim::ProcessId client, const Operation& 
     sim::SimTime steady = owed ? owed->steady : sim::SimTime::never();
     if (term_ && makes_way_ && servers_sound_)
         steady = std::min(steady, majority_.unbroken_since(client, led_until_));
-    return std::max(steady, operation.called);
+    return std::max({steady, operation.called, operation.queued_until});
 }
 
 /// On a network that withholds messages nearly all the time, no answer could ever be late.
@@ -270,7 +281,7 @@ void Availability::judge(const Stamp& stamp, sim::ProcessId id, Client& client,
                                 majority_.hindrances().hiccuped_since(
                                     operation.called - setup.live1_bound(), on_its_way);
         const sim::SimTime due = context_.due(
-            "AVAIL-1 answer", std::max(operation.called, owed->from),
+            "AVAIL-1 answer", std::max({operation.called, operation.queued_until, owed->from}),
             may_search ? setup.slack + setup.live1_bound() : setup.slack, stamp.at, on_its_way);
         if (stamp.at > due) return late(stamp, id, operation, majority_.since(), due);
     }

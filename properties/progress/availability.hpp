@@ -55,6 +55,11 @@ public:
     void on(const Stamp&, const events::BecameLeader&);
     void on(const Stamp&, const events::SteppedDown&);
     void on(const Stamp&, const events::LimitMet&);
+    void on(const Stamp& stamp, const events::CommitAdvanced& e) {
+        if (!e.as_leader || stamp.process != leader_) return;
+        const sim::SimTime appended = context_.leadership.appended_at(e.index);
+        if (stamp.at - appended > context_.setup.slack) works_off_backlog(stamp, appended);
+    }
 
     void on(const Stamp&, const events::OpenSent&);
     void on(const Stamp&, const events::SessionTold&);
@@ -80,7 +85,8 @@ private:
         std::uint64_t number = 0;  ///< nonce, seq or token
         LockId lock;
         sim::SimTime called;
-        bool late = false;  ///< a violation was reported
+        bool late = false;            ///< a violation was reported
+        sim::SimTime queued_until{};  ///< when an entry that was ahead of it was last committed
     };
     struct Client {
         std::vector<Operation> open;
@@ -111,6 +117,7 @@ private:
     std::optional<Owed> owed_to(sim::ProcessId client);
     bool has_lost_entries() const;
     bool limits_can_end(const Stamp&);
+    void works_off_backlog(const Stamp&, sim::SimTime appended);
     /// Returns SimTime::never() if the operation cannot count as an outage now.
     sim::SimTime outage_began(sim::ProcessId client, const Operation&,
                               const std::optional<Owed>& owed);

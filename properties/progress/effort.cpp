@@ -164,7 +164,10 @@ void Effort::on(const Stamp& stamp, const events::Applied& e) {
 
     if (stamp.process != context_.leadership.leader() || e.term != context_.leadership.term())
         return;
-    if (std::exchange(idle_, e.index != opening_)) ++idle_entries_;
+    // While commits take so long, clients repeat their requests, and the leader logs the repeats.
+    const bool was_held_up =
+        stamp.at - context_.leadership.appended_at(e.index) > context_.setup.election_timeout_max;
+    if (std::exchange(idle_, e.index != opening_ && !was_held_up)) ++idle_entries_;
     ++entries_;
 }
 

@@ -67,6 +67,23 @@ TEST_CASE("hindrances: a hiccup stops the clock of a limit, and overlaps count o
           seconds(7));
 }
 
+TEST_CASE("hindrances: a call waits for a backlog, but only while it shrinks") {
+    const auto verdict = [](std::int64_t every) {
+        Outage outage;
+        for (std::uint64_t index = 1; index <= 60; ++index)
+            outage.story.by(n1, events::Appended{LogIndex(index), Term(1), index});
+        std::uint64_t index = 0;
+        for (std::int64_t at = 100 + every; at <= 160; at += every) {
+            ++index;
+            outage.story.at(seconds(at))
+                .by(n1, events::CommitAdvanced{LogIndex(index), Term(1), index, true});
+        }
+        return outage.until(seconds(160));
+    };
+    CHECK(verdict(5) != Verdict::Violated);
+    CHECK(verdict(60) == Verdict::Violated);
+}
+
 TEST_CASE("hindrances: frequent retransmissions hide no outage") {
     Outage outage;
     for (int at = 100; at < 130; ++at) {

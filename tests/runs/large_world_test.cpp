@@ -99,4 +99,10 @@ TEST_CASE("scale: a client whose clock is slow may end a long watch late") {
         passing_run("adversary-client", seed, {"lease.ttl=100s"});
 }
 
+TEST_CASE("scale: a long log or a long queue of calls is worked off without an alarm") {
+    passing_run("adversary-node", 700'114'048);      // 60 releases beside a slow disk
+    passing_run("adversary-node", 700'121'452);      // a follower lacks 22,000 entries
+    passing_run("lockstepd-promises", 700'103'012);  // nothing commits for 9 s
+}
+
 }  // namespace lockstep::harness::large_world

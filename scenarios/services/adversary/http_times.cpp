@@ -49,6 +49,14 @@ void HttpJudge::check_told(std::size_t number) {
     const Duration age = stage_.now.time - from;
     const bool waits = call.verb == Verb::Acquire || call.verb == Verb::Watch;
     if (call.changes_members() || age <= stage_.soon()) return;
+    // A call waits for those that came to its server before it. Each of them must end in time.
+    const auto was_just_ahead = [&](const HttpCall& other) {
+        return other.fate.server == call.fate.server && other.verb == call.verb &&
+               other.fate.answered && stage_.now.time - other.fate.answered->time <= stage_.soon();
+    };
+    if (!waits && std::any_of(calls_.begin(), calls_.begin() + static_cast<std::ptrdiff_t>(number),
+                              was_just_ahead))
+        return;
     LOCKSTEP_PROMISE(stage_, Live2, "healthy-cluster-answers",
                      waits && age <= call.wait + stage_.soon(),
                      "call {} has had no answer for {} ms, although the cluster is healthy",
