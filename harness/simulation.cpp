@@ -357,8 +357,11 @@ properties::Setup Simulation::setup() const {
     setup.client_delay = settings_.client_link.delay.max;
     setup.vote_time = settings_.server_link.delay.max * 2 + settings_.disk.sync_max;
     setup.entry_bytes_time = (settings_.server_link.per_kib + settings_.disk.per_kib) / 8;
+    // AVAIL-4 in docs/properties.md: an append that was overtaken may wait for the next heartbeat.
+    const Duration overtaken =
+        settings_.server_link.mode == sim::LinkMode::Datagram ? setup.heartbeat : Duration();
     setup.entry_time =
-        (settings_.server_link.delay.max + settings_.disk.sync_max) * 2 /
+        ((settings_.server_link.delay.max + settings_.disk.sync_max) * 2 + overtaken) /
             static_cast<std::int64_t>(std::max<std::uint64_t>(1, settings_.append_entries)) +
         setup.entry_bytes_time;
     const auto duplicates = [](const sim::LinkModel& link) {
