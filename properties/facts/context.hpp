@@ -100,8 +100,8 @@ struct Context {
         return fmt::format("{} (session {})", name(known->client), session.value);
     }
 
-    /// Returns when a time limit ends that began at `from`, as far as that is known `now`. Hiccups
-    /// stop its clock. `limit` names it for Margins.
+    /// Returns `from + span`, plus the time that hiccups have cost up to `now`. A later hiccup can
+    /// move the result further. `limit` is the name under which Margins lists this time limit.
     sim::SimTime due(std::string_view limit, sim::SimTime from, Duration span, sim::SimTime now,
                      const Hindrances::Concerns& which = Hindrances::by_chance) {
         const Hindrances& hindrances = majority.hindrances();

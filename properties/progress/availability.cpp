@@ -73,7 +73,8 @@ void Availability::leader_leaves(const Stamp& stamp) {
     led_until_[std::exchange(leader_, {})] = stamp.at;
 }
 
-/// A call waits for the entries that were in the log before it. Each of them must come in time.
+/// The leader has just committed an old entry. Calls that were queued behind that entry are judged
+/// up to now, and then their time limits start again.
 void Availability::works_off_backlog(const Stamp& stamp, sim::SimTime appended) {
     clients_.for_each_item([&](sim::ProcessId id, Client& client) {
         for (Operation& operation : client.open) {

@@ -1,16 +1,15 @@
 // Rare events made common, and large numbers. The planted bugs in tests/mutants show that these
 // worlds can fail.
 #include "core/base/hash.hpp"
-#include "harness/built_in.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/judge.hpp"
 #include "harness/run.hpp"
 #include "harness/services.hpp"
 #include "properties/facts/margins.hpp"
-#include "scenarios/services/adversary/adversary_service.hpp"
 #include "scenarios/services/adversary/scale.hpp"
 #include "scenarios/services/adversary/scheduler.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/own_services.hpp"
 
 #include <cstdint>
 #include <set>
@@ -21,13 +20,12 @@
 namespace lockstep::harness::large_world {
 namespace {
 
-/// As cli_main does. The regressions need this service, too.
-bool add_adversary() noexcept {
-    add_built_in(services::adversary::service_name, services::make_adversary,
-                 services::adversary_face());
+/// So all tests in this program can run the adversary and lockstepd.
+bool add_services() noexcept {
+    test::add_own_services();
     return true;
 }
-[[maybe_unused]] const bool adversary_added = add_adversary();
+[[maybe_unused]] const bool services_added = add_services();
 
 Outcome passing_run(const std::string& name, std::uint64_t seed,
                     const std::vector<std::string>& sets = {}) {

@@ -60,7 +60,7 @@ std::string blame_settings(const scenario::Resolved& settings, PropertyId id) {
     const ServiceEntry* service = find_service(settings.service);
     const bool is_model =
         service != nullptr && !service->built_in_as.empty() && !is_own_service(settings.service);
-    // A user's worker must be safe with that lock, but cannot change what the lock does.
+    // The user can mend a failure of their own worker, even if the lock is one of our models.
     const bool is_workers = !settings.workload.worker.empty() &&
                             (traits.topic == Topic::Resource || traits.topic == Topic::LateAct ||
                              traits.topic == Topic::Objection);

@@ -149,8 +149,8 @@ void Nodes::collect(Host& host) {
     http().check_times(host.id, node, host.clock);
 }
 
-/// The lease that an answer promises must be on the leader's timer at once. If the judge waited for
-/// an early expiry, nearly every such fault would be hidden by the next renewal.
+/// Checks that the leader's timer runs at least as long as the lease that the answer promises. A
+/// timer that is too short seldom fires, because the next renewal sets it again.
 void Nodes::check_timer(const HttpCall& call, const HttpAnswer& answer) {
     if (call.verb != Verb::Acquire && call.verb != Verb::Renew) return;
     const Grant* grant =

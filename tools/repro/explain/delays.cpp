@@ -93,7 +93,8 @@ private:
         return arrival;
     }
 
-    /// A link counts as troubled until its late messages have arrived. Its faults end sooner.
+    /// Returns when the faults on the link ended. The link's trouble can last longer, because it
+    /// includes the time until the delayed messages have arrived.
     sim::SimTime end_of_faults(const SpanTale& trouble, sim::SimTime before) const {
         using enum sim::FaultEffect;
         std::optional<Place> last;
