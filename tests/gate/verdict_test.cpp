@@ -3,7 +3,6 @@
 #include "harness/explore/stop_signals.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/harness/fixtures.hpp"
-#include "tests/support/own_services.hpp"
 #include "tools/gate/failure_files.hpp"
 #include "tools/gate/gate_verdict.hpp"
 
@@ -156,7 +155,6 @@ TEST_CASE("verdict: the first command of a failure works in another copy of the 
 }
 
 TEST_CASE("verdict: a regression that a signal has kept from running has not failed") {
-    test::add_own_services();
     const auto files =
         harness::load_regressions(std::string(places::source_dir) + "/scenarios/regressions");
     REQUIRE(files);

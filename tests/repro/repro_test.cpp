@@ -4,7 +4,6 @@
 #include "harness/judge.hpp"
 #include "scenarios/scenario_toml.hpp"
 #include "tests/support/catch.hpp"
-#include "tests/support/own_services.hpp"
 #include "tests/support/places.hpp"
 #include "tools/repro/shrink/shrink.hpp"
 #include "tools/repro/shrink/simpler.hpp"
@@ -93,7 +92,6 @@ TEST_CASE("repro: every chain of simpler scenarios ends, and all in it are scena
 }
 
 TEST_CASE("repro: the kept ones hold, or are violated as they foretell") {
-    test::add_own_services();
     const auto folder = std::filesystem::path(places::source_dir) / "scenarios/regressions";
     int files = 0;
     for (const auto& file : std::filesystem::directory_iterator(folder)) {

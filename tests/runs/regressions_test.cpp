@@ -12,13 +12,17 @@ namespace lockstep::test {
 
 TEST_CASE(
     "regressions: each holds, or fails as it is expected to, and exercises what it is about") {
-    const std::string folder = std::string(places::source_dir) + "/scenarios/regressions";
+    // The first gate of script/run replays scenarios/regressions, and has only the service `raft`.
+    const bool is_for_gate = GENERATE(true, false);
+    const std::string folder = std::string(places::source_dir) +
+                               (is_for_gate ? "/scenarios/regressions" : "/tests/runs/regressions");
     const auto files = harness::load_regressions(folder);
     REQUIRE(files);
     REQUIRE(!files.value().empty());
     for (const auto& [path, repro] : files.value()) {
         INFO(path);
         CHECK(!repro.scenario.story.empty());
+        CHECK((!is_for_gate || repro.scenario.service == "raft"));
         const auto replayed = harness::replay(repro);
         const bool is_expected = harness::is_intended(repro);
         CHECK(replayed.result ==

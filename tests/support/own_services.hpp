@@ -6,7 +6,7 @@
 
 namespace lockstep::test {
 
-/// Adds the services that only the program `lockstep` has. The kept regressions need them.
+/// Adds the services that only the program `lockstep` has.
 inline void add_own_services() {
     harness::add_built_in("lockstepd", services::make_lockstepd, services::lockstepd_face());
     harness::add_built_in(services::adversary::service_name, services::make_adversary,
