@@ -130,6 +130,13 @@ TEST_CASE("verify: the printed line repeats the failure") {
     expect(cases::payment(true).verify().check(NoViolation()), Invalid, {"LOCKSTEP_RUN"});
 }
 
+TEST_CASE("verify: a rare call in an endless loop does not lengthen the story of an early bug") {
+    const std::string report = cases::ids(false).verify().check(NoViolation()).text();
+    CHECK(report.starts_with("FAIL verify with 2 faults"));
+    CHECK(report.find("writes ceiling = 8000") != std::string::npos);
+    CHECK(report.find("12000") == std::string::npos);
+}
+
 TEST_CASE("verify: a matcher fails only for its own rule") {
     const auto unfenced = [](Worker& me) { me.store().overwrite("owner", 1), me.call("a", "a"); };
     const Runs runs = holding(unfenced).verify(one_fault);

@@ -23,13 +23,13 @@ bool is_in_loop(const Move& move) {
 }
 
 /// True of a loop that only the end of the run will stop.
-bool is_endless(const Move& move, const IdealWorld& world) {
+bool is_endless(const Move& move, const IdealWorld& world, bool is_hasty) {
     if (!is_in_loop(move)) return false;
     if (!move.life->is_in_turn()) return true;
     const Pace& pace = world.ground.pace;
     return (pace.finishers & (1U << move.worker)) == 0 &&
-           world.end.calls_during(move.life->strand(0)) >
-               pace.calls_to_last_loop.at(world.plan.first_of_kind[move.worker]);
+           (is_hasty || world.end.calls_during(move.life->strand(0)) >
+                            pace.calls_to_last_loop.at(world.plan.first_of_kind[move.worker]));
 }
 
 /// True if another strand of the same worker has a call that comes first.
@@ -54,6 +54,16 @@ const Move* first_of(const std::vector<Move>& moves) {
 }
 
 }  // namespace
+
+bool has_late_calls(const Ground& ground) {
+    const Workers endless = ground.cast & ~ground.pace.finishers;
+    for (std::size_t worker = 0; worker < ground.plan.turns.size(); ++worker)
+        if ((endless & (1U << worker)) != 0 &&
+            ground.pace.calls_to_last_loop.at(ground.plan.first_of_kind[worker]) >
+                most_steps_of_loops)
+            return true;
+    return false;
+}
 
 bool SeenStates::add(std::uint64_t digest, std::uint32_t faults_left) {
     LOCKSTEP_ASSERT(faults_left <= room_for_faults, "faults_left={}", faults_left);
@@ -112,12 +122,13 @@ std::uint64_t AllOrders::choose(std::uint64_t count, std::uint64_t trace) {
     return limits_.faults_first ? count - 1 - choice.taken % count : choice.taken % count;
 }
 
-/// The turns, whether names are read, the rounds, a dash (a plus if tasks are not mixed), a letter
-/// for each choice, and a Z if the run is cut. Before a letter stand the digits of what exceeds the
-/// alphabet.
+/// An H if the search is hasty, the turns, whether names are read, the rounds, a dash (a plus if
+/// tasks are not mixed), a letter for each choice, and a Z if the run is cut. Before a letter stand
+/// the digits of what exceeds the alphabet.
 std::string AllOrders::name() const {
-    std::string text = std::to_string(limits_.turns) + (habits_.read_names ? "N" : "S") +
-                       std::to_string(limits_.rounds) + (limits_.mixes_tasks ? "-" : "+");
+    std::string text = (limits_.is_hasty ? "H" : "") + std::to_string(limits_.turns) +
+                       (habits_.read_names ? "N" : "S") + std::to_string(limits_.rounds) +
+                       (limits_.mixes_tasks ? "-" : "+");
     for (const Choice& choice : std::span(path_).first(depth_)) {
         const std::uint64_t taken =
             limits_.faults_first ? choice.count - 1 - choice.taken : choice.taken;
@@ -135,6 +146,8 @@ bool AllOrders::repeat(std::string_view name) {
         name.remove_prefix(digits + 1);
         return true;
     };
+    limits_.is_hasty = name.starts_with('H');
+    if (limits_.is_hasty) name.remove_prefix(1);
     habits_.read_names = name.find('N') != std::string_view::npos;
     limits_.mixes_tasks = name.find('+') == std::string_view::npos;
     if (!read(limits_.turns, "NS") || !read(limits_.rounds, "-+")) return false;
@@ -231,7 +244,7 @@ bool AllOrders::steer(IdealWorld& world) {
         if (first != nullptr && is_in_loop(*first)) {
             has_sampled_loop = ground_.habits.loop = true;
             const auto can_be_left = [&](const Move& move) {
-                return move.can_wait() || is_endless(move, world);
+                return move.can_wait() || is_endless(move, world, limits_.is_hasty);
             };
             if (std::ranges::all_of(moves, can_be_left)) return true;
             if (++forced > most_forced) {

@@ -20,6 +20,9 @@ private:
     std::size_t size_ = 0;
 };
 
+/// True if an endless loop makes a call of a new kind so late that each run to there is expensive.
+bool has_late_calls(const Ground& ground);
+
 /// Which states count as alike. Only tests change this.
 enum class Pruning : std::uint8_t { Sound, None, PlantedBug };
 
@@ -36,6 +39,8 @@ public:
         bool faults_first = false;  ///< finds failures later, but shorter ones
         Pruning pruning = Pruning::Sound;
         bool mixes_tasks = true;  ///< false: of each worker, only the earliest call can come next
+        /// Leaves an endless loop at once, even if a later round would make a call of a new kind.
+        bool is_hasty = false;
     };
     AllOrders(Ground& ground, Limits limits);
 

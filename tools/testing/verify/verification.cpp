@@ -40,6 +40,7 @@ constexpr std::uint64_t steps_of_a_random_run = 600;
 /// For single faults in the later rounds of loops. All other calls get them at any price.
 constexpr std::uint64_t steps_for_loops = 1'000'000;
 constexpr std::uint64_t steps_for_a_shorter_story = 100'000;
+constexpr std::uint64_t steps_for_first_rounds = 200'000;
 
 /// One search, which ends at the first objection to one of its rules.
 class Attempt {
@@ -54,6 +55,8 @@ private:
     bool is_decided() const { return broken_ || !invalid_.empty(); }
     void search();
     void search_cast(std::unique_ptr<IdealWorld>& failed_calmly);
+    void try_first_rounds();
+    void run_in_order(AllOrders& orders);
     void try_single_faults();
     void run_sweep(FaultSweep& sweep);
     bool try_all_orders(int faults, std::uint64_t usual_runs);
@@ -128,6 +131,7 @@ void Attempt::search() {
 }
 
 void Attempt::search_cast(std::unique_ptr<IdealWorld>& failed_calmly) {
+    if (!failed_calmly && has_late_calls(ground_)) try_first_rounds();
     covered_.finished_faults = -1;
     covered_.has_narrowed = false;
     ordered_runs_before_cast_ = ordered_runs_;
@@ -145,6 +149,32 @@ void Attempt::search_cast(std::unique_ptr<IdealWorld>& failed_calmly) {
     }
     if (!is_decided() && faults_ > 0) try_single_faults();
     if (!is_decided()) try_random_runs();
+}
+
+/// Most bugs need only the first rounds of a loop. Short runs find them sooner, and tell them
+/// better. They count for no coverage.
+void Attempt::try_first_rounds() {
+    const auto struck = ground_.struck;
+    const std::uint64_t last_step = runner_.steps() + steps_for_first_rounds;
+    AllOrders::Limits limits = limits_;
+    limits.is_hasty = true;
+    for (limits.faults = 0; limits.faults <= limits_.faults; ++limits.faults) {
+        AllOrders orders(ground_, limits);
+        for (bool more = true; more && runner_.steps() < last_step; more = orders.advance()) {
+            run_in_order(orders);
+            if (is_decided()) return;
+        }
+    }
+    ground_.struck = struck;
+}
+
+void Attempt::run_in_order(AllOrders& orders) {
+    ++ordered_runs_;
+    auto world = runner_.run(orders);
+    if (orders.has_strayed)
+        invalid_ = "a run " + why_no_repeat();
+    else if (world->has_failed())
+        judge_shortest(std::move(world), orders);
 }
 
 /// If even single faults take too long, the bounds that the user has not set give way.
@@ -176,12 +206,7 @@ bool Attempt::try_all_orders(int faults, std::uint64_t usual_runs) {
     for (bool more = true; more; more = orders.advance()) {
         covered_.runs_of_last_search = ordered_runs_ - runs_before;
         if (ordered_runs_ >= last_run || runner_.steps() >= last_step) return false;
-        ++ordered_runs_;
-        auto world = runner_.run(orders);
-        if (orders.has_strayed)
-            invalid_ = "a run " + why_no_repeat();
-        else if (world->has_failed())
-            judge_shortest(std::move(world), orders);
+        run_in_order(orders);
         if (is_decided()) return false;
     }
     covered_.finished_faults = faults;
