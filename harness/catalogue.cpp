@@ -64,10 +64,11 @@ Result<scenario::Scenario> from_catalogue(const std::string& name, const Surroun
     std::string next = scenario::did_you_mean(name, names);
     if (std::filesystem::exists(file_of_that_name, unreadable))
         next = fmt::format("; to use the file of this name, type {}", file_of_that_name);
-    return Error{fmt::format("no scenario is called '{}'; expected a name that `{} list` prints, "
-                             "or the path of a file that ends in .toml{}",
-                             name, program_name(), next),
-                 {}};
+    return Error{
+        fmt::format("no scenario is called '{}'; expected a name that `{} list scenarios` prints, "
+                    "or the path of a file that ends in .toml{}",
+                    name, program_name(), next),
+        {}};
 }
 
 Result<scenario::Scenario> load(const std::string& name_or_path, const Surroundings& around) {

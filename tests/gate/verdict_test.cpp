@@ -154,6 +154,15 @@ TEST_CASE("verdict: the first command of a failure works in another copy of the 
         says(laptop.lockstep_says("gate " + runner.path() + "/s.toml" + options), "needs a copy"));
 }
 
+TEST_CASE("verdict: a failure says if its command names a program that only this machine has") {
+    const Folder folder;
+    const std::string gate = " gate calm --set run.slack=1ms --corpus 1 --seeds 0 --no-shrink";
+    const std::string program = places::program;
+    CHECK(says(in_folder(folder, "PATH=/usr/bin:/bin " + program + gate),
+               "on another machine, replace " + program));
+    CHECK_FALSE(says(folder.lockstep_says(gate), "on another machine"));
+}
+
 TEST_CASE("verdict: a regression that a signal has kept from running has not failed") {
     const auto files =
         harness::load_regressions(std::string(places::source_dir) + "/scenarios/regressions");

@@ -196,7 +196,7 @@ void write_failure(const scenario::Scenario& scenario, const std::string& name,
     if (!options.shrink) {
         told.facts.reduction.clear();
         told.facts.story_of =
-            fmt::format("of the repro's run (seed {}), not of the original", told.repro.seed);
+            fmt::format("of the repro, which is not shrunk (seed {})", told.repro.seed);
     }
     if (!failure.again.empty()) told.facts.again = failure.again;
     const auto kept =

@@ -46,9 +46,9 @@ std::uint64_t fewest_runs(const Batch& batch) {
 void add_missing_runs(const GateReport& report, std::vector<std::string>& all) {
     if (const auto runs = fewest_runs(report.corpus); runs < report.corpus_seeds)
         all.push_back(
-            fmt::format("the corpus has not finished: a scenario ran only {} of its {} seeds; "
+            fmt::format("the corpus has not finished: a scenario ran only {} of its {} seed{}; "
                         "increase --budget or --jobs",
-                        runs, report.corpus_seeds));
+                        runs, report.corpus_seeds, report.corpus_seeds == 1 ? "" : "s"));
     else if (const auto fresh = fewest_runs(report.fresh); fresh < report.min_seeds)
         all.push_back(
             fmt::format("a scenario ran only {} fresh seeds; expected at least {} (--min-seeds); "

@@ -215,10 +215,12 @@ std::string gate_result_text(const GateReport& report, const Printing& how) {
     if (how.verbose) out += stage_lines(report, width);
     const bool has_failed = exit_code(report) == ExitCode::Violated;
     if (how.verbose || !has_failed) out += minimums_line(report, width);
-    if (!how.verbose && !has_failed && !unchecked_demands(report).empty())
+    if (const std::size_t rare = unchecked_demands(report).size();
+        rare > 0 && !how.verbose && !has_failed)
         out += summary_line("note",
-                            "too few runs to tell whether the scenarios still reach all their rare "
-                            "faults and states (--verbose lists them)",
+                            fmt::format("the gate demands rarer faults and states only with more "
+                                        "--seeds (--verbose lists all {})",
+                                        grouped(rare)),
                             width);
     for (const std::string& line : failure_sentences(report))
         out += summary_line("failure", line, width);

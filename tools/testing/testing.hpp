@@ -150,7 +150,7 @@ public:
 
     /// explore() then uses the scenario `chaos`.
     Test() : Test("chaos") {}
-    /// `scenario` is a name that `lockstep list` prints, or the path of a scenario file.
+    /// `scenario` is a name from `lockstep list scenarios`, or the path of a scenario file.
     explicit Test(std::string_view scenario);
 
     /// Adds workers, each in a process of its own. Without any, the scenario's workload runs.

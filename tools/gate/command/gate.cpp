@@ -6,6 +6,7 @@
 #include "harness/own_worker.hpp"
 #include "harness/services.hpp"
 #include "harness/verdict/result_lines.hpp"
+#include "support/text/program_word.hpp"
 #include "support/text/text.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/cli/progress.hpp"
@@ -90,6 +91,14 @@ std::string make_portable(harness::Repeat& repeat) {
     if (!checkout || *checkout == here) return "";
     return fmt::format("type `reproduce` in the folder {} of the checkout",
                        here.lexically_relative(*checkout).string());
+}
+
+/// Adds to `needs` if commands name this program by a path that only this machine may have.
+std::string with_place_of_program(const std::string& needs) {
+    const std::string word = harness::program_word(harness::program_name());
+    if (!word.starts_with('/') && !word.starts_with("'/")) return needs;
+    return fmt::format("{}{}on another machine, replace {} by your copy of the same version", needs,
+                       needs.empty() ? "" : "; ", word);
 }
 
 /// Parses "2%", "0.5%" or "0". Returns millionths.
@@ -206,7 +215,7 @@ Result<Inputs> read_inputs(const GateArguments& arguments) {
     in.plan.base = base.text;
     in.base_from = base.from;
     for (harness::Repeat& repeat : in.plan.repeats)
-        in.reproduce_needs.push_back(make_portable(repeat));
+        in.reproduce_needs.push_back(with_place_of_program(make_portable(repeat)));
     auto rates = rates_of(arguments);
     if (!rates) return rates.error();
     in.rates = std::move(rates).value();

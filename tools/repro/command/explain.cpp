@@ -192,8 +192,9 @@ ExitCode explain_term(const std::string& word) {
     }
     for (const Term& known : terms) names.push_back(known.name);
     return bad_input(
-        {fmt::format("no property is called '{}'{} `{} list properties` lists all", word,
-                     scenario::did_you_mean(word, names), harness::program_name()),
+        {fmt::format("no property is called '{}', nor a fault or term{} `{} list properties` lists "
+                     "the properties",
+                     word, scenario::did_you_mean(word, names), harness::program_name()),
          {}});
 }
 
