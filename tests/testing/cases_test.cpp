@@ -14,7 +14,9 @@ TEST_CASE("cases: verify fails each wrong worker, and tells why") {
 TEST_CASE("cases: a short verify passes each repair") {
     for (const cases::Case& one : cases::all()) {
         INFO(one.name);
-        const Bounds few{.turns = 2, .faults = 1, .rounds = 1, .random_runs = 300};
+        // A random run of `ids` has thousands of rounds.
+        const std::uint64_t random_runs = one.test == cases::ids ? 3 : 300;
+        const Bounds few{.turns = 2, .faults = 1, .rounds = 1, .random_runs = random_runs};
         expect(one.test(true).verify(few).check(one.promise), Held, {});
     }
 }

@@ -30,14 +30,14 @@ struct Job {
     bool has_heartbeat = false;
 };
 
-enum class Look : std::uint8_t { None, Key, Service };
+enum class Look : std::uint8_t { None, Key, Service, Stopping, OwnLock };
 
 struct Design {
     Work work = Work::Deposit;
     bool is_right = true;
     Job job{};
     std::string prefix{};    ///< of the names of its lock, keys and effects
-    Look look = Look::None;  ///< a request that changes nothing
+    Look look = Look::None;  ///< a call that changes nothing for others
     int neighbours = 0;      ///< quick workers with their own lock and key
     bool neighbours_first = false;
 };
@@ -85,6 +85,9 @@ inline void take_turn(Worker& me, const Design& design) {
     if (design.look == Look::Key) me.store().read(prefix + "settings", token);
     if (design.look == Look::Service)
         me.remote<Settings>("get", [](const Settings& settings) { return settings.version; });
+    if (design.look == Look::Stopping) static_cast<void>(me.stopping());
+    const auto own =
+        design.look == Look::OwnLock ? me.locks().acquire("own " + me.new_id()) : std::nullopt;
     const auto key_if_right = [&](const std::string& key) { return design.is_right ? key : ""; };
     switch (design.work) {
         case Work::Deposit:

@@ -53,7 +53,8 @@ TEST_CASE("verify-laws: unrelated things change no verdict") {
             const Kind plain = verdict_on(design);
             RC_ASSERT(plain == (design.is_right ? Kind::Held : Kind::Violated));
             design.prefix = one_of<std::string>("", "v1/", "2", "worker-a ", "1001-");
-            design.look = one_of(Look::None, Look::Key, Look::Service);
+            design.look =
+                one_of(Look::None, Look::Key, Look::Service, Look::Stopping, Look::OwnLock);
             design.neighbours = one_of(0, 1, 2);
             design.neighbours_first = one_of(false, true);
             RC_ASSERT(verdict_on(design) == plain);

@@ -9,13 +9,14 @@
 #include <tuple>
 #include <type_traits>
 
-/// Tells whether a function has changed one of the user's services, which need no operator==.
+/// Compares the user's services and values, which need no operator==.
 namespace lockstep::own {
 
-/// Compare only fingerprints of the same object, because they may include addresses.
+/// Fingerprints of two objects can be compared only if both are exact.
 struct Fingerprint {
     std::uint64_t hash = 0;
     bool is_whole = true;  ///< false: some part of the object could change unseen
+    bool is_exact = true;  ///< false: it may include padding or addresses
 
     template <class T>
     void add(const T& value);
@@ -85,7 +86,7 @@ concept HasElements =
 
 template <class T>
 void Fingerprint::add(const T& value) {
-    if constexpr (std::is_trivially_copyable_v<T>) {
+    if constexpr (std::is_scalar_v<T> || std::has_unique_object_representations_v<T>) {
         add_bytes(value);
     } else if constexpr (HasElements<T>) {
         std::size_t count = 0;
@@ -98,7 +99,8 @@ void Fingerprint::add(const T& value) {
         std::apply([this](const auto&... parts) { this->add_all(parts...); }, value);
     } else if (!add_members(value)) {
         add_bytes(value);
-        is_whole = false;
+        is_whole = is_whole && std::is_trivially_copyable_v<T>;
+        is_exact = false;
     }
 }
 

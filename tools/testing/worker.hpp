@@ -146,7 +146,9 @@ public:
 
     /// Returns std::nullopt if the read is refused or times out. A new key has the value T{}.
     template <class T = std::int64_t>
-    std::optional<T> read(std::string_view key, Token token = no_token) {
+    std::optional<T> read(std::string_view key, Token token = no_token,
+                          int line = __builtin_LINE()) {
+        comes_from(line, {});
         const std::any* value = get(key, token);
         if (value == nullptr) return std::nullopt;
         return own::value_as<T>(*value, key);
@@ -154,23 +156,35 @@ public:
     /// Writes a value that depends on this worker's last read of the key. If another worker has
     /// written since that read, its update is lost.
     template <class T>
-    Answer write(std::string_view key, T value, Token token = no_token) {
-        return put(key, own::Stored<T>(std::move(value)), token, own::Writing::Update);
+    Answer write(std::string_view key, T value, Token token = no_token,
+                 int line = __builtin_LINE()) {
+        return send(key, own::Stored<T>(std::move(value)), token, own::Writing::Update, line);
     }
     /// Writes a value that is meant to replace whatever is there, such as the leader's name.
     template <class T>
-    Answer overwrite(std::string_view key, T value, Token token = no_token) {
-        return put(key, own::Stored<T>(std::move(value)), token, own::Writing::Overwrite);
+    Answer overwrite(std::string_view key, T value, Token token = no_token,
+                     int line = __builtin_LINE()) {
+        return send(key, own::Stored<T>(std::move(value)), token, own::Writing::Overwrite, line);
     }
     /// Like write(), but does not wait for the answer.
     template <class T>
-    void write_async(std::string_view key, T value, Token token = no_token) {
-        put(key, own::Stored<T>(std::move(value)), token, own::Writing::Async);
+    void write_async(std::string_view key, T value, Token token = no_token,
+                     int line = __builtin_LINE()) {
+        send(key, own::Stored<T>(std::move(value)), token, own::Writing::Async, line);
     }
     /// Waits for this turn's asynchronous writes since the last flush. True if all are confirmed.
     virtual Answer flush() = 0;
 
 private:
+    template <class T>
+    Answer send(std::string_view key, T value, Token token, own::Writing how, int line) {
+        own::Fingerprint print;
+        print.add(value);
+        comes_from(line, print);
+        return put(key, std::move(value), token, how);
+    }
+    /// The line of the user's code that makes the next request, and the value that it writes.
+    virtual void comes_from(int /*line*/, const own::Fingerprint& /*value*/) {}
     virtual const std::any* get(std::string_view key, Token token) = 0;
     virtual Answer put(std::string_view key, std::any value, Token token, own::Writing how) = 0;
 };

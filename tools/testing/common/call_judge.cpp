@@ -25,6 +25,13 @@ std::string why_twice(const Request& first, const Request& second) {
         how, keyless ? "without an" : "with another");
 }
 
+void rely(std::map<std::uint64_t, Evidence::Reliance>& sites, const Request& call,
+          const std::string& example, std::uint64_t key) {
+    Evidence::Reliance& reliance = sites[call.site];
+    if (reliance.keys.empty()) reliance.example = example;
+    Evidence::keep(reliance.keys, key);
+}
+
 }  // namespace
 
 CallJudge::Act& CallJudge::act_under(const NamedLock& lock) {
@@ -56,7 +63,7 @@ void CallJudge::judge_repeat(const Request& call, bool took_effect) {
     const Request& same_key = *idempotency_keys_.emplace(call.idempotency_key, &call).first->second;
     if (!took_effect) {
         if (same_key.worker != call.worker)
-            evidence_.sites_with_common_keys.insert({same_key.site, call.site});
+            Evidence::keep(evidence_.common_keys, hash_of(call.idempotency_key));
         if (same_key.name == call.name || !journal_.would_hear(Rule::Update)) return;
         return journal_.object(
             {Rule::Update,
@@ -85,12 +92,12 @@ void CallJudge::judge_outsider(const Request& call) {
     if (call.not_granted == nullptr || !journal_.would_hear(Rule::Exclusion)) return;
     // It does the holder's work if the same line of code has made a call under the lock.
     const auto guarded = guarded_.find({call.not_granted->number, call.site});
+    if (guarded == guarded_.end() && call.idempotency_key.empty() && call.claim == nullptr)
+        evidence_.leave_unjudged(Evidence::Unjudged::CallsWithoutLock, call.name);
     if (guarded == guarded_.end() || guarded->second->worker == call.worker) return;
-    if (call.claim != nullptr) return rely_on(*call.claim);
-    if (!call.idempotency_key.empty()) {
-        evidence_.doubtful_keys.try_emplace(call.site, call.name);
-        return;
-    }
+    if (call.claim != nullptr) return rely_on_claim(call, 0);
+    if (!call.idempotency_key.empty())
+        return rely(evidence_.doubtful_keys, call, call.name, hash_of(call.idempotency_key));
     const std::string& lock = call.not_granted->name;
     journal_.object(
         {Rule::Exclusion,
@@ -98,13 +105,22 @@ void CallJudge::judge_outsider(const Request& call) {
          fmt::format("{} made the call \"{}\" without {}, under which {} had made such a call",
                      who(call), call.name, lock, who(*guarded->second)),
          fmt::format(
-             "{} went on although it had not got {}. End the turn if acquire() returns nothing.",
+             "{} went on although it had not got {}. End the turn if acquire() returns nothing. If "
+             "this call needs no lock, make it from a line of code that no holder runs.",
              who(call), lock),
          {guarded->second->at_worker, call.refusal, call.at_worker, call.at_store}});
 }
 
-void CallJudge::rely_on(const Request& claim) {
+/// Only the requests after the number `since` count as claims.
+void CallJudge::rely_on_claim(const Request& call, std::size_t since) {
     constexpr std::size_t most_named = 3;
+    const Request& claim = *call.claim;
+    std::vector<const Request*> claims;
+    for (const Request* one = &claim; one != nullptr && one->number > since; one = one->claim)
+        claims.push_back(one);
+    if (std::ranges::count(claims, nullptr, &Request::key) == 0)
+        for (const Request* write : claims)
+            rely(evidence_.claimed_by_writes, call, write->name, write->key->hash);
     if (claim.change == Request::Change::Unknown)
         evidence_.doubtful_claims.try_emplace(*claim.function_type, claim.name);
     if (evidence_.claims.size() >= most_named) return;
@@ -190,13 +206,12 @@ void CallJudge::judge_caller(const Request& call, const Hold& hold) {
     const Request* before = std::exchange(stale.last, &call);
     memory_.of_all += hash_words(hold.lock->hash, hold.order, stale.calls, stale.rounds);
     const bool is_second_leader = stale.rounds >= rounds_of_a_second_leader;
-    if (has_key) {
-        if (is_second_leader) evidence_.doubtful_keys.try_emplace(call.site, call.name);
-        return;
-    }
+    if (has_key)
+        return rely(is_second_leader ? evidence_.doubtful_keys : evidence_.late_keys, call,
+                    call.name, hash_of(call.idempotency_key));
     // A claim protects one piece of work, but does not stop a second leader.
-    const bool is_protected = call.claim != nullptr;
-    if (is_protected && !is_second_leader) return rely_on(*call.claim);
+    const bool is_protected = call.claim != nullptr && call.claim->number > hold.requests_before;
+    if (is_protected && !is_second_leader) return rely_on_claim(call, hold.requests_before);
     if (call.holds.empty() && stale.calls < 2) return;
     const std::string& lock = hold.lock->name;
     const std::string what =

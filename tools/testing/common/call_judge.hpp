@@ -48,7 +48,7 @@ private:
     void judge_caller(const Request& call, const Hold& hold);
     void judge_two_leaders(const Request& call, const Hold& hold);
     const Request* last_beside(const Hold& old) const;
-    void rely_on(const Request& claim);
+    void rely_on_claim(const Request& call, std::size_t since);
     Act& act_under(const NamedLock& lock);
 
     Journal& journal_;

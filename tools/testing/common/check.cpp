@@ -39,15 +39,55 @@ std::string doubt_about_late_calls(const Plan& plan, const Evidence& evidence) {
                 "service as a const reference. Otherwise let it count its claims in a member of "
                 "the service",
                 name);
-    for (const auto& [site, effect] : evidence.doubtful_keys)
-        if (!plan.has_common_keys && !evidence.sites_with_common_keys.contains(site))
+    for (const auto& [site, claims] : evidence.claimed_by_writes)
+        if (plan.turns.size() > 1 && !claims.rests_on(evidence.shared_keys))
+            return fmt::format(
+                "a late call() is harmless only if the write of {} has claimed its work, but no "
+                "other worker ever used that key. Claim the work with a key that the next holder "
+                "reads, or give the call an idempotency key that each holder would choose",
+                harness::printable(claims.example));
+    for (const auto& [site, calls] : evidence.doubtful_keys)
+        if (!plan.has_common_keys && !calls.rests_on(evidence.common_keys))
             return fmt::format(
                 "a worker without the lock made the call \"{}\". That is harmless only if the "
                 "holder would choose the same idempotency key, and no two workers ever did. End "
                 "the work if acquire() returns nothing or held() is false. Or declare such keys "
                 "with .common_keys()",
-                harness::printable(effect));
+                harness::printable(calls.example));
     return "";
+}
+
+/// Names what the judges of these rules had to let pass.
+std::vector<std::string> unjudged_things(const Plan& plan, const Evidence& evidence, Rules rules) {
+    using enum Evidence::Unjudged;
+    std::vector<std::string> things;
+    const auto add = [&](Rule rule, const std::string& thing) {
+        if ((rules & only(rule)) != 0) things.push_back(harness::printable(thing));
+    };
+    for (const auto& [what, name] : evidence.unjudged) switch (what) {
+            case WritesWithoutLock:
+                add(Rule::Exclusion, fmt::format("writes of {} outside of any lock", name));
+                break;
+            case WritesUnderTwoLocks:
+                add(Rule::Exclusion, fmt::format("writes of {} under different locks", name));
+                break;
+            case CallsWithoutLock:
+                add(Rule::Exclusion,
+                    fmt::format("calls after a failed acquire, such as \"{}\"", name));
+                break;
+            case EqualValues:
+                add(Rule::Update,
+                    fmt::format("whether a repeated write of {} has the same value", name));
+                break;
+        }
+    const auto own = std::ranges::find_if(evidence.late_keys, [&](const auto& site) {
+        return !plan.has_common_keys && !site.second.rests_on(evidence.common_keys);
+    });
+    if (own != evidence.late_keys.end())
+        add(Rule::Exclusion,
+            fmt::format("late calls with keys that no other worker sent, such as \"{}\"",
+                        own->second.example));
+    return things;
 }
 
 }  // namespace
@@ -118,9 +158,8 @@ CheckResult held(const Plan& plan, const Evidence& evidence, std::vector<std::st
     std::string limits;
     if (evidence.has(Evidence::EndlessTurn))
         limits += " Some turns never ended, so only their beginning was tested.";
-    if (!evidence.unguarded_keys.empty() && std::ranges::count(names, mutual_exclusion) > 0)
-        limits += fmt::format(" Not judged: writes of {} outside of any lock.",
-                              joined(evidence.unguarded_keys));
+    if (const auto things = unjudged_things(plan, evidence, rules_behind(names)); !things.empty())
+        limits += " Not judged: " + joined(things, "; ") + ".";
     const bool judges_exclusion = (rules_behind(names) & only(Rule::Exclusion)) != 0;
     if (judges_exclusion && !evidence.claims.empty())
         limits += fmt::format(

@@ -222,7 +222,9 @@ Duration EndJudge::time_of_a_turn() const {
 }
 
 bool EndJudge::is_overdue(const Strand& strand) const {
-    const std::uint64_t usual = std::max(run_.pace.most_calls, seen_.most_calls);
+    const std::uint64_t usual =
+        std::max({run_.pace.most_calls, seen_.most_calls,
+                  run_.pace.calls_to_last_loop.at(run_.plan.first_of_kind[worker_of(strand)])});
     const std::uint64_t calls =
         std::max(most_last_calls, 4 * usual) * (has_progress_ ? credit_for_progress : 1);
     return strand.idle_calls >= calls && (run_.now() - last_end_ >= time_of_a_turn() ||

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -30,8 +31,34 @@ struct Evidence {
     std::uint32_t facts = 0;
     std::set<std::size_t> promises;             ///< positions in Plan::promises
     std::set<std::string, std::less<>> checks;  ///< the names of Worker::check
-    /// Keys that are written under a lock, and also by a worker that has not asked for it.
-    std::set<std::string> unguarded_keys;
+    /// What a judge had to let pass, because only the user knows whether it does harm.
+    enum class Unjudged : std::uint8_t {
+        WritesWithoutLock,    ///< of a key that others write under a lock
+        WritesUnderTwoLocks,  ///< of one key
+        CallsWithoutLock,     ///< after a failed acquire, from a line that no holder runs
+        EqualValues,          ///< whether a late write has the value of its repetition
+    };
+    /// Each with the name of one key or effect.
+    std::map<Unjudged, std::string> unjudged;
+    void leave_unjudged(Unjudged what, const std::string& name) {
+        unjudged.try_emplace(what, name);
+    }
+
+    /// Hashes of names. If there are too many, the rest is missing, which can only add doubts.
+    using Hashes = std::set<std::uint64_t>;
+    static void keep(Hashes& hashes, std::uint64_t hash) {
+        constexpr std::size_t most = 100'000;
+        if (hashes.size() < most) hashes.insert(hash);
+    }
+    /// Calls that are harmless only if two workers have ever used one of these keys.
+    struct Reliance {
+        std::string example;
+        Hashes keys{};
+        bool rests_on(const Hashes& used) const {
+            return std::ranges::any_of(keys,
+                                       [&used](std::uint64_t key) { return used.contains(key); });
+        }
+    };
     /// The user's services, each with the name of one call, and those that a promise has read.
     std::map<std::type_index, std::string> called_services;
     std::set<std::type_index> judged_services;
@@ -41,23 +68,35 @@ struct Evidence {
     /// seen to change something.
     std::map<std::type_index, std::string> doubtful_claims;
     std::set<std::type_index> changing_functions;
-    /// Calls that are harmless only if each holder would choose their key, by Request::site. And
-    /// the sites from which two workers have sent one key.
-    std::map<std::uint64_t, std::string> doubtful_keys;
-    std::set<std::uint64_t> sites_with_common_keys;
+    /// The late calls that only writes have claimed, by Request::site. And the keys of the store
+    /// that two workers have used.
+    std::map<std::uint64_t, Reliance> claimed_by_writes;
+    Hashes shared_keys;
+    /// The calls of a worker without the lock, by site. And the idempotency keys that two workers
+    /// have sent.
+    std::map<std::uint64_t, Reliance> doubtful_keys;
+    Hashes common_keys;
+    /// Likewise, the late calls of what may be one piece of work.
+    std::map<std::uint64_t, Reliance> late_keys;
 
     void add(const Evidence& more) {
         facts |= more.facts;
         promises.insert(more.promises.begin(), more.promises.end());
         checks.insert(more.checks.begin(), more.checks.end());
-        unguarded_keys.insert(more.unguarded_keys.begin(), more.unguarded_keys.end());
+        unjudged.insert(more.unjudged.begin(), more.unjudged.end());
         called_services.insert(more.called_services.begin(), more.called_services.end());
         claims.insert(more.claims.begin(), more.claims.end());
         doubtful_claims.insert(more.doubtful_claims.begin(), more.doubtful_claims.end());
         changing_functions.insert(more.changing_functions.begin(), more.changing_functions.end());
-        doubtful_keys.insert(more.doubtful_keys.begin(), more.doubtful_keys.end());
-        sites_with_common_keys.insert(more.sites_with_common_keys.begin(),
-                                      more.sites_with_common_keys.end());
+        for (const auto member :
+             {&Evidence::claimed_by_writes, &Evidence::doubtful_keys, &Evidence::late_keys})
+            for (const auto& [site, one] : more.*member) {
+                Hashes& keys =
+                    (this->*member).try_emplace(site, Reliance{one.example}).first->second.keys;
+                for (const std::uint64_t key : one.keys) keep(keys, key);
+            }
+        for (const std::uint64_t key : more.shared_keys) keep(shared_keys, key);
+        for (const std::uint64_t key : more.common_keys) keep(common_keys, key);
         judged_services.insert(more.judged_services.begin(), more.judged_services.end());
     }
 };

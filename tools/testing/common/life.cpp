@@ -109,7 +109,7 @@ Task Life::start_task(const std::function<void()>& body) {
     count_poll();
     on_look(Look::FromNowOn);  // tasks can share variables
     Strand& task = add_strand(true);
-    task.is_independent = holds_.empty();
+    for (const Hold* hold : holds_) task.spawned_under.push_back(hold->lock);
     if (const Strand* parent = current()) task.known = parent->known;
     launch(task, [this, &task, body] {
         run_as(task, body);
@@ -199,11 +199,7 @@ std::string Life::new_id() {
 
 bool Life::stopping() const {
     count_poll();
-    if (Strand* strand = current()) {
-        ++strand->turn.rounds;
-        // A claim covers the calls of one round.
-        if (std::exchange(strand->turn.has_used_claim, false)) strand->turn.claim = nullptr;
-    }
+    if (Strand* strand = current()) ++strand->turn.rounds;
     return is_over_ || is_told_to_stop();
 }
 

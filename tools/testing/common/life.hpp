@@ -57,7 +57,8 @@ protected:
     virtual void give_back(Strand& strand, Hold& hold) = 0;
     virtual std::optional<Leader> follow(Strand& strand, const NamedLock& lock, Token seen,
                                          Duration limit, const std::stop_token& cancel) = 0;
-    virtual void before_request(Strand& strand, Request::Kind kind, std::string_view name) = 0;
+    virtual void before_request(Strand& strand, Request::Kind kind, std::string_view name,
+                                std::uint64_t site) = 0;
     virtual void post(Strand& strand, Request& request) = 0;
     /// Sends the request, unless it was posted. Returns false if no answer comes in time.
     virtual bool exchange(Strand& strand, Request& request) = 0;
@@ -134,12 +135,15 @@ private:
 
     Answer call(std::string_view effect, std::string_view idempotency_key) override;
     void calls_from(const char* file, int line) override;
+    void comes_from(int line, const Fingerprint& value) override;
     Answer call_service(std::string_view name, const RemoteCall& call, std::any& result) override;
     const std::any* get(std::string_view key, Token token) override;
     Answer put(std::string_view key, std::any value, Token token, Writing how) override;
     Answer flush() override;
-    Request& begin(Strand& strand, Request::Kind kind, std::string_view name, Token token);
+    Request& begin(Strand& strand, Request::Kind kind, std::string_view name, Token token,
+                   std::uint64_t site);
     void find_holds(Strand& strand, Request& request);
+    bool find_grant_of_token(Request& request) const;
     Answer finish(Strand& strand, Request& request);
     void await_async_writes(Strand& strand, std::optional<std::string_view> key = {});
     static void learn_from(Strand& strand, const Strand& task);
@@ -149,7 +153,8 @@ private:
     bool is_over_ = false;
     bool has_exited_ = false;          ///< its tasks stand still
     mutable std::uint64_t polls_ = 0;  ///< since time could last pass
-    std::uint64_t site_ = 0;           ///< of the call() that is about to be made
+    std::uint64_t site_ = 0;           ///< of the request that is about to be made
+    Fingerprint value_{};              ///< that it writes
     std::vector<Hold*> holds_;
     std::vector<Hold*> former_holds_;
     std::vector<std::unique_ptr<Strand>> strands_;  ///< the first one takes the turns

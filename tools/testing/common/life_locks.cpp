@@ -106,7 +106,11 @@ void Life::send_releases(Strand& strand) {
         former_holds_.push_back(&hold);
         hold.given_up = !hold.lost && may_act(hold);
         hold.lost = true;
-        if (hold.given_up) strand.turn.given_up = &hold;
+        if (hold.given_up) {
+            std::erase_if(strand.turn.given_up,
+                          [&hold](const Hold* one) { return one->lock == hold.lock; });
+            strand.turn.given_up.push_back(&hold);
+        }
         strand.waits_for = nullptr;
         for (Request* write : strand.async_writes) {
             if (!hold.given_up || std::ranges::count(write->holds, &hold) == 0) continue;
@@ -196,14 +200,13 @@ bool Life::await_own_grant(Strand& strand, const NamedLock& lock, Duration& limi
 }
 
 Lock Life::grant(Strand& strand, const NamedLock& lock, Token order, std::string_view value) {
-    auto hold = std::make_shared<Hold>(
-        Hold{&lock, order, std::string(value), this, &strand, worker_, run_.now()});
+    auto hold = std::make_shared<Hold>(Hold{&lock, order, std::string(value), this, &strand,
+                                            worker_, run_.now(), run_.requests.size()});
     run_.holds.push_back(hold);
     holds_.push_back(hold.get());
     run_.evidence.add(Evidence::Granted);
     strand.waits_for = nullptr;
     strand.turn.had_lock = true;
-    strand.turn.claim = nullptr;
     if (strand.turn.not_granted == &lock) strand.turn.not_granted = nullptr;
     on_grant(*hold);
     return {run_.setting.tokenless_service.empty() ? order : no_token,

@@ -39,6 +39,21 @@ Strand::Known& known_of(Strand& strand, const Key& key) {
     return found != strand.known.rend() ? *found : strand.known.emplace_back(Strand::Known{&key});
 }
 
+bool has_lock_of(const Hold& hold, const std::vector<const Hold*>& holds) {
+    return std::ranges::count(holds, hold.lock, &Hold::lock) > 0;
+}
+
+/// A claim covers one round of a loop. So it ends when a line calls again, in a later round.
+const Request* claim_for(Strand::Turn& turn, std::uint64_t site) {
+    const auto before =
+        std::ranges::find(turn.claimed, site, [](const auto& one) { return one.first; });
+    if (before == turn.claimed.end())
+        turn.claimed.emplace_back(site, turn.rounds);
+    else if (before->second != turn.rounds)
+        turn.claim = nullptr;
+    return turn.claim;
+}
+
 bool points_into(const RemoteCall& call, const sim::Fiber& fiber) {
     if (!call.show) return false;
     std::vector<std::max_align_t> room(call.size / sizeof(std::max_align_t) + 1);
@@ -57,14 +72,16 @@ bool points_into(const RemoteCall& call, const sim::Fiber& fiber) {
 
 }  // namespace
 
-Request& Life::begin(Strand& strand, Kind kind, std::string_view name, Token token) {
-    before_request(strand, kind, name);
+Request& Life::begin(Strand& strand, Kind kind, std::string_view name, Token token,
+                     std::uint64_t site) {
+    before_request(strand, kind, name, site);
     Request& request = run_.new_request();
     request.kind = kind;
     request.worker = worker_;
     request.sender = strand.number;
     request.name = name;
     request.token = token;
+    request.site = site;
     request.of_task = strand.is_task;
     request.round = strand.turn.rounds + strand.turn.sleeps;
     if (kind == Kind::Read || kind == Kind::Write) request.key = &run_.store.key_named(name);
@@ -75,30 +92,46 @@ Request& Life::begin(Strand& strand, Kind kind, std::string_view name, Token tok
     return request;
 }
 
+/// A token chooses among the grants, but the other locks of its worker still count.
 void Life::find_holds(Strand& strand, Request& request) {
-    if (request.token != no_token) {
-        for (const Hold* hold : holds_)
-            if (hold->order == request.token) request.holds.push_back(hold);
-        if (!request.holds.empty()) return;
-        const auto former =
-            std::find_if(former_holds_.rbegin(), former_holds_.rend(),
-                         [&](const Hold* one) { return one->order == request.token; });
-        if (former != former_holds_.rend()) {
-            request.holds = {*former};
-            request.released_early = (*former)->given_up;
-            request.has_old_token = std::ranges::count(holds_, (*former)->lock, &Hold::lock) > 0;
-            return;
-        }
-    }
+    const std::vector<const NamedLock*>& parents = strand.spawned_under;
+    const bool inherits_all = !parents.empty() && !strand.turn.had_lock;
+    const bool has_token = find_grant_of_token(request);
     for (const Hold* hold : holds_)
-        if (hold->taker == &strand) request.holds.push_back(hold);
-    const bool inherits = strand.is_task && !strand.is_independent && !strand.turn.had_lock;
-    if (inherits) request.holds.assign(holds_.begin(), holds_.end());
-    request.not_granted = strand.turn.not_granted;
-    request.refusal = strand.turn.refusal;
-    if (!request.holds.empty()) return;
-    request.former_hold =
-        inherits && !former_holds_.empty() ? former_holds_.back() : strand.turn.given_up;
+        if (hold->taker == &strand || inherits_all || std::ranges::count(parents, hold->lock) > 0) {
+            if (!has_token)
+                request.holds.push_back(hold);
+            else if (!has_lock_of(*hold, request.holds))
+                request.other_holds.push_back(hold);
+        }
+    if (!has_token) {
+        request.not_granted = strand.turn.not_granted;
+        request.refusal = strand.turn.refusal;
+    }
+    const std::vector<const Hold*>& given_up = strand.turn.given_up;
+    if (request.holds.empty() && inherits_all && !former_holds_.empty())
+        request.former_hold = former_holds_.back();
+    else if (request.holds.empty() && !given_up.empty())
+        request.former_hold = given_up.back();
+    if (request.kind != Kind::Write) return;
+    for (const Hold* hold : given_up)
+        if (hold != request.former_hold && !has_lock_of(*hold, request.holds) &&
+            !has_lock_of(*hold, request.other_holds))
+            request.other_holds.push_back(hold);
+}
+
+bool Life::find_grant_of_token(Request& request) const {
+    if (request.token == no_token) return false;
+    for (const Hold* hold : holds_)
+        if (hold->order == request.token) request.holds.push_back(hold);
+    if (!request.holds.empty()) return true;
+    const auto former = std::find_if(former_holds_.rbegin(), former_holds_.rend(),
+                                     [&](const Hold* one) { return one->order == request.token; });
+    if (former == former_holds_.rend()) return false;
+    request.holds = {*former};
+    request.released_early = (*former)->given_up;
+    request.has_old_token = std::ranges::count(holds_, (*former)->lock, &Hold::lock) > 0;
+    return true;
 }
 
 Answer Life::finish(Strand& strand, Request& request) {
@@ -125,7 +158,9 @@ Answer Life::finish(Strand& strand, Request& request) {
         request.kind == Kind::Remote
             ? request.change == Some || (request.change == Unknown && strand.turn.claim == nullptr)
             : request.kind == Kind::Write && request.token != no_token;
-    if (claims) strand.turn.claim = &request, strand.turn.has_used_claim = false;
+    if (!claims) return {};
+    request.claim = std::exchange(strand.turn.claim, &request);
+    strand.turn.claimed.clear();
     return {};
 }
 
@@ -154,9 +189,10 @@ Answer Life::flush() {
 
 const std::any* Life::get(std::string_view key, Token token) {
     const std::any* value = nullptr;
+    const std::uint64_t site = std::exchange(site_, 0);
     blocking([&](Strand& strand) {
         await_async_writes(strand, key);
-        Request& read = begin(strand, Kind::Read, key, token);
+        Request& read = begin(strand, Kind::Read, key, token, site);
         read.at_worker = note_sending(run_, read);
         const bool has_failed = !finish(strand, read);
         known_of(strand, *read.key).unread = has_failed;
@@ -195,9 +231,12 @@ const Request* Life::basis_for(Strand& strand, const Key& key) const {
 
 Answer Life::put(std::string_view key, std::any value, Token token, Writing how) {
     Answer answer{.refused = true};
+    const std::uint64_t site = std::exchange(site_, 0);
+    const Fingerprint print = value_;
     blocking([&](Strand& strand) {
         if (how != Writing::Async) await_async_writes(strand, key);
-        Request& write = begin(strand, Kind::Write, key, token);
+        Request& write = begin(strand, Kind::Write, key, token, site);
+        write.print = print;
         write.value = std::move(value);
         write.overwrites = how == Writing::Overwrite;
         write.after_failed_read = known_of(strand, *write.key).unread;
@@ -218,15 +257,18 @@ void Life::calls_from(const char* file, int line) {
     site_ = hash_words(hash_of(file), line);
 }
 
+void Life::comes_from(int line, const Fingerprint& value) {
+    site_ = static_cast<std::uint64_t>(line);
+    value_ = value;
+}
+
 Answer Life::call(std::string_view effect, std::string_view idempotency_key) {
     Answer answer{.refused = true};
     const std::uint64_t site = std::exchange(site_, 0);
     blocking([&](Strand& strand) {
-        Request& request = begin(strand, Kind::Call, effect, no_token);
+        Request& request = begin(strand, Kind::Call, effect, no_token, site);
         request.idempotency_key = idempotency_key;
-        request.site = site;
-        request.claim = strand.turn.claim;
-        strand.turn.has_used_claim = request.claim != nullptr;
+        request.claim = claim_for(strand.turn, site);
         request.at_worker = note_sending(run_, request);
         answer = finish(strand, request);
         after_write(strand);
@@ -244,7 +286,7 @@ Answer Life::call_service(std::string_view name, const RemoteCall& call, std::an
                             "late request runs when these are gone. Capture by value: [=] or "
                             "[job], but neither [&] nor [this]",
                             name));
-        Request& request = begin(strand, Kind::Remote, name, no_token);
+        Request& request = begin(strand, Kind::Remote, name, no_token, 0);
         request.service = call.service;
         request.function = call.run;
         request.function_type = call.function;

@@ -44,6 +44,7 @@ struct Hold {
     const Strand* taker = nullptr;
     Actor worker = 0;
     Duration granted_at{};
+    std::size_t requests_before = 0;  ///< of all workers, at the grant
     Duration lost_at{};
     bool released = false;  ///< by the user's code
     bool lost = false;      ///< or released
@@ -94,6 +95,9 @@ struct Request {
 
     // Only for the judges.
     std::vector<const Hold*> holds;  ///< the grant of its token, or else all that the worker has
+    /// Those that the worker has besides, or has released in this turn.
+    std::vector<const Hold*> other_holds;
+    Fingerprint print{};             ///< of what is to be written
     const Request* basis = nullptr;  ///< of a write: where its worker last learned the value
     bool overwrites = false;
     bool after_failed_read = false;
@@ -103,8 +107,8 @@ struct Request {
     Note refusal{};                          ///< of that lock
     bool released_early = false;     ///< its worker released the lock without awaiting the answer
     bool has_old_token = false;      ///< its worker holds a later grant of that token's lock
-    const Request* claim = nullptr;  ///< of a call: the last confirmed change that protects it
-    std::uint64_t site = 0;          ///< of a call: a hash of its line in the user's code
+    const Request* claim = nullptr;  ///< the last confirmed change that may protect it
+    std::uint64_t site = 0;          ///< stands for its line in the user's code; zero: unknown
     bool after_loss = false;         ///< its worker could have known that it had lost a lock
     std::uint32_t round = 0;         ///< how often its strand has slept, or asked stopping()
     Note at_worker{};

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <utility>
 #include <vector>
 
 namespace lockstep::own {
@@ -18,8 +19,9 @@ struct Strand {
     const sim::Fiber* runs_on = nullptr;
     bool is_task = false;
     bool is_busy = false;  ///< in a turn, or in its task
-    /// A task that was spawned without a lock does not work under later ones.
-    bool is_independent = false;
+    /// Of a task: the locks of its process at its spawn. Without any, it does not work under later
+    /// ones.
+    std::vector<const NamedLock*> spawned_under;
 
     // What it knows.
     struct Known {
@@ -46,8 +48,9 @@ struct Strand {
         bool watches_lock = false;  ///< it has asked held(), or for a stop token
         /// Its last confirmed write with a token, or remote call that may have changed something.
         const Request* claim = nullptr;
-        bool has_used_claim = false;
-        const Hold* given_up = nullptr;
+        /// The site of each call since that claim, with the round in which it came.
+        std::vector<std::pair<std::uint64_t, std::uint32_t>> claimed{};
+        std::vector<const Hold*> given_up{};  ///< at most one of each lock; the latest comes last
         const NamedLock* not_granted = nullptr;
         Note refusal{};
     } turn;

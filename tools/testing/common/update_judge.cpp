@@ -23,14 +23,15 @@ std::string why_old(const Request& request) {
         who(request), request.token, request.holds.front()->lock->name);
 }
 
-/// True if `write` destroys the update of `other`, which the store has accepted since its basis.
-bool replaces(const Request& write, const Request& other) {
-    if (other.sender != write.sender) return true;
-    // A second attempt at the same update is no further update.
-    const bool is_retry = write.basis != nullptr && other.basis != nullptr &&
-                          write.basis->version == other.basis->version &&
-                          text_of(write.value) == text_of(other.value);
-    return other.number > write.number && !is_retry;
+/// True if the key belongs to another lock than that of `hold`. Then a late grant of `hold`'s lock
+/// does no harm to it.
+bool is_beside(const Hold& hold, const Request& write, const Request& newer) {
+    const bool is_other = std::ranges::count(write.other_holds, &hold) > 0;
+    // Grants of two locks can have the same token.
+    const bool may_be_other = is_other || (write.token != no_token && write.holds.size() > 1);
+    if (may_be_other && newer.kind == Request::Kind::Read && newer.token == no_token) return true;
+    return (is_other || std::ranges::count(newer.other_holds, hold.lock, &Hold::lock) > 0) &&
+           common_lock(write, newer) != nullptr;
 }
 
 }  // namespace
@@ -43,7 +44,10 @@ UpdateJudge::Use& UpdateJudge::History::under(const NamedLock* lock) {
 void UpdateJudge::on_decided(const Request& request, bool took_effect) {
     if (keys_.size() <= request.key->number) keys_.resize(request.key->number + 1);
     History& history = keys_[request.key->number];
+    const std::uint32_t users = history.users;
     add_worker(history.users, request, 0);
+    if (std::has_single_bit(users) && history.users != users)
+        Evidence::keep(evidence_.shared_keys, request.key->hash);
     if (request.accepted != true) return judge_refusal(request, history);
     if (took_effect || request.token != no_token) add_worker(history.owners, request, 1);
     judge_holder(request, history);
@@ -52,6 +56,19 @@ void UpdateJudge::on_decided(const Request& request, bool took_effect) {
     judge_basis(request, history);
     history.writes.push_back(&request);
     if (request.basis != nullptr) history.last_update = &request;
+}
+
+/// True if `write` destroys the update of `other`, which the store has accepted since its basis.
+bool UpdateJudge::replaces(const Request& write, const Request& other) {
+    if (other.sender != write.sender) return true;
+    if (other.number < write.number) return false;
+    // A second attempt at the same update is no further update.
+    if (write.basis == nullptr || other.basis == nullptr ||
+        write.basis->version != other.basis->version)
+        return true;
+    if (write.print.is_exact && other.print.is_exact) return write.print.hash != other.print.hash;
+    evidence_.leave_unjudged(Evidence::Unjudged::EqualValues, write.name);
+    return false;
 }
 
 void UpdateJudge::add_worker(std::uint32_t& workers, const Request& request, std::uint64_t role) {
@@ -82,10 +99,9 @@ void UpdateJudge::judge_refusal(const Request& write, History& history) {
 
 void UpdateJudge::judge_holder(const Request& request, History& history) {
     const bool writes = request.kind == Request::Kind::Write;
-    for (const Hold* hold : request.holds) {
+    const auto use_under = [&](const Hold* hold) {
         Use& latest = history.under(hold->lock);
-        if (writes) latest.write = &request;
-        if (hold->order < latest.grant) continue;
+        if (hold->order < latest.grant) return;
         const auto share = [&] {
             return latest.grant == no_token
                        ? 0
@@ -95,12 +111,19 @@ void UpdateJudge::judge_holder(const Request& request, History& history) {
         latest.grant = hold->order;
         latest.request = &request;
         memory_.of_all += share();
+    };
+    for (const Hold* hold : request.holds) {
+        use_under(hold);
+        if (writes) history.under(hold->lock).write = &request;
     }
+    for (const Hold* hold : request.other_holds)
+        if (!hold->given_up) use_under(hold);
     // A worker's own status needs no lock, as long as all others read it without a token.
     if (!writes || std::popcount(request.token == no_token ? history.owners : history.users) < 2)
         return;
     if (request.former_hold != nullptr) judge_under(*request.former_hold, request, history);
     for (const Hold* hold : request.holds) judge_under(*hold, request, history);
+    for (const Hold* hold : request.other_holds) judge_under(*hold, request, history);
 }
 
 void UpdateJudge::judge_under(const Hold& hold, const Request& write, History& history) {
@@ -108,13 +131,14 @@ void UpdateJudge::judge_under(const Hold& hold, const Request& write, History& h
     const Use& latest = history.under(hold.lock);
     if (hold.order >= latest.grant || !journal_.would_hear(Rule::Exclusion)) return;
     const Request& newer = *latest.request;
+    if (is_beside(hold, write, newer)) return;
     journal_.object(
         {Rule::Exclusion,
          "stale-write",
          fmt::format("the store accepted {}'s write of {} after a later holder of {}, {}, had used "
                      "that key",
                      who(write), write.name, hold.lock->name, who(newer)),
-         why_not_refused(write, newer),
+         why_stale(hold, write, newer),
          {hold.loss, write.at_worker, write.unanswered, newer.at_worker, write.at_store}});
 }
 
@@ -122,9 +146,14 @@ void UpdateJudge::judge_outsider(const Request& write, History& history) {
     const auto is_by_another = [&](const Use& use) {
         return use.write != nullptr && use.write->worker != write.worker;
     };
+    using enum Evidence::Unjudged;
     if (write.holds.empty() && write.former_hold == nullptr &&
-        evidence_.unguarded_keys.size() < 3 && std::ranges::any_of(history.latest, is_by_another))
-        evidence_.unguarded_keys.insert(write.name);
+        std::ranges::any_of(history.latest, is_by_another))
+        evidence_.leave_unjudged(WritesWithoutLock, write.name);
+    if (const Request* last = history.writes.empty() ? nullptr : history.writes.back();
+        last != nullptr && last->worker != write.worker && !last->holds.empty() &&
+        !write.holds.empty() && common_lock(write, *last) == nullptr)
+        evidence_.leave_unjudged(WritesUnderTwoLocks, write.name);
     if (write.not_granted == nullptr || !journal_.would_hear(Rule::Exclusion)) return;
     const Request* guarded = history.under(write.not_granted).write;
     if (guarded == nullptr || guarded->worker == write.worker) return;
@@ -209,6 +238,21 @@ std::string UpdateJudge::why_lost(const Request& write, const Request& lost) con
     }
     return hold->order < common_lock(lost, write)->order ? why_not_refused(write, lost)
                                                          : why_not_refused(lost, *write.basis);
+}
+
+std::string UpdateJudge::why_stale(const Hold& hold, const Request& write,
+                                   const Request& newer) const {
+    if (std::ranges::count(write.other_holds, &hold) > 0 && hold.given_up)
+        return fmt::format(
+            "{} wrote after it had released {}. Keep the lock until the write is confirmed.",
+            who(write), hold.lock->name);
+    if (write.token != no_token && newer.token != no_token &&
+        (!write.other_holds.empty() || !newer.other_holds.empty()))
+        return fmt::format(
+            "The store cannot compare the tokens of different locks. Pass the token of {} to each "
+            "read and write of {}.",
+            hold.lock->name, write.name);
+    return why_not_refused(write, newer);
 }
 
 std::string UpdateJudge::why_not_refused(const Request& late, const Request& newer) const {

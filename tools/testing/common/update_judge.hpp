@@ -51,6 +51,7 @@ private:
         Use& under(const NamedLock* lock);
     };
 
+    bool replaces(const Request& write, const Request& other);
     void add_worker(std::uint32_t& workers, const Request& request, std::uint64_t role);
     void judge_refusal(const Request& write, History& history);
     void judge_holder(const Request& request, History& history);
@@ -58,6 +59,7 @@ private:
     void judge_outsider(const Request& write, History& history);
     void judge_basis(const Request& write, const History& history);
     std::string why_lost(const Request& write, const Request& lost) const;
+    std::string why_stale(const Hold& hold, const Request& write, const Request& newer) const;
     std::string why_not_refused(const Request& late, const Request& newer) const;
 
     const Setting& setting_;

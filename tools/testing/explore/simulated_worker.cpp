@@ -66,8 +66,8 @@ private:
     }
     std::optional<Leader> follow(Strand& strand, const NamedLock& lock, Token seen, Duration limit,
                                  const std::stop_token& cancel) override;
-    void before_request(Strand& /*strand*/, Request::Kind kind,
-                        std::string_view /*name*/) override {
+    void before_request(Strand& /*strand*/, Request::Kind kind, std::string_view /*name*/,
+                        std::uint64_t /*site*/) override {
         mortal([&] {
             base_.at(kind == Request::Kind::Read ? Point::BeforeRead : Point::BeforeWrite);
         });

@@ -15,6 +15,7 @@ constexpr std::uint64_t room_for_faults = 15;  // the low bits of a slot
 constexpr std::uint64_t slot_is_used = room_for_faults + 1;
 constexpr std::size_t most_slots = std::size_t{1} << 24;  // 128 MiB
 constexpr std::uint64_t most_steps_of_loops = 300;
+constexpr std::uint64_t steps_of_a_rare_job = 20'000;
 constexpr std::uint64_t steps_per_call = 2;  // its answer can be a step of its own
 constexpr std::uint64_t letters = 26;
 
@@ -104,6 +105,7 @@ std::uint64_t AllOrders::rewind() {
 bool AllOrders::advance() {
     LOCKSTEP_ASSERT(!is_single_, "a repeated run has no next one");
     is_cut_ = false;
+    skips_long_loops_ = has_met_endless_loop_;  // not earlier, because a run must repeat
     if (std::exchange(habits_, ground_.habits) != ground_.habits) {
         seen_ = {};
         path_.clear();
@@ -230,6 +232,23 @@ const Move* AllOrders::call_that_follows(const IdealWorld& world,
     return nullptr;
 }
 
+/// Decides about a loop that has outlasted those of the calm run by so many steps. A rare branch
+/// may hold a long job, so one run follows it. If such a loop does not end, no other is followed.
+bool AllOrders::follows_long_loop(const IdealWorld& world, const std::vector<Move>& moves,
+                                  std::uint64_t excess) {
+    // If the loop waits for something that can come at any time, other runs bring that.
+    if (std::ranges::any_of(moves, &Move::can_wait)) return false;
+    if (world.faults() > 0 || excess > steps_of_a_rare_job) {
+        has_cut_loop = true;
+        has_met_endless_loop_ |= world.faults() == 0;
+        return false;
+    }
+    if (excess > 1) return true;
+    if (choose(2, world.trace()) == 0) return false;
+    // Without that choice, this is a run that has passed already.
+    return !skips_long_loops_ || depth_ < path_.size();
+}
+
 bool AllOrders::steer(IdealWorld& world) {
     const std::uint64_t most_forced =
         most_steps_of_loops + steps_per_call * std::reduce(ground_.pace.calls_with_tasks.begin(),
@@ -247,11 +266,8 @@ bool AllOrders::steer(IdealWorld& world) {
                 return move.can_wait() || is_endless(move, world, limits_.is_hasty);
             };
             if (std::ranges::all_of(moves, can_be_left)) return true;
-            if (++forced > most_forced) {
-                // If the loop waits for something that can come at any time, other runs bring that.
-                has_cut_loop |= std::ranges::none_of(moves, &Move::can_wait);
+            if (++forced > most_forced && !follows_long_loop(world, moves, forced - most_forced))
                 return true;
-            }
             world.play(last_ = *first);
             continue;
         }

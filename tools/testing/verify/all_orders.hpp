@@ -71,6 +71,8 @@ private:
     void find_options(const IdealWorld& world, const std::vector<Move>& moves, Duration horizon,
                       const Move* only);
     bool is_known(const IdealWorld& world, const std::vector<Move>& moves);
+    bool follows_long_loop(const IdealWorld& world, const std::vector<Move>& moves,
+                           std::uint64_t excess);
     const Move* call_that_follows(const IdealWorld& world, const std::vector<Move>& moves) const;
 
     Ground& ground_;
@@ -81,6 +83,8 @@ private:
     std::size_t depth_ = 0;
     bool is_cut_ = false;  ///< the path ends in a state that was seen before
     bool is_single_ = false;
+    bool has_met_endless_loop_ = false;
+    bool skips_long_loops_ = false;
     std::vector<Move> options_;
     Move last_;
     /// `last_` has begun a turn quietly, or has struck the first call of such a turn.

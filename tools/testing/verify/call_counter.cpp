@@ -31,13 +31,18 @@ bool CallCounter::add(std::uint64_t call, std::uint64_t rounds) {
     return known->times > rounds || known->began_in_loop;
 }
 
-bool CallCounter::count(Named kind, std::string_view name, std::uint32_t rounds) {
+bool CallCounter::count(Named kind, std::string_view name, std::uint32_t rounds,
+                        std::uint64_t site) {
     const std::uint64_t call = hash_words(std::uint64_t(Family::OneName), kind, hash_of(name));
+    const bool is_new_site = site != 0 && std::ranges::count(sites_, site) == 0;
+    if (is_new_site) sites_.push_back(site);
     has_new_name_ = find(call) == nullptr;
     last_named_ = has_new_name_ ? hash_words(std::uint64_t(Family::NewNames), kind) : call;
-    if (!has_new_name_) return add(call, rounds);
-    const bool in_loop = add(last_named_, rounds * more_rounds_for_new_names);
-    if (counted_.size() < most_different_calls) counted_.push_back({call, 1, in_loop});
+    const bool in_loop =
+        add(last_named_, rounds * (has_new_name_ ? more_rounds_for_new_names : 1)) && !is_new_site;
+    if (has_new_name_ && counted_.size() < most_different_calls)
+        counted_.push_back({call, 1, in_loop});
+    place_ = fold(place_, site);
     return in_loop;
 }
 
@@ -51,6 +56,7 @@ bool CallCounter::count(Unnamed kind, std::uint32_t rounds, std::uint64_t argume
 
 void CallCounter::clear() {
     counted_.clear();
+    sites_.clear();
     last_named_ = place_ = 0;
     has_new_name_ = false;
 }

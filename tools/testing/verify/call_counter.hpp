@@ -11,15 +11,15 @@ namespace lockstep::own {
 ///
 /// A call is in a loop if it has come more often than `rounds`. Calls of one kind with ever new
 /// names count as one call, which gets twice as many rounds, because they may as well be straight
-/// code.
+/// code. The first call from a line of code is in no loop.
 class CallCounter {
 public:
     enum class Named : std::uint8_t { Read, Write, Call, Remote, Acquire, Release, Observe };
     /// These are told apart by the named call before them.
     enum class Unnamed : std::uint8_t { Sleep, Await, Spawn, Random };
 
-    /// Each returns true if the call is in a loop.
-    bool count(Named kind, std::string_view name, std::uint32_t rounds);
+    /// Each returns true if the call is in a loop. `site` is that of Request.
+    bool count(Named kind, std::string_view name, std::uint32_t rounds, std::uint64_t site);
     bool count(Unnamed kind, std::uint32_t rounds, std::uint64_t argument = 0);
     void clear();
 
@@ -39,6 +39,7 @@ private:
     bool add(std::uint64_t call, std::uint64_t rounds);
 
     std::vector<Counted> counted_;
+    std::vector<std::uint64_t> sites_;
     std::uint64_t last_named_ = 0;
     bool has_new_name_ = false;  ///< that call had
     std::uint64_t place_ = 0;

@@ -26,7 +26,7 @@ std::vector<std::string> sampled_things(const Coverage& covered, const Ground& g
     if (covered.has_sampled_loop)
         sampled.push_back("loops after " + counted(limits.rounds, "round"));
     if (covered.has_cut_loop)
-        sampled.emplace_back("what follows a loop that a fault made much longer");
+        sampled.emplace_back("what follows a loop that went on far longer than usual");
     if (!limits.mixes_tasks) sampled.emplace_back("the order of a worker's tasks");
     if (covered.has_sampled_values)
         sampled.push_back("random(n) beyond " + counted(limits.values, "value"));

@@ -155,8 +155,9 @@ std::uint64_t IdealLife::digest(bool without_history) const {
 
 // Waiting
 
-void IdealLife::count(IdealStrand& strand, Named kind, std::string_view name) const {
-    strand.in_loop = strand.calls.count(kind, name, world_.ground.rounds);
+void IdealLife::count(IdealStrand& strand, Named kind, std::string_view name,
+                      std::uint64_t site) const {
+    strand.in_loop = strand.calls.count(kind, name, world_.ground.rounds, site);
     if (world_.is_measuring && !strand.in_loop && is_in_turn())
         world_.end.on_new_call(*strands().front());
     world_.trace(strand.calls.place());
@@ -287,12 +288,16 @@ std::optional<Leader> IdealLife::follow(Strand& strand, const NamedLock& lock, T
         return fail(one, "the lock service does not answer its observe"), std::nullopt;
     one.has_news = true;
     const IdealWorld::LockHistory& history = world_.history_of(lock);
-    const bool is_late = one.fault == Fault::Late;
-    if (is_late)
+    std::size_t state = history.former.size();
+    if (one.fault == Fault::Late) {
         world_.note(worker(), Weight::Fault,
                     [] { return std::string("its observe tells an earlier state"); });
-    observed_[lock.number] = history.changes - (is_late ? 1 : 0);
-    const Hold* holder = is_late ? history.former : world_.holder_of(lock);
+        const std::vector<std::size_t> states = earlier_states(one);
+        state = states.at(world_.pick(worker(), states.size(), false, 0));
+    }
+    observed_[lock.number] = state;
+    const Hold* holder =
+        state < history.former.size() ? history.former[state] : world_.holder_of(lock);
     Leader leader;
     if (holder != nullptr) leader = {holder->order, name_of(holder->worker), holder->value};
     const bool is_empty =
@@ -302,21 +307,30 @@ std::optional<Leader> IdealLife::follow(Strand& strand, const NamedLock& lock, T
     return is_empty ? std::nullopt : std::optional(std::move(leader));
 }
 
-bool IdealLife::can_observe_late(const IdealStrand& strand) const {
-    const IdealWorld::LockHistory& history = world_.history_of(*strand.lock);
+/// The two latest states that this client may still be told, and the oldest one.
+std::vector<std::size_t> IdealLife::earlier_states(const IdealStrand& strand) const {
+    const std::vector<const Hold*>& former = world_.history_of(*strand.lock).former;
     const auto seen = observed_.find(strand.lock->number);
-    if (history.changes <= (seen == observed_.end() ? 0 : seen->second)) return false;
-    // Otherwise the call would only wait for longer, as in a pause.
-    return strand.seen != (history.former != nullptr ? history.former->order : no_token) ||
-           strand.deadline <= world_.now();
+    std::vector<std::size_t> states;
+    for (std::size_t state = former.size();
+         state-- > (seen == observed_.end() ? 0 : seen->second);) {
+        // With this state, the call would only wait for longer, as in a pause.
+        if (strand.seen == (former[state] != nullptr ? former[state]->order : no_token) &&
+            strand.deadline > world_.now())
+            continue;
+        if (states.size() == 3) states.pop_back();
+        states.push_back(state);
+    }
+    return states;
 }
 
 // Requests
 
-void IdealLife::before_request(Strand& strand, Request::Kind kind, std::string_view name) {
+void IdealLife::before_request(Strand& strand, Request::Kind kind, std::string_view name,
+                               std::uint64_t site) {
     IdealStrand& one = ideal(strand);
     constexpr std::array kinds{Named::Read, Named::Write, Named::Call, Named::Remote};
-    count(one, kinds.at(static_cast<std::size_t>(kind)), name);
+    count(one, kinds.at(static_cast<std::size_t>(kind)), name, site);
     wait(one, kind == Request::Kind::Read ? Call::Read : Call::Change);
 }
 

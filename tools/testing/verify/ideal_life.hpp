@@ -67,7 +67,8 @@ public:
     std::uint64_t digest(bool without_history = false) const;
 
     /// True if the strand's observe() may get the state before the lock's last change.
-    bool can_observe_late(const IdealStrand& strand) const;
+    /// Returns what a late observe can tell, as positions in LockHistory::former.
+    std::vector<std::size_t> earlier_states(const IdealStrand& strand) const;
 
     Duration lease_ends = Duration::max();  ///< unless it renews again
     bool is_cut_off = false;
@@ -88,7 +89,8 @@ private:
     void give_back(Strand& strand, Hold& hold) override;
     std::optional<Leader> follow(Strand& strand, const NamedLock& lock, Token seen, Duration limit,
                                  const std::stop_token& cancel) override;
-    void before_request(Strand& strand, Request::Kind kind, std::string_view name) override;
+    void before_request(Strand& strand, Request::Kind kind, std::string_view name,
+                        std::uint64_t site) override;
     void post(Strand& strand, Request& request) override;
     bool exchange(Strand& strand, Request& request) override;
     void on_return(Strand& strand) override;
@@ -100,7 +102,8 @@ private:
     const std::string& name() const override;
     std::string new_id() override;
 
-    void count(IdealStrand& strand, CallCounter::Named kind, std::string_view name) const;
+    void count(IdealStrand& strand, CallCounter::Named kind, std::string_view name,
+               std::uint64_t site = 0) const;
     void count(IdealStrand& strand, CallCounter::Unnamed kind) const;
     void wait(IdealStrand& strand, Call call, Duration after = {},
               Duration limit = Duration::max());
@@ -111,7 +114,7 @@ private:
 
     IdealWorld& world_;
     std::uint64_t history_ = 0;
-    std::map<std::uint32_t, std::uint64_t> observed_;  ///< by lock: the changes that it has seen
+    std::map<std::uint32_t, std::size_t> observed_;  ///< by lock: the changes that it has seen
     bool always_looks_ = false;
     bool has_looked_ = false;  ///< in this turn
     bool shares_ = false;      ///< it may keep a reference to what is shared

@@ -6,6 +6,7 @@
 #include "tools/testing/common/last_words.hpp"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 namespace lockstep::own {
@@ -118,7 +119,7 @@ bool IdealWorld::can_strike(const Move& step, Fault fault) const {
             return call == Waits::Change;
         case Fault::Late:
             return call == Waits::Change ||
-                   (call == Waits::Observe && step.life->can_observe_late(*step.strand));
+                   (call == Waits::Observe && !step.life->earlier_states(*step.strand).empty());
         default:
             return true;
     }
@@ -158,10 +159,11 @@ std::uint64_t IdealWorld::digest(bool without_histories) const {
     std::uint64_t tokens = 0;
     for (const LockHistory& lock : histories_) {
         if (lock.last_token == no_token) continue;
-        tokens += hash_words(lock.hash, lock.last_token,
-                             ground.habits.observe && lock.former != nullptr
-                                 ? hash_words(lock.former->worker, hash_of(lock.former->value))
-                                 : 0);
+        std::uint64_t hash = hash_words(lock.hash, lock.last_token);
+        for (const Hold* former :
+             ground.habits.observe ? std::span(lock.former) : std::span<const Hold* const>())
+            if (former != nullptr) hash = hash_words(hash, former->worker, hash_of(former->value));
+        tokens += hash;
     }
     return hash_words(workers, store.digest(), memory.of_all, digest_of_shared(), turns_left_,
                       tokens, ids, ground.habits.read_clocks ? now_.ns : 0);
@@ -328,9 +330,7 @@ Token IdealWorld::next_token(const NamedLock& lock) {
 
 /// Call it before the lock gets another holder, or none.
 void IdealWorld::on_change_of(const NamedLock& lock) {
-    LockHistory& history = history_of(lock);
-    history.former = holder_of(lock);
-    ++history.changes;
+    history_of(lock).former.push_back(holder_of(lock));
 }
 
 void IdealWorld::grant(Hold& hold, IdealLife& life) {

@@ -79,9 +79,8 @@ public:
     Token next_token(const NamedLock& lock);
     struct LockHistory {
         Token last_token = no_token;
-        std::uint64_t changes = 0;     ///< of its holder
-        const Hold* former = nullptr;  ///< the holder before the last change; null: it was free
-        std::uint64_t hash = 0;        ///< of its name
+        std::vector<const Hold*> former{};  ///< the holder before each change; null: it was free
+        std::uint64_t hash = 0;             ///< of its name
     };
     LockHistory& history_of(const NamedLock& lock);
     /// How far the worker's wall clock is ahead. The search decides that when it is first read.

@@ -131,7 +131,7 @@ void Attempt::search() {
 }
 
 void Attempt::search_cast(std::unique_ptr<IdealWorld>& failed_calmly) {
-    if (!failed_calmly && has_late_calls(ground_)) try_first_rounds();
+    if (!failed_calmly && !bounds_.most_runs && has_late_calls(ground_)) try_first_rounds();
     covered_.finished_faults = -1;
     covered_.has_narrowed = false;
     ordered_runs_before_cast_ = ordered_runs_;

@@ -1,0 +1,194 @@
+// Pairs of workers that differ only in something that must not change the verdict.
+#include "tests/testing/reports.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+
+namespace lockstep::test::workers {
+namespace {
+
+const Bounds single_faults{.turns = 2, .faults = 1, .random_runs = 20};
+
+/// Both workers run `work` under the lock "job".
+CheckResult under_job(const std::function<void(Worker&, Lock&)>& work, const Promise& promise,
+                      const Bounds& bounds = single_faults) {
+    const auto turn = [work](Worker& me) {
+        if (auto lock = me.locks().acquire("job")) work(me, *lock);
+    };
+    return Test().workers(2, turn).verify(bounds).check(promise);
+}
+
+std::optional<Lock> private_lock(Worker& me) {
+    return me.locks().acquire("own " + me.new_id());
+}
+
+void repeat_without_key(Worker& me, const std::string& effect) {
+    if (me.call(effect).timed_out) me.call(effect);
+}
+
+struct Padded {
+    char kind = 0;
+    std::int64_t amount = 0;
+};
+
+}  // namespace
+
+TEST_CASE("twins: a private lock hides no stale work") {
+    const auto in_task = [](Worker& me, Lock&) {
+        const auto task = [&me] {
+            if (auto own = private_lock(me)) me.call("start " + me.new_id());
+        };
+        me.spawn(task).join();
+    };
+    expect(under_job(in_task, MutualExclusion()), Violated, {"later holder of job"});
+
+    for (const bool keeps_own : {true, false}) {
+        const auto after_release = [keeps_own](Worker& me, Lock& job) {
+            auto own = private_lock(me);
+            if (!own || !me.store().read<std::string>("x", job.token())) return;
+            job.release();
+            if (!keeps_own) own->release();
+            me.store().overwrite("x", me.name());
+        };
+        expect(under_job(after_release, MutualExclusion()), Violated, {"no fault", "released job"});
+    }
+
+    for (const bool is_right : {true, false}) {
+        const auto with_token = [is_right](Worker& me, Lock& job) {
+            if (auto own = private_lock(me))
+                me.store().overwrite("x", me.name(), is_right ? job.token() : own->token());
+        };
+        if (is_right)
+            expect(under_job(with_token, MutualExclusion()), Held, {});
+        else
+            expect(under_job(with_token, MutualExclusion()), Violated, {"the token of job"});
+    }
+}
+
+TEST_CASE("twins: the loss of an outer lock does no harm to a key that an inner one fences") {
+    const auto inner = [](Worker& me, Lock&) {
+        me.store().read("row");
+        auto row = me.locks().acquire("row");
+        if (auto count = row ? me.store().read("row", row->token()) : std::nullopt)
+            me.store().write("row", *count + 1, row->token());
+    };
+    expect(under_job(inner, NoViolation(), {.turns = 2, .random_runs = 500}), Held, {});
+}
+
+TEST_CASE("twins: only a write of an equal value is a retry, also of a struct") {
+    for (const std::int64_t more : {0, 1}) {
+        const auto twice = [more](Worker& me, Lock& job) {
+            const auto old = me.store().read<Padded>("x", job.token());
+            if (old && me.store().write("x", Padded{'a', old->amount + 1}, job.token()).timed_out)
+                me.store().write("x", Padded{'a', old->amount + 1 + more}, job.token());
+        };
+        expect(under_job(twice, NoLostUpdate()), more == 0 ? Held : Violated, {});
+    }
+}
+
+TEST_CASE("twins: a claim outlasts a private lock and a look at stopping(), but not its round") {
+    const auto claim = [](Worker& me, Lock& job) {
+        const auto next = me.store().read("next", job.token());
+        return next && me.store().write("next", *next + 1, job.token());
+    };
+    const auto two_calls = [claim](Worker& me, Lock& job) {
+        if (!claim(me, job)) return;
+        private_lock(me);
+        me.call("charge " + me.new_id());
+        static_cast<void>(me.stopping());
+        me.call("mail " + me.new_id());
+    };
+    expect(under_job(two_calls, MutualExclusion()), Held, {"the write of next"});
+    const auto loop = [claim](Worker& me, Lock& job) {
+        if (!claim(me, job)) return;
+        while (job.held() && !me.stopping()) me.call("charge " + me.new_id());
+    };
+    expect(under_job(loop, MutualExclusion()), Violated, {});
+}
+
+TEST_CASE("twins: a write that no other worker looks at is no claim") {
+    for (const bool also_claims : {true, false}) {
+        const auto work = [also_claims](Worker& me, Lock& job) {
+            if (also_claims && !me.store().overwrite("owner", me.name(), job.token())) return;
+            if (me.store().overwrite("alive " + me.name(), 1, job.token()))
+                me.call("start " + me.new_id());
+        };
+        expect(under_job(work, MutualExclusion()), also_claims ? Held : NotExercised, {});
+    }
+}
+
+TEST_CASE("twins: a common key does not vouch for the other keys of its line") {
+    const auto deaf = [](Worker& me, Lock&) {
+        const auto send = [&me](const std::string& key) {
+            me.call(key, key);
+            me.sleep(1s);
+        };
+        while (!me.stopping()) send(me.new_id()), send("register");
+    };
+    CHECK(under_job(deaf, MutualExclusion()).kind() != Held);
+}
+
+TEST_CASE("twins: a call that is in no loop meets each fault, wherever it stands") {
+    const Bounds without_luck{.random_runs = 0, .kinds = Bounds::LostAnswer};
+    const auto between_loops = [](Worker& me, Lock&) {
+        const auto loop = [&me] {
+            for (int round = 0; round < 600; ++round) me.call(me.new_id(), me.new_id());
+        };
+        loop();
+        repeat_without_key(me, "report " + me.new_id());
+        loop();
+    };
+    expect(under_job(between_loops, NoLostUpdate(), without_luck), Violated, {"with 1 fault"});
+
+    const auto in_fifth_turn = [](Worker& me, Lock& job) {
+        const auto count = me.store().read("count", job.token());
+        if (!count || !me.store().write("count", *count + 1, job.token())) return;
+        if (*count == 4) return repeat_without_key(me, "report");
+        me.call("item " + std::to_string(*count), std::to_string(*count));
+    };
+    expect(under_job(in_fifth_turn, NoLostUpdate(), without_luck), Violated, {"with 1 fault"});
+
+    const auto after_rare_job = [](Worker& me, Lock&) {
+        if (me.random(100) != 99) return;
+        for (int round = 0; round < 400; ++round) me.sleep(1s);
+        repeat_without_key(me, "report " + me.new_id());
+    };
+    expect(under_job(after_rare_job, NoLostUpdate(), without_luck), Violated, {"with 1 fault"});
+}
+
+TEST_CASE("twins: a long start of an endless turn is no hang") {
+    const auto warms_up = [](Worker& me, Lock& job) {
+        if (me.stopping()) return;
+        for (int round = 0; round < 400; ++round) me.sleep(3s);
+        for (; job.held() && !me.stopping(); me.sleep(1s))
+            me.store().overwrite("x", me.name(), job.token());
+    };
+    expect(under_job(warms_up, NoViolation(), {.faults = 0, .random_runs = 5}), Held, {});
+}
+
+TEST_CASE("twins: observe can be late by more than one change") {
+    const auto looks = [](Worker& me, Lock& job) {
+        if (const auto seen = me.locks().observe("job", no_token, 0s))
+            me.check("no earlier one", seen->token == no_token || seen->token >= job.token());
+    };
+    expect(under_job(looks, Holds("no earlier one")), Violated, {"earlier state"});
+}
+
+TEST_CASE("twins: a pass names what its judges had to let pass") {
+    const auto goes_on = [](Worker& me) {
+        const auto lock = me.locks().acquire("job", 0s);
+        const std::string id = me.new_id();
+        if (lock) me.call("start " + id, id);
+        if (!lock) me.call("busy " + id);
+    };
+    const auto alone = [](Worker& me) {
+        if (auto own = private_lock(me)) me.store().overwrite("x", 1);
+    };
+    const Test test = Test().workers(2, goes_on).workers(2, alone);
+    expect(test.verify(single_faults).check(MutualExclusion()), Held,
+           {"under different locks", "after a failed acquire", "no other worker sent"});
+}
+
+}  // namespace lockstep::test::workers
