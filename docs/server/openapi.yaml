@@ -9,6 +9,9 @@ info:
     not know. Each member of a request body may stand in the query instead. A path that is not
     listed gets the response NotFound, and a method that is not listed gets WrongMethod.
 
+    Any request may have the header Lockstep-Cluster with a ClusterId. The server of another cluster
+    then does nothing, and answers 421 with its own `cluster`.
+
     The service has no record in production yet.
 servers:
   - url: http://127.0.0.1:7400
@@ -665,7 +668,7 @@ components:
       content: *refusal
     TooLarge: {description: The body has more than 4096 bytes., content: *refusal}
     Limit: {description: "There are too many locks, sessions or waiters.", content: *refusal}
-    BadHttp: {description: "The request is malformed, too large or too slow, or has an Origin header.", content: *refusal}
+    BadHttp: {description: "The request is malformed, too large or too slow, has an Origin header, or is for another cluster.", content: *refusal}
     NotUpgraded: {description: "Nothing was done, because a member may run a release before 0.4.0.", content: *refusal}
     Unavailable:
       description: |

@@ -36,11 +36,22 @@ bool can_wait(std::string_view method, std::string_view path) {
     return method == "POST" && (action == "acquire" || action == "campaign");
 }
 
+node::Response misdirected(const std::string& own_cluster) {
+    node::Response response = node::error_response(
+        421, "the header Lockstep-Cluster names another cluster; nothing was done");
+    response.body.insert(response.body.rfind('}'), fmt::format(R"(,"cluster":"{}")", own_cluster));
+    return response;
+}
+
 }  // namespace
 
 Callers::Callers(Owner& owner, Metrics& metrics, const CallerLimits& limits,
-                 const Certificates& certificates)
-    : owner_(owner), metrics_(metrics), limits_(limits), certificates_(certificates) {}
+                 const Certificates& certificates, std::uint64_t cluster)
+    : owner_(owner),
+      metrics_(metrics),
+      limits_(limits),
+      certificates_(certificates),
+      cluster_(fmt::format("{:016x}", cluster)) {}
 
 void Callers::add(std::unique_ptr<Stream> stream) {
     const std::uint64_t id = ++last_number_;
@@ -174,6 +185,9 @@ void Callers::take_request(Connection& connection) {
         return refuse(connection, node::error_response(403,
                                                        "a web page may not call this server: "
                                                        "the request has an Origin header"));
+    // Session ids and tokens repeat between clusters, so the call could end a lock of ours.
+    if (!request_.cluster.empty() && request_.cluster != cluster_ && role != node::Role::Stranger)
+        return refuse(connection, misdirected(cluster_));
     if (path == peer_path) return upgrade(connection);
     if (path == "/metrics" && role != node::Role::Stranger) return serve_metrics(connection);
     if (spare && can_wait(request_.method, path))

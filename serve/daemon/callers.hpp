@@ -46,7 +46,7 @@ public:
     };
 
     Callers(Owner& owner, Metrics& metrics, const CallerLimits& limits,
-            const Certificates& certificates);
+            const Certificates& certificates, std::uint64_t cluster);
 
     void add(std::unique_ptr<Stream> stream);
     /// Sends the answer, unless the connection is gone. Then takes the connection's next request.
@@ -93,6 +93,7 @@ private:
     Metrics& metrics_;
     const CallerLimits limits_;
     const Certificates& certificates_;
+    const std::string cluster_;  ///< as answers name it
     bool keeping_alive_ = true;
     std::uint64_t last_number_ = 0;  ///< of a connection or a call
     std::map<std::uint64_t, Connection> connections_;

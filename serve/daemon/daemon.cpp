@@ -39,7 +39,7 @@ Daemon::Daemon(const DataFolder& folder, DaemonSettings settings)
       interrupt_(loop_, Watch::For::Signal, SIGINT, [this] { on_signal(); }),
       certificates_(loop_, metrics_, settings_.tls, settings_.accepting.get(),
                     settings_.connecting.get()),
-      callers_(*this, metrics_, settings_.callers, certificates_),
+      callers_(*this, metrics_, settings_.callers, certificates_, settings_.node.cluster),
       peers_(*this, loop_, hello_of(settings_.node), settings_.connecting.get(),
              settings_.peer_links, settings_.node.server.raft.election_max),
       crew_(loop_) {

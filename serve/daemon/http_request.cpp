@@ -81,6 +81,10 @@ private:
             expects_continue_ = !old_version_ && beast::iequals(value, "100-continue");
         if (field == http::field::transfer_encoding && !beast::iequals(value, "chunked"))
             object("the only known Transfer-Encoding is chunked", error);
+        if (beast::iequals(name, "Lockstep-Cluster")) {
+            if (!request_.cluster.empty()) object("it has two Lockstep-Cluster headers", error);
+            request_.cluster.assign(value.data(), value.size());
+        }
         if (!beast::iequals(name, "Idempotency-Key")) return;
         if (!request_.idempotency_key.empty()) object("it has two Idempotency-Key headers", error);
         request_.idempotency_key.assign(value.data(), value.size());
@@ -114,7 +118,7 @@ void reset_request(HttpRequest& request) {
     request.state = HttpRequest::State::Incomplete;
     request.size = 0;
     for (std::string* text : {&request.method, &request.target, &request.body,
-                              &request.idempotency_key, &request.upgrade})
+                              &request.idempotency_key, &request.cluster, &request.upgrade})
         text->clear();
     request.has_origin = request.keep_alive = request.expects_continue = false;
 }

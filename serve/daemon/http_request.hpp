@@ -22,6 +22,7 @@ struct HttpRequest {
     std::string target;  ///< path and query
     std::string body;
     std::string idempotency_key;
+    std::string cluster;  ///< the header Lockstep-Cluster
     std::string upgrade;  ///< the Upgrade header
     bool has_origin = false;
     bool keep_alive = false;

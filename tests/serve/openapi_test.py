@@ -66,7 +66,7 @@ class Interface(unittest.TestCase):
         response = self.send(server, method, target, body, headers, context)
         if expected is not None and response.status != expected:
             self.fail(f"{name}: expected {expected}, got {answer_of(response)}")
-        status = "4XX" if expected in (408, 431) else str(response.status)
+        status = "4XX" if expected in (408, 421, 431) else str(response.status)
         self.assertIn(status, operation["responses"], f"{name}: undocumented status")
         if status == "200" and body is not None:
             validate(body, resolved(operation["requestBody"])["content"]["application/json"]["schema"])
@@ -170,6 +170,7 @@ class Interface(unittest.TestCase):
         for name, (*_, operation) in OPERATIONS.items():
             body, documented = self.bodies.get(name), operation["responses"]
             self.call(server, name, 431, body, headers={"Padding": "x" * 17_000})
+            self.call(server, name, 421, body, headers={"Lockstep-Cluster": "another"})
             self.call(server, name, 401 if "401" in documented else 200, body, context=stranger)
             if documented.get("403", {}).get("$ref", "").endswith("NotAdmin"):
                 self.call(server, name, 403, body, context=client)
