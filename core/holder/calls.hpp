@@ -45,8 +45,8 @@ struct Call {
     bool keeps_place = false;     ///< Acquire
     /// HOST:PORT of a member that the client has learned of. If it is empty, `server` counts.
     std::string address{};
-    /// A decision of another cluster does not count. With an address, its answer must name this
-    /// one.
+    /// Unless empty, no answer of another cluster counts, and a decision must name this one. The
+    /// driver sends it as the header Lockstep-Cluster, so that another cluster does not act.
     std::string cluster{};
     /// The driver must make a new connection for this call, and close idle ones that may be dead.
     bool fresh = false;
@@ -79,10 +79,10 @@ struct Answer {
     std::string holder{};                         ///< Watch, like the next
     std::string value{};
     std::vector<std::string> members{};  ///< HOST:PORT of each; older servers name none
-    std::string cluster{};               ///< also with No
+    std::string cluster{};               ///< also with No, and with some refusals
     /// With BadCertificate: the client's own files were usable at its start, and are not now.
     bool has_changed_files = false;
-    bool is_of_other_cluster = false;  ///< with NotSent
+    bool is_of_other_cluster = false;  ///< with NotSent, or with Silence if it names none
     bool may_be_of_proxy = false;      ///< with Rejected: a proxy could have written the same
 
     bool decides() const { return kind == Kind::Yes || kind == Kind::No; }

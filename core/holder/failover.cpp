@@ -96,8 +96,10 @@ bool Failover::times_out(Line& line, LocalTime now, Effects& effects) {
 
 const Answer& Failover::vetted(const Answer& answer) const {
     static const Answer foreign{.kind = Kind::NotSent, .is_of_other_cluster = true};
-    return cluster_.empty() || answer.cluster.empty() || answer.cluster == cluster_ ? answer
-                                                                                    : foreign;
+    static const Answer nameless{.kind = Kind::Silence, .is_of_other_cluster = true};
+    if (cluster_.empty() || answer.cluster == cluster_) return answer;
+    if (!answer.cluster.empty()) return foreign;
+    return answer.decides() ? nameless : answer;
 }
 
 bool Failover::claims(Line& line, CallId id, const Answer& answer, Effects& effects) {

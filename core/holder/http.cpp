@@ -62,8 +62,9 @@ Answer success_in(const Json& body, Verb verb) {
     const bool has_lease = verb != Verb::CloseSession && verb < Verb::Release;
     const bool is_complete = (!has_lease || valid_ms > 0) &&
                              (verb != Verb::OpenSession || !answer.session.empty()) &&
+                             (verb != Verb::RenewSession || member_of(body, "locks").is_array()) &&
                              (verb != Verb::Acquire || answer.token);
-    return is_complete ? answer : Answer{Kind::Rejected};
+    return is_complete ? answer : Answer{Kind::Silence};
 }
 
 /// Each refusal of lockstepd has an `error`, and at most these members beside it.
@@ -164,15 +165,17 @@ CallText text_of(const Call& call, const std::string& client_id) {
 Reading read_answer(const Call& call, int status, std::string_view body) {
     const Json json = Json::parse(body, nullptr, false);
     Answer answer = answer_in(status, json, call);
-    if (answer.decides()) answer.cluster = string_in(json, "cluster");
-    // Another cluster would grant the locks that ours has granted, too. Up to release 0.4.0,
-    // servers name none, and list no members.
-    const bool must_match =
-        !call.address.empty() || (!call.cluster.empty() && !answer.cluster.empty());
-    if (answer.decides() && must_match && answer.cluster != call.cluster)
+    if (answer.kind != Kind::Silence) answer.cluster = string_in(json, "cluster");
+    // Another cluster would grant the locks that ours has granted, too.
+    if (!call.cluster.empty() && !answer.cluster.empty() && answer.cluster != call.cluster)
         return {{.kind = Kind::NotSent, .is_of_other_cluster = true},
                 "this address leads to another cluster; if that one has replaced yours, restart "
                 "this client"};
+    // From release 0.5.0 on, each decision names its cluster. An older member may have acted.
+    if (!call.cluster.empty() && answer.cluster.empty() && answer.decides())
+        return {{.kind = Kind::Silence, .is_of_other_cluster = true},
+                "the answer names no cluster; this address leads to another cluster, or to a "
+                "member that needs an upgrade to release 0.5.0 or later"};
     std::string reason = reason_in(status, json, answer.kind);
     return {std::move(answer), std::move(reason)};
 }

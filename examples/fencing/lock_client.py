@@ -44,6 +44,11 @@ MAX_ATTEMPTS = 6  # open at once, for each call
 MAX_CONNECTING = 4  # new connections at once; more TLS handshakes would delay the renewals
 MAX_IDLE = 2  # connections that are kept for each server; renewals have as many of their own
 NAME_TIME = 60.0  # then the addresses of a name are looked up again
+_MEMBERS_OF_SUCCESS: dict[str, dict[str, type]] = {  # by its flag
+    "opened": {"sessionId": str, "validForMs": int},
+    "renewed": {"locks": list, "validForMs": int},
+    "acquired": {"fencingToken": int, "validForMs": int},
+}
 log = logging.getLogger(__name__)
 
 # All clients of a process share these. They have no mutex, because a fork could copy it while it is locked.
@@ -519,7 +524,10 @@ class _Call(NamedTuple):
             return status == 200 and isinstance(body.get("changed"), bool)
         flag = ("released" if self.path.startswith("/locks/") else "closed") if self.method == "DELETE" else (
             "opened" if self.path == "/sessions" else "renewed" if self.path.endswith("/renew") else "acquired")
-        return status in (200, 409) and body.get(flag) is (status == 200)
+        if status == 200:
+            types = _MEMBERS_OF_SUCCESS.get(flag, {})
+            return body.get(flag) is True and all(isinstance(body.get(name), types[name]) for name in types)
+        return status == 409 and body.get(flag) is False
 
 
 class _Answer(NamedTuple):
@@ -556,7 +564,7 @@ class _Servers:
         self._learning = threading.Lock()
         self._current = self._all[self.given[0]]
         self._has_answered = False
-        self._cluster: object = None  # that has made the first decision
+        self.cluster: str = ""  # that has made the first decision
         self._has_met_other_cluster = False
         self._bad_certificates_since = math.inf
         self._renewal: _Attempt | None = None  # the newest
@@ -676,14 +684,6 @@ class _Servers:
         server, status, body = attempt.server, attempt.status, attempt.body
         reason = str(body.get("error", status))
         decides = call.is_decided_by(status, body)
-        if status and not decides and not _is_refusal(status, body):
-            status, reason = 0, f"the answer (status {status}) is not from lockstepd"
-        if decides and not self._is_own_cluster(server, body.get("cluster")):
-            decides, status = False, 0
-            reason = "this address leads to another cluster; if that one has replaced yours, restart this client"
-            if not self._has_met_other_cluster:
-                self._has_met_other_cluster = True
-                _warn("%s: %s", server.url, reason)
         is_rejected = status == 501 or (0 < status < 500 and status not in (200, 408, 409, 429))
         if status and not is_rejected:
             server.is_known = self._has_answered = True
@@ -709,12 +709,24 @@ class _Servers:
             raise LockError(trouble)
         return None
 
-    def _is_own_cluster(self, server: _Server, cluster: object) -> bool:
-        """Another cluster would grant the locks that ours has granted, too. Up to 0.4.0, servers name none."""
+    def check_origin(self, server: _Server, call: _Call, status: int, body: dict[str, Any]) -> None:
+        """Raises ValueError unless the answer is from our cluster. Another one would grant our locks again."""
+        decides, named = call.is_decided_by(status, body), body.get("cluster", "")
+        if not isinstance(named, str) or not (decides or _is_refusal(status, body)):
+            raise ValueError(f"the answer (status {status}) is not from lockstepd")
         with self._learning:
-            if server.is_given and self._cluster is None:
-                self._cluster = cluster
-            return cluster == self._cluster or (server.is_given and cluster is None)
+            if decides and not self.cluster:
+                self.cluster = named
+            # From release 0.5.0 on, each decision names its cluster. Many refusals do not.
+            if self.cluster in ("", named) or not (named or decides):
+                return
+            is_first, self._has_met_other_cluster = not self._has_met_other_cluster, True
+        reason = ("this address leads to another cluster; if that one has replaced yours, restart this client"
+                  if named else "the answer names no cluster; this address leads to another cluster, or to a member "
+                  "that needs an upgrade to release 0.5.0 or later")
+        if is_first:
+            _warn("%s: %s", server.url, reason)
+        raise ValueError(reason)
 
     def _learn(self, members: list[object]) -> None:
         urls = [_url(each, self._scheme) for each in members
@@ -852,6 +864,13 @@ class _Network:
             if (known := self._addresses.get(host)) and now() >= self._passed_over.get(host, -math.inf) + PAUSE:
                 self._addresses[host], self._passed_over[host] = known[1:] + known[:1], now()
 
+    def avoid(self, url: str, address: str) -> None:
+        """Something else than our cluster answers at this address of the name."""
+        host = urlsplit(url).hostname or ""
+        with self._mutex:
+            self._addresses[host] = sorted(self._addresses[host], key=lambda each: each == address)
+        self._look_up_soon(host)
+
     def connect(self, url: str) -> socket.socket:
         parts = urlsplit(url)
         host, port = parts.hostname or "", parts.port or (443 if self.has_tls else 80)
@@ -864,7 +883,7 @@ class _Network:
             else:
                 connection = socket.create_connection((last, port), ANSWER_TIME)
         except OSError:
-            self._looked_up[host] = min(self._looked_up.get(host, 0), now() - NAME_TIME + PAUSE)  # it may have moved
+            self._look_up_soon(host)
             raise
         connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         with suppress(OSError):  # files that are just being replaced leave the last good ones in use
@@ -894,6 +913,10 @@ class _Network:
             self._looked_up[host] = now()
             _try_in_background(self._look_up, host)
         return self._addresses[host]
+
+    def _look_up_soon(self, host: str) -> None:
+        """The name may have moved."""
+        self._looked_up[host] = min(self._looked_up.get(host, 0), now() - NAME_TIME + PAUSE)
 
     def _look_up(self, host: str) -> None:
         found = list(dict.fromkeys(str(each[4][0]) for each in socket.getaddrinfo(host, None, type=socket.SOCK_STREAM)))
@@ -978,16 +1001,22 @@ class _Attempt:
         fields = {"clientId": self._servers.client_id, "waitMs": math.ceil(self.wait * 1000), **call.body,
                   "members": "true" if call.method == "GET" else True}
         headers = {"Content-Type": "application/json", **({"Idempotency-Key": call.key} if call.key else {})}
+        if cluster := self._servers.cluster:  # so that another cluster does not act
+            headers["Lockstep-Cluster"] = quote(cluster, safe="")
         query, body = ("?" + urlencode(fields), None) if call.method == "GET" else ("", json.dumps(fields).encode())
         connection.settimeout(None)
         link = http.client.HTTPConnection(url.netloc)
-        link.sock = connection
+        link.sock, address = connection, connection.getpeername()[0]
         link.request(call.method, url.path + call.path + query, body, headers)
         with link.getresponse() as response:
-            if not isinstance(answer := json.load(response), dict):
-                raise ValueError("the answer is not from lockstepd")
-            self.status, self.body = response.status, answer
-            return not response.will_close
+            answer = _object_in(response.read())
+        try:
+            self._servers.check_origin(self.server, call, response.status, answer)
+        except ValueError:
+            self._servers.network.avoid(self.server.url, address)
+            raise
+        self.status, self.body = response.status, answer
+        return not response.will_close
 
 
 @contextmanager
@@ -1032,6 +1061,14 @@ def _at_exit() -> None:
 
 os.register_at_fork(after_in_child=_after_fork)
 atexit.register(_at_exit)
+
+
+def _object_in(text: bytes) -> dict[str, Any]:
+    """Empty unless the text is a JSON object."""
+    with suppress(ValueError):
+        if isinstance(parsed := json.loads(text), dict):
+            return parsed
+    return {}
 
 
 def _is_refusal(status: int, body: dict[str, Any]) -> bool:

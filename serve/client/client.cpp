@@ -80,7 +80,7 @@ struct Client::Parts {
     serve::Courier new_courier() const {
         serve::HttpClient http = or_throw(serve::HttpClient::open(tls));
         http.prepare(servers, seconds(5));
-        return {std::move(http), servers, options.name};
+        return {std::move(http), servers, options.name, cluster};
     }
     void check_process() const {
         if (!session->owner.is_this_process())
@@ -93,6 +93,7 @@ struct Client::Parts {
     const Duration overtime{options.overtime.count()};
     const serve::TlsFiles tls{options.tls_cert, options.tls_key, options.tls_ca};
     const std::vector<std::string> servers = or_throw(serve::parse_servers(options.servers, tls));
+    const std::shared_ptr<serve::OwnCluster> cluster = std::make_shared<serve::OwnCluster>();
     const std::shared_ptr<serve::SharedSession> session =
         std::make_shared<serve::SharedSession>(terms(), new_courier(), options);
     /// Its thread warns through the session, so it must end first.

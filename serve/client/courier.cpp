@@ -28,6 +28,15 @@ holder::Reading read(const HttpAnswer& http, const holder::Call& call) {
     return {{http.problem == Problem::NotSent ? Kind::NotSent : Kind::Silence}, http.body};
 }
 
+/// The machines of one client may get their first answers at the same time, and must agree.
+holder::Reading read_for(OwnCluster& own, const HttpAnswer& http, holder::Call call) {
+    const std::scoped_lock guard(own.mutex);
+    if (call.cluster.empty()) call.cluster = own.name;
+    holder::Reading reading = read(http, call);
+    if (own.name.empty() && reading.answer.decides()) own.name = reading.answer.cluster;
+    return reading;
+}
+
 /// Normalises each address to HOST:PORT, so that it can equal a given one. Drops invalid ones.
 void keep_valid(std::vector<std::string>& members) {
     for (std::string& member : members) {
@@ -91,7 +100,7 @@ void Courier::send(holder::Effects& effects) {
         const holder::CallText text = holder::text_of(call, client_id_);
         client_.start(call.id.value, url_of(call),
                       {text.method, text.target, text.body, call.key, call.patience, call.fresh,
-                       call.keeps_session(), call.wait.ns > 0});
+                       call.keeps_session(), call.wait.ns > 0, call.cluster});
         open_.emplace(call.id, call);
     }
 }
@@ -101,7 +110,10 @@ std::optional<std::pair<holder::CallId, holder::Answer>> Courier::next_answer() 
     if (!ended) return std::nullopt;
     const auto& [id, http] = *ended;
     const holder::Call call = std::move(open_.extract(holder::CallId(id)).mapped());
-    auto [answer, reason] = read(http, call);
+    auto [answer, reason] = read_for(*cluster_, http, call);
+    if (answer.is_of_other_cluster ||
+        (http.status != 0 && answer.kind == holder::Answer::Kind::Silence))
+        client_.avoid(url_of(call), http, call.keeps_session());
     if (answer.kind != holder::Answer::Kind::Yes) trouble = {url_of(call), http, std::move(reason)};
     keep_valid(answer.members);
     return std::pair(call.id, std::move(answer));

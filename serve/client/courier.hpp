@@ -4,6 +4,8 @@
 #include "serve/common/http_client.hpp"
 
 #include <map>
+#include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <utility>
@@ -19,6 +21,12 @@ std::string random_key();
 /// For holder::Terms::addresses. Returns none if `fixed`, or if LOCKSTEP_FIXED_SERVERS says so.
 std::vector<std::string> addresses_to_follow(const std::vector<std::string>& servers, bool fixed);
 
+/// The cluster that has made the first decision for any courier of a client.
+struct OwnCluster {
+    std::mutex mutex;
+    std::string name;
+};
+
 /// Carries the calls of a holder::Machine to the servers, and their answers back. It decides
 /// nothing.
 class Courier {
@@ -32,10 +40,12 @@ public:
     };
 
     /// `servers` come from parse_servers().
-    Courier(HttpClient client, std::vector<std::string> servers, std::string client_id)
+    Courier(HttpClient client, std::vector<std::string> servers, std::string client_id,
+            std::shared_ptr<OwnCluster> cluster = std::make_shared<OwnCluster>())
         : client_(std::move(client)),
           servers_(std::move(servers)),
-          client_id_(std::move(client_id)) {}
+          client_id_(std::move(client_id)),
+          cluster_(std::move(cluster)) {}
 
     /// Takes the hang-ups and calls from `effects`. The notices stay.
     void send(holder::Effects& effects);
@@ -59,6 +69,7 @@ private:
     HttpClient client_;
     std::vector<std::string> servers_;
     std::string client_id_;
+    std::shared_ptr<OwnCluster> cluster_;
     std::map<holder::CallId, holder::Call> open_;
 };
 

@@ -134,7 +134,8 @@ public:
         const CURLcode code = message.data.result;
         long status = 0;
         if (code == CURLE_OK && curl_easy_getinfo(easy_, CURLINFO_RESPONSE_CODE, &status) == 0)
-            answer_ = {HttpAnswer::Problem::None, static_cast<int>(status), std::move(body_)};
+            answer_ = {HttpAnswer::Problem::None, static_cast<int>(status), std::move(body_), false,
+                       address()};
         else
             answer_ = {problem(code), 0, description(code), has_bad_files(code)};
     }
@@ -161,6 +162,12 @@ public:
 private:
     bool has_tls() const { return server_.starts_with("https:"); }
 
+    std::string address() const {
+        const char* text = nullptr;
+        const bool known = curl_easy_getinfo(easy_, CURLINFO_PRIMARY_IP, &text) == CURLE_OK;
+        return known && text != nullptr ? text : "";
+    }
+
     /// From 8.16 on, libcurl has the last of these for a key that does not fit its certificate.
     bool has_bad_files(CURLcode code) const {
         return code == CURLE_SSL_CERTPROBLEM || code == CURLE_SSL_CACERT_BADFILE ||
@@ -171,6 +178,8 @@ private:
         return easy_ != nullptr && header("Content-Type: application/json") && header("Expect:") &&
                (call.idempotency_key.empty() ||
                 header("Idempotency-Key: " + call.idempotency_key)) &&
+               (call.cluster.empty() ||
+                header("Lockstep-Cluster: " + percent_encoded(call.cluster))) &&
                set(CURLOPT_URL, (server + call.target).c_str()) && set(CURLOPT_PATH_AS_IS, 1L) &&
                set(CURLOPT_PROXY, "") && set(CURLOPT_NOSIGNAL, 1L) && keep_alive() &&
                abandon_lookups() && use_own_sockets(easy_) && pool_ &&
@@ -451,6 +460,14 @@ void HttpClient::start(std::uint64_t id, const std::string& server, const HttpCa
 
 HttpAnswer HttpClient::timeout_of(std::uint64_t id) const {
     return state_->transfers.at(id).timeout();
+}
+
+void HttpClient::avoid(const std::string& server, const HttpAnswer& answer, bool apart) {
+    state_->pools.at(apart ? 1 : 0).reset();
+    if (const std::string host = host_of(server); NameCache::needs_lookup(host)) {
+        state_->names.avoid(host, answer.address);
+        state_->names.doubt(host);
+    }
 }
 
 void HttpClient::hang_up(std::uint64_t id) {

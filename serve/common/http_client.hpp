@@ -20,9 +20,10 @@ struct HttpCall {
     std::string body{};
     std::string idempotency_key{};
     Duration timeout = seconds(10);  ///< for the whole call, with connecting
-    bool fresh = false;  ///< makes a new connection, and closes the idle ones unless they answer
-    bool apart = false;  ///< shares its connections only with other such calls
-    bool waits = false;  ///< it may stay open for long
+    bool fresh = false;     ///< makes a new connection, and closes the idle ones unless they answer
+    bool apart = false;     ///< shares its connections only with other such calls
+    bool waits = false;     ///< it may stay open for long
+    std::string cluster{};  ///< unless empty, the server of another cluster must not act
 };
 
 struct HttpAnswer {
@@ -36,6 +37,7 @@ struct HttpAnswer {
     int status = 0;                  ///< 0 if there is a problem
     std::string body;                ///< if there is a problem: its description
     bool has_changed_files = false;  ///< with Credentials: the client's own files are unusable now
+    std::string address{};           ///< with a status: the IP address that has answered
 };
 
 /// The description of a problem that no retry can cure, although no certificate was refused.
@@ -71,6 +73,9 @@ public:
     void start(std::uint64_t id, const std::string& server, const HttpCall& call);
     /// What the open call would end with if its time were over now.
     HttpAnswer timeout_of(std::uint64_t id) const;
+    /// The answer to a call at `server` is not from the caller's cluster. So later calls with the
+    /// same HttpCall::apart make new connections, and prefer another address of the server's name.
+    void avoid(const std::string& server, const HttpAnswer& answer, bool apart = false);
     /// Closes the call's connection. It gets no answer.
     void hang_up(std::uint64_t id);
     /// Does what can be done without waiting. Returns a call that has ended, if any.

@@ -43,8 +43,8 @@ struct NameCache::Entry {
     std::vector<std::string> addresses;
     LocalTime asked;
     bool running = false;
-    std::size_t first = 0;  ///< the place of the address that is tried first
-    std::optional<LocalTime> passed_over;
+    std::size_t first = 0;                 ///< the place of the address that is tried first
+    std::optional<LocalTime> first_stays;  ///< until then, pass_over() does nothing
 };
 
 struct NameCache::Shared {
@@ -80,9 +80,20 @@ void NameCache::pass_over(const std::string& host) {
     const std::scoped_lock lock(shared_->mutex);
     Entry& entry = shared_->entries[host];
     // Several calls notice the same silence.
-    if (entry.passed_over > boot_time() - milliseconds(200)) return;
-    entry.passed_over = boot_time();
+    if (entry.first_stays > boot_time()) return;
+    entry.first_stays = boot_time() + milliseconds(200);
     ++entry.first;
+}
+
+void NameCache::avoid(const std::string& host, const std::string& address) {
+    const std::scoped_lock lock(shared_->mutex);
+    Entry& entry = shared_->entries[host];
+    const auto found = std::ranges::find(
+        entry.addresses, address.find(':') == std::string::npos ? address : "[" + address + "]");
+    if (found == entry.addresses.end()) return;
+    entry.first = static_cast<std::size_t>(found - entry.addresses.begin()) + 1;
+    // The retry takes a wrong answer for a silence, and must not skip the next address, too.
+    entry.first_stays = boot_time() + seconds(1);
 }
 
 NameCache::Known NameCache::find(const std::string& host) const {

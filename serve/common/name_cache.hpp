@@ -25,6 +25,8 @@ public:
     void doubt(const std::string& host);
     /// Lets the next address of `host` come first, because the first may hang.
     void pass_over(const std::string& host);
+    /// Lets `address` come last, because something else answers there. IPv6 has no brackets here.
+    void avoid(const std::string& host, const std::string& address);
     Known find(const std::string& host) const;
 
     /// Readable from the end of a lookup until acknowledge().

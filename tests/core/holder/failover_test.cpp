@@ -78,18 +78,32 @@ TEST_CASE("holder: only an address that is known to be a server can reject a cal
     CHECK(caller.setback == holder::Setback::Rejected);
 }
 
-TEST_CASE("holder: a learned address must name the cluster in which it was learned") {
+TEST_CASE("holder: once the cluster is known, each decision must name it") {
     Caller caller({"a", "b"});
     caller.hear({"x"});
-    caller.fail(3);
+    const std::string address = GENERATE("a", "x");
+    REQUIRE(caller.fail(address == "a" ? 1 : 3).back() == address);
     const holder::Call& call = caller.line.call;
-    REQUIRE(call.address == "x");
     const auto kind_of = [&](const std::string& rest) {
         return holder::read_answer(call, 409, R"({"opened":false)" + rest).answer.kind;
     };
     CHECK(kind_of(R"(,"cluster":"ours"})") == Kind::No);
     CHECK(kind_of(R"(,"cluster":"theirs"})") == Kind::NotSent);
-    CHECK(kind_of("}") == Kind::NotSent);
+    CHECK(kind_of("}") == Kind::Silence);
+    CHECK(caller.failover.vetted({Kind::Yes}).kind == Kind::Silence);
+    CHECK(caller.failover.vetted({Kind::Rejected}).kind == Kind::Rejected);
+    CHECK(holder::read_answer(call, 501, R"({"error":"no","cluster":"theirs"})").answer.kind ==
+          Kind::NotSent);
+}
+
+TEST_CASE("holder: a success that lacks a member is no answer") {
+    const holder::Call call{.verb = holder::Call::Verb::RenewSession};
+    const auto kind_of = [&](const std::string& rest) {
+        return holder::read_answer(call, 200, R"({"renewed":true)" + rest).answer.kind;
+    };
+    CHECK(kind_of(R"(,"validForMs":1,"locks":[]})") == Kind::Yes);
+    CHECK(kind_of(R"(,"validForMs":1})") == Kind::Silence);
+    CHECK(kind_of(R"(,"locks":[]})") == Kind::Silence);
 }
 
 TEST_CASE("holder: a certificate that has worked gets a minute to be replaced") {
