@@ -74,16 +74,16 @@ Reply backup_at(Service& service, const Json& member) {
     if (!servers) return {.server = address, .reason = servers.error().message};
     const Duration timeout = std::min(service.access().timeout, seconds(3));
     const std::string& server = servers.value().front();
-    Reply view = service.attempt_at(server, {"GET", "/cluster", {}, {}, timeout});
+    Reply view = service.attempt_at(server, {"GET", "/cluster", {}, {}, timeout}, "groups");
     if (view.status != 200) return view;
     if (view.body.at("member") != member.at("id"))
         return {.server = server, .reason = "another server answers at its address"};
-    return service.attempt_at(server, {"GET", "/cluster/backup", {}, {}, timeout});
+    return service.attempt_at(server, {"GET", "/cluster/backup", {}, {}, timeout}, "format");
 }
 
 /// Each server grants leases up to its own --lease-max, which the others do not know.
 void add_limits_of_members(Service& service, Json& backup) {
-    const Json members = service.get("/cluster").at("groups").at(0).at("members");
+    const Json members = service.get("/cluster", "groups").at("groups").at(0).at("members");
     if (members.size() == 1) return;
     for (const Json& member : members) {
         const Reply reply = backup_at(service, member);
@@ -108,7 +108,7 @@ void write_backup(const Options& options) {
     const bool to_output = options.file == "-";
     if (!to_output) refuse_to_clobber(options);
     Service service(access_in(options));
-    Json backup = service.get("/cluster/backup");
+    Json backup = service.get("/cluster/backup", "format");
     if (backup.at("format") != "lockstep-backup")
         throw Failure(Exit::Unavailable,
                       "the answer is not a backup; check that --server names a lockstepd");

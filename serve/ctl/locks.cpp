@@ -16,7 +16,7 @@ Json all_locks(Service& service, const std::string& prefix) {
     std::string target = "/locks?limit=1000";
     if (!prefix.empty()) target += "&prefix=" + serve::percent_encoded(prefix);
     for (std::string after;;) {
-        Json page = service.get(target + after);
+        Json page = service.get(target + after, "locks");
         for (Json& lock : page.at("locks")) locks.push_back(std::move(lock));
         if (page.at("more") != true || page.at("locks").empty()) return locks;
         after =
@@ -75,10 +75,10 @@ std::string locks_text(const Json& locks) {
 
 void show_locks(const Options& options) {
     Service service(access_in(options));
-    const Json locks =
-        options.name.empty()
-            ? all_locks(service, options.prefix)
-            : Json::array({service.get("/locks/" + serve::percent_encoded(options.name))});
+    const Json locks = options.name.empty()
+                           ? all_locks(service, options.prefix)
+                           : Json::array({service.get(
+                                 "/locks/" + serve::percent_encoded(options.name), "resourceKey")});
     print(options.json ? json_text({{"locks", locks}}, 2) + "\n" : locks_text(locks));
 }
 
@@ -92,13 +92,14 @@ void release_lock(const Options& options) {
                           name);
     Service service(access_in(options));
     const std::string path = "/locks/" + serve::percent_encoded(options.name);
-    const Json lock = service.get(path);  // also finds a server that knows the leader
+    const Json lock =
+        service.get(path, "resourceKey");  // also finds a server that knows the leader
     if (!lock.contains("holder")) throw Failure(Exit::Refused, "nobody holds the lock " + name);
     // With the token, a late call cannot hit the next holder.
     const Json body{{"fencingToken", lock.at("holder").at("fencingToken")},
                     {"immediately", options.immediately}};
     const Reply reply =
-        service.attempt({"POST", path + "/revoke", json_text(body), "", seconds(25)});
+        service.attempt({"POST", path + "/revoke", json_text(body), "", seconds(25)}, "revoked");
     if (reply.status == 404)
         throw Failure(Exit::Refused, reply.server +
                                          " runs an older release, which cannot take a "

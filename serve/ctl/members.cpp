@@ -14,8 +14,9 @@ void change(const Options& options, const char* method, const std::string& targe
             const Json& body) {
     constexpr Duration longest_change = seconds(25);  // a server gives up after 20 s
     Service service(access_in(options));
-    service.get("/health");  // finds a server that knows the leaders
-    const Reply reply = service.attempt({method, target, json_text(body), "", longest_change});
+    service.get("/health", "healthy");  // finds a server that knows the leaders
+    const Reply reply =
+        service.attempt({method, target, json_text(body), "", longest_change}, "done");
     if (reply.status == 200) return;
     if (reply.status == 504 || reply.problem == serve::HttpAnswer::Problem::Unknown)
         throw Failure(Exit::Unavailable,

@@ -33,6 +33,38 @@ std::string in_our_words(std::string reason) {
     return reason;
 }
 
+/// Each refusal of lockstepd has an `error`, and at most these members beside it.
+bool is_refusal(const Json& body) {
+    constexpr std::array others{"error",    "cluster",  "warning", "opened",  "renewed", "closed",
+                                "acquired", "released", "revoked", "healthy", "done"};
+    const auto items = body.items();
+    return body.contains("error") && body.at("error").is_string() &&
+           std::all_of(items.begin(), items.end(), [&](const auto& item) {
+               return std::ranges::count(others, item.key()) > 0;
+           });
+}
+
+/// Without a `member`, any object with status 200 is a success.
+Reply reply_in(const std::string& server, const serve::HttpAnswer& answer, const char* member) {
+    Reply reply{server, answer.problem};
+    if (answer.problem != Problem::None) {
+        reply.reason = answer.body;
+        return reply;
+    }
+    Json body = Json::parse(answer.body, nullptr, false);
+    const bool is_ours =
+        answer.status == 200 ? member == nullptr || body.contains(member) : is_refusal(body);
+    if (!body.is_object() || !is_ours) {
+        reply.problem = Problem::Unknown;
+        reply.reason = fmt::format("the answer (status {}) is not from lockstepd", answer.status);
+        return reply;
+    }
+    if (answer.status != 200) reply.reason = body.at("error").get<std::string>();
+    reply.status = answer.status;
+    reply.body = std::move(body);
+    return reply;
+}
+
 }  // namespace
 
 Access access_in(const Options& options) {
@@ -64,46 +96,29 @@ serve::HttpClient client_for(const Access& access) {
     return client;
 }
 
-Reply reply_of(const std::string& server, const serve::HttpAnswer& answer) {
-    Reply reply{server, answer.problem};
-    if (answer.problem != Problem::None) {
-        reply.reason = answer.body;
-        return reply;
-    }
-    Json body = Json::parse(answer.body, nullptr, false);
-    if (!body.is_object()) {
-        reply.problem = Problem::Unknown;
-        reply.reason = fmt::format("the answer (status {}) is not from lockstepd", answer.status);
-        return reply;
-    }
-    const auto error = body.find("error");
-    reply.reason = error != body.end() && error->is_string()
-                       ? error->get<std::string>()
-                       : fmt::format("unexpected answer with status {}", answer.status);
-    reply.status = answer.status;
-    reply.body = std::move(body);
-    return reply;
-}
-
 Reply reply_of(const serve::Courier::Trouble& trouble) {
-    Reply reply = reply_of(trouble.server, trouble.answer);
+    Reply reply = reply_in(trouble.server, trouble.answer, nullptr);
     reply.reason = trouble.reason;
     return reply;
 }
 
 Service::Service(Access access) : access_(std::move(access)), client_(client_for(access_)) {}
 
-Reply Service::attempt_at(const std::string& server, const serve::HttpCall& call) {
-    return reply_of(server, client_.call(server, call));
+Reply Service::attempt_at(const std::string& server, const serve::HttpCall& call,
+                          const char* member) {
+    const serve::HttpAnswer answer = client_.call(server, call);
+    Reply reply = reply_in(server, answer, member);
+    if (answer.status != 0 && reply.status == 0) client_.avoid(server, answer);
+    return reply;
 }
 
-Reply Service::attempt(const serve::HttpCall& call) {
-    Reply reply = attempt_at(server(), call);
+Reply Service::attempt(const serve::HttpCall& call, const char* member) {
+    Reply reply = attempt_at(server(), call, member);
     if (reply.is_transient()) current_ = (current_ + 1) % access_.servers.size();
     return reply;
 }
 
-Json Service::get(const std::string& target) {
+Json Service::get(const std::string& target, const char* member) {
     const LocalTime end = serve::boot_time() + access_.timeout;
     // Longer than the 4 s after which a server without a leader says so.
     const serve::HttpCall call{"GET", target, {}, {}, std::min(access_.timeout, seconds(5))};
@@ -111,10 +126,12 @@ Json Service::get(const std::string& target) {
         Reply best;
         bool may_recover = false;
         for (std::size_t i = 0; i < access_.servers.size(); ++i) {
-            Reply reply = attempt(call);
+            Reply reply = attempt_at(server(), call, member);
             if (reply.status == 200) return std::move(reply.body);
-            if (!reply.is_transient()) throw reply.failure();
-            may_recover = may_recover || reply.status != 0;
+            // A proxy could have written a bare error, and another address may serve the call.
+            if (!reply.is_transient() && reply.body.size() > 1) throw reply.failure();
+            current_ = (current_ + 1) % access_.servers.size();
+            may_recover = may_recover || (reply.status != 0 && reply.is_transient());
             if (best.status == 0 && best.problem != Problem::Credentials) best = std::move(reply);
         }
         if (!may_recover || serve::boot_time() >= end) throw best.failure();

@@ -29,7 +29,7 @@ Access access_in(const Options& options);
 struct Reply {
     std::string server;
     serve::HttpAnswer::Problem problem = serve::HttpAnswer::Problem::None;
-    int status = 0;  ///< 0 if no answer came, or one that is not a JSON object
+    int status = 0;  ///< 0 if no answer came, or one that is not from lockstepd
     Json body = Json::object();
     std::string reason{};  ///< why this is no success
 
@@ -39,12 +39,12 @@ struct Reply {
     Failure failure() const;
 };
 
-Reply reply_of(const std::string& server, const serve::HttpAnswer& answer);
 Reply reply_of(const serve::Courier::Trouble& trouble);
 /// Opens a client, which begins to look up the servers' names in other threads.
 serve::HttpClient client_for(const Access& access);
 
-/// The servers of one cluster. Calls go to one server until it fails, and then to the next.
+/// The servers of one cluster. Calls go to one server until it fails, and then to the next. Each
+/// call names a `member` that its success has. A 200 without that member is no answer.
 class Service {
 public:
     explicit Service(Access access);
@@ -53,10 +53,10 @@ public:
     const std::string& server() const { return access_.servers[current_]; }
 
     /// Calls the current server once. Moves on to the next one if the reply is transient.
-    Reply attempt(const serve::HttpCall& call);
-    Reply attempt_at(const std::string& server, const serve::HttpCall& call);
+    Reply attempt(const serve::HttpCall& call, const char* member);
+    Reply attempt_at(const std::string& server, const serve::HttpCall& call, const char* member);
     /// Tries all servers until the timeout, and returns the body of a 200. Throws otherwise.
-    Json get(const std::string& target);
+    Json get(const std::string& target, const char* member);
 
 private:
     Access access_;

@@ -53,7 +53,8 @@ void ask_member(Service& service, const Json& cluster, Json& member) {
         return;
     }
     const Duration timeout = std::min(service.access().timeout, seconds(3));
-    Reply reply = service.attempt_at(servers.value().front(), {"GET", "/cluster", {}, {}, timeout});
+    Reply reply =
+        service.attempt_at(servers.value().front(), {"GET", "/cluster", {}, {}, timeout}, "groups");
     if (reply.status != 200)
         member["error"] = reply.reason;
     else if (reply.body.at("cluster") != cluster || reply.body.at("member") != member.at("id"))
@@ -267,7 +268,7 @@ std::string status_text(const Json& status) {
 
 Exit show_status(const Options& options) {
     Service service(access_in(options));
-    const Json first = service.get("/cluster");
+    const Json first = service.get("/cluster", "groups");
     Json members = survey(service, first);
     mark_stragglers(service, first.at("cluster"), members);
     const std::uint64_t shards = first.at("groups").size();

@@ -8,6 +8,7 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 
 from cluster import LOCKSTEPCTL, LOCKSTEPD, ROOT, Cluster, call_on, must_run, run, until
 from ctl_support import DEAD_URL, ENVIRONMENT, ctl
+from front import Front
 
 CERTIFICATE = ROOT / "examples/service/certificate"
 
@@ -65,6 +66,15 @@ class Usage(Case):
                 with self.subTest(body=body, command=command):
                     done = ctl(url, "--timeout", "200ms", *command.split())
                     self.assertEqual(self.expect(69, "lockstepd", done), "")
+
+    def test_the_answer_of_a_gateway_is_no_answer(self) -> None:
+        server = Cluster(self)[0]
+        for answer in (404, {"message": "no route"}), (404, {"error": "no route"}), (200, {"status": "ok"}):
+            servers = f"{Front(self, lambda *call, answer=answer: answer).url},{server.url}"
+            server.acquire("a")
+            for command in "status", "locks", "locks a", "backup -", "leader 1", "release a --force --immediately":
+                with self.subTest(answer=answer, command=command):
+                    self.expect(0, ".", ctl(servers, *command.split()))
 
 
 class Operating(Case):
