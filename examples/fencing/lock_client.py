@@ -31,6 +31,7 @@ import weakref
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
+from operator import attrgetter
 from typing import Any, NamedTuple
 from urllib.parse import quote, urlencode, urlsplit
 
@@ -84,7 +85,7 @@ class Grant:
     def __init__(self, client: Client, name: str) -> None:
         self.name = name
         self.token = 0
-        self.ended = threading.Event()  # by a loss or a release
+        self.ended: threading.Event = _Event()  # by a loss or a release
         self._client = client
         self._session: _Session | None = None
         self._undecided: _Call | None = None  # an acquire that may wait or hold
@@ -156,8 +157,8 @@ class Client:
         if not all(server.startswith("http://") for server in servers):
             files = {part: path or os.environ.get("LOCKSTEP_TLS_" + part) for part, path in files.items()}
         self._servers = _Servers(servers, label, _Network(tls, list(files.values())), lease, fixed_servers)
-        self._opening = threading.Lock()
-        self._changed: threading.Condition = threading.Condition()  # guards the following, and all sessions and grants
+        self._opening = threading.RLock()
+        self._changed: _Condition = _Condition()  # guards the following, and all sessions and grants
         self._sessions: list[_Session] = []  # all but the last are being closed
         self._turns: dict[str, list[Grant]] = {}  # a server refuses a second acquire of a lock in one session
         self._closed_at = math.inf
@@ -255,10 +256,10 @@ class Client:
                     return grant
                 if not session.over:
                     break
+            grant.release()
         except BaseException:
             self._end(grant)
             raise
-        grant.release()
         return None
 
     def _wait_for(self, condition: Callable[[], bool]) -> None:
@@ -267,9 +268,9 @@ class Client:
 
     def _join_session(self, grant: Grant, stop: Callable[[], bool]) -> _Session | None:
         while not stop():
-            if not self._opening.acquire(timeout=_tick()):
-                continue
             try:
+                if not self._opening.acquire(timeout=_tick()):
+                    continue
                 with self._changed:
                     if self._sessions and not self._sessions[-1].over:
                         return self._sessions[-1].add(grant)
@@ -283,7 +284,10 @@ class Client:
                         self._sessions.append(session)
                         return session.add(grant)
             finally:
-                self._opening.release()
+                try:  # an interrupt can hide whether we have the mutex, and could strike inside suppress()
+                    self._opening.release()
+                except RuntimeError:
+                    pass
         return None
 
     def _ask(self, session: _Session, grant: Grant, value: str, end: float, cancelled: Callable[[], bool]) -> bool:
@@ -569,7 +573,7 @@ class _Servers:
         self._bad_certificates_since = math.inf
         self._renewal: _Attempt | None = None  # the newest
         # Releases and other short calls do not queue behind hundreds of waits.
-        self._wait_gate, self._short_gate = threading.Semaphore(MAX_CONNECTING), threading.Semaphore(MAX_CONNECTING)
+        self._wait_gate, self._short_gate = _Gate(), _Gate()
         self.longest_wait = 3600.0  # shrinks to fit the servers' --wait-max
         self.patience: float = min(max(lease / 6, 0.25), 2)  # then the next attempt starts
         self.trouble: str = ""  # why the last attempt has failed
@@ -620,7 +624,7 @@ class _Servers:
                     if not gate:
                         attempts.append(last := _Attempt(self, route.pop(0), call, until, finished, is_renewal=True))
                         self._renewal = last
-                    elif gate.acquire(timeout=_tick()):
+                    elif gate.enter(_tick()):
                         try:
                             if self._must_give_way():
                                 time.sleep(0.05)
@@ -628,7 +632,7 @@ class _Servers:
                                 attempts.append(last := _Attempt(self, route.pop(0), call, until, finished))
                                 last.has_connected.wait(PAUSE)
                         finally:
-                            gate.release()
+                            gate.leave()
                     continue
                 try:
                     attempt = finished.get(timeout=min(max(due - now(), 0), _tick()))
@@ -745,11 +749,62 @@ class _Servers:
             self._all = servers
 
 
+class _Condition(threading.Condition):
+    """A condition whose mutex stays usable after an interrupt, such as KeyboardInterrupt.
+
+    The base class locks and unlocks in Python functions, where an interrupt can leave the mutex locked for ever.
+    Here, `with` calls the RLock itself, and runs no Python code in between.
+    """
+
+    __enter__: Any = property(attrgetter("_mutex.__enter__"))
+    __exit__: Any = property(attrgetter("_mutex.__exit__"))
+
+    def __init__(self) -> None:
+        self._mutex: Any = threading.RLock()
+        super().__init__(self._mutex)
+
+    def wait(self, timeout: float | None = None) -> bool:
+        try:
+            return super().wait(timeout)
+        except BaseException:
+            if not self._mutex._is_owned():
+                self._mutex.acquire()
+            raise
+
+
+class _Event(threading.Event):
+    """An event that an interrupt cannot leave locked."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._cond = _Condition()
+
+
+class _Gate:
+    """Admits MAX_CONNECTING threads. If an interrupt keeps a thread from leaving, that costs only one place."""
+
+    def __init__(self) -> None:
+        self._changed = _Condition()  # guards the following
+        self._inside: set[int] = set()
+
+    def enter(self, timeout: float) -> bool:
+        with self._changed:
+            self._inside.discard(threading.get_ident())
+            if has_room := self._changed.wait_for(lambda: len(self._inside) < MAX_CONNECTING, timeout):
+                self._inside.add(threading.get_ident())
+            return has_room
+
+    def leave(self) -> None:
+        with self._changed:
+            self._inside.discard(threading.get_ident())
+            self._changed.notify()
+
+
 class _Crew:
     """Runs functions on threads. Some stay in reserve, because the process may later be unable to start any."""
 
     def __init__(self, reserve: int) -> None:
-        self._changed = threading.Condition()  # guards the following
+        self._changed = _Condition()  # guards the following
         self._jobs: deque[Callable[[], None]] = deque()
         self._reserve, self._idle = reserve, 0
         for _ in range(reserve):
@@ -757,7 +812,7 @@ class _Crew:
 
     def run(self, function: Callable[..., None], *arguments: object) -> threading.Event:
         """The result is set when the function has ended. Without a thread, that waits for a free one."""
-        done = threading.Event()
+        done = _Event()
 
         def job() -> None:
             try:
@@ -766,8 +821,8 @@ class _Crew:
                 done.set()
 
         with self._changed:
+            self._changed.notify_all()  # first, so that an interrupt leaves no job unnoticed
             self._jobs.append(job)
-            self._changed.notify()
         self.is_behind()
         return done
 
@@ -813,7 +868,8 @@ class _Network:
     def __init__(self, tls: ssl.SSLContext | None, files: list[str | None]) -> None:
         self.has_tls = tls is not None or any(files)
         self._tls, self._files, self._contents = tls, [], [b""]
-        self._mutex = threading.Lock()  # guards the following
+        # The garbage collector may call close_idle() while its own thread has the mutex.
+        self._mutex = threading.RLock()  # guards the following
         self._idle: dict[tuple[str, bool], list[socket.socket]] | None = {}  # by URL and for renewals
         self._addresses: dict[str, list[str]] = {}  # each list is replaced, but never changed
         self._looked_up: dict[str, float] = {}
@@ -845,11 +901,8 @@ class _Network:
         return _close(connection)
 
     def close_idle(self, for_good: bool = False) -> None:
-        # The garbage collector may call this while its own thread has the mutex.
-        if not self._mutex.acquire(timeout=0.1):
-            return
-        idle, self._idle = self._idle, None if for_good or self._idle is None else {}
-        self._mutex.release()
+        with self._mutex:
+            idle, self._idle = self._idle, None if for_good or self._idle is None else {}
         for kept in (idle or {}).values():
             for connection in kept:
                 _close(connection)
@@ -940,7 +993,7 @@ class _Attempt:
         self.status: int = 0  # without an answer, it stays 0, and the body has the error
         self.body: dict[str, Any] = {}
         self.has_bad_certificate: bool = False
-        self.has_connected: threading.Event = threading.Event()  # or has failed to
+        self.has_connected: threading.Event = _Event()  # or has failed to
         self._servers, self._call, self._is_renewal = servers, call, is_renewal
         self._mutex = threading.Lock()  # guards the following
         self._socket: socket.socket | None = None
@@ -1047,7 +1100,7 @@ def _after_fork() -> None:
     _callers.clear()
     _connections.clear()
     for grant in _grants.values():
-        threading.Event.__init__(grant.ended)  # replaces its mutex, which a thread of the parent may have locked
+        grant.ended.__init__()  # type: ignore[misc]  # a thread of the parent may have locked its mutex
         grant.ended.set()
 
 
