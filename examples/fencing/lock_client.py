@@ -25,6 +25,7 @@ import resource
 import select
 import socket
 import ssl
+import sys
 import threading
 import time
 import weakref
@@ -862,12 +863,56 @@ class _Crew:
             return self._jobs.popleft() if self._jobs else None
 
 
+class _Trust(NamedTuple):
+    """Decides which servers to accept."""
+
+    context: ssl.SSLContext
+    listed: Sequence[bytes] = ()  # the authorities in tls_ca, as DER
+    # Those that have signed a listed intermediate. Their other intermediates, its sisters, are not trusted.
+    parents: Sequence[bytes] = ()
+
+    @staticmethod
+    def of_files(cert: str, key: str, authorities: str) -> _Trust:
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.load_verify_locations(authorities)
+        described, listed = context.get_ca_certs(), context.get_ca_certs(binary_form=True)
+        issuers = [each["issuer"] for each in described if each["issuer"] != each["subject"]]
+        parents = [der for der, each in zip(listed, described) if each["subject"] in issuers]
+        if parents and sys.version_info < (3, 10):  # it does not show a server's chain, so trust no parent at all
+            context, children = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT), set(listed) - set(parents)
+            context.load_verify_locations(cadata=b"".join(children))
+            parents = []
+        context.verify_flags |= 0x80000  # VERIFY_X509_PARTIAL_CHAIN of Python 3.10: trust a listed intermediate
+        context.load_cert_chain(cert, key)
+        return _Trust(context, listed, parents)
+
+    def secure(self, plain: socket.socket, host: str) -> ssl.SSLSocket:
+        connection = self.context.wrap_socket(plain, server_hostname=host)
+        subject: Any = (connection.getpeercert() or {}).get("subject", ())
+        # The same authority signs the certificates of clients, which must not pass as servers.
+        if [value for part in subject for key, value in part if key == "organizationalUnitName"] != ["server"]:
+            complaint = "expected a verified certificate with OU=server"
+        elif self.parents and self._is_of_sister(connection):
+            complaint = "the authority that signed the server's certificate is not in tls_ca"
+        else:
+            return connection
+        _close(connection)
+        raise ssl.SSLCertVerificationError(ssl.SSL_ERROR_SSL, complaint)
+
+    def _is_of_sister(self, connection: Any) -> bool:
+        # The public get_verified_chain() needs Python 3.13.
+        chain = [ssl.PEM_cert_to_DER_cert(each.public_bytes()) for each in connection._sslobj.get_verified_chain()]
+        first_listed = next((place for place, each in enumerate(chain) if each in self.listed), 0)
+        return first_listed > 1 and chain[first_listed] in self.parents
+
+
 class _Network:
     """Connects, and keeps connections and the addresses of names. Both work on while name servers are away."""
 
     def __init__(self, tls: ssl.SSLContext | None, files: list[str | None]) -> None:
         self.has_tls = tls is not None or any(files)
-        self._tls, self._files, self._contents = tls, [], [b""]
+        self._files, self._contents = [], [b""]
+        self._trust = _Trust(tls) if tls else None
         # The garbage collector may call close_idle() while its own thread has the mutex.
         self._mutex = threading.RLock()  # guards the following
         self._idle: dict[tuple[str, bool], list[socket.socket]] | None = {}  # by URL and for renewals
@@ -941,10 +986,7 @@ class _Network:
         connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         with suppress(OSError):  # files that are just being replaced leave the last good ones in use
             self._read_files()
-        if self._tls:
-            connection = self._tls.wrap_socket(connection, server_hostname=host)
-            _check_role(connection)
-        return connection
+        return self._trust.secure(connection, host) if self._trust else connection
 
     def _read_files(self) -> None:
         contents = []
@@ -952,12 +994,7 @@ class _Network:
             with open(name, "rb") as file:
                 contents.append(file.read())
         if self._files and contents != self._contents:
-            cert, key, authority = self._files
-            context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-            context.verify_flags |= getattr(ssl, "VERIFY_X509_PARTIAL_CHAIN", 0)  # it may be an intermediate one
-            context.load_verify_locations(authority)
-            context.load_cert_chain(cert, key)
-            self._tls, self._contents = context, contents
+            self._trust, self._contents = _Trust.of_files(*self._files), contents
 
     def _addresses_of(self, host: str) -> list[str]:
         if host not in self._addresses:
@@ -1135,15 +1172,6 @@ def _close(connection: socket.socket) -> None:
     with suppress(OSError):
         socket.socket.shutdown(connection, socket.SHUT_RDWR)
     connection.close()
-
-
-def _check_role(connection: socket.socket) -> None:
-    """The same authority signs the certificates of clients, which must not pass as servers."""
-    if isinstance(connection, ssl.SSLSocket):
-        subject: Any = (connection.getpeercert() or {}).get("subject", ())
-        if [value for part in subject for key, value in part if key == "organizationalUnitName"] != ["server"]:
-            _close(connection)
-            raise ssl.SSLCertVerificationError(ssl.SSL_ERROR_SSL, "expected a verified certificate with OU=server")
 
 
 def _url(server: str, scheme: str) -> str:
