@@ -44,7 +44,7 @@ PAUSE = 0.2  # between rounds of attempts
 CERTIFICATE_TIME = 60.0  # how long the replacement of a certificate may take
 MAX_ATTEMPTS = 6  # open at once, for each call
 MAX_CONNECTING = 4  # new connections at once; more TLS handshakes would delay the renewals
-MAX_IDLE = 2  # connections that are kept for each server; renewals have as many of their own
+MAX_IDLE = 2  # connections that are kept for each server; a session has as many of its own
 NAME_TIME = 60.0  # then the addresses of a name are looked up again
 _MEMBERS_OF_SUCCESS: dict[str, dict[str, type]] = {  # by its flag
     "opened": {"sessionId": str, "validForMs": int},
@@ -523,6 +523,10 @@ class _Call(NamedTuple):
     body: dict[str, Any]
     key: str = ""  # the Idempotency-Key
 
+    def keeps_session(self) -> bool:
+        """Such calls have connections of their own. So a renewal finds one even if no descriptor is free."""
+        return self.path.startswith("/sessions")
+
     def is_decided_by(self, status: int, body: dict[str, Any]) -> bool:
         """False for all that lockstepd does not answer to this call."""
         if self.method == "GET":
@@ -613,7 +617,7 @@ class _Servers:
                 if now() >= due and finished.empty():
                     if last:
                         self.trouble = f"{last.server.url}: timed out"
-                        self.network.doubt(last.server.url)
+                        self.network.doubt(last.server.url, call.keeps_session())
                     if not route and (rounds := rounds + 1) == 10:
                         _warn("%s; still trying", self.trouble)
                     if not route or first is not self._current:
@@ -915,7 +919,7 @@ class _Network:
         self._trust = _Trust(tls) if tls else None
         # The garbage collector may call close_idle() while its own thread has the mutex.
         self._mutex = threading.RLock()  # guards the following
-        self._idle: dict[tuple[str, bool], list[socket.socket]] | None = {}  # by URL and for renewals
+        self._idle: dict[tuple[str, bool], list[socket.socket]] | None = {}  # by URL and _Call.keeps_session()
         self._addresses: dict[str, list[str]] = {}  # each list is replaced, but never changed
         self._looked_up: dict[str, float] = {}
         self._passed_over: dict[str, float] = {}
@@ -928,33 +932,37 @@ class _Network:
             except OSError as error:
                 raise LockError(f"cannot use the TLS files {', '.join(self._files)}: {error}") from error
 
-    def idle_connection(self, url: str, is_renewal: bool) -> socket.socket | None:
+    def idle_connection(self, url: str, for_session: bool) -> socket.socket | None:
+        """The session's calls may also take the connections of other calls."""
         with self._mutex:
-            kept = (self._idle or {}).get((url, is_renewal), [])
+            kept = (self._idle or {}).get((url, for_session), [])
             while kept:
                 events = select.poll()
                 events.register(connection := kept.pop(), select.POLLIN)
                 if not events.poll(0):
                     return connection
                 _close(connection)  # the server has closed it
-        return None
+        return self.idle_connection(url, False) if for_session else None
 
-    def keep(self, url: str, is_renewal: bool, connection: socket.socket) -> None:
+    def keep(self, url: str, for_session: bool, connection: socket.socket) -> None:
         with self._mutex:
-            if self._idle is not None and len(kept := self._idle.setdefault((url, is_renewal), [])) < MAX_IDLE:
+            if self._idle is not None and len(kept := self._idle.setdefault((url, for_session), [])) < MAX_IDLE:
                 return kept.append(connection)
         return _close(connection)
 
-    def close_idle(self, for_good: bool = False) -> None:
+    def close_idle(self, for_good: bool = False, also_for_session: bool = True) -> None:
         with self._mutex:
-            idle, self._idle = self._idle, None if for_good or self._idle is None else {}
-        for kept in (idle or {}).values():
+            idle = self._idle or {}
+            closing = [idle.pop(key) for key in list(idle) if also_for_session or not key[1]]
+            if for_good:
+                self._idle = None
+        for kept in closing:
             for connection in kept:
                 _close(connection)
 
-    def doubt(self, url: str) -> None:
+    def doubt(self, url: str, for_session: bool) -> None:
         """After a silence. A firewall may have forgotten all connections, and the name's first address may hang."""
-        self.close_idle()
+        self.close_idle(also_for_session=for_session)
         host = urlsplit(url).hostname or ""
         with self._mutex:
             self._looked_up[host] = -math.inf
@@ -1031,7 +1039,7 @@ class _Attempt:
         self.body: dict[str, Any] = {}
         self.has_bad_certificate: bool = False
         self.has_connected: threading.Event = _Event()  # or has failed to
-        self._servers, self._call, self._is_renewal = servers, call, is_renewal
+        self._servers, self._call = servers, call
         self._mutex = threading.Lock()  # guards the following
         self._socket: socket.socket | None = None
         self._has_hung_up = False
@@ -1054,7 +1062,7 @@ class _Attempt:
         _connections.add(self)
         try:
             network, url = self._servers.network, self.server.url
-            if kept := network.idle_connection(url, self._is_renewal):
+            if kept := network.idle_connection(url, self._call.keeps_session()):
                 with suppress(OSError, http.client.HTTPException):  # the server may just have closed it
                     self._use(kept)
             if not self.status and not self._has_hung_up:
@@ -1080,7 +1088,7 @@ class _Attempt:
                 with self._mutex:
                     stays_open, self._socket = stays_open and not self._has_hung_up, None
                 if stays_open:
-                    self._servers.network.keep(self.server.url, self._is_renewal, connection)
+                    self._servers.network.keep(self.server.url, self._call.keeps_session(), connection)
                 else:
                     _close(connection)
 
