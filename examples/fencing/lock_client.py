@@ -59,6 +59,7 @@ _connections: set[_Attempt] = set()  # each has one file descriptor
 _grants: weakref.WeakValueDictionary[object, Grant] = weakref.WeakValueDictionary()  # by thread, servers and name
 
 _clients: weakref.WeakSet[Client] = weakref.WeakSet()  # to be closed at the exit
+_prepared_children: set[int] = set()  # see _prepare_exit_of_child()
 
 
 def now() -> float:
@@ -119,9 +120,9 @@ class Grant:
 class Client:
     """Holds any number of locks in one session, which it renews in the background.
 
-    `servers` are URLs or HOST[:PORT], with 7400 as the default port. Without them, LOCKSTEP_SERVER counts. The client
-    also learns the addresses of the cluster's members. Behind a proxy, turn that off with `fixed_servers`, or with
-    LOCKSTEP_FIXED_SERVERS=1.
+    `servers` are URLs, or HOST[:PORT] with 7400 as the default port. Without them, LOCKSTEP_SERVER counts, where URLs
+    have that default, too. The client also learns the addresses of the cluster's members. Behind a proxy, turn that
+    off with `fixed_servers`, or with LOCKSTEP_FIXED_SERVERS=1.
 
     For TLS, name the three files, or set LOCKSTEP_TLS_CERT, LOCKSTEP_TLS_KEY and LOCKSTEP_TLS_CA. They are read again
     for each new connection. A context in `tls` takes their place, and is used as it is.
@@ -151,9 +152,9 @@ class Client:
         if fixed_servers is None:
             fixed_servers = os.environ.get("LOCKSTEP_FIXED_SERVERS", "") not in ("", "0", "false")
         if servers is None:
-            servers = os.environ.get("LOCKSTEP_SERVER") or "127.0.0.1:7400"
-        if isinstance(servers, str):
-            servers = [server.strip() for server in servers.split(",")]
+            variable = os.environ.get("LOCKSTEP_SERVER") or "127.0.0.1:7400"
+            servers = [_with_port(server.strip()) for server in variable.split(",")]
+        servers = [server.strip() for server in servers.split(",")] if isinstance(servers, str) else list(servers)
         files = {"CERT": tls_cert, "KEY": tls_key, "CA": tls_ca}
         if not all(server.startswith("http://") for server in servers):
             files = {part: path or os.environ.get("LOCKSTEP_TLS_" + part) for part, path in files.items()}
@@ -166,6 +167,7 @@ class Client:
         # A client with a session stays alive, because its threads refer to it.
         weakref.finalize(self, self._servers.retire, self._pid).atexit = False
         _clients.add(self)
+        _prepare_exit_of_child()
 
     def acquire(self, name: str, wait: float = math.inf, cancel: threading.Event | None = None) -> Grant | None:
         """Returns None if the lock is still held after `wait`, `cancel` is set, or the client is closed.
@@ -1157,6 +1159,18 @@ def _at_exit() -> None:
         client.close()
 
 
+def _prepare_exit_of_child() -> None:
+    """A child of multiprocessing ends without atexit, but it runs the finalizers of that module."""
+    def finish() -> None:
+        getattr(threading, "_shutdown", lambda: None)()  # as before atexit, other threads may finish their work
+        _at_exit()
+
+    util = sys.modules.get("multiprocessing.util")
+    if util and sys.modules["multiprocessing"].parent_process() and os.getpid() not in _prepared_children:
+        _prepared_children.add(os.getpid())
+        util.Finalize(None, finish, exitpriority=-1000)
+
+
 os.register_at_fork(after_in_child=_after_fork)
 atexit.register(_at_exit)
 
@@ -1183,9 +1197,13 @@ def _close(connection: socket.socket) -> None:
 
 
 def _url(server: str, scheme: str) -> str:
-    url = urlsplit(server if "://" in server else f"{scheme}://{server}")
-    port = "" if "://" in server or ":" in url.netloc.rpartition("]")[2] else ":7400"
-    return f"{url.scheme}://{url.netloc}{port}{url.path.rstrip('/')}"
+    url = urlsplit(server if "://" in server else f"{scheme}://{_with_port(server)}")
+    return f"{url.scheme}://{url.netloc}{url.path.rstrip('/')}"
+
+
+def _with_port(server: str) -> str:
+    """Adds the default port to an address that has none."""
+    return re.sub(r"^(\w+://)?(\[[^]]*\]|[^:/]+)(?=/|$)", r"\g<0>:7400", server)
 
 
 def _path(name: str) -> str:

@@ -17,6 +17,7 @@ from unittest import mock
 
 from cluster import LOCKSTEPCTL, PATIENCE, ROOT, Authority, Cluster, call_on, must_run, run, until
 from ctl_support import server_for_module
+from front import Front
 
 EXAMPLE = ROOT / "examples/fencing"
 sys.path.insert(0, str(EXAMPLE))
@@ -144,6 +145,19 @@ class Fork(Case):
                 assert process.exitcode == 0 and grant.held()
             """)
 
+    def test_a_child_of_multiprocessing_releases_its_own_locks_after_its_threads(self) -> None:
+        self.program("""
+            def child():
+                grant = Client(servers, lease=600).acquire(name)
+                threading.Thread(target=lambda: grant.ended.wait(0.5) and os._exit(1)).start()
+
+            process = multiprocessing.get_context("fork").Process(target=child)
+            process.start()
+            process.join()
+            assert process.exitcode == 0
+            """)
+        self.assertFalse(SERVER.lock(self.name)["held"])
+
     def test_no_other_process_keeps_a_connection_open(self):
         self.program("""
             import socket
@@ -219,6 +233,22 @@ class Network(Case):
                   mock.patch("socket.create_connection", side_effect=refuse) as connect, Client([server]) as client):
                 client.observe(self.name, cancel=cancel)
             self.assertEqual(connect.call_args.args[0], expected)
+
+    def test_the_variable_has_the_default_port_also_in_a_url(self) -> None:
+        with mock.patch.dict(os.environ, LOCKSTEP_SERVER="http://a, http://[::1]/,http://b:5,c"), Client() as client:
+            self.assertEqual(client._servers.given,
+                             ("http://a:7400", "http://[::1]:7400", "http://b:5", "http://c:7400"))
+
+    def test_the_servers_may_be_an_iterator(self) -> None:
+        with Client(iter([SERVER.address])) as client:
+            self.assertTrue(client.acquire(self.name, wait=0))
+
+    def test_a_silent_call_leaves_the_connection_of_the_renewals_open(self) -> None:
+        front = Front(self, lambda method, path, *rest: time.sleep(method == "GET") or SERVER.call(method, path, *rest))
+        with Client([front.url], lease=3, fixed_servers=True) as client, client.acquire(self.name):
+            kept = client._servers.network._idle[front.url, True][0]
+            client.observe(self.name, wait=0)
+            self.assertNotEqual(kept.fileno(), -1)
 
 
 class Load(Case):
