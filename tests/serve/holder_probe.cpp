@@ -43,6 +43,18 @@ void give_up_and_leave() {
         });
 }
 
+/// A new client observes and acquires at once. Returns true if only the acquire gets an answer.
+bool only_acquires(const std::string& name) {
+    lockstep::Client client({.warn = [](const std::string&) {}});
+    bool has_observed = false;
+    std::jthread observer(
+        [&] { has_observed = client.observe(name, lockstep::no_token, 1s).has_value(); });
+    std::this_thread::sleep_for(300ms);
+    const bool has_acquired = client.acquire(name, 20s).has_value();
+    observer.join();
+    return has_acquired && !has_observed;
+}
+
 }  // namespace
 
 int main(int count, char** words) try {
@@ -60,6 +72,7 @@ int main(int count, char** words) try {
         if (order == "take") is_done = client.acquire(name + "-next", 20s).has_value();
         if (order == "chdir") is_done = chdir("/") == 0;
         if (order == "fork") is_done = child_holds_nothing(*lock);
+        if (order == "observe") is_done = only_acquires(name + "-next");
         if (order == "leave") give_up_and_leave();
         if (order == "exit") std::exit(0);  // NOLINT(concurrency-mt-unsafe)
         if (order == "interrupt") {

@@ -1,12 +1,16 @@
 """An application of the Python client for holders.py: holder_probe.py LOCK LEASE_MS RENEW_MS"""
 
+import contextlib
 import logging
 import os
+import random
 import signal
 import sys
+import time
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
-from lock_client import Client
+from lock_client import Client, Unavailable
 
 
 class BrokenLogger(logging.StreamHandler):
@@ -31,6 +35,30 @@ def interrupt_a_wait():
     return False
 
 
+def repeat_until_alarm(call: Callable[[], object]) -> None:
+    signal.setitimer(signal.ITIMER_REAL, random.uniform(0.0001, 0.003))
+    while signal.getitimer(signal.ITIMER_REAL)[0]:  # Python drops an interrupt that strikes in a finalizer
+        call()
+    time.sleep(0.01)  # the signal may still be on its way
+
+
+def interrupt_busy_calls() -> bool:
+    signal.signal(signal.SIGALRM, signal.default_int_handler)
+    calls = [grant.held, lambda: grant.ended.wait(1e-6)] * 4 + [lambda: client.acquire("busy", 0)]
+    for call in calls * 150:
+        with contextlib.suppress(KeyboardInterrupt):
+            repeat_until_alarm(call)
+    return True
+
+
+def only_acquires() -> bool:
+    """A new client observes and acquires at once."""
+    with Client() as other, ThreadPoolExecutor() as pool:
+        observation = pool.submit(other.observe, name + "-next", wait=1)
+        time.sleep(0.3)
+        return bool(other.acquire(name + "-next", 20)) and isinstance(observation.exception(), Unavailable)
+
+
 def give_up_and_leave(_):
     with Client() as other:
         other.observe("other", wait=1)
@@ -47,6 +75,7 @@ client = Client(lease=int(lease_ms) / 1000, renew_every=int(renew_ms) / 1000 or 
 grant = client.acquire(name)
 print("held", grant.token, flush=True)
 ORDERS = {"check": grant.held, "take": lambda: client.acquire(name + "-next", 20), "chdir": lambda: not os.chdir("/"),
-          "fork": child_holds_nothing, "interrupt": interrupt_a_wait, "leave": leave_in_threads, "exit": sys.exit}
+          "fork": child_holds_nothing, "interrupt": interrupt_a_wait, "leave": leave_in_threads, "exit": sys.exit,
+          "storm": interrupt_busy_calls, "observe": only_acquires}
 for order in sys.stdin:
     print("yes" if ORDERS[order.strip()]() else "no", flush=True)

@@ -1,20 +1,20 @@
 """One table of troubles for all three clients. In each row, each client holds a lock of its own name."""
 
 import contextlib
-import http.server
 import os
 import resource
 import select
 import shutil
 import signal
-import threading
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from urllib.parse import unquote
 
-from cluster import BUILD, LOCKSTEPCTL, LOCKSTEPD, PATIENCE, Authority, Cluster, must_run, until
+from cluster import BUILD, LOCKSTEPCTL, LOCKSTEPD, PATIENCE, Authority, Cluster, Server, must_run, until
+from front import Front, forward_to
 from holders import CLIENTS, Holder
-from pki import reload
+from pki import TlsCluster, install, reload
 from relay import Relay
 
 LEASE = 4
@@ -53,6 +53,16 @@ class Stage(unittest.TestCase):
         time.sleep(LEASE)
         self.all_do("check")
 
+    def wait_behind_others(self, cluster: Cluster, **variables: str) -> None:
+        """Each client waits for its lock, which somebody else must hold."""
+        self.ask(cluster, **variables)
+        for name in self.clients:
+            until(lambda name=name: cluster[0].lock(name)["waiterCount"] == 1, "a waiter")
+
+    def all_stay_silent(self, seconds: float) -> None:
+        """No client gets a grant, or gives up."""
+        self.assertEqual(select.select([each.process.stdout for each in self.holders.values()], [], [], seconds)[0], [])
+
     def behind_relay(self, **more):
         cluster = Cluster(self)
         relay = self.enterContext(Relay(cluster[0].port))
@@ -65,6 +75,10 @@ class Stage(unittest.TestCase):
         return {"LD_PRELOAD": str(BUILD / "tests/libslow_names.so"), "NAMES": str(cluster.folder),
                 "LOCKSTEP_SERVER": f"locks.test:{port}",
                 "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
+
+
+def has_refused_a_stranger(server: Server) -> bool:
+    return " with 421 " in server.log()
 
 
 def restart(server):
@@ -110,18 +124,17 @@ def the_only_known_server_is_replaced(stage):
 
 @row()
 def another_cluster_takes_a_given_address(stage):
-    """Its refusals end no lock, and its grants reach no waiter."""
-    cluster, stranger = Cluster(stage), Cluster(stage)[0]
+    """Its refusals end no lock and no wait, and its grants reach no waiter. Our session ids are malformed there."""
+    cluster, stranger = Cluster(stage), Cluster(stage, shards=2)[0]
     relays = [stage.enterContext(Relay(cluster[0].port)) for _ in range(2)]
     servers = ",".join(relay.url for relay in relays)
     holders = stage.hold(cluster, LOCKSTEP_SERVER=servers) and stage.holders
-    stage.ask(cluster, LOCKSTEP_SERVER=servers)
-    for name in stage.clients:
-        until(lambda name=name: cluster[0].lock(name)["waiterCount"] == 1, "a waiter")
-    waiters, stage.holders = stage.holders, holders
+    stage.wait_behind_others(cluster, LOCKSTEP_SERVER=servers)
     relays[0].lead_to(stranger.port)
-    stage.all_keep_their_locks()
-    stage.assertEqual(select.select([each.process.stdout for each in waiters.values()], [], [], 0)[0], [])
+    stage.all_stay_silent(LEASE)
+    stage.assertTrue(has_refused_a_stranger(stranger))
+    waiters, stage.holders = stage.holders, holders
+    stage.all_do("check")
     for holder in holders.values():
         holder.process.stdin.close()
     for name, waiter in waiters.items():
@@ -133,33 +146,101 @@ def a_new_cluster_takes_the_only_address(stage):
     cluster = Cluster(stage)
     for name in stage.clients:
         cluster[0].acquire(name)
-    stage.ask(cluster)
-    for name in stage.clients:
-        until(lambda name=name: cluster[0].lock(name)["waiterCount"] == 1, "a waiter")
+    stage.wait_behind_others(cluster)
     cluster[0].stop()
     shutil.rmtree(cluster[0].data)
     must_run(LOCKSTEPD, "init", "--data", cluster[0].data)
     cluster[0].start().healthy()
-    stage.assertEqual(select.select([each.process.stdout for each in stage.holders.values()], [], [], 2 * LEASE)[0], [])
+    stage.all_stay_silent(2 * LEASE)
+
+
+@row()
+def a_release_reaches_another_cluster_with_the_same_grant(stage: Stage) -> None:
+    for name in stage.clients:
+        own, other = Cluster(stage), Cluster(stage)
+        relay = stage.enterContext(Relay(own[0].port))
+        holder = Holder(own, name, name, 600_000, LOCKSTEP_SERVER=f"{relay.url},{own.urls()}")
+        token, caller = holder.token(), {"clientId": own[0].lock(name)["holder"]["clientId"]}
+        session = other[0].settled("POST", "/sessions", caller | {"leaseDurationMs": 600_000})[1]["sessionId"]
+        twin = other[0].settled("POST", f"/locks/{name}/acquire", caller | {"sessionId": session})[1]
+        stage.assertEqual(twin["fencingToken"], token)
+        relay.lead_to(other[0].port)
+        holder.process.stdin.close()
+        holder.process.wait(PATIENCE)
+        stage.assertEqual((own[0].lock(name)["held"], other[0].lock(name)["held"]), (False, True), name)
+        stage.assertTrue(has_refused_a_stranger(other[0]))
+
+
+@row()
+def an_old_cluster_takes_the_only_address(stage: Stage) -> None:
+    """Up to release 0.4.0, no answer names its cluster."""
+    cluster, stranger = Cluster(stage), Cluster(stage)[0]
+    relay, front = stage.enterContext(Relay(cluster[0].port)), Front(stage, forward_to(stranger, without="cluster"))
+    for name in stage.clients:
+        cluster[0].acquire(name)
+    stage.wait_behind_others(cluster, LOCKSTEP_SERVER=relay.url)
+    relay.lead_to(front.server_port)
+    stage.all_stay_silent(LEASE)
+    stage.assertGreater(front.calls, 0)
+
+
+@row(NO_LIBRARY)
+def the_first_observation_and_acquire_reach_two_clusters(stage: Stage) -> None:
+    cluster, stranger = Cluster(stage), Cluster(stage)[0]
+
+    def answer(method: str, path: str, body: object, headers: dict[str, str]) -> tuple[int, object]:
+        if "/watch" not in path:
+            return cluster[0].call(method, path, body, headers)
+        until(lambda: cluster[0].lock(unquote(path.split("/")[2]))["held"], "the acquire")
+        return stranger.call(method, path, body, headers)
+
+    stage.hold(cluster, LOCKSTEP_SERVER=Front(stage, answer).url)
+    stage.all_do("observe")
 
 
 @row()
 def a_gateway_answers_by_itself(stage):
-    class Gateway(http.server.BaseHTTPRequestHandler):
-        def do_POST(self):
-            self.rfile.read(int(self.headers["Content-Length"]))
-            self.wfile.write(b'HTTP/1.0 404 Not Found\r\nContent-Type: application/json\r\nContent-Length: 22\r\n\r\n'
-                             b'{"message":"no route"}')
-
-    gateway = stage.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Gateway))
-    threading.Thread(target=gateway.serve_forever, daemon=True).start()
-    stage.addCleanup(gateway.shutdown)
     cluster = Cluster(stage)
-    relay = stage.enterContext(Relay(cluster[0].port))
-    stage.hold(cluster, LOCKSTEP_SERVER=f"{relay.url},{cluster.urls()}")
-    relay.lead_to(gateway.server_port)
+    ours = cluster[0].call("GET", "/cluster")[1]["cluster"]
+    gateways = [Front(stage, lambda *call, answer=answer: answer) for answer in (
+        (404, {"message": "no route"}), (200, {"cluster": ours, "opened": True, "renewed": True, "acquired": True}))]
+    relays = [stage.enterContext(Relay(cluster[0].port)) for _ in gateways]
+    stage.hold(cluster, LOCKSTEP_SERVER=",".join([*(relay.url for relay in relays), cluster.urls()]))
+    for relay, gateway in zip(relays, gateways, strict=True):
+        relay.lead_to(gateway.server_port)
     stage.all_keep_their_locks()
     stage.all_do("take")
+
+
+def lose_an_address_of_a_name(stage: Stage, before: list[str], after: list[str], other_port: int) -> None:
+    """127.0.0.2 passes to the other port, and 127.0.0.1 stays ours."""
+    cluster = Cluster(stage)
+    port = cluster[0].port
+    relay = stage.enterContext(Relay(port, ("127.0.0.2", port)))
+    stage.hold(cluster, **stage.with_names(cluster, port, *before))
+    stage.with_names(cluster, port, *after)
+    relay.lead_to(other_port)
+    stage.all_keep_their_locks()
+    stage.all_do("take")
+
+
+@row()
+def the_first_address_of_a_name_passes_to_a_gateway(stage: Stage) -> None:
+    both = ["127.0.0.2", "127.0.0.1"]
+    lose_an_address_of_a_name(stage, both, both, Front(stage, lambda *call: (404, "no route")).server_port)
+
+
+@row()
+def the_first_address_of_a_name_passes_to_another_cluster(stage: Stage) -> None:
+    both = ["127.0.0.2", "127.0.0.1"]
+    lose_an_address_of_a_name(stage, both, both, Cluster(stage)[0].port)
+
+
+@row()
+def a_name_moves_and_another_cluster_takes_its_old_address(stage: Stage) -> None:
+    """The front hides our header from the other cluster, as if it ran release 0.5.0."""
+    lose_an_address_of_a_name(stage, ["127.0.0.2"], ["127.0.0.1"],
+                              Front(stage, forward_to(Cluster(stage)[0])).server_port)
 
 
 @row()
@@ -193,9 +274,11 @@ def no_thread_can_start(stage):
 
 @row()
 def no_descriptor_is_free(stage):
-    stage.hold(Cluster(stage))
-    time.sleep(LEASE / 2)
-    for holder in stage.holders.values():
+    """This begins before the first renewal."""
+    cluster, stage.holders = Cluster(stage), {}
+    for client in stage.clients:
+        holder = stage.holders[client] = Holder(cluster, client, client, LEASE * 1000)
+        holder.token()
         taken = {int(name) for name in os.listdir(f"/proc/{holder.process.pid}/fd")}
         first_free = min(set(range(len(taken) + 1)) - taken)
         resource.prlimit(holder.process.pid, resource.RLIMIT_NOFILE, (first_free, first_free))
@@ -215,6 +298,26 @@ def the_authority_is_replaced(stage):
         reload(cluster[0])
         time.sleep(1)
     stage.all_keep_their_locks()
+
+
+@row()
+def a_server_has_a_certificate_of_a_sister_authority(stage: Stage) -> None:
+    """The root is trusted, but of its intermediates only the listed one."""
+    cluster = TlsCluster(stage)
+    ours, sister = cluster.root.intermediate("ours"), cluster.root.intermediate("sister")
+    child = ours.intermediate("child")
+    server = cluster.add(sister.issue("server").send_with(sister), cluster.root)
+    files = ours.issue("client").send_with(ours).options(ours, cluster.root)[1::2]
+    variables = dict(zip(("LOCKSTEP_TLS_CERT", "LOCKSTEP_TLS_KEY", "LOCKSTEP_TLS_CA"), files, strict=True))
+    stage.ask(cluster, **variables)
+    for name, holder in stage.holders.items():
+        stage.assertNotRegex(holder.process.stdout.readline(), "^held", name)
+    for own in child.issue("server").send_with(child, ours), cluster.root.issue("server"):
+        install(server, own, cluster.root)
+        reload(server)
+        stage.hold(cluster, **variables)
+        for holder in stage.holders.values():
+            holder.process.stdin.close()
 
 
 @row(NO_LIBRARY)
@@ -243,6 +346,14 @@ def another_wait_is_interrupted(stage):
     stage.all_do("interrupt")
     until(lambda: server.lock("busy")["waiterCount"] == 0, "the end of the waits")
     stage.all_keep_their_locks()
+
+
+@row(NO_LIBRARY | {"c++": "a signal raises no exception there"})
+def interrupts_strike_at_any_instruction(stage: Stage) -> None:
+    stage.hold(Cluster(stage))[0].acquire("busy")
+    stage.all_do("storm")
+    stage.all_keep_their_locks()
+    stage.all_do("take")
 
 
 @row(NO_LIBRARY)
