@@ -8,9 +8,11 @@
 
 #include <array>
 #include <cerrno>
+#include <memory>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <new>
+#include <openssl/bio.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/ssl.h>
@@ -148,14 +150,23 @@ std::string Stream::subject() const {
 std::string Stream::owner() const {
     const X509* const certificate = tls_ ? SSL_get0_peer_certificate(tls_.get()) : nullptr;
     if (certificate == nullptr) return {};
-    // The text of a subject is ambiguous, and may be cut off.
+    // The bytes of a subject depend on the string types that its authority has chosen. This text
+    // does not, and its escapes keep it unambiguous.
+    constexpr unsigned long canonical = XN_FLAG_SEP_COMMA_PLUS | ASN1_STRFLGS_UTF8_CONVERT |
+                                        ASN1_STRFLGS_ESC_2253 | ASN1_STRFLGS_ESC_CTRL |
+                                        ASN1_STRFLGS_ESC_MSB;
+    const std::unique_ptr<BIO, decltype(&BIO_free)> out(BIO_new(BIO_s_mem()), BIO_free);
+    if (!out || X509_NAME_print_ex(out.get(), X509_get_subject_name(certificate), 0, canonical) < 0)
+        throw std::bad_alloc();
+    std::string text(BIO_ctrl_pending(out.get()), ' ');
+    BIO_read(out.get(), text.data(), static_cast<int>(text.size()));
+    // The hash tells long subjects apart.
     constexpr std::size_t longest_subject = 100;
     constexpr std::size_t bytes_of_hash = 12;
     std::array<unsigned char, EVP_MAX_MD_SIZE> hash{};
-    if (X509_NAME_digest(X509_get_subject_name(certificate), EVP_sha256(), hash.data(), nullptr) !=
-        1)
+    if (EVP_Digest(text.data(), text.size(), hash.data(), nullptr, EVP_sha256(), nullptr) != 1)
         throw std::bad_alloc();
-    std::string text = subject().substr(0, longest_subject) + " #";
+    text = text.substr(0, longest_subject) + " #";
     for (const unsigned char byte : std::span(hash).first(bytes_of_hash))
         text += fmt::format("{:02x}", byte);
     return text;
