@@ -199,9 +199,13 @@ void Callers::take_request(Connection& connection) {
     connection.called = boot_time();
     connection.call = node::CallId(++last_number_);
     calls_.emplace(connection.call, connection.id);
-    const std::string owner = limits_.binds_holders ? connection.stream->owner() : "";
+    if (limits_.binds_holders && connection.owner.empty())
+        connection.owner = connection.stream->owner();
     const node::Request request{
-        request_.method, request_.target, request_.body, request_.idempotency_key, role, owner};
+        request_.method, request_.target, request_.body, request_.idempotency_key, role,
+        connection.owner};
+    if (!limits_.binds_holders && certificates_.in_use() && request.method == "DELETE")
+        owner_.on_unchecked_end(request, *connection.stream);
     forced_releases_.on_request(connection.call, request, *connection.stream);
     owner_.on_request(connection.call, request);
 }

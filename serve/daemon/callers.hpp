@@ -39,6 +39,8 @@ public:
     public:
         virtual ~Owner() = default;
         virtual void on_request(node::CallId call, const node::Request& request) = 0;
+        /// Precedes on_request() for a DELETE with a certificate, unless holders are bound.
+        virtual void on_unchecked_end(const node::Request& request, const Stream& caller) = 0;
         virtual void on_hangup(node::CallId call) = 0;
         /// The stream has asked for the peers' protocol, and may use it.
         virtual void on_peer(std::unique_ptr<Stream> stream) = 0;
@@ -68,6 +70,7 @@ private:
         LocalTime called;    ///< when the open call began
         node::CallId call;
         Framing framing;
+        std::string owner;       ///< Stream::owner(), from the first request that needs it
         bool continued = false;  ///< "100 Continue" was sent for this request
         bool hung_up = false;
         std::size_t unread = 0;  ///< the bytes of its answer, if the socket has not taken all

@@ -3,6 +3,7 @@
 #include "serve/common/time.hpp"
 #include "serve/daemon/logging.hpp"
 #include "serve/daemon/system.hpp"
+#include "serve/daemon/unchecked_trespass.hpp"
 
 #include <algorithm>
 #include <csignal>
@@ -79,6 +80,10 @@ std::vector<raft::Stored> Daemon::recover(const DataFolder& folder) {
 
 void Daemon::on_request(node::CallId call, const node::Request& request) {
     step([&](node::Now now) { node_->on_request(call, request, now, effects_); });
+}
+
+void Daemon::on_unchecked_end(const node::Request& request, const Stream& caller) {
+    log_unchecked_trespass(*node_, request, caller);
 }
 
 void Daemon::on_hangup(node::CallId call) {

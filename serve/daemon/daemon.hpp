@@ -48,6 +48,7 @@ public:
 
 private:
     void on_request(node::CallId call, const node::Request& request) override;
+    void on_unchecked_end(const node::Request& request, const Stream& caller) override;
     void on_hangup(node::CallId call) override;
     void on_peer(std::unique_ptr<Stream> stream) override;
     std::string metrics_text() override;

@@ -1,5 +1,6 @@
 """With --bind-holders, a grant or session belongs to the certificate that took it."""
 
+import re
 import ssl
 import unittest
 
@@ -71,6 +72,41 @@ class BoundHolders(unittest.TestCase):
             server.start(*option).healthy()
             self.assertEqual(server.settled("POST", f"/locks/{name}/renew", grant)[0], 200)
             self.assertEqual(server.settled("DELETE", f"/locks/{name}", grant)[0], 200)
+
+    def test_a_server_without_the_option_logs_that_another_certificate_ends_a_bound_grant(self) -> None:
+        cluster = bound_cluster(self, shards=2)
+        server, owner, other = cluster[0], context_of(cluster, "owner"), context_of(cluster, "other")
+        lease, ends = {"clientId": "me", "leaseDurationMs": 600_000}, []
+        for name, caller, lines in ("own", owner, 0), ("foreign", other, 1):
+            token = decided(server, owner, "POST", f"/locks/{name}/acquire", lease)[1]["fencingToken"]
+            session = decided(server, owner, "POST", "/sessions", lease)[1]["sessionId"]
+            ends += [(caller, f"/locks/{name}?fencingToken={token}", lines), (caller, f"/sessions/{session}", lines)]
+        server.stop()
+        server.options = []
+        server.start().healthy()
+        for caller, path, lines in ends:
+            before = len(server.log())
+            self.assertEqual(decided(server, caller, "DELETE", path, {"clientId": "me"})[0], 200)
+            found = re.findall("another certificate's lock.*client-other.*client-owner", server.log()[before:])
+            self.assertEqual(len(found), lines, path)
+
+    def test_a_subject_keeps_its_locks_in_any_string_type(self) -> None:
+        cluster = bound_cluster(self)
+        authority, config = cluster.authority, cluster.folder / "config"
+
+        def context_with(subject: str, types: str) -> ssl.SSLContext:
+            config.write_text(f"[req]\ndistinguished_name = name\nstring_mask = {types}\n[name]\n")
+            authority._request("client-any", subject, "-utf8", "-config", config, "-CA", authority.ca,
+                               "-CAkey", authority.folder / "ca.key", "-addext", "basicConstraints=CA:FALSE")
+            return context_of(cluster, "any")
+
+        subject = "/OU=client/O=a/CN=Zoë"
+        taken = decided(cluster[0], context_with(subject, "utf8only"), "POST", "/locks/a/acquire",
+                        {"clientId": "me", "leaseDurationMs": 600_000})[1]
+        grant = {"clientId": "me", "fencingToken": taken["fencingToken"]}
+        for name, types, status in ((subject, "default", 200), (subject, "pkix", 200),
+                                    ("/OU=client/O=a,CN=Zoë", "utf8only", 403), (subject[:-1] + "é", "pkix", 403)):
+            self.assertEqual(decided(cluster[0], context_with(name, types), "POST", "/locks/a/renew", grant)[0], status)
 
     def test_the_option_needs_certificates(self):
         done = run(LOCKSTEPD, "run", "--data", Cluster(self, size=0).folder, "--bind-holders")
