@@ -654,8 +654,9 @@ components:
     NotAdmin: {description: The caller's role is client., content: *refusal}
     NotOwner:
       description: |
-        Nothing was done. The servers run with --bind-holders, and a certificate with another
-        subject has taken the grant or session. The role monitor gets this status, too.
+        The servers run with --bind-holders, and a certificate with another subject has taken the
+        grant or session, which stays as it was. If a sessionId mixes parts of two sessions, the
+        caller's own part may have been closed. The role monitor gets this status, too.
       content: *refusal
     NotFound: {description: There is no such call., content: *refusal}
     WrongMethod:
