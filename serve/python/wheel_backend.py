@@ -2,20 +2,34 @@
 
 import base64
 import hashlib
-import re
+import os
 import zipfile
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
+VERSION = "0.6.0"  # as in CMakeLists.txt, which a copy of this folder lacks
 
 
 def build_wheel(wheel_directory: str, config_settings: object = None, metadata_directory: object = None) -> str:
-    version = re.findall(r"project\(lockstep VERSION (\S+)", (HERE.parents[1] / "CMakeLists.txt").read_text())[0]
-    name = f"lockstep_client-{version}"
-    files = {
-        "lock_client/__init__.py": (HERE / "lock_client/__init__.py").read_bytes(),
-        "lock_client/py.typed": b"",
-        f"{name}.dist-info/METADATA": f"Metadata-Version: 2.1\nName: lockstep-client\nVersion: {version}\n"
+    return write_wheel(wheel_directory, {"lock_client/__init__.py": module().read_bytes(), "lock_client/py.typed": b""})
+
+
+def build_editable(wheel_directory: str, config_settings: object = None, metadata_directory: object = None) -> str:
+    return write_wheel(wheel_directory, {"lockstep_client.pth": os.fsencode(module().parents[1]) + b"\n"})
+
+
+def module() -> Path:
+    path = HERE / "lock_client/__init__.py"
+    if not path.exists():
+        raise SystemExit(f"{path} is a link to a file that this copy lacks. Use pip 21.3 or later, which makes no "
+                         "copy, or install from a copy without links: cp -rL serve/python COPY")
+    return path
+
+
+def write_wheel(wheel_directory: str, contents: dict[str, bytes]) -> str:
+    name = f"lockstep_client-{VERSION}"
+    files = contents | {
+        f"{name}.dist-info/METADATA": f"Metadata-Version: 2.1\nName: lockstep-client\nVersion: {VERSION}\n"
                                       "Summary: A client of lockstepd\nRequires-Python: >=3.9\n".encode(),
         f"{name}.dist-info/WHEEL": b"Wheel-Version: 1.0\nGenerator: lockstep\nRoot-Is-Purelib: true\n"
                                    b"Tag: py3-none-any\n",
