@@ -249,21 +249,26 @@ class Client:
 
     def _take(self, grant: Grant, value: str, end: float, stop: Callable[[], bool]) -> Grant | None:
         try:
-            with self._changed:
-                turns = self._turns.setdefault(grant.name, [])
-                turns.append(grant)
-                # Even without a wait, we outlast a release that is on its way.
-                self._wait_for(lambda: turns[0] is grant or (now() >= end and not turns[0]._releaser) or stop())
-            while turns[0] is grant and (session := self._join_session(grant, stop)):
-                if self._ask(session, grant, value, end, stop):
-                    return grant
-                if not session.over:
-                    break
+            if self._ask_in_turn(grant, value, end, stop):  # no loop here; see _Servers.call()
+                return grant
             grant.release()
+            return None
         except BaseException:
             self._end(grant)
             raise
-        return None
+
+    def _ask_in_turn(self, grant: Grant, value: str, end: float, stop: Callable[[], bool]) -> bool:
+        with self._changed:
+            turns = self._turns.setdefault(grant.name, [])
+            turns.append(grant)
+            # Even without a wait, we outlast a release that is on its way.
+            self._wait_for(lambda: turns[0] is grant or (now() >= end and not turns[0]._releaser) or stop())
+        while turns[0] is grant and (session := self._join_session(grant, stop)):
+            if self._ask(session, grant, value, end, stop):
+                return True
+            if not session.over:
+                break
+        return False
 
     def _wait_for(self, condition: Callable[[], bool]) -> None:
         while not condition():
@@ -603,6 +608,15 @@ class _Servers:
         A slow attempt stays open beside the next one, and the first answer counts.
         """
         attempts: list[_Attempt] = []
+        try:
+            # The loop has its own function, because in Python 3.11 an interrupt in a loop can skip a `try` around it.
+            return self._retry(attempts, call, stop, until, is_renewal, is_stuck)
+        finally:
+            for attempt in attempts:
+                attempt.hang_up()
+
+    def _retry(self, attempts: list[_Attempt], call: _Call, stop: Callable[[], bool], until: float, is_renewal: bool,
+               is_stuck: Callable[[_Server, float], bool] | None) -> _Answer | None:
         finished: queue.SimpleQueue[_Attempt] = queue.SimpleQueue()
         bad_certificates: set[_Server] = set()
         rejecters: set[_Server] = set()
@@ -610,57 +624,53 @@ class _Servers:
         last: _Attempt | None = None  # the newest attempt, while it is open
         resume = 0.0  # without `last`, the next attempt starts then
         gate = None if is_renewal else self._wait_gate if until > now() else self._short_gate
-        try:
-            while not stop():
-                if last and last.must_repeat(is_stuck):
-                    attempts.pop().hang_up()
-                    first, route, last = self._current, self._route(), None
-                due = last.sent + last.wait + self._patience_in(rounds, is_renewal) if last else resume
-                if now() >= due and finished.empty():
-                    if last:
-                        self.trouble = f"{last.server.url}: timed out"
-                        self.network.doubt(last.server.url, call.keeps_session())
-                    if not route and (rounds := rounds + 1) == 10:
-                        _warn("%s; still trying", self.trouble)
-                    if not route or first is not self._current:
-                        first, route = self._current, self._route()
-                    lacks_room = _is_crowded() if gate else self.keepers.is_behind()
-                    if len(attempts) == MAX_ATTEMPTS or (attempts and lacks_room):
-                        attempts.pop(0).hang_up()
-                        last = last if attempts else None
-                    if not gate:
-                        attempts.append(last := _Attempt(self, route.pop(0), call, until, finished, is_renewal=True))
-                        self._renewal = last
-                    elif gate.enter(_tick()):
-                        try:
-                            if self._must_give_way():
-                                time.sleep(0.05)
-                            else:
-                                attempts.append(last := _Attempt(self, route.pop(0), call, until, finished))
-                                last.has_connected.wait(PAUSE)
-                        finally:
-                            gate.leave()
-                    continue
-                try:
-                    attempt = finished.get(timeout=min(max(due - now(), 0), _tick()))
-                except queue.Empty:
-                    continue
-                if attempt not in attempts:
-                    continue
-                attempts.remove(attempt)
-                if attempt.status == 400 and attempt.wait and str(attempt.body.get("error")).startswith("waitMs"):
-                    self.longest_wait = attempt.wait / 2 if attempt.wait > PAUSE else 0
-                    route.insert(0, attempt.server)
-                elif answer := self._judge(call, attempt, bad_certificates, rejecters):
-                    if self._current is first:
-                        self._current = answer.server
-                    return answer
-                if attempt is last:
-                    last, resume = None, 0 if route else attempt.sent + min(PAUSE, self.patience / 4)
-            return None
-        finally:
-            for attempt in attempts:
-                attempt.hang_up()
+        while not stop():
+            if last and last.must_repeat(is_stuck):
+                attempts.pop().hang_up()
+                first, route, last = self._current, self._route(), None
+            due = last.sent + last.wait + self._patience_in(rounds, is_renewal) if last else resume
+            if now() >= due and finished.empty():
+                if last:
+                    self.trouble = f"{last.server.url}: timed out"
+                    self.network.doubt(last.server.url, call.keeps_session())
+                if not route and (rounds := rounds + 1) == 10:
+                    _warn("%s; still trying", self.trouble)
+                if not route or first is not self._current:
+                    first, route = self._current, self._route()
+                lacks_room = _is_crowded() if gate else self.keepers.is_behind()
+                if len(attempts) == MAX_ATTEMPTS or (attempts and lacks_room):
+                    attempts.pop(0).hang_up()
+                    last = last if attempts else None
+                if not gate:
+                    attempts.append(last := _Attempt(self, route.pop(0), call, until, finished, is_renewal=True))
+                    self._renewal = last
+                elif gate.enter(_tick()):
+                    try:
+                        if self._must_give_way():
+                            time.sleep(0.05)
+                        else:
+                            attempts.append(last := _Attempt(self, route.pop(0), call, until, finished))
+                            last.has_connected.wait(PAUSE)
+                    finally:
+                        gate.leave()
+                continue
+            try:
+                attempt = finished.get(timeout=min(max(due - now(), 0), _tick()))
+            except queue.Empty:
+                continue
+            if attempt not in attempts:
+                continue
+            attempts.remove(attempt)
+            if attempt.status == 400 and attempt.wait and str(attempt.body.get("error")).startswith("waitMs"):
+                self.longest_wait = attempt.wait / 2 if attempt.wait > PAUSE else 0
+                route.insert(0, attempt.server)
+            elif answer := self._judge(call, attempt, bad_certificates, rejecters):
+                if self._current is first:
+                    self._current = answer.server
+                return answer
+            if attempt is last:
+                last, resume = None, 0 if route else attempt.sent + min(PAUSE, self.patience / 4)
+        return None
 
     def _must_give_way(self) -> bool:
         """A steady stream of handshakes can keep a busy server from answering a renewal."""

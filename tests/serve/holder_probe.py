@@ -1,11 +1,13 @@
 """An application of the Python client for holders.py: holder_probe.py LOCK LEASE_MS RENEW_MS"""
 
+import _thread
 import contextlib
 import logging
 import os
 import random
 import signal
 import sys
+import threading
 import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
@@ -27,7 +29,8 @@ def child_holds_nothing():
 
 def interrupt_a_wait():
     signal.signal(signal.SIGALRM, signal.default_int_handler)
-    signal.setitimer(signal.ITIMER_REAL, 0.3)
+    # Like a signal that another thread receives, this does not wake the wait, and strikes in the loop around it.
+    threading.Timer(0.35, _thread.interrupt_main, [signal.SIGALRM]).start()
     try:
         client.acquire("busy")
     except KeyboardInterrupt:
