@@ -28,6 +28,15 @@ lock::Order Revocations::marker_for(const Blob& name, FencingToken token) const 
             .via = self_};
 }
 
+void Revocations::note(SessionId session, LocalTime now) {
+    if (!term_ || !server_.serves()) return;
+    const auto grant = grant_of(session);
+    if (!grant) return;
+    revoked_[*grant] = {session, server_.promised_end(holder_of(*grant), now)};
+    // After a pause, the marker's expiry could get into the log before the release, or without it.
+    server_.move_lease_end(session, now + beyond_any_pause, now);
+}
+
 std::optional<Revocations::Grant> Revocations::grant_of(SessionId marker) const {
     const auto* caller = server_.table().callers().find(marker);
     if (caller == nullptr || !caller->label.text().starts_with(marker_prefix)) return std::nullopt;
@@ -50,15 +59,6 @@ lock::Order Revocations::order_for(lock::Order::Kind kind, SessionId session) co
             .caller = caller == nullptr ? Blob() : caller->label,
             .session = session,
             .via = self_};
-}
-
-void Revocations::note(SessionId session, LocalTime now) {
-    if (!term_ || !server_.serves()) return;
-    const auto grant = grant_of(session);
-    if (!grant) return;
-    revoked_[*grant] = {session, server_.promised_end(holder_of(*grant), now)};
-    // After a pause, the marker's expiry could get into the log before the release, or without it.
-    server_.move_lease_end(session, now + beyond_any_pause, now);
 }
 
 /// The wait begins again.
