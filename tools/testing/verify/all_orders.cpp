@@ -266,7 +266,8 @@ bool AllOrders::steer(IdealWorld& world) {
                 return move.can_wait() || is_endless(move, world, limits_.is_hasty);
             };
             if (std::ranges::all_of(moves, can_be_left)) return true;
-            if (++forced > most_forced && !follows_long_loop(world, moves, forced - most_forced))
+            ++forced;
+            if (forced > most_forced && !follows_long_loop(world, moves, forced - most_forced))
                 return true;
             world.play(last_ = *first);
             continue;
