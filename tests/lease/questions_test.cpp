@@ -100,12 +100,18 @@ TEST_CASE("lease-questions: an impossible target costs at most ten times a plain
         CHECK(cases.lockstep_says("lease " + options).code != 2);
         return used_s() - before_s;
     };
-    const double plain_s = processor_s("--pauses '1/day x 14s'");
     const std::string question = fmt::format(
         "--preset kubernetes --rtt '{0}/ping.txt' --disk '{0}/etcd-metrics.txt' --want 'crash p99 "
         "< 2s'",
         std::string(places::test_dir) + "/../examples/lease");
-    CHECK(processor_s(question + " --want 'losses < 1/month'") < 10 * plain_s);
+    // The speed of a shared processor varies by a half from one second to the next.
+    double plain_s = 0;
+    double impossible_s = 0;
+    for (int round = 0; round < 4; ++round) {
+        plain_s += processor_s("--pauses '1/day x 14s'");
+        impossible_s += processor_s(question + " --want 'losses < 1/month'");
+    }
+    CHECK(impossible_s < 10 * plain_s);
 }
 
 TEST_CASE("lease-questions: a longer lease keeps the renewal, and leaves a margin") {
