@@ -215,12 +215,10 @@ std::string gate_result_text(const GateReport& report, const Printing& how) {
     if (how.verbose) out += stage_lines(report, width);
     const bool has_failed = exit_code(report) == ExitCode::Violated;
     if (how.verbose || !has_failed) out += minimums_line(report, width);
-    if (const std::size_t rare = unchecked_demands(report).size();
-        rare > 0 && !how.verbose && !has_failed)
+    if (!how.verbose && !has_failed && !unchecked_demands(report).empty())
         out += summary_line("note",
-                            fmt::format("the gate demands rarer faults and states only with more "
-                                        "--seeds (--verbose lists all {})",
-                                        grouped(rare)),
+                            "rarer faults and states are demanded only with more --seeds, or with "
+                            "--rates (--verbose lists them)",
                             width);
     for (const std::string& line : failure_sentences(report))
         out += summary_line("failure", line, width);
