@@ -66,7 +66,9 @@ class Library(Case):
         self.assertFalse(self.check("a global client", tls=True)[0].lock("a")["held"])
 
     def test_a_global_client_outlives_openssl(self):
-        self.check("a global client after the application's own OpenSSL", tls=True)
+        # Once OpenSSL has ended, the client must not free its connections.
+        run_case(Cluster(self, tls=True), "a global client after the application's own OpenSSL", self.oblige,
+                 ASAN_OPTIONS="detect_leaks=0", **LEARN)
 
     def test_dead_connections_cost_no_lock(self):
         for size in 1, 3:

@@ -26,8 +26,14 @@ void warn_and_throw(const std::string& text) {
     throw std::runtime_error("the application's logger is broken");
 }
 
+bool& is_child() {
+    static bool is = false;
+    return is;
+}
+
 bool child_holds_nothing(const lockstep::Lock& lock) {
     const pid_t child = fork();
+    is_child() = child == 0;
     if (child == 0) std::exit(lock.held() ? 1 : 0);  // NOLINT(concurrency-mt-unsafe)
     int status = 1;
     return waitpid(child, &status, 0) == child && status == 0;
@@ -56,6 +62,12 @@ bool only_acquires(const std::string& name) {
 }
 
 }  // namespace
+
+/// LeakSanitizer asks this. A child cannot free what belongs to the threads of its parent.
+// NOLINTNEXTLINE(*-reserved-identifier,cert-dcl*,readability-identifier-naming)
+extern "C" int __lsan_is_turned_off() {
+    return is_child() ? 1 : 0;
+}
 
 int main(int count, char** words) try {
     if (count != 4) return 2;
