@@ -73,8 +73,8 @@ public:
     void start(std::uint64_t id, const std::string& server, const HttpCall& call);
     /// What the open call would end with if its time were over now.
     HttpAnswer timeout_of(std::uint64_t id) const;
-    /// The answer to a call at `server` is not from the caller's cluster. So later calls with the
-    /// same HttpCall::apart make new connections, and prefer another address of the server's name.
+    /// Call this if `answer` is not from the caller's cluster. It drops the kept connections that
+    /// `apart` selects (see HttpCall), and tries another address of the server's name next.
     void avoid(const std::string& server, const HttpAnswer& answer, bool apart = false);
     /// Closes the call's connection. It gets no answer.
     void hang_up(std::uint64_t id);

@@ -43,8 +43,8 @@ Reply reply_of(const serve::Courier::Trouble& trouble);
 /// Opens a client, which begins to look up the servers' names in other threads.
 serve::HttpClient client_for(const Access& access);
 
-/// The servers of one cluster. Calls go to one server until it fails, and then to the next. Each
-/// call names a `member` that its success has. A 200 without that member is no answer.
+/// The servers of one cluster. Calls go to one server until it fails, and then to the next. A 200
+/// counts only if its JSON has the key `member`, because a proxy may answer 200, too.
 class Service {
 public:
     explicit Service(Access access);

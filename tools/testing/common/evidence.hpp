@@ -50,7 +50,7 @@ struct Evidence {
         constexpr std::size_t most = 100'000;
         if (hashes.size() < most) hashes.insert(hash);
     }
-    /// Calls that are harmless only if two workers have ever used one of these keys.
+    /// The keys that are meant to protect some calls. A key protects only if workers share it.
     struct Reliance {
         std::string example;
         Hashes keys{};
@@ -72,11 +72,11 @@ struct Evidence {
     /// that two workers have used.
     std::map<std::uint64_t, Reliance> claimed_by_writes;
     Hashes shared_keys;
-    /// The calls of a worker without the lock, by site. And the idempotency keys that two workers
-    /// have sent.
+    /// For each line of code: the idempotency keys that a worker has sent without its lock. They do
+    /// no harm if holders choose the same keys. `common_keys` has those that two workers have sent.
     std::map<std::uint64_t, Reliance> doubtful_keys;
     Hashes common_keys;
-    /// Likewise, the late calls of what may be one piece of work.
+    /// Like `doubtful_keys`, but of an old holder that may only be finishing its last work.
     std::map<std::uint64_t, Reliance> late_keys;
 
     void add(const Evidence& more) {

@@ -19,8 +19,8 @@ struct Strand {
     const sim::Fiber* runs_on = nullptr;
     bool is_task = false;
     bool is_busy = false;  ///< in a turn, or in its task
-    /// Of a task: the locks of its process at its spawn. Without any, it does not work under later
-    /// ones.
+    /// The locks that the process held when it spawned this task. If it held none, the task does
+    /// not count as working under the locks that the process takes later.
     std::vector<const NamedLock*> spawned_under;
 
     // What it knows.

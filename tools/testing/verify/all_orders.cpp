@@ -124,9 +124,9 @@ std::uint64_t AllOrders::choose(std::uint64_t count, std::uint64_t trace) {
     return limits_.faults_first ? count - 1 - choice.taken % count : choice.taken % count;
 }
 
-/// An H if the search is hasty, the turns, whether names are read, the rounds, a dash (a plus if
-/// tasks are not mixed), a letter for each choice, and a Z if the run is cut. Before a letter stand
-/// the digits of what exceeds the alphabet.
+/// "3S2-aab" has 3 turns, 2 rounds, and a letter for each choice; "1a" is the 27th option. N for S
+/// means that workers read their names, and + for - that tasks are not mixed. A first H marks a
+/// hasty search, and a last Z a run that ends in a known state.
 std::string AllOrders::name() const {
     std::string text = (limits_.is_hasty ? "H" : "") + std::to_string(limits_.turns) +
                        (habits_.read_names ? "N" : "S") + std::to_string(limits_.rounds) +

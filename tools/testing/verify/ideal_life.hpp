@@ -66,7 +66,6 @@ public:
     }
     std::uint64_t digest(bool without_history = false) const;
 
-    /// True if the strand's observe() may get the state before the lock's last change.
     /// Returns what a late observe can tell, as positions in LockHistory::former.
     std::vector<std::size_t> earlier_states(const IdealStrand& strand) const;
 
