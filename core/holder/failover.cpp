@@ -97,6 +97,7 @@ bool Failover::times_out(Line& line, LocalTime now, Effects& effects) {
 const Answer& Failover::vetted(const Answer& answer) const {
     static const Answer foreign{.kind = Kind::NotSent, .is_of_other_cluster = true};
     static const Answer nameless{.kind = Kind::Silence, .is_of_other_cluster = true};
+    // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): temporaries are refused
     if (cluster_.empty() || answer.cluster == cluster_) return answer;
     if (!answer.cluster.empty()) return foreign;
     return answer.decides() ? nameless : answer;

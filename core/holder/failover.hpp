@@ -72,6 +72,7 @@ public:
     bool times_out(Line& line, LocalTime now, Effects& effects);
     /// Each answer goes through this first. Its call may have left before the cluster was known.
     const Answer& vetted(const Answer& answer) const;
+    const Answer& vetted(const Answer&&) const = delete;
     /// If it returns true, the answer is for this line's open call. Then give it to take(). A slow
     /// attempt that decides becomes the open call again.
     bool claims(Line& line, CallId id, const Answer& answer, Effects& effects);

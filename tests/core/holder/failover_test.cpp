@@ -90,8 +90,10 @@ TEST_CASE("holder: once the cluster is known, each decision must name it") {
     CHECK(kind_of(R"(,"cluster":"ours"})") == Kind::No);
     CHECK(kind_of(R"(,"cluster":"theirs"})") == Kind::NotSent);
     CHECK(kind_of("}") == Kind::Silence);
-    CHECK(caller.failover.vetted({Kind::Yes}).kind == Kind::Silence);
-    CHECK(caller.failover.vetted({Kind::Rejected}).kind == Kind::Rejected);
+    const holder::Answer yes{Kind::Yes};
+    const holder::Answer rejected{Kind::Rejected};
+    CHECK(caller.failover.vetted(yes).kind == Kind::Silence);
+    CHECK(caller.failover.vetted(rejected).kind == Kind::Rejected);
     CHECK(holder::read_answer(call, 501, R"({"error":"no","cluster":"theirs"})").answer.kind ==
           Kind::NotSent);
 }
