@@ -67,15 +67,11 @@ Answer success_in(const Json& body, Verb verb) {
     return is_complete ? answer : Answer{Kind::Silence};
 }
 
-/// Each refusal of lockstepd has an `error`, and at most these members beside it.
 bool is_refusal(const Json& body) {
-    constexpr std::array others{"error",   "cluster", "warning",  "opened",
-                                "renewed", "closed",  "acquired", "released"};
     const auto items = body.items();
     return member_of(body, "error").is_string() &&
-           std::all_of(items.begin(), items.end(), [&](const auto& item) {
-               return std::ranges::count(others, item.key()) > 0;
-           });
+           std::all_of(items.begin(), items.end(),
+                       [](const auto& item) { return can_be_in_refusal(item.key()); });
 }
 
 Answer answer_in(int status, const Json& body, const Call& call) {
@@ -160,6 +156,12 @@ CallText text_of(const Call& call, const std::string& client_id) {
     }
     text.body = body.dump(-1, ' ', false, Json::error_handler_t::replace);
     return text;
+}
+
+bool can_be_in_refusal(std::string_view member) {
+    constexpr std::array members{"error",    "cluster",  "warning", "opened",  "renewed", "closed",
+                                 "acquired", "released", "revoked", "healthy", "done"};
+    return std::ranges::count(members, member) > 0;
 }
 
 Reading read_answer(const Call& call, int status, std::string_view body) {

@@ -25,6 +25,9 @@ std::string percent_encoded(std::string_view text);
 /// The driver adds Call::key as the header Idempotency-Key.
 CallText text_of(const Call& call, const std::string& client_id);
 
+/// Each refusal of lockstepd has the member `error`, and only members of which this is true.
+bool can_be_in_refusal(std::string_view member);
+
 /// Accepts any status and body.
 Reading read_answer(const Call& call, int status, std::string_view body);
 

@@ -1,6 +1,7 @@
 #include "serve/ctl/service.hpp"
 
 #include "core/base/format.hpp"
+#include "core/holder/http.hpp"
 #include "serve/common/time.hpp"
 
 #include <algorithm>
@@ -33,15 +34,11 @@ std::string in_our_words(std::string reason) {
     return reason;
 }
 
-/// Each refusal of lockstepd has an `error`, and at most these members beside it.
 bool is_refusal(const Json& body) {
-    constexpr std::array others{"error",    "cluster",  "warning", "opened",  "renewed", "closed",
-                                "acquired", "released", "revoked", "healthy", "done"};
     const auto items = body.items();
     return body.contains("error") && body.at("error").is_string() &&
-           std::all_of(items.begin(), items.end(), [&](const auto& item) {
-               return std::ranges::count(others, item.key()) > 0;
-           });
+           std::all_of(items.begin(), items.end(),
+                       [](const auto& item) { return holder::can_be_in_refusal(item.key()); });
 }
 
 /// Without a `member`, any object with status 200 is a success.
