@@ -130,6 +130,19 @@ TEST_CASE("verify: the printed line repeats the failure") {
     expect(cases::payment(true).verify().check(NoViolation()), Invalid, {"LOCKSTEP_RUN"});
 }
 
+TEST_CASE("verify: a bug that the orders with two faults cannot show does not wait for them") {
+    // Those orders take over 17,000 runs for each of these workers.
+    for (const Test& test : {cases::gives_up(false), cases::bonus(false, true)}) {
+        const Runs runs = test.verify();
+        expect(runs.check(NoViolation()), Violated, {});
+        std::string count = (std::ostringstream() << runs).str();
+        std::erase(count, ',');
+        CHECK(std::stoul(count) < 3'000);
+    }
+    expect(cases::recovery(false).verify().check(NoViolation()), Violated,
+           {"with 2 faults", "LOCKSTEP_RUN=3S3-"});
+}
+
 TEST_CASE("verify: a rare call in an endless loop does not lengthen the story of an early bug") {
     const std::string report = cases::ids(false).verify().check(NoViolation()).text();
     CHECK(report.starts_with("FAIL verify with 2 faults"));

@@ -102,6 +102,7 @@ struct Ground {
     /// For each IdealWorld::place_of() a step, the faults that have struck there in any run.
     std::unordered_map<std::uint64_t, Faults> struck{};
     Pace pace{};
+    std::uint64_t longest_calm = 0;  ///< the most calls without a fault that a goal has needed
     Evidence evidence{};
     Habits habits{};
     Duration longest_timer{};  ///< of the sleeps and limited waits that any run has seen

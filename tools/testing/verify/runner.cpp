@@ -79,7 +79,7 @@ std::unique_ptr<IdealWorld> Runner::measure_pace() {
     auto world = run(script);
     const bool took_long = !world->has_failed() && world->end.calls() > 3 * usual_calm();
     pace.calls_to_goals = took_long ? world->end.calls() : 0;
-    pace.turns_to_goals = took_long && longest_calm_ > 0 ? world->end.turns() : 0;
+    pace.turns_to_goals = took_long && ground_.longest_calm > 0 ? world->end.turns() : 0;
     pace.time_to_goals = took_long ? world->now() : Duration();
     return world->has_failed() ? std::move(world) : nullptr;
 }
@@ -104,7 +104,7 @@ std::unique_ptr<IdealWorld> Runner::run_once(Script& script, std::uint64_t calm_
 /// A promise about the end may only be judged at an end. So a run that misses it is made again,
 /// with a later end.
 std::unique_ptr<IdealWorld> Runner::run(Script& script) {
-    std::uint64_t calm = std::max(usual_calm(), longest_calm_);
+    std::uint64_t calm = std::max(usual_calm(), ground_.longest_calm);
     auto world = run_once(script, calm);
     if (!missed_goal(*world) || !ground_.plan.has(StatedPromise::When::AtEnd)) return world;
     std::uint64_t calls = 0;
@@ -114,7 +114,7 @@ std::unique_ptr<IdealWorld> Runner::run(Script& script) {
         // The run may end before it has made its calls, because all its workers are blocked.
         calls = longer->end.calls() < calm ? calm : std::min(longer->end.calm_calls(), calm);
         if (missed_goal(*longer)) continue;
-        if (!longer->has_failed()) longest_calm_ = calm;
+        if (!longer->has_failed()) ground_.longest_calm = calm;
         return longer;
     }
     // The shortest run has the best story.

@@ -44,7 +44,6 @@ private:
     Ground& ground_;
     std::vector<Workers> groups_;
     const Script* running_ = nullptr;
-    std::uint64_t longest_calm_ = 0;  ///< that a goal has needed
     std::uint64_t steps_ = 0;
 };
 

@@ -34,6 +34,7 @@ constexpr int usual_values = 4;
 constexpr std::uint64_t runs_for_what_must_finish = 2'000'000;
 constexpr std::uint64_t runs_for_the_rest = 60'000;
 constexpr std::uint64_t usual_random_runs = 5'000;
+constexpr std::uint64_t early_random_runs = 100;
 /// Unless the user sets the limits, long runs count as several of this length.
 constexpr std::uint64_t steps_of_a_short_run = 50;
 constexpr std::uint64_t steps_of_a_random_run = 600;
@@ -56,6 +57,7 @@ private:
     void search();
     void search_cast(std::unique_ptr<IdealWorld>& failed_calmly);
     void try_first_rounds();
+    void try_required_orders(std::unique_ptr<IdealWorld>& failed_calmly);
     void run_in_order(AllOrders& orders);
     void try_single_faults();
     void run_sweep(FaultSweep& sweep);
@@ -67,6 +69,7 @@ private:
     bool can_spare_mixing() const { return ground_.has_tasks && limits_.mixes_tasks; }
     bool can_narrow() const { return can_spare_turn() || can_spare_round() || can_spare_mixing(); }
     bool narrow();
+    void try_early_random_runs();
     void try_random_runs();
     void repeat(std::string_view name);
     void run_randomly(std::uint64_t number);
@@ -132,23 +135,31 @@ void Attempt::search() {
 
 void Attempt::search_cast(std::unique_ptr<IdealWorld>& failed_calmly) {
     if (!failed_calmly && !bounds_.most_runs && has_late_calls(ground_)) try_first_rounds();
+    try_required_orders(failed_calmly);
+    const std::uint64_t calm_of_short_runs = ground_.longest_calm;
+    if (!is_decided() && faults_ > 0) try_single_faults();
+    if (!is_decided() && covered_.finished_faults == faults_ - 1 && faults_ > required_faults_) {
+        try_early_random_runs();
+        ground_.longest_calm = calm_of_short_runs;
+        if (!is_decided()) try_all_orders(faults_, runs_for_the_rest);
+    }
+    if (!is_decided()) try_random_runs();
+}
+
+void Attempt::try_required_orders(std::unique_ptr<IdealWorld>& failed_calmly) {
     covered_.finished_faults = -1;
     covered_.has_narrowed = false;
     ordered_runs_before_cast_ = ordered_runs_;
-    for (int faults = 0; faults <= faults_ && !is_decided(); ++faults) {
-        const bool must_finish = faults <= required_faults_;
+    for (int faults = 0; faults <= required_faults_ && !is_decided(); ++faults) {
         const bool may_narrow = faults <= 1 && !bounds_.most_runs;
         bool is_finished = false;
         do
-            is_finished = try_all_orders(faults, must_finish && !(may_narrow && can_narrow())
-                                                     ? runs_for_what_must_finish
-                                                     : runs_for_the_rest);
+            is_finished = try_all_orders(
+                faults, may_narrow && can_narrow() ? runs_for_the_rest : runs_for_what_must_finish);
         while (!is_finished && !is_decided() && may_narrow && narrow());
         if (!is_decided() && failed_calmly) judge(std::move(failed_calmly), nullptr);
         if (!is_finished) break;
     }
-    if (!is_decided() && faults_ > 0) try_single_faults();
-    if (!is_decided()) try_random_runs();
 }
 
 /// Most bugs need only the first rounds of a loop. Short runs find them sooner, and tell them
@@ -263,6 +274,24 @@ void Attempt::try_single_faults() {
             sweep.aim(strike);
             run_sweep(sweep);
         }
+    }
+}
+
+/// A common bug that needs many faults need not wait for the last search of all orders, which
+/// cannot find it. Any other failure is left to that search, whose stories are shorter. These runs
+/// come again among the random runs, and count only there.
+void Attempt::try_early_random_runs() {
+    const std::uint64_t last_run =
+        std::min(early_random_runs, bounds_.random_runs.value_or(usual_random_runs));
+    const std::uint64_t last_step = runner_.steps() + last_run * steps_of_a_random_run;
+    for (std::uint64_t number = 1; number <= last_run && runner_.steps() < last_step; ++number) {
+        RandomRun script(ground_, number, true);
+        auto world = runner_.run(script);
+        if (!world->has_failed()) continue;
+        world = script.shrink(runner_, std::move(world));
+        if (world->faults() <= limits_.faults && !world->promises.has_failed_assertion()) return;
+        covered_.random_runs += number;
+        return judge(std::move(world), &script);
     }
 }
 
