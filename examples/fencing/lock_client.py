@@ -577,7 +577,7 @@ class _Servers:
         self.errands: _Crew = _Crew(1)
         self.couriers: _Crew = _Crew(1)
         self._all = {url: _Server(url, is_given=True) for url in self.given}  # replaced, but never changed
-        self._learning = threading.Lock()
+        self._learning: _Condition = _Condition()
         self._current = self._all[self.given[0]]
         self._has_answered = False
         self.cluster: str = ""  # that has made the first decision
@@ -773,7 +773,19 @@ class _Condition(threading.Condition):
     Here, `with` calls the RLock itself, and runs no Python code in between.
     """
 
-    __enter__: Any = property(attrgetter("_mutex.__enter__"))
+    if sys.version_info < (3, 14):
+        __enter__: Any = property(attrgetter("_mutex.__enter__"))
+    else:
+        def __enter__(self) -> Any:
+            """From 3.14 on, an interrupt can strike between a C function and the block of its `with`."""
+            depth = self._mutex._recursion_count()
+            try:
+                return self._mutex.acquire()
+            except BaseException:
+                if self._mutex._recursion_count() > depth:
+                    self._mutex.release()
+                raise
+
     __exit__: Any = property(attrgetter("_mutex.__exit__"))
 
     def __init__(self) -> None:
@@ -930,7 +942,7 @@ class _Network:
         self._files, self._contents = [], [b""]
         self._trust = _Trust(tls) if tls else None
         # The garbage collector may call close_idle() while its own thread has the mutex.
-        self._mutex = threading.RLock()  # guards the following
+        self._mutex = _Condition()  # guards the following
         self._idle: dict[tuple[str, bool], list[socket.socket]] | None = {}  # by URL and _Call.keeps_session()
         self._addresses: dict[str, list[str]] = {}  # each list is replaced, but never changed
         self._looked_up: dict[str, float] = {}
@@ -1052,7 +1064,7 @@ class _Attempt:
         self.has_bad_certificate: bool = False
         self.has_connected: threading.Event = _Event()  # or has failed to
         self._servers, self._call = servers, call
-        self._mutex = threading.Lock()  # guards the following
+        self._mutex = _Condition()  # guards the following
         self._socket: socket.socket | None = None
         self._has_hung_up = False
         (servers.keepers if is_renewal else servers.couriers).run(self._run, finished)

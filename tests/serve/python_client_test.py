@@ -259,7 +259,8 @@ class Load(Case):
                 call_on(link, "POST", f"/locks/busy-{number}/acquire", {"clientId": "a", "leaseDurationMs": 600_000})
         self.program("""
             resource.setrlimit(resource.RLIMIT_NOFILE, (1024, 1024))
-            tls = ssl.create_default_context(cafile=sys.argv[1])
+            tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+            tls.load_verify_locations(sys.argv[1])
             tls.load_cert_chain(*sys.argv[2:])
             errors, granted = [], []
 
