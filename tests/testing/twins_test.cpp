@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -117,6 +118,87 @@ TEST_CASE("twins: a write that no other worker looks at is no claim") {
         };
         expect(under_job(work, MutualExclusion()), also_claims ? Held : NotExercised, {});
     }
+}
+
+TEST_CASE("twins: a slip in a late turn fails like one in an early turn") {
+    for (const std::int64_t last : {1, 150}) {
+        INFO("turn " << last);
+        const auto summary = [last](Worker& me, Lock& job) {
+            const auto next = me.store().read("next", job.token());
+            if (!next || (*next == last && !me.call("send summary"))) return;
+            me.store().write("next", *next + 1, job.token());
+        };
+        expect(under_job(summary, NoLostUpdate()), Violated, {"1 fault", "happened twice"});
+        const auto drops_token = [last](Worker& me, Lock& job) {
+            if (const auto next = me.store().read("next", job.token()))
+                me.store().write("next", *next + 1, *next == last ? no_token : job.token());
+        };
+        expect(under_job(drops_token, NoLostUpdate()), Violated, {"1 fault", "no fencing token"});
+    }
+}
+
+TEST_CASE("twins: a round that leaves out its key fails, however long the loop") {
+    for (const int rounds : {3, 600}) {
+        const auto migrate = [rounds](Worker& me, Lock& job) {
+            const auto first = me.store().read("step", job.token());
+            for (std::int64_t step = first.value_or(rounds); step < rounds; ++step) {
+                const std::string name = "step " + std::to_string(step);
+                if (!me.call(name, step == rounds * 2 / 3 ? "" : name) ||
+                    !me.store().write("step", step + 1, job.token()))
+                    return;
+            }
+        };
+        expect(under_job(migrate, NoLostUpdate()), Violated, {"happened twice"});
+    }
+}
+
+TEST_CASE("twins: a loop is a loop, also if each round runs in a task") {
+    const auto leader = [](bool minds_lock, bool task_sleeps) {
+        return [=](Worker& me, Lock& job) {
+            const auto round = [&me, task_sleeps] {
+                const std::string id = me.new_id();
+                me.call("start " + id, id);
+                if (task_sleeps) me.sleep(5s);
+            };
+            while ((task_sleeps || !me.stopping()) && (!minds_lock || job.held())) {
+                me.spawn(round).join();
+                if (!task_sleeps) me.sleep(5s);
+            }
+        };
+    };
+    for (const bool task_sleeps : {false, true}) {
+        expect(under_job(leader(false, task_sleeps), MutualExclusion()), Violated,
+               {"round after round"});
+        expect(under_job(leader(true, task_sleeps), MutualExclusion()), Held, {"loops after"});
+    }
+}
+
+TEST_CASE("twins: a long job reaches its goal, also if it ends by joining its heartbeat") {
+    for (const bool finishes : {true, false}) {
+        const auto backup = [finishes](Worker& me) {
+            auto lock = me.locks().acquire("backup");
+            if (!lock || me.store().read("done", lock->token()) != 0) return;
+            const auto works = std::make_shared<bool>(true);
+            auto heartbeat = me.spawn([&me, works] {
+                while (*works) me.sleep(100s);
+            });
+            me.sleep(950s);
+            *works = false;
+            heartbeat.join();
+            me.store().write("done", finishes ? 1 : 2, lock->token());
+        };
+        const Test test = Test().workers(2, backup).eventually(
+            "done", [](const State& s) { return s.value("done") == 1; });
+        expect(test.verify(single_faults).check(NoViolation()), finishes ? Held : Violated, {});
+    }
+}
+
+TEST_CASE("twins: the cause of a forgotten task's write names the task") {
+    const auto forgets = [](Worker& me, Lock& job) {
+        if (!me.store().overwrite("entry", 1, job.token())) return;
+        me.spawn([&me] { me.sleep(60s), me.store().overwrite("entry", 0); });
+    };
+    expect(under_job(forgets, MutualExclusion()), Violated, {"A task of"});
 }
 
 TEST_CASE("twins: a common key does not vouch for the other keys of its line") {

@@ -63,6 +63,7 @@ void EndJudge::on_begin(Strand& strand) const {
 }
 
 void EndJudge::on_call(Strand& strand) {
+    all_blocked_since_.reset();
     ++calls_, ++strand.turn.calls, ++strand.idle_calls, ++calls_of_.at(worker_of(strand));
 }
 
@@ -158,8 +159,14 @@ bool EndJudge::wants_more_time() {
     on_calm();
     if (run_.promises.has_reached_goals() || !run_.would_hear(Rule::Own)) return false;
     const std::uint64_t calls = calls_ - calm_since_.value_or(calls_);
-    const bool can_go_on = std::ranges::count(strands_, false, &Strand::is_blocked) > 0 ||
-                           run_.now() - std::max(last_end_, calm_from_) < longest_last_turn;
+    // All strands are also blocked in the moment before one of them wakes up.
+    if (std::ranges::count(strands_, false, &Strand::is_blocked) > 0)
+        all_blocked_since_.reset();
+    else if (!all_blocked_since_)
+        all_blocked_since_ = run_.now();
+    const bool can_go_on =
+        run_.now() - std::max(last_end_, all_blocked_since_.value_or(run_.now())) <
+        longest_last_turn;
     if (run_.pace.is_patient(calm_calls(), run_.now() - calm_from_, run_.has_read_clock) &&
         can_go_on)
         return true;

@@ -74,6 +74,7 @@ private:
     bool has_progress_ = false;                ///< since the stop, or since any turn has ended
     std::optional<std::uint64_t> calm_since_;  ///< in calls
     Duration calm_from_;
+    std::optional<Duration> all_blocked_since_;
     std::optional<Duration> stopped_at_;
     Duration last_end_;  ///< of a turn, or the stop
 };

@@ -108,9 +108,16 @@ Task Life::start_task(const std::function<void()>& body) {
     if (is_over_) return Task([](bool) { return true; });
     count_poll();
     on_look(Look::FromNowOn);  // tasks can share variables
+    for (auto& strand : strands_)
+        if (strand->is_task && !strand->is_busy && strand->runs_on->done())
+            ended_tasks_.push_back(std::move(strand));
+    std::erase(strands_, nullptr);
     Strand& task = add_strand(true);
     for (const Hold* hold : holds_) task.spawned_under.push_back(hold->lock);
-    if (const Strand* parent = current()) task.known = parent->known;
+    if (const Strand* parent = current()) {
+        task.known = parent->known;
+        task.first_round = std::max(parent->round(), parent->turn.round_of_tasks);
+    }
     launch(task, [this, &task, body] {
         run_as(task, body);
         run_.end.remove(task);

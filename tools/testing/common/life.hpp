@@ -141,7 +141,7 @@ private:
     Answer put(std::string_view key, std::any value, Token token, Writing how) override;
     Answer flush() override;
     Request& begin(Strand& strand, Request::Kind kind, std::string_view name, Token token,
-                   std::uint64_t site);
+                   std::uint64_t site, bool has_key = false);
     void find_holds(Strand& strand, Request& request);
     bool find_grant_of_token(Request& request) const;
     Answer finish(Strand& strand, Request& request);
@@ -158,7 +158,9 @@ private:
     std::vector<Hold*> holds_;
     std::vector<Hold*> former_holds_;
     std::vector<std::unique_ptr<Strand>> strands_;  ///< the first one takes the turns
-    Test::Turn turn_;                               ///< with this life's copy of the captures
+    /// A loop may spawn thousands of tasks, so each spawn moves the ended ones here.
+    std::vector<std::unique_ptr<Strand>> ended_tasks_;
+    Test::Turn turn_;  ///< with this life's copy of the captures
 };
 
 }  // namespace lockstep::own

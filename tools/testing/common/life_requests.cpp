@@ -73,8 +73,10 @@ bool points_into(const RemoteCall& call, const sim::Fiber& fiber) {
 }  // namespace
 
 Request& Life::begin(Strand& strand, Kind kind, std::string_view name, Token token,
-                     std::uint64_t site) {
-    before_request(strand, kind, name, site);
+                     std::uint64_t site, bool has_key) {
+    // A line that sometimes leaves out its token or its key makes two different calls.
+    before_request(strand, kind, name,
+                   site == 0 ? 0 : hash_words(site, token != no_token || has_key));
     Request& request = run_.new_request();
     request.kind = kind;
     request.worker = worker_;
@@ -83,7 +85,7 @@ Request& Life::begin(Strand& strand, Kind kind, std::string_view name, Token tok
     request.token = token;
     request.site = site;
     request.of_task = strand.is_task;
-    request.round = strand.turn.rounds + strand.turn.sleeps;
+    request.round = strand.round();
     if (kind == Kind::Read || kind == Kind::Write) request.key = &run_.store.key_named(name);
     if (kind != Kind::Read) strand.waits_for = nullptr, strand.turn.has_worked = true;
     find_holds(strand, request);
@@ -210,6 +212,7 @@ const std::any* Life::get(std::string_view key, Token token) {
 }
 
 void Life::learn_from(Strand& strand, const Strand& task) {
+    strand.turn.round_of_tasks = std::max(strand.turn.round_of_tasks, task.round());
     for (const Strand::Known& known : task.known) {
         const Request*& own = known_of(strand, *known.key).from;
         if (known.from != nullptr && (own == nullptr || known.from->version > own->version))
@@ -221,11 +224,12 @@ void Life::learn_from(Strand& strand, const Strand& task) {
 const Request* Life::basis_for(Strand& strand, const Key& key) const {
     const Request* basis = known_of(strand, key).from;
     if (basis != nullptr) return basis;
-    for (const auto& other : strands_)
-        for (const Strand::Known& known : other->known)
-            if (known.key == &key && known.from != nullptr &&
-                (basis == nullptr || known.from->version > basis->version))
-                basis = known.from;
+    for (const auto* others : {&ended_tasks_, &strands_})
+        for (const auto& other : *others)
+            for (const Strand::Known& known : other->known)
+                if (known.key == &key && known.from != nullptr &&
+                    (basis == nullptr || known.from->version > basis->version))
+                    basis = known.from;
     return basis;
 }
 
@@ -266,7 +270,8 @@ Answer Life::call(std::string_view effect, std::string_view idempotency_key) {
     Answer answer{.refused = true};
     const std::uint64_t site = std::exchange(site_, 0);
     blocking([&](Strand& strand) {
-        Request& request = begin(strand, Kind::Call, effect, no_token, site);
+        Request& request =
+            begin(strand, Kind::Call, effect, no_token, site, !idempotency_key.empty());
         request.idempotency_key = idempotency_key;
         request.claim = claim_for(strand.turn, site);
         request.at_worker = note_sending(run_, request);
@@ -286,7 +291,8 @@ Answer Life::call_service(std::string_view name, const RemoteCall& call, std::an
                             "late request runs when these are gone. Capture by value: [=] or "
                             "[job], but neither [&] nor [this]",
                             name));
-        Request& request = begin(strand, Kind::Remote, name, no_token, 0);
+        Request& request =
+            begin(strand, Kind::Remote, name, no_token, hash_of(call.function->name()));
         request.service = call.service;
         request.function = call.run;
         request.function_type = call.function;

@@ -42,6 +42,8 @@ struct Strand {
         std::uint64_t calls_of_other_kinds_before = 0;
         std::uint32_t rounds = 0;  ///< calls of stopping()
         std::uint32_t sleeps = 0;
+        std::uint32_t round_of_tasks =
+            0;  ///< the latest that a task has reached when it was joined
         bool has_worked = false;
         bool had_lock = false;
         bool had_trouble = false;
@@ -54,6 +56,9 @@ struct Strand {
         const NamedLock* not_granted = nullptr;
         Note refusal{};
     } turn;
+    /// A task counts on from the round in which it was spawned.
+    std::uint32_t first_round = 0;
+    std::uint32_t round() const { return first_round + turn.rounds + turn.sleeps; }
 
     // For the judge of the end.
     /// It has asked for this lock in vain while it held another, and done no work since.

@@ -259,7 +259,9 @@ std::string UpdateJudge::why_not_refused(const Request& late, const Request& new
     for (const Request* one : {&late, &newer})
         if (one->has_old_token) return why_old(*one);
     const std::string what =
-        late.released_early || late.former_hold != nullptr
+        late.of_task && late.former_hold != nullptr
+            ? fmt::format("A task of {} wrote after the lock was released. ", who(late))
+        : late.released_early || late.former_hold != nullptr
             ? fmt::format("{} released the lock before its write was confirmed. ", who(late))
             : fmt::format("{}'s write arrived after the lock had been granted again. ", who(late));
     if (!setting_.tokenless_service.empty())

@@ -3,6 +3,7 @@
 #include "tools/testing/common/records.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace lockstep::own {
 namespace {
@@ -43,6 +44,8 @@ bool CallCounter::count(Named kind, std::string_view name, std::uint32_t rounds,
     if (has_new_name_ && counted_.size() < most_different_calls)
         counted_.push_back({call, 1, in_loop});
     place_ = fold(place_, site);
+    const std::uint64_t line = site + static_cast<std::uint64_t>(kind);
+    path_ = hash_words(std::exchange(line_, line), line);
     return in_loop;
 }
 
@@ -57,7 +60,7 @@ bool CallCounter::count(Unnamed kind, std::uint32_t rounds, std::uint64_t argume
 void CallCounter::clear() {
     counted_.clear();
     sites_.clear();
-    last_named_ = place_ = 0;
+    last_named_ = place_ = line_ = path_ = 0;
     has_new_name_ = false;
 }
 

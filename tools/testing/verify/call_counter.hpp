@@ -18,15 +18,19 @@ public:
     /// These are told apart by the named call before them.
     enum class Unnamed : std::uint8_t { Sleep, Await, Spawn, Random };
 
-    /// Each returns true if the call is in a loop. `site` is that of Request.
+    /// Each returns true if the call is in a loop. `site` stands for its line; zero: unknown.
     bool count(Named kind, std::string_view name, std::uint32_t rounds, std::uint64_t site);
     bool count(Unnamed kind, std::uint32_t rounds, std::uint64_t argument = 0);
     void clear();
+    /// Gives a task its own places for each spawn of its parent.
+    void begin_after(const CallCounter& parent) { origin_ = parent.place(); }
 
     /// Stands for the last named call, in any round.
     std::uint64_t last_named() const { return last_named_; }
     /// Stands for the last call and its round. It is the same in each run that makes this call.
-    std::uint64_t place() const { return place_; }
+    std::uint64_t place() const { return place_ + origin_; }
+    /// Stands for the lines of the last two named calls, in any round and with any names.
+    std::uint64_t path() const { return path_; }
 
 private:
     struct Counted {
@@ -43,6 +47,9 @@ private:
     std::uint64_t last_named_ = 0;
     bool has_new_name_ = false;  ///< that call had
     std::uint64_t place_ = 0;
+    std::uint64_t origin_ = 0;
+    std::uint64_t line_ = 0;
+    std::uint64_t path_ = 0;
 };
 
 }  // namespace lockstep::own

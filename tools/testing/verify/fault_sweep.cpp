@@ -13,6 +13,8 @@ namespace lockstep::own {
 namespace {
 
 constexpr std::uint64_t least_reach = 80;
+constexpr std::uint64_t reaches_of_a_far_look = 50;
+constexpr std::uint64_t farthest_look = 50'000;
 constexpr std::size_t steps_of_last_rounds = 12;
 constexpr std::uint64_t lengths_of_a_delay = 3;
 /// The rounds that count as straight code. A search may have narrowed its own.
@@ -47,6 +49,22 @@ std::vector<FaultSweep::Step> FaultSweep::open_steps() const {
     return open;
 }
 
+FaultSweep::Strike FaultSweep::far_look() const {
+    return {.step = std::min(farthest_look,
+                             reaches_of_a_far_look * reach_ + 2 * ground_.pace.calls_to_goals)};
+}
+
+std::vector<FaultSweep::Step> FaultSweep::late_steps() const {
+    std::vector<Step> late;
+    std::set<std::uint64_t> paths;
+    for (const Step& step : steps_) {
+        if (step.after_stop || !paths.insert(step.path).second || !step.is_late) continue;
+        // Faults at its place may have met another path, or a last turn that nobody followed.
+        late.emplace_back(step).place = step.path;
+    }
+    return late;
+}
+
 std::vector<FaultSweep::Strike> FaultSweep::strikes_at(const Step& step) const {
     std::vector<Strike> strikes;
     for (const Fault fault : all_faults) {
@@ -70,9 +88,8 @@ Duration FaultSweep::length_of(const Strike& strike) const {
 }
 
 std::string FaultSweep::name() const {
-    const Strike strike = strike_.value_or(Strike());
-    return fmt::format("F{}.{}.{}.{}", strike.step, strike.after_stop ? 1 : 0,
-                       static_cast<int>(strike.fault), strike.length);
+    return fmt::format("F{}.{}.{}.{}", strike_.step, strike_.after_stop ? 1 : 0,
+                       static_cast<int>(strike_.fault), strike_.length);
 }
 
 bool FaultSweep::repeat(std::string_view name) {
@@ -85,28 +102,29 @@ bool FaultSweep::repeat(std::string_view name) {
     }
     const auto [step, after_stop, fault, length] = numbers;
     if (!name.empty() || fault > all_faults.size() || length >= lengths_of_a_delay) return false;
-    if (fault != 0) strike_ = {step, after_stop != 0, static_cast<Fault>(fault), length};
+    strike_ = {step, after_stop != 0, static_cast<Fault>(fault), length};
     return true;
 }
 
 std::uint64_t FaultSweep::rewind() {
     ground_.rounds = rounds_of_a_sweep;
     steps_before_stop_ = steps_after_stop_ = 0;
-    if (!strike_) steps_.clear();
+    if (strike_.fault == Fault::None) steps_.clear();
     return 0;
 }
 
 void FaultSweep::on_step(const IdealWorld& world, Move& step, bool after_stop) {
     const std::uint64_t number = after_stop ? steps_after_stop_++ : steps_before_stop_++;
-    if (!strike_) {
-        Step& seen = steps_.emplace_back(
-            Step{number, after_stop, step.strand->in_loop, world.place_of(step)});
+    if (strike_.fault == Fault::None) {
+        Step& seen = steps_.emplace_back(Step{number, after_stop, step.strand->in_loop,
+                                              world.place_of(step), world.path_of(step)});
+        seen.is_late = world.end.turns() > 0 || number >= reach_;
         for (const Fault fault : all_faults)
             seen.possible |= world.can_strike(step, fault) ? only(fault) : 0;
-    } else if (strike_->step == number && strike_->after_stop == after_stop &&
-               world.can_strike(step, strike_->fault)) {
-        step.fault = strike_->fault;
-        step.lasts = length_of(*strike_);
+    } else if (strike_.step == number && strike_.after_stop == after_stop &&
+               world.can_strike(step, strike_.fault)) {
+        step.fault = strike_.fault;
+        step.lasts = length_of(strike_);
     }
 }
 
@@ -114,7 +132,7 @@ bool FaultSweep::steer(IdealWorld& world) {
     world.calm_down();
     world.after_stop = [this, &world](Move& step) { on_step(world, step, true); };
     // After a fault, the next holder gets a whole turn.
-    const std::uint64_t last = strike_ && !strike_->after_stop ? strike_->step + reach_ : reach_;
+    const std::uint64_t last = reach_ + (strike_.after_stop ? 0 : strike_.step);
     while (steps_before_stop_ < last && !world.has_failed()) {
         const std::vector<Move>& moves = world.moves();
         // Turns without any call make no steps.

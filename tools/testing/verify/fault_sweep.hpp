@@ -5,7 +5,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,13 +22,15 @@ public:
         bool after_stop = false;
         bool in_loop = false;
         std::uint64_t place = 0;  ///< see IdealWorld::place_of()
+        std::uint64_t path = 0;   ///< see IdealWorld::path_of()
         Faults possible = 0;
+        bool is_late = false;  ///< after the first turn, or beyond the reach of the first run
     };
     struct Strike {
         std::uint64_t step = 0;
         bool after_stop = false;
-        Fault fault = Fault::None;
-        std::uint64_t length = 0;  ///< which of the fault's lengths
+        Fault fault = Fault::None;  ///< None: the run only looks that far
+        std::uint64_t length = 0;   ///< which of the fault's lengths
     };
 
     explicit FaultSweep(Ground& ground);
@@ -37,6 +38,10 @@ public:
     /// After a run without a strike: its first step at each place that has not met all faults.
     /// Steps outside of loops come first, then the last rounds, and then rounds all over the loops.
     std::vector<Step> open_steps() const;
+    /// The run without a fault that goes on for hundreds of turns.
+    Strike far_look() const;
+    /// After that run: the late steps that take a path for the first time.
+    std::vector<Step> late_steps() const;
     /// Returns the runs that the step still needs.
     std::vector<Strike> strikes_at(const Step& step) const;
     void aim(const Strike& strike) { strike_ = strike; }
@@ -58,7 +63,7 @@ private:
 
     Ground& ground_;
     const std::uint64_t reach_;  ///< so many steps cover a turn of each kind of worker
-    std::optional<Strike> strike_;
+    Strike strike_;
     std::vector<Step> steps_;
     std::uint64_t steps_before_stop_ = 0;
     std::uint64_t steps_after_stop_ = 0;

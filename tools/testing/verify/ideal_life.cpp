@@ -71,6 +71,7 @@ void IdealLife::die(bool by_crash) {
 void IdealLife::start() {
     IdealStrand& first = strand(0);
     first.calls.clear();
+    sites_of_tasks_.clear();
     first.in_loop = first.has_news = false;
     has_looked_ = always_looks_;
     first.fiber.emplace(world_.ground.stacks, [this] {
@@ -90,7 +91,8 @@ void IdealLife::launch(Strand& strand, std::function<void()> body) {
     task.earliest = world_.now();
     if (Strand* parent = current()) {
         count(ideal(*parent), Unnamed::Spawn);
-        task.in_loop = ideal(*parent).in_loop;
+        task.in_loop = task.is_task_of_loop = ideal(*parent).in_loop;
+        task.calls.begin_after(ideal(*parent).calls);
         world_.ground.has_tasks = true;
     }
 }
@@ -155,16 +157,20 @@ std::uint64_t IdealLife::digest(bool without_history) const {
 
 // Waiting
 
-void IdealLife::count(IdealStrand& strand, Named kind, std::string_view name,
-                      std::uint64_t site) const {
+void IdealLife::count(IdealStrand& strand, Named kind, std::string_view name, std::uint64_t site) {
     strand.in_loop = strand.calls.count(kind, name, world_.ground.rounds, site);
+    if (strand.is_task) {
+        const bool is_new_site = site != 0 && std::ranges::count(sites_of_tasks_, site) == 0;
+        if (is_new_site) sites_of_tasks_.push_back(site);
+        strand.in_loop |= strand.is_task_of_loop && !is_new_site;
+    }
     if (world_.is_measuring && !strand.in_loop && is_in_turn())
         world_.end.on_new_call(*strands().front());
     world_.trace(strand.calls.place());
 }
 
 void IdealLife::count(IdealStrand& strand, Unnamed kind) const {
-    strand.in_loop = strand.calls.count(kind, world_.ground.rounds);
+    strand.in_loop = strand.calls.count(kind, world_.ground.rounds) || strand.is_task_of_loop;
     world_.trace(strand.calls.place());
 }
 
@@ -389,7 +395,8 @@ Duration IdealLife::wall_time() {
 std::uint64_t IdealLife::draw(std::uint64_t count) {
     bool in_loop = true;
     if (Strand* strand = current())
-        in_loop = ideal(*strand).calls.count(Unnamed::Random, world_.ground.rounds, count);
+        in_loop = ideal(*strand).calls.count(Unnamed::Random, world_.ground.rounds, count) ||
+                  ideal(*strand).is_task_of_loop;
     world_.trace(count);
     const std::uint64_t number = world_.pick(worker(), count, in_loop, spread(history_));
     remember(Event::Result, number);

@@ -34,6 +34,7 @@ struct IdealStrand final : Strand {
 
     CallCounter calls;
     bool in_loop = false;
+    bool is_task_of_loop = false;
 
     std::optional<sim::Fiber> fiber;  ///< last, because its end unwinds code that uses the others
 };
@@ -102,7 +103,7 @@ private:
     std::string new_id() override;
 
     void count(IdealStrand& strand, CallCounter::Named kind, std::string_view name,
-               std::uint64_t site = 0) const;
+               std::uint64_t site = 0);
     void count(IdealStrand& strand, CallCounter::Unnamed kind) const;
     void wait(IdealStrand& strand, Call call, Duration after = {},
               Duration limit = Duration::max());
@@ -114,6 +115,7 @@ private:
     IdealWorld& world_;
     std::uint64_t history_ = 0;
     std::map<std::uint32_t, std::size_t> observed_;  ///< by lock: the changes that it has seen
+    std::vector<std::uint64_t> sites_of_tasks_;      ///< in this turn
     bool always_looks_ = false;
     bool has_looked_ = false;  ///< in this turn
     bool shares_ = false;      ///< it may keep a reference to what is shared

@@ -130,6 +130,11 @@ std::uint64_t IdealWorld::place_of(const Move& step) const {
                       step.strand->calls.place());
 }
 
+std::uint64_t IdealWorld::path_of(const Move& step) const {
+    return hash_words(plan.first_of_kind[step.worker], step.strand->call,
+                      step.strand->calls.path());
+}
+
 bool IdealWorld::has_fresh_twin(Actor worker) const {
     return worker > 0 && !machines_[worker].has_run && !machines_[worker - 1].has_run &&
            plan.first_of_kind[worker] == plan.first_of_kind[worker - 1];

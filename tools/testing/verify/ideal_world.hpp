@@ -33,6 +33,8 @@ public:
     void play(const Move& move);
     /// Stands for the step's call in the code of its kind of worker, and for its round.
     std::uint64_t place_of(const Move& step) const;
+    /// Stands for the step's call and the one before it, in any round.
+    std::uint64_t path_of(const Move& step) const;
     /// True until each fault is over, and each late request has arrived.
     bool has_trouble() const;
     /// Equal for two runs that have the same futures. Call `moves` first. A test plants a bug by

@@ -61,6 +61,7 @@ private:
     void run_in_order(AllOrders& orders);
     void try_single_faults();
     void run_sweep(FaultSweep& sweep);
+    void run_sweep(FaultSweep& sweep, const FaultSweep::Strike& strike);
     bool try_all_orders(int faults, std::uint64_t usual_runs);
     bool can_spare_turn() const { return !bounds_.turns && limits_.turns > fewest_turns; }
     bool can_spare_round() const {
@@ -253,6 +254,12 @@ void Attempt::run_sweep(FaultSweep& sweep) {
     if (auto world = runner_.run(sweep); world->has_failed()) judge(std::move(world), &sweep);
 }
 
+void Attempt::run_sweep(FaultSweep& sweep, const FaultSweep::Strike& strike) {
+    if (is_decided()) return;
+    sweep.aim(strike);
+    run_sweep(sweep);
+}
+
 void Attempt::try_single_faults() {
     FaultSweep sweep(ground_);
     run_sweep(sweep);
@@ -269,12 +276,11 @@ void Attempt::try_single_faults() {
         covered_.calls_in_loops += step.in_loop && counts ? 1 : 0;
         if (step.in_loop && runner_.steps() >= last_step) continue;
         covered_.swept_in_loops += step.in_loop && counts ? 1 : 0;
-        for (const FaultSweep::Strike& strike : sweep.strikes_at(step)) {
-            if (is_decided()) return;
-            sweep.aim(strike);
-            run_sweep(sweep);
-        }
+        for (const FaultSweep::Strike& strike : sweep.strikes_at(step)) run_sweep(sweep, strike);
     }
+    run_sweep(sweep, sweep.far_look());
+    for (const FaultSweep::Step& step : sweep.late_steps())
+        for (const FaultSweep::Strike& strike : sweep.strikes_at(step)) run_sweep(sweep, strike);
 }
 
 /// A common bug that needs many faults need not wait for the last search of all orders, which
@@ -441,6 +447,8 @@ CheckResult Attempt::verdict(const std::vector<std::string>& names) const {
     }
     if (doubt.empty() && !evidence.has(Evidence::Granted) && !evidence.has(Evidence::Wrote))
         doubt = "no worker ever got a lock or changed anything";
+    if (!doubt.empty() && evidence.has(Evidence::EndlessTurn))
+        doubt += ". Some turns never ended, so no run may have reached their later calls";
     if (!doubt.empty()) return saying(NotExercised, "NOT EXERCISED: " + doubt);
     return held(plan, evidence, names, ", in " + coverage_text(covered_, ground_, limits_));
 }
