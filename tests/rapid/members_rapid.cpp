@@ -74,6 +74,16 @@ void check_placement(Luck& luck) {
     }
 }
 
+TEST_CASE("members: former members take no place") {
+    raft::Membership members;
+    members.members = {{NodeId(1), true}};
+    for (NodeId id(2); id.value < 3 * raft::Membership::most; id = id.next()) {
+        REQUIRE(apply({ChangeKind::AddLearner, id}, members) == ChangeStatus::Begun);
+        REQUIRE(apply({ChangeKind::Remove, id}, members) == ChangeStatus::Begun);
+    }
+    CHECK((raft::decode_members(encode(members)) == members));
+}
+
 TEST_CASE("members: a change has the documented answer, and survives the codec") {
     check_with_luck(300, change_members);
 }

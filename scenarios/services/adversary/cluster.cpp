@@ -203,12 +203,27 @@ bool Cluster::take_step(bool in_order, Choices& choices) {
                 pick -= syncs;
                 continue;
             }
-            disk.finish_sync(pick);
-            judge(group).check_disk(host.id);
-            follow_disks(host);
+            finish_sync(host, group, pick);
             return true;
         }
     return true;
+}
+
+void Cluster::finish_sync(Host& host, std::uint32_t group, std::size_t which) {
+    LogDisk& disk = host.disks[group];
+    // Most syncs are those of appends, so the others fail more readily.
+    if ((failing_ & only(host.id)) != 0 && draws_once_in(disk.is_of_append(which) ? 16 : 2)) {
+        failing_ &= ~only(host.id);
+        stage.tell(NoteKind::Fault, host.id, "FAULT: a sync fails{}", stage.in_shard(group));
+        if (!disk.fail_sync(which)) {
+            stage.tell(host.id, "stops, and starts again");
+            return restart(host);
+        }
+    } else {
+        disk.finish_sync(which);
+    }
+    judge(group).check_disk(host.id);
+    follow_disks(host);
 }
 
 std::uint64_t Cluster::entries_missing() const {

@@ -28,6 +28,8 @@ inline constexpr world::Setting<bool> asks_releases{
     "asks_releases", false, "in the layers node and client, members ask for each other's release"};
 inline constexpr world::Setting<bool> lowers_lease_max{
     "lowers_lease_max", false, "a server may restart with a limit below the leases that exist"};
+inline constexpr world::Setting<bool> failing_syncs{
+    "failing_syncs", false, "the move `stall` may let one later sync fail, and not hang"};
 inline constexpr world::Setting<bool> one_address{
     "one_address", false,
     "clients are given one server and must learn the others, of which some become unreachable"};
@@ -142,6 +144,7 @@ private:
     void shelve(Packet packet);
     void deliver(Packet packet);
     bool take_step(bool in_order, Choices& choices);
+    void finish_sync(Host& host, std::uint32_t group, std::size_t which);
     void flow(std::uint32_t steps, Choices& choices);
     /// How many entries the running servers lack, compared with the longest log.
     std::uint64_t entries_missing() const;
@@ -188,6 +191,7 @@ private:
     std::vector<Servers> muted_;  ///< by Packet::Kind: the servers that get none
     bool loses_ = false;          ///< such messages are lost, and not only held up
     Servers stalled_ = 0;         ///< their disks finish no sync
+    Servers failing_ = 0;         ///< one of their next syncs fails
     Servers paused_ = 0;
 
     std::uint64_t disturbed_ = 0;  ///< the step that last ended the calm

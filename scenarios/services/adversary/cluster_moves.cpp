@@ -83,6 +83,8 @@ void Cluster::disturb(Move::Kind kind, Host& host, Choices& choices) {
         cut(host, choices);
     } else if (kind == Mute) {
         mute(host, choices);
+    } else if (kind == Stall && failing_syncs.in(stage.settings) && !choices.rarely(3)) {
+        failing_ |= only(host.id);
     } else if (kind == Stall) {
         stalled_ = (choices.rarely(2) ? stalled_ : 0) | only(host.id);
         for (const Host& each : hosts_)
@@ -192,7 +194,7 @@ void Cluster::mute(const Host& host, Choices& choices) {
 void Cluster::heal() {
     std::ranges::fill(deaf_, 0);
     std::ranges::fill(muted_, 0);
-    stalled_ = paused_ = 0;
+    stalled_ = failing_ = paused_ = 0;
 }
 
 void Cluster::operate(Move::Kind kind, const Host& server, Choices& choices) {

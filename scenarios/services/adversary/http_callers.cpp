@@ -55,6 +55,18 @@ std::string json_of(std::string_view plain_text) {
     return fmt::format(R"("{}")", plain_text);
 }
 
+/// RFC 3986 lets a path keep some signs that need an escape in a query. Callers differ in that.
+std::string segment_for(const std::string& name, Choices& choices) {
+    std::string escaped = holder::percent_encoded(name);
+    if (escaped == name || choices.rarely(2)) return escaped;
+    std::string segment;
+    for (const char letter : name)
+        segment += std::string_view("+&=;").find(letter) != std::string_view::npos
+                       ? std::string(1, letter)
+                       : holder::percent_encoded({&letter, 1});
+    return segment;
+}
+
 /// A flag that is false can also be left out.
 std::string draw_flag(bool& flag, std::uint64_t one_in, Choices& choices) {
     flag = choices.rarely(one_in);
@@ -195,10 +207,11 @@ void HttpCallers::write(const node::Route& route, HttpCall& call, Choices& choic
     for (const std::string_view segment : route.path) {
         if (segment.empty()) break;
         call.target += '/';
-        call.target += segment != "*"             ? std::string(segment)
-                       : route.path[0] == "locks" ? stage_.settings.locks[call.lock]
-                       : call.session.empty()     ? std::to_string(member_.value)
-                                                  : call.session;
+        call.target += segment != "*" ? std::string(segment)
+                       : route.path[0] == "locks"
+                           ? segment_for(stage_.settings.locks[call.lock], choices)
+                       : call.session.empty() ? std::to_string(member_.value)
+                                              : call.session;
     }
     std::string query;
     const auto add = [&](std::string_view name, const std::string& json, bool in_query) {

@@ -11,12 +11,18 @@ namespace lockstep::services::adversary {
 HttpJudge::HttpJudge(Stage& stage, std::vector<const RaftJudge*> logs)
     : stage_(stage), logs_(std::move(logs)), hosts_(stage.settings.servers.size() + 1) {
     const auto groups = static_cast<std::uint32_t>(logs_.size());
+    empty_since_.resize(groups);
     for (std::uint32_t group = 0; group < groups; ++group) {
         grants_.emplace_back(
             stage, group, [this](const Grant& grant) { return consent_to(grant); }, false);
         grants_.back().after_entry = [this, group](const lock::Table& table) {
             for (std::size_t lock = 0; lock < models_.size(); ++lock)
                 if (group_of(lock) == group) models_[lock].follow(table);
+            std::optional<std::uint64_t>& since = empty_since_.at(group);
+            if (table.size() > 0)
+                since.reset();
+            else if (!since)
+                since = stage_.now.step;
         };
     }
     for (const std::string& lock : stage.settings.locks) {

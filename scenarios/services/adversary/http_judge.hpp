@@ -111,7 +111,9 @@ private:
     HttpCalls calls_;
     std::deque<GrantJudge> grants_;  ///< by group
     std::deque<CallModel> models_;   ///< by lock
-    std::vector<Host> hosts_;        ///< by id
+    /// By group: the step since which its committed table has been empty.
+    std::vector<std::optional<std::uint64_t>> empty_since_;
+    std::vector<Host> hosts_;  ///< by id
 };
 
 }  // namespace lockstep::services::adversary

@@ -1,5 +1,6 @@
 // Judges refusals: the reason of each must have been true at some time of the call.
 #include "scenarios/services/adversary/http_judge.hpp"
+#include "scenarios/services/adversary/scale.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -97,9 +98,19 @@ void HttpJudge::on_failure(const HttpCall& call) {
         // Each call makes at most one session, wait or grant.
         LOCKSTEP_PROMISE(
             stage_, Grant2, "limit-not-reached",
-            std::min({limits.sessions, limits.waiters, limits.locks_per_session}) < calls_.size(),
+            std::min({limits.sessions, limits.waiters, limits.locks_per_session}) < calls_.size() ||
+                table_bytes.in(stage_.settings) > 0,
             "{} {} is refused for a limit that so few calls cannot reach", call.method,
             call.target);
+        const auto was_empty = [&call](const std::optional<std::uint64_t>& since) {
+            return since && *since < call.fate.sent.step;
+        };
+        LOCKSTEP_PROMISE(stage_, Grant2, "limit-of-empty-table",
+                         !stage_.serves_calmly(call.fate.server, call.fate.sent.time) ||
+                             !std::ranges::all_of(empty_since_, was_empty),
+                         "{} {} is refused for a limit, although there was no session or lock "
+                         "during the whole call",
+                         call.method, call.target);
         return;
     }
     // docs/protocol.md: a server remembers that all members have a release with watches.

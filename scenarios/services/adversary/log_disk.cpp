@@ -38,6 +38,13 @@ void LogDisk::finish_sync(std::size_t which) {
     log_->on_synced(done.purpose, true);
 }
 
+bool LogDisk::fail_sync(std::size_t which) {
+    const raft::LogFile::Sync purpose = syncs_[which].purpose;
+    syncs_.erase(syncs_.begin() + static_cast<std::ptrdiff_t>(which));
+    log_->on_synced(purpose, false);
+    return !std::exchange(refused_, false);
+}
+
 void LogDisk::kill() {
     syncs_.clear();
     opened.reset();

@@ -25,6 +25,11 @@ public:
     void write(std::span<const raft::Persist> requests) { log_->write(requests); }
     std::size_t open_syncs() const { return syncs_.size(); }
     void finish_sync(std::size_t which);
+    /// The data stays in the page cache. Returns false if the process must stop.
+    bool fail_sync(std::size_t which);
+    bool is_of_append(std::size_t which) const {
+        return syncs_[which].purpose == raft::LogFile::Sync::Appended;
+    }
     /// Ends the life of the process. The page cache stays.
     void kill();
     /// Any sector and any rename without a sync may be lost. Call kill() first.

@@ -38,6 +38,8 @@ void Nodes::start(Host& host, std::vector<raft::Stored> logs) {
     config.self = host.id;
     config.address = HttpCallers::address_of(host.id);
     config.server = settings_of(host);
+    if (table_bytes.in(stage.settings) > 0 && layer.in(stage.settings) == scenario::Layer::Node)
+        config.server.text_bytes = table_bytes.in(stage.settings);
     config.call_timeout = config.change_timeout = stage.settings.election_max * 2;
     Program& program = programs_[host.id.value - 1];
     // Until all members have answered, a new cluster refuses calls that the clients rely on.

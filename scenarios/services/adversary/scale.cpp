@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <string>
 
 namespace lockstep::services::adversary {
 namespace {
@@ -20,6 +21,9 @@ constexpr std::array names_that_collide{
     "job-445569161",    // 31135247
 };
 
+/// Each means something in a path or a query, or has several bytes.
+constexpr const char* odd_letters = "+ %41/\xc3\xa9?&=#;x";
+
 }  // namespace
 
 scenario::Resolved at_scale(scenario::Resolved settings) {
@@ -36,6 +40,10 @@ scenario::Resolved at_scale(scenario::Resolved settings) {
         std::copy_n(names_that_collide.begin(),
                     std::min(names_that_collide.size(), settings.locks.size()),
                     settings.locks.begin());
+    if (std::string& name = settings.locks.back(); name.size() < long_name.in(settings)) {
+        name += odd_letters;
+        name.resize(std::max<std::size_t>(name.size(), long_name.in(settings)), 'x');
+    }
     return settings;
 }
 

@@ -14,6 +14,12 @@ inline constexpr world::Setting<std::uint64_t> time_scale{
     100'000};
 inline constexpr world::Setting<bool> colliding_names{
     "colliding_names", false, "the first locks have names whose hashes are equal or adjacent"};
+inline constexpr world::Setting<std::uint64_t> long_name{
+    "long_name", 0, "the last lock's name grows to so many bytes, of which some need escapes", 0,
+    1'024};
+inline constexpr world::Setting<std::uint64_t> table_bytes{
+    "table_bytes", 0, "in the layer node, so many bytes of names fill a shard; 0: the default", 0,
+    1'000'000};
 inline constexpr world::Setting<std::uint64_t> first_index{
     "first_index", 1, "logs and tokens begin here, as after a restore; not in the layer raft", 1,
     8'000'000'000'000'000};
@@ -21,7 +27,7 @@ inline constexpr world::Setting<std::uint64_t> expiries_at_once{
     "expiries_at_once", 1'024, "a leader proposes so many expiries before it awaits their commit",
     1, 1'024};
 
-/// Returns the settings with `time_scale` and `colliding_names` applied.
+/// Returns the settings with `time_scale`, `colliding_names` and `long_name` applied.
 scenario::Resolved at_scale(scenario::Resolved settings);
 
 }  // namespace lockstep::services::adversary
