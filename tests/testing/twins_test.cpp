@@ -173,6 +173,23 @@ TEST_CASE("twins: a loop is a loop, also if each round runs in a task") {
     }
 }
 
+TEST_CASE("twins: tasks that finish their jobs after the loss are no second leader") {
+    const auto dispatch = [](Worker& me, Lock& job) {
+        for (int round = 0; round < 8 && job.held(); ++round) {
+            const auto next = me.store().read("next", job.token());
+            if (!next || !me.store().write("next", *next + 1, job.token())) break;
+            me.spawn([&me, name = "job " + std::to_string(*next)] {
+                me.sleep(6s);
+                me.call(name, name);
+            });
+            me.sleep(2s);
+        }
+        me.sleep(20s);
+    };
+    const Bounds many_runs{.turns = 1, .faults = 1, .rounds = 1, .random_runs = 1'500};
+    expect(under_job(dispatch, MutualExclusion(), many_runs), Held, {});
+}
+
 TEST_CASE("twins: a long job reaches its goal, also if it ends by joining its heartbeat") {
     for (const bool finishes : {true, false}) {
         const auto backup = [finishes](Worker& me) {

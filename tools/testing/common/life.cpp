@@ -13,6 +13,15 @@ constexpr std::uint64_t most_polls = 100'000;
 constexpr std::uint64_t first_id = 1'001;  // unlike the counters of a worker
 constexpr Duration longest_sleep = seconds(std::int64_t{365} * 24 * 3'600);
 
+std::uint32_t round_for_task(Strand& parent, bool is_stale) {
+    Strand::Turn& turn = parent.turn;
+    if (is_stale && turn.round_of_stale_spawn)
+        return std::max(parent.round() - *turn.round_of_stale_spawn, turn.round_of_tasks);
+    turn.round_of_stale_spawn = is_stale ? std::optional(parent.round()) : std::nullopt;
+    turn.round_of_tasks = 0;
+    return 0;
+}
+
 }  // namespace
 
 Life::Life(Run& run, Actor worker)
@@ -114,9 +123,10 @@ Task Life::start_task(const std::function<void()>& body) {
     std::erase(strands_, nullptr);
     Strand& task = add_strand(true);
     for (const Hold* hold : holds_) task.spawned_under.push_back(hold->lock);
-    if (const Strand* parent = current()) {
+    if (Strand* parent = current()) {
         task.known = parent->known;
-        task.first_round = std::max(parent->round(), parent->turn.round_of_tasks);
+        task.first_round =
+            round_for_task(*parent, std::ranges::count(holds_, true, &Hold::lost) > 0);
     }
     launch(task, [this, &task, body] {
         run_as(task, body);

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -42,8 +43,9 @@ struct Strand {
         std::uint64_t calls_of_other_kinds_before = 0;
         std::uint32_t rounds = 0;  ///< calls of stopping()
         std::uint32_t sleeps = 0;
-        std::uint32_t round_of_tasks =
-            0;  ///< the latest that a task has reached when it was joined
+        /// Its round when it first spawned a task under a lost lock.
+        std::optional<std::uint32_t> round_of_stale_spawn{};
+        std::uint32_t round_of_tasks = 0;  ///< the highest of those that it has joined since then
         bool has_worked = false;
         bool had_lock = false;
         bool had_trouble = false;
@@ -56,7 +58,8 @@ struct Strand {
         const NamedLock* not_granted = nullptr;
         Note refusal{};
     } turn;
-    /// A task counts on from the round in which it was spawned.
+    /// Tasks that are spawned under a lost lock carry on their parent's rounds. Earlier ones only
+    /// finish their work.
     std::uint32_t first_round = 0;
     std::uint32_t round() const { return first_round + turn.rounds + turn.sleeps; }
 
