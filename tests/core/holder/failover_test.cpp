@@ -68,6 +68,18 @@ TEST_CASE("holder: a given server that has left the cluster is tried last, but f
     CHECK(std::ranges::count(called, "3") == 0);
 }
 
+TEST_CASE("holder: each member is tried, however many servers were replaced before") {
+    Names members{"a", "b", "c"};
+    Caller caller(members);
+    caller.hear(members);
+    for (std::size_t newest = 0; newest < 20; ++newest) {
+        members.at(newest % 3) = std::to_string(newest);
+        caller.hear(members);
+        const Names called = caller.fail(30);
+        for (const std::string& member : members) REQUIRE(std::ranges::count(called, member) > 0);
+    }
+}
+
 TEST_CASE("holder: only an address that is known to be a server can reject a call") {
     Caller caller({"a", "b"});
     caller.hear({"x"});
