@@ -190,6 +190,106 @@ TEST_CASE("twins: tasks that finish their jobs after the loss are no second lead
     expect(under_job(dispatch, MutualExclusion(), many_runs), Held, {});
 }
 
+TEST_CASE(
+    "twins: a claimed batch may be finished without the lock, if the batch decides its keys") {
+    enum Keys : std::uint8_t { OfBatch, OfId, OfPrivateClaim };
+    for (const Keys keys : {OfBatch, OfId, OfPrivateClaim})
+        for (const bool in_task : {false, true}) {
+            INFO("keys " << int{keys} << ", in a task: " << in_task);
+            const auto mails = [=](Worker& me, Lock& job) {
+                const std::string counter = keys == OfPrivateClaim ? "next " + me.new_id() : "next";
+                const auto first = me.store().read(counter, job.token());
+                if (!first || !me.store().write(counter, *first + 6, job.token())) return;
+                const auto batch = [&] {
+                    for (std::int64_t mail = *first; mail < *first + 6; ++mail) {
+                        const std::string key =
+                            keys == OfId ? me.new_id() : counter + "/" + std::to_string(mail);
+                        me.call("mail " + key, key);
+                        me.sleep(3s);
+                    }
+                };
+                in_task ? me.spawn(batch).join() : batch();
+            };
+            const CheckResult result =
+                under_job(mails, MutualExclusion(),
+                          {.turns = 1, .faults = 1, .rounds = 1, .random_runs = 50});
+            if (keys == OfBatch)
+                expect(result, Held, {"because of a claim: the write of next"});
+            else
+                expect(result, NotExercised,
+                       {keys == OfId ? "no two workers ever did" : "no other worker ever used"});
+        }
+}
+
+TEST_CASE(
+    "twins: work after a failed acquire does not pass on another line, or behind a common key") {
+    const auto verdict = [](const std::function<void(Worker&, bool holds)>& work) {
+        const auto turn = [work](Worker& me) {
+            const auto lock = me.locks().acquire("job", 1s);
+            if (lock && !me.store().overwrite("owner", 1, lock->token())) return;
+            work(me, lock.has_value());
+            me.sleep(2s);
+        };
+        return Test().workers(2, turn).verify(single_faults).check(MutualExclusion());
+    };
+    for (const bool has_key : {false, true})
+        for (const std::string other : {"rebuild ", "alert "}) {
+            const auto two_lines = [=](Worker& me, bool holds) {
+                const std::string id = me.new_id();
+                if (holds)
+                    me.call("rebuild " + id, has_key ? id : "");
+                else
+                    me.call(other + id, has_key ? id : "");
+            };
+            expect(verdict(two_lines), other == "alert " ? Held : NotExercised, {});
+        }
+    for (const bool is_common : {true, false}) {
+        const auto helper = [is_common](Worker& me) {
+            const auto lock = me.locks().acquire("job", 1s);
+            const auto send = [&me](const std::string& key) { me.call(key, key); };
+            send("create the bucket");
+            send(is_common ? "fill it" : "rebuild " + me.new_id());
+            me.sleep(2s);
+        };
+        expect(Test().workers(2, helper).verify(single_faults).check(MutualExclusion()),
+               is_common ? Held : NotExercised, {});
+    }
+}
+
+TEST_CASE("twins: a task that goes on after the release is a second leader") {
+    const auto forgets = [](Worker& me, Lock&) {
+        me.spawn([&me] {
+            for (int round = 0; round < 8; ++round) {
+                const std::string id = me.new_id();
+                me.call("scale " + id, id);
+                me.sleep(2s);
+            }
+        });
+        me.sleep(3s);
+    };
+    expect(under_job(forgets, MutualExclusion()), Violated, {"no fault", "round after round"});
+}
+
+TEST_CASE("twins: a task knows what its parent had read at the spawn, and no more") {
+    for (const bool reads_again : {true, false}) {
+        const auto counts = [reads_again](Worker& me) {
+            const auto early = me.store().read("count");
+            auto lock = me.locks().acquire("job");
+            if (!early || !lock) return;
+            const auto old = reads_again ? me.store().read("count", lock->token()) : early;
+            if (!old) return;
+            auto task = me.spawn([&] {
+                me.sleep(1s);
+                me.store().write("count", *old + 1, lock->token());
+            });
+            me.store().read("count", lock->token());
+            task.join();
+        };
+        expect(Test().workers(2, counts).verify(single_faults).check(NoLostUpdate()),
+               reads_again ? Held : Violated, {});
+    }
+}
+
 TEST_CASE("twins: a long job reaches its goal, also if it ends by joining its heartbeat") {
     for (const bool finishes : {true, false}) {
         const auto backup = [finishes](Worker& me) {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <set>
+#include <span>
 #include <utility>
 
 namespace lockstep::own {
@@ -25,11 +26,17 @@ std::string why_twice(const Request& first, const Request& second) {
         how, keyless ? "without an" : "with another");
 }
 
-void rely(std::map<std::uint64_t, Evidence::Reliance>& sites, const Request& call,
-          const std::string& example, std::uint64_t key) {
-    Evidence::Reliance& reliance = sites[call.site];
+void rely(Evidence::Reliance& reliance, const std::string& example, std::uint64_t key) {
     if (reliance.keys.empty()) reliance.example = example;
     Evidence::keep(reliance.keys, key);
+}
+
+bool is_under(const Request& call, const Hold& hold) {
+    return std::ranges::count(call.holds, &hold) > 0 || (call.of_task && call.former_hold == &hold);
+}
+
+bool is_in_piece(const Request& call, const Hold& hold) {
+    return call.piece.claim != nullptr && call.piece.claim->number > hold.requests_before;
 }
 
 }  // namespace
@@ -60,6 +67,8 @@ void CallJudge::on_accepted(const Request& request, bool took_effect) {
 
 void CallJudge::judge_repeat(const Request& call, bool took_effect) {
     evidence_.add(Evidence::JudgedUpdate);
+    if (call.piece.is_exact && !call.idempotency_key.empty())
+        evidence_.add_choice(call.piece.place, {call.site, hash_of(call.idempotency_key)});
     const Request& same_key = *idempotency_keys_.emplace(call.idempotency_key, &call).first->second;
     if (!took_effect) {
         if (same_key.worker != call.worker)
@@ -84,20 +93,45 @@ void CallJudge::judge_repeat(const Request& call, bool took_effect) {
          {first.at_worker, first.at_store, first.unanswered, call.at_worker, call.at_store}});
 }
 
+/// A helper function sends different keys from one line. So the first calls of a round each need
+/// their own evidence.
+std::uint64_t CallJudge::use_of_line(const Request& call) const {
+    constexpr std::size_t most_uses = 3;
+    constexpr std::size_t farthest = 64;
+    std::size_t uses = 0;
+    for (std::size_t at = call.number - 1; at-- > 0 && call.number - at < farthest;) {
+        const Request& other = *requests_[at];
+        if (other.sender != call.sender) continue;
+        if (other.round != call.round || other.refusal != call.refusal || other.holds != call.holds)
+            break;
+        if (other.site == call.site && other.idempotency_key != call.idempotency_key) ++uses;
+    }
+    return hash_words(call.site, std::min(uses, most_uses));
+}
+
 void CallJudge::judge_outsider(const Request& call) {
+    const std::uint64_t name = hash_of(call.name);
     for (const Hold* hold : call.holds) {
         guarded_[{hold->lock->number, call.site}] = &call;
         memory_.of_worker.at(call.worker) += hash_words(hold->lock->hash, call.site);
+        Evidence::keep(evidence_.calls_of_holders, hash_words(hold->lock->hash, name));
     }
     if (call.not_granted == nullptr || !journal_.would_hear(Rule::Exclusion)) return;
     // It does the holder's work if the same line of code has made a call under the lock.
     const auto guarded = guarded_.find({call.not_granted->number, call.site});
-    if (guarded == guarded_.end() && call.idempotency_key.empty() && call.claim == nullptr)
-        evidence_.leave_unjudged(Evidence::Unjudged::CallsWithoutLock, call.name);
+    if (guarded == guarded_.end() && call.claim == nullptr) {
+        if (call.idempotency_key.empty())
+            evidence_.leave_unjudged(Evidence::Unjudged::CallsWithoutLock, call.name);
+        // Or if holders make the very same call. Only other runs can show that.
+        if (evidence_.calls_of_outsiders.size() < Evidence::most_hashes)
+            rely(evidence_.calls_of_outsiders[hash_words(call.not_granted->hash, name)], call.name,
+                 hash_of(call.idempotency_key));
+    }
     if (guarded == guarded_.end() || guarded->second->worker == call.worker) return;
-    if (call.claim != nullptr) return rely_on_claim(call, 0);
+    if (call.claim != nullptr) return rely_on_claim(call, *call.claim, 0);
     if (!call.idempotency_key.empty())
-        return rely(evidence_.doubtful_keys, call, call.name, hash_of(call.idempotency_key));
+        return rely(evidence_.doubtful_keys[use_of_line(call)], call.name,
+                    hash_of(call.idempotency_key));
     const std::string& lock = call.not_granted->name;
     journal_.object(
         {Rule::Exclusion,
@@ -112,15 +146,14 @@ void CallJudge::judge_outsider(const Request& call) {
 }
 
 /// Only the requests after the number `since` count as claims.
-void CallJudge::rely_on_claim(const Request& call, std::size_t since) {
+void CallJudge::rely_on_claim(const Request& call, const Request& claim, std::size_t since) {
     constexpr std::size_t most_named = 3;
-    const Request& claim = *call.claim;
     std::vector<const Request*> claims;
     for (const Request* one = &claim; one != nullptr && one->number > since; one = one->claim)
         claims.push_back(one);
     if (std::ranges::count(claims, nullptr, &Request::key) == 0)
         for (const Request* write : claims)
-            rely(evidence_.claimed_by_writes, call, write->name, write->key->hash);
+            rely(evidence_.claimed_by_writes[call.site], write->name, write->key->hash);
     if (claim.change == Request::Change::Unknown)
         evidence_.doubtful_claims.try_emplace(*claim.function_type, claim.name);
     if (evidence_.claims.size() >= most_named) return;
@@ -129,19 +162,17 @@ void CallJudge::rely_on_claim(const Request& call, std::size_t since) {
 }
 
 /// A holder that has lost its lock may go on if the next one chooses the same keys. This one has
-/// not, if in round after round it has done work with a key that nobody else has sent, and a later
-/// holder has done new work after each of these rounds. Then returns its last such call, and
-/// otherwise null.
+/// not, if in round after round it has done unclaimed work with a key that nobody else has sent,
+/// and a later holder has done new work after each of these rounds. Then returns its last such
+/// call, and otherwise null.
 const Request* CallJudge::last_beside(const Hold& old) const {
-    const auto is_old = [&old](const Request& call) {
-        return std::ranges::count(call.holds, &old) > 0;
-    };
+    const auto is_old = [&old](const Request& call) { return is_under(call, old); };
     const auto is_later = [&old](const Hold* hold) {
         return hold->lock == old.lock && hold->order > old.order;
     };
     std::vector<const Request*> calls;
     std::set<std::string_view> keys_of_others;
-    for (const auto& request : requests_) {
+    for (const auto& request : std::span(requests_).subspan(old.requests_before)) {
         if (request->idempotency_key.empty()) continue;
         calls.push_back(request.get());
         if (!is_old(*request)) keys_of_others.insert(request->idempotency_key);
@@ -160,7 +191,9 @@ const Request* CallJudge::last_beside(const Hold& old) const {
                 (own == nullptr || own->round != last->round))
                 rounds = 0;
             last = call;
-            if (!call->took_effect || keys_of_others.contains(call->idempotency_key)) continue;
+            if (!call->took_effect || is_in_piece(*call, old) ||
+                keys_of_others.contains(call->idempotency_key))
+                continue;
             if (own == nullptr || own->round != call->round) is_followed = false;
             own = call;
         } else if (call->took_effect && std::ranges::any_of(call->holds, is_later) &&
@@ -173,9 +206,10 @@ const Request* CallJudge::last_beside(const Hold& old) const {
 
 void CallJudge::judge_two_leaders(const Request& call, const Hold& hold) {
     if (call.idempotency_key.empty() || has_common_keys_) return;
-    for (const auto& [grant, stale] : stale_) {
+    for (auto& [grant, stale] : stale_) {
         if (stale.hold->lock != hold.lock || stale.hold->order >= hold.order ||
-            stale.rounds < rounds_of_a_second_leader || !journal_.would_hear(Rule::Exclusion))
+            stale.rounds < rounds_of_a_second_leader || !journal_.would_hear(Rule::Exclusion) ||
+            !std::exchange(stale.has_news, false))
             continue;
         const Request* last = last_beside(*stale.hold);
         if (last == nullptr) continue;
@@ -201,17 +235,24 @@ void CallJudge::judge_caller(const Request& call, const Hold& hold) {
     if (hold.order >= newer.grant || !journal_.would_hear(Rule::Exclusion)) return;
     Stale& stale = stale_[{hold.lock->number, hold.order}];
     stale.hold = &hold;
+    stale.has_news = true;
     ++stale.calls;
     if (call.after_loss && (stale.rounds == 0 || stale.last->round != call.round)) ++stale.rounds;
     const Request* before = std::exchange(stale.last, &call);
     memory_.of_all += hash_words(hold.lock->hash, hold.order, stale.calls, stale.rounds);
     const bool is_second_leader = stale.rounds >= rounds_of_a_second_leader;
-    if (has_key)
-        return rely(is_second_leader ? evidence_.doubtful_keys : evidence_.late_keys, call,
-                    call.name, hash_of(call.idempotency_key));
+    const std::uint64_t key = hash_of(call.idempotency_key);
+    if (has_key && !is_second_leader) return rely(evidence_.late_keys[call.site], call.name, key);
+    if (has_key && !is_in_piece(call, hold))
+        return rely(evidence_.doubtful_keys[use_of_line(call)], call.name, key);
+    if (has_key) {
+        rely_on_claim(call, *call.piece.claim, call.piece.claim->number - 1);
+        return rely(evidence_.claimed_keys[call.site], call.name, key);
+    }
     // A claim protects one piece of work, but does not stop a second leader.
     const bool is_protected = call.claim != nullptr && call.claim->number > hold.requests_before;
-    if (is_protected && !is_second_leader) return rely_on_claim(call, hold.requests_before);
+    if (is_protected && !is_second_leader)
+        return rely_on_claim(call, *call.claim, hold.requests_before);
     if (call.holds.empty() && stale.calls < 2) return;
     const std::string& lock = hold.lock->name;
     const std::string what =

@@ -41,6 +41,7 @@ private:
         std::uint32_t rounds = 0;
         const Request* last = nullptr;
         const Hold* hold = nullptr;
+        bool has_news = false;  ///< since a later holder's last call
     };
 
     void judge_repeat(const Request& call, bool took_effect);
@@ -48,7 +49,8 @@ private:
     void judge_caller(const Request& call, const Hold& hold);
     void judge_two_leaders(const Request& call, const Hold& hold);
     const Request* last_beside(const Hold& old) const;
-    void rely_on_claim(const Request& call, std::size_t since);
+    std::uint64_t use_of_line(const Request& call) const;
+    void rely_on_claim(const Request& call, const Request& claim, std::size_t since);
     Act& act_under(const NamedLock& lock);
 
     Journal& journal_;

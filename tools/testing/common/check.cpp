@@ -2,6 +2,7 @@
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "support/text/text.hpp"
+#include "tools/testing/common/records.hpp"
 #include "tools/testing/common/search.hpp"
 
 #include <algorithm>
@@ -29,6 +30,22 @@ std::string doubt_about_services(const Evidence& evidence, const std::string& na
     return "";
 }
 
+/// Returns calls without the lock whose keys the holder may not choose, or null.
+const Evidence::Reliance* calls_with_own_keys(const Plan& plan, const Evidence& evidence) {
+    const auto is_own = [&](const Evidence::Reliance& calls) {
+        return !plan.has_common_keys && !calls.rests_on(evidence.common_keys);
+    };
+    for (const auto& [site, calls] : evidence.doubtful_keys)
+        if (is_own(calls)) return &calls;
+    for (const auto& [site, calls] : evidence.claimed_keys)
+        if (evidence.sites_with_free_keys.contains(site) && is_own(calls)) return &calls;
+    for (const auto& [call, calls] : evidence.calls_of_outsiders)
+        if (evidence.calls_of_holders.contains(call) && !calls.keys.contains(hash_of("")) &&
+            is_own(calls))
+            return &calls;
+    return nullptr;
+}
+
 /// Says what to declare if a late call was harmless only by something that no run has shown.
 std::string doubt_about_late_calls(const Plan& plan, const Evidence& evidence) {
     for (const auto& [function, name] : evidence.doubtful_claims)
@@ -46,14 +63,22 @@ std::string doubt_about_late_calls(const Plan& plan, const Evidence& evidence) {
                 "other worker ever used that key. Claim the work with a key that the next holder "
                 "reads, or give the call an idempotency key that each holder would choose",
                 harness::printable(claims.example));
-    for (const auto& [site, calls] : evidence.doubtful_keys)
-        if (!plan.has_common_keys && !calls.rests_on(evidence.common_keys))
+    const Evidence::Reliance* calls = calls_with_own_keys(plan, evidence);
+    if (calls != nullptr)
+        return fmt::format(
+            "a worker without the lock made the call \"{}\". That is harmless only if the "
+            "holder would choose the same idempotency key, and no two workers ever did. End "
+            "the work if acquire() returns nothing or held() is false. Or declare such keys "
+            "with .common_keys()",
+            harness::printable(calls->example));
+    for (const auto& [call, one] : evidence.calls_of_outsiders)
+        if (evidence.calls_of_holders.contains(call) && one.keys.contains(hash_of("")))
             return fmt::format(
-                "a worker without the lock made the call \"{}\". That is harmless only if the "
-                "holder would choose the same idempotency key, and no two workers ever did. End "
-                "the work if acquire() returns nothing or held() is false. Or declare such keys "
-                "with .common_keys()",
-                harness::printable(calls.example));
+                "a worker made the call \"{}\" after its acquire had failed, and in another run a "
+                "holder made it. "
+                "End the turn if acquire() returns nothing. If these are two effects, name them "
+                "differently",
+                harness::printable(one.example));
     return "";
 }
 

@@ -46,9 +46,9 @@ struct Evidence {
 
     /// Hashes of names. If there are too many, the rest is missing, which can only add doubts.
     using Hashes = std::set<std::uint64_t>;
+    static constexpr std::size_t most_hashes = 100'000;
     static void keep(Hashes& hashes, std::uint64_t hash) {
-        constexpr std::size_t most = 100'000;
-        if (hashes.size() < most) hashes.insert(hash);
+        if (hashes.size() < most_hashes) hashes.insert(hash);
     }
     /// The keys that are meant to protect some calls. A key protects only if workers share it.
     struct Reliance {
@@ -78,6 +78,26 @@ struct Evidence {
     Hashes common_keys;
     /// Like `doubtful_keys`, but of an old holder that may only be finishing its last work.
     std::map<std::uint64_t, Reliance> late_keys;
+    /// Like `doubtful_keys`, but within claimed work. These also do no harm if the work decides the
+    /// key.
+    std::map<std::uint64_t, Reliance> claimed_keys;
+    struct Choice {
+        std::uint64_t site;
+        std::uint64_t key;
+    };
+    std::map<std::uint64_t, Choice> keys_by_piece;
+    Hashes sites_with_free_keys;  ///< one Piece has had two keys there
+    void add_choice(std::uint64_t piece, Choice choice) {
+        const auto known = keys_by_piece.find(piece);
+        if (known == keys_by_piece.end() && keys_by_piece.size() < most_hashes)
+            keys_by_piece.emplace(piece, choice);
+        if (known != keys_by_piece.end() && known->second.key != choice.key)
+            sites_with_free_keys.insert(choice.site);
+    }
+    /// The unprotected calls after a failed acquire from lines that no holder runs, by the hash of
+    /// their lock and name. And such hashes of the holders' calls.
+    std::map<std::uint64_t, Reliance> calls_of_outsiders;
+    Hashes calls_of_holders;
 
     void add(const Evidence& more) {
         facts |= more.facts;
@@ -89,7 +109,8 @@ struct Evidence {
         doubtful_claims.insert(more.doubtful_claims.begin(), more.doubtful_claims.end());
         changing_functions.insert(more.changing_functions.begin(), more.changing_functions.end());
         for (const auto member :
-             {&Evidence::claimed_by_writes, &Evidence::doubtful_keys, &Evidence::late_keys})
+             {&Evidence::claimed_by_writes, &Evidence::doubtful_keys, &Evidence::late_keys,
+              &Evidence::claimed_keys, &Evidence::calls_of_outsiders})
             for (const auto& [site, one] : more.*member) {
                 Hashes& keys =
                     (this->*member).try_emplace(site, Reliance{one.example}).first->second.keys;
@@ -97,6 +118,10 @@ struct Evidence {
             }
         for (const std::uint64_t key : more.shared_keys) keep(shared_keys, key);
         for (const std::uint64_t key : more.common_keys) keep(common_keys, key);
+        for (const std::uint64_t call : more.calls_of_holders) keep(calls_of_holders, call);
+        for (const auto& [piece, choice] : more.keys_by_piece) add_choice(piece, choice);
+        sites_with_free_keys.insert(more.sites_with_free_keys.begin(),
+                                    more.sites_with_free_keys.end());
         judged_services.insert(more.judged_services.begin(), more.judged_services.end());
     }
 };

@@ -73,6 +73,7 @@ bool Life::run_as(Strand& strand, const std::function<void()>& body) {
     strand.runs_on = sim::Fiber::running();
     strand.is_busy = true;
     strand.turn = {.began = run_.now()};
+    if (!strand.is_task) strand.piece = {};
     run_.end.on_begin(strand);
     polls_ = 0;
     bool has_thrown = false;
@@ -124,7 +125,9 @@ Task Life::start_task(const std::function<void()>& body) {
     Strand& task = add_strand(true);
     for (const Hold* hold : holds_) task.spawned_under.push_back(hold->lock);
     if (Strand* parent = current()) {
-        task.known = parent->known;
+        task.parent = parent;
+        task.known_of_parent = parent->known_to_tasks = parent->known.size();
+        task.piece = parent->piece.next(0);
         task.first_round =
             round_for_task(*parent, std::ranges::count(holds_, true, &Hold::lost) > 0);
     }

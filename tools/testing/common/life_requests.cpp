@@ -33,10 +33,20 @@ Note note_sending(Run& run, const Request& request) {
                     [&request] { return sending_text(request); });
 }
 
+/// Looks only at the first `count` entries.
+const Strand::Known* last_known(const Strand& strand, std::size_t count, const Key& key) {
+    while (count-- > 0)
+        if (strand.known[count].key == &key) return &strand.known[count];
+    return nullptr;
+}
+
 Strand::Known& known_of(Strand& strand, const Key& key) {
-    const auto found = std::find_if(strand.known.rbegin(), strand.known.rend(),
-                                    [&](const Strand::Known& one) { return one.key == &key; });
-    return found != strand.known.rend() ? *found : strand.known.emplace_back(Strand::Known{&key});
+    for (std::size_t at = strand.known.size(); at-- > strand.known_to_tasks;)
+        if (strand.known[at].key == &key) return strand.known[at];
+    const Strand::Known* old = last_known(strand, strand.known_to_tasks, key);
+    for (const Strand* one = &strand; old == nullptr && one->parent != nullptr; one = one->parent)
+        old = last_known(*one->parent, one->known_of_parent, key);
+    return strand.known.emplace_back(old != nullptr ? *old : Strand::Known{&key});
 }
 
 bool has_lock_of(const Hold& hold, const std::vector<const Hold*>& holds) {
@@ -44,14 +54,24 @@ bool has_lock_of(const Hold& hold, const std::vector<const Hold*>& holds) {
 }
 
 /// A claim covers one round of a loop. So it ends when a line calls again, in a later round.
-const Request* claim_for(Strand::Turn& turn, std::uint64_t site) {
+const Request* claim_for(Strand& strand, std::uint64_t site) {
+    Strand::Turn& turn = strand.turn;
     const auto before =
         std::ranges::find(turn.claimed, site, [](const auto& one) { return one.first; });
     if (before == turn.claimed.end())
         turn.claimed.emplace_back(site, turn.rounds);
     else if (before->second != turn.rounds)
-        turn.claim = nullptr;
+        turn.claim = nullptr, strand.piece = {};
     return turn.claim;
+}
+
+Piece piece_of(const Request& claim) {
+    const std::string result = claim.kind == Kind::Remote ? text_of(claim.value) : "";
+    if (claim.basis == nullptr && result.empty()) return {};
+    return {&claim,
+            hash_words(claim.key != nullptr ? claim.key->hash : claim.site, claim.print.hash,
+                       hash_of(result)),
+            true};
 }
 
 bool points_into(const RemoteCall& call, const sim::Fiber& fiber) {
@@ -143,6 +163,7 @@ Answer Life::finish(Strand& strand, Request& request) {
             return fmt::format("gets no answer about {} in time", request.name);
         });
         on_trouble(strand);
+        strand.piece.is_exact = false;
         return {.timed_out = true};
     }
     if (request.accepted != true) {
@@ -150,6 +171,7 @@ Answer Life::finish(Strand& strand, Request& request) {
             return fmt::format("hears that its request about {} is refused", request.name);
         });
         on_trouble(strand);
+        strand.piece.is_exact = false;
         return {.refused = true};
     }
     if (request.kind == Kind::Read || request.basis != nullptr || request.overwrites)
@@ -163,6 +185,7 @@ Answer Life::finish(Strand& strand, Request& request) {
     if (!claims) return {};
     request.claim = std::exchange(strand.turn.claim, &request);
     strand.turn.claimed.clear();
+    strand.piece = piece_of(request);
     return {};
 }
 
@@ -212,6 +235,7 @@ const std::any* Life::get(std::string_view key, Token token) {
 }
 
 void Life::learn_from(Strand& strand, const Strand& task) {
+    if (&strand == &task) return;
     strand.turn.round_of_tasks = std::max(strand.turn.round_of_tasks, task.round());
     for (const Strand::Known& known : task.known) {
         const Request*& own = known_of(strand, *known.key).from;
@@ -273,7 +297,8 @@ Answer Life::call(std::string_view effect, std::string_view idempotency_key) {
         Request& request =
             begin(strand, Kind::Call, effect, no_token, site, !idempotency_key.empty());
         request.idempotency_key = idempotency_key;
-        request.claim = claim_for(strand.turn, site);
+        request.claim = claim_for(strand, site);
+        request.piece = strand.piece.next(site);
         request.at_worker = note_sending(run_, request);
         answer = finish(strand, request);
         after_write(strand);

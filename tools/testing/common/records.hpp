@@ -65,6 +65,23 @@ struct Key {
     Token fence = no_token;
 };
 
+struct Request;
+
+/// A worker's place in work that it has claimed. Workers that choose their idempotency keys by the
+/// work send the same key from the same place, in any run.
+struct Piece {
+    const Request* claim = nullptr;  ///< null unless it depends on what others have claimed
+    std::uint64_t place =
+        0;                  ///< stands for the claimed value, and for the lines of all calls since
+    bool is_exact = false;  ///< no request has failed since, so no call was repeated or left out
+
+    /// Goes one call further. Returns the place of that call, from which a task can go on.
+    Piece next(std::uint64_t site) {
+        place = hash_words(place, site);
+        return {claim, spread(place), is_exact};
+    }
+};
+
 /// One request to the store or to a service.
 struct Request {
     enum class Kind : std::uint8_t { Read, Write, Call, Remote };
@@ -108,9 +125,10 @@ struct Request {
     bool released_early = false;     ///< its worker released the lock without awaiting the answer
     bool has_old_token = false;      ///< its worker holds a later grant of that token's lock
     const Request* claim = nullptr;  ///< the last confirmed change that may protect it
-    std::uint64_t site = 0;          ///< stands for its line in the user's code; zero: unknown
-    bool after_loss = false;         ///< its worker could have known that it had lost a lock
-    std::uint32_t round = 0;         ///< how often its strand has slept, or asked stopping()
+    Piece piece{};
+    std::uint64_t site = 0;   ///< stands for its line in the user's code; zero: unknown
+    bool after_loss = false;  ///< its worker could have known that it had lost a lock
+    std::uint32_t round = 0;  ///< how often its strand has slept, or asked stopping()
     Note at_worker{};
     Note at_store{};
     Note unanswered{};  ///< how the worker went on without the answer, if it did

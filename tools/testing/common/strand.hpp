@@ -30,7 +30,11 @@ struct Strand {
         const Request* from = nullptr;  ///< where it last learned the value
         bool unread = false;            ///< the last read has failed
     };
+    /// The last entry of a key counts. Without one, a task knows what its parent knew at the spawn.
     std::vector<Known> known;
+    std::size_t known_to_tasks = 0;  ///< so many entries no longer change
+    const Strand* parent = nullptr;
+    std::size_t known_of_parent = 0;     ///< so many of its entries
     std::vector<Request*> async_writes;  ///< not awaited yet
     Answer async_answer;                 ///< of those awaited since the last flush
     const NamedLock* asks_for = nullptr;
@@ -58,6 +62,7 @@ struct Strand {
         const NamedLock* not_granted = nullptr;
         Note refusal{};
     } turn;
+    Piece piece{};
     /// Tasks that are spawned under a lost lock carry on their parent's rounds. Earlier ones only
     /// finish their work.
     std::uint32_t first_round = 0;
