@@ -198,7 +198,7 @@ bool Cluster::take_step(bool in_order, Choices& choices) {
     pick -= packets;
     for (Host& host : hosts_)
         for (std::uint32_t group = 0; group < groups_; ++group) {
-            LogDisk& disk = host.disks[group];
+            const LogDisk& disk = host.disks[group];
             if (const std::uint64_t syncs = syncs_of(host, disk); pick >= syncs) {
                 pick -= syncs;
                 continue;

@@ -99,8 +99,8 @@ std::uint64_t CallJudge::use_of_line(const Request& call) const {
     constexpr std::size_t most_uses = 3;
     constexpr std::size_t farthest = 64;
     std::size_t uses = 0;
-    for (std::size_t at = call.number - 1; at-- > 0 && call.number - at < farthest;) {
-        const Request& other = *requests_[at];
+    for (std::size_t back = 1; back < std::min<std::size_t>(call.number, farthest); ++back) {
+        const Request& other = *requests_[call.number - 1 - back];
         if (other.sender != call.sender) continue;
         if (other.round != call.round || other.refusal != call.refusal || other.holds != call.holds)
             break;
