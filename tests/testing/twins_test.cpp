@@ -256,6 +256,23 @@ TEST_CASE(
     }
 }
 
+TEST_CASE("twins: a task may finish its claimed work during later grants") {
+    const auto ships = [](Worker& me, Lock& job) {
+        const auto order = me.store().read("next", job.token());
+        if (!order || !me.store().write("next", *order + 1, job.token())) return;
+        me.spawn([&me, number = std::to_string(*order)] {
+            for (const char* step : {"pack ", "bill ", "ship ", "thank ", "file "}) {
+                me.call(step + number, step + number);
+                me.sleep(2s);
+            }
+        });
+        me.sleep(1s);
+    };
+    expect(under_job(ships, MutualExclusion(),
+                     {.turns = 1, .faults = 1, .rounds = 1, .random_runs = 300}),
+           Held, {});
+}
+
 TEST_CASE("twins: a task that goes on after the release is a second leader") {
     const auto forgets = [](Worker& me, Lock&) {
         me.spawn([&me] {

@@ -35,8 +35,10 @@ bool is_under(const Request& call, const Hold& hold) {
     return std::ranges::count(call.holds, &hold) > 0 || (call.of_task && call.former_hold == &hold);
 }
 
+/// A task can outlive its grant, so the claim may be of an earlier one.
 bool is_in_piece(const Request& call, const Hold& hold) {
-    return call.piece.claim != nullptr && call.piece.claim->number > hold.requests_before;
+    return call.piece.claim != nullptr &&
+           std::ranges::count(call.piece.claim->holds, hold.lock, &Hold::lock) > 0;
 }
 
 }  // namespace

@@ -44,7 +44,7 @@ struct Evidence {
         unjudged.try_emplace(what, name);
     }
 
-    /// Hashes of names. If there are too many, the rest is missing, which can only add doubts.
+    /// Hashes of names. If there are too many, the rest is missing.
     using Hashes = std::set<std::uint64_t>;
     static constexpr std::size_t most_hashes = 100'000;
     static void keep(Hashes& hashes, std::uint64_t hash) {
