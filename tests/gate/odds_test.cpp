@@ -121,6 +121,27 @@ TEST_CASE("gate: chances of counts are those of the textbooks") {
     CHECK(harness::poisson_below(100, harness::least_of_sum(100, 1e-9)) <= 1e-9);
 }
 
+TEST_CASE("gate: scenarios whose seeds draw the same faults miss no minimum by chance") {
+    constexpr std::uint64_t scenarios = 20;
+    for (const std::uint64_t runs : {34U, 300U, 3'000U}) {
+        harness::Batch batch;
+        std::vector<harness::Rate> rates;
+        for (std::uint64_t one = 0; one < scenarios; ++one) {
+            harness::Tally& tally =
+                batch.tallies.emplace_back(std::to_string(one), harness::Demands());
+            for (std::uint64_t seed = 1; seed <= runs; ++seed) tally.add(held_outcome(seed));
+            rates.push_back({tally.scenario(), harness::Feat::Fault, "pause", 2'000, 10'000});
+        }
+        const harness::Minimum all = harness::minimums(batch, rates).back();
+        INFO(harness::missed_text(all));
+        REQUIRE(all.scenario.empty());
+        // Each seed hits in all scenarios, or in none.
+        const std::uint64_t seeds_needed = (all.least + scenarios - 1) / scenarios;
+        CHECK(harness::binomial_below(runs, 0.2, seeds_needed) <= harness::gate_chance);
+        if (runs >= 300) CHECK(all.least > runs * scenarios / 50);
+    }
+}
+
 TEST_CASE("gate: a kind of fault that fires too rarely misses its minimum, a rare mark has none") {
     const auto rates = harness::measured_rates(paused_batch(200, 200));
     const auto parsed = harness::parse_rates(harness::rates_text(rates), "rates");

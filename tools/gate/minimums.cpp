@@ -151,6 +151,8 @@ std::vector<Minimum> minimums(const Batch& batch, const std::vector<Rate>& rates
     std::vector<Wanted> wanted;
     std::map<std::string, Minimum> kinds;
     std::map<std::string, double> means;
+    // One seed draws the same kinds of faults in many scenarios.
+    std::map<std::string, std::uint64_t> scenarios;
     for (const Tally& tally : batch.tallies) {
         if (tally.runs() == 0) continue;
         for (const Rate& rate : rates_for(tally, rates)) {
@@ -158,6 +160,7 @@ std::vector<Minimum> minimums(const Batch& batch, const std::vector<Rate>& rates
             wanted.push_back({minimum, &tally});
             if (rate.feat != Feat::Fault) continue;
             means[rate.name] += minimum.rate * static_cast<double>(minimum.runs);
+            if (minimum.rate > 0) ++scenarios[rate.name];
             Minimum& all = kinds[rate.name];
             all.feat = Feat::Fault;
             all.name = rate.name;
@@ -178,7 +181,7 @@ std::vector<Minimum> minimums(const Batch& batch, const std::vector<Rate>& rates
     }
     for (auto& [kind, all] : kinds) {
         all.rate = means[kind] / static_cast<double>(std::max<std::uint64_t>(all.runs, 1));
-        all.least = least_of_sum(means[kind], chance);
+        all.least = least_of_sum(means[kind], chance, scenarios[kind]);
         result.push_back(all);
     }
     return result;

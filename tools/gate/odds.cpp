@@ -76,6 +76,15 @@ std::uint64_t least_of_sum(double mean, double chance) {
     return largest(most, chance, [&](std::uint64_t m) { return poisson_below(mean, m); });
 }
 
+std::uint64_t least_of_sum(double mean, double chance, std::uint64_t together) {
+    if (together <= 1 || mean < 1) return least_of_sum(mean, chance);
+    return largest(static_cast<std::uint64_t>(mean), chance, [&](std::uint64_t m) {
+        const auto hits = static_cast<double>(m - 1);
+        const double distance = mean - hits + (hits > 0 ? hits * std::log(hits / mean) : 0);
+        return std::exp(-distance / static_cast<double>(together));
+    });
+}
+
 double rate_at_most(std::uint64_t hits, std::uint64_t n, double doubt) {
     if (hits >= n) return 1;
     return where_falls_to(doubt, [&](double p) { return binomial_below(n, p, hits + 1); });

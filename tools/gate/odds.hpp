@@ -19,6 +19,9 @@ std::uint64_t least_of_binomial(std::uint64_t n, double p, double chance);
 /// `mean`. Up to mean - 1, the lower tail of such a sum is no heavier than that of a Poisson
 /// distribution (Anderson and Samuels, 1967). So the function never returns more than `mean`.
 std::uint64_t least_of_sum(double mean, double chance);
+/// Like that, but the hits come in independent groups of up to `together`, within which they may
+/// depend on each other in any way. It uses Chernoff's bound.
+std::uint64_t least_of_sum(double mean, double chance, std::uint64_t together);
 
 /// Clopper-Pearson bounds for a rate, after `hits` of n runs hit. The true rate is above the upper
 /// bound with a chance of at most `doubt`, and the same holds for the lower bound. With no hits and
