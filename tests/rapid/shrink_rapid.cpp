@@ -1,4 +1,5 @@
 #include "harness/services.hpp"
+#include "scenarios/pinned_check.hpp"
 #include "tests/rapid/scenarios.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/rapid.hpp"
@@ -40,9 +41,11 @@ TEST_CASE("shrink: what is simpler is another scenario that can be run, and the 
             for (int taken = 0;; ++taken) {
                 RC_ASSERT(taken < 5'000);
                 const auto candidates = harness::simpler(at);
+                // A seed can draw what only a repro may have, such as a fault at the very end.
+                const auto check = scenario::check(at) ? scenario::check_pinned : scenario::check;
                 for (const auto& candidate : candidates) {
                     RC_ASSERT(!(candidate.scenario == at));
-                    RC_ASSERT(!scenario::check(candidate.scenario).has_value());
+                    RC_ASSERT(!check(candidate.scenario).has_value());
                 }
                 if (candidates.empty()) return;
                 at = candidates[*rc::gen::inRange<std::size_t>(0, candidates.size())].scenario;
