@@ -25,7 +25,7 @@ std::string percent_encoded(std::string_view text);
 /// The driver adds Call::key as the header Idempotency-Key.
 CallText text_of(const Call& call, const std::string& client_id);
 
-/// Each refusal of lockstepd has the member `error`, and only members of which this is true.
+/// True if a refusal of lockstepd can have this JSON member. Each refusal has `error`.
 bool can_be_in_refusal(std::string_view member);
 
 /// Accepts any status and body.

@@ -131,7 +131,7 @@ TEST_CASE("verify: the printed line repeats the failure") {
 }
 
 TEST_CASE("verify: a bug that the orders with two faults cannot show does not wait for them") {
-    // Those orders take over 17,000 runs for each of these workers.
+    // For each of these workers, the search with two faults alone takes over 17,000 runs.
     for (const Test& test : {cases::gives_up(false), cases::bonus(false, true)}) {
         const Runs runs = test.verify();
         expect(runs.check(NoViolation()), Violated, {});

@@ -55,7 +55,7 @@ std::string json_of(std::string_view plain_text) {
     return fmt::format(R"("{}")", plain_text);
 }
 
-/// RFC 3986 lets a path keep some signs that need an escape in a query. Callers differ in that.
+/// Encodes a name for a path. Half of the calls leave + & = and ; as they are, as RFC 3986 allows.
 std::string segment_for(const std::string& name, Choices& choices) {
     std::string escaped = holder::percent_encoded(name);
     if (escaped == name || choices.rarely(2)) return escaped;

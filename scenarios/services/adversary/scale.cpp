@@ -21,7 +21,7 @@ constexpr std::array names_that_collide{
     "job-445569161",    // 31135247
 };
 
-/// Each means something in a path or a query, or has several bytes.
+/// Characters that are easy to misread in a URL: delimiters, a false escape, and two-byte UTF-8.
 constexpr const char* odd_letters = "+ %41/\xc3\xa9?&=#;x";
 
 }  // namespace

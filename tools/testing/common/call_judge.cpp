@@ -124,7 +124,8 @@ void CallJudge::judge_outsider(const Request& call) {
     if (guarded == guarded_.end() && call.claim == nullptr) {
         if (call.idempotency_key.empty())
             evidence_.leave_unjudged(Evidence::Unjudged::CallsWithoutLock, call.name);
-        // Or if holders make the very same call. Only other runs can show that.
+        // It may still be a call that holders make from another line. Only other runs can show
+        // that.
         if (evidence_.calls_of_outsiders.size() < Evidence::most_hashes)
             rely(evidence_.calls_of_outsiders[hash_words(call.not_granted->hash, name)], call.name,
                  hash_of(call.idempotency_key));

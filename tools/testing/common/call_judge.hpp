@@ -41,7 +41,7 @@ private:
         std::uint32_t rounds = 0;
         const Request* last = nullptr;
         const Hold* hold = nullptr;
-        bool has_news = false;  ///< since a later holder's last call
+        bool has_news = false;  ///< it has called again since last_beside() last looked
     };
 
     void judge_repeat(const Request& call, bool took_effect);

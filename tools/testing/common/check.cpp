@@ -75,9 +75,8 @@ std::string doubt_about_late_calls(const Plan& plan, const Evidence& evidence) {
         if (evidence.calls_of_holders.contains(call) && one.keys.contains(hash_of("")))
             return fmt::format(
                 "a worker made the call \"{}\" after its acquire had failed, and in another run a "
-                "holder made it. "
-                "End the turn if acquire() returns nothing. If these are two effects, name them "
-                "differently",
+                "holder made it. End the turn if acquire() returns nothing. If these are two "
+                "effects, name them differently",
                 harness::printable(one.example));
     return "";
 }

@@ -86,7 +86,7 @@ struct Evidence {
         std::uint64_t key;
     };
     std::map<std::uint64_t, Choice> keys_by_piece;
-    Hashes sites_with_free_keys;  ///< one Piece has had two keys there
+    Hashes sites_with_free_keys;  ///< lines that sent two keys for the same claimed work
     void add_choice(std::uint64_t piece, Choice choice) {
         const auto known = keys_by_piece.find(piece);
         if (known == keys_by_piece.end() && keys_by_piece.size() < most_hashes)
@@ -94,10 +94,10 @@ struct Evidence {
         if (known != keys_by_piece.end() && known->second.key != choice.key)
             sites_with_free_keys.insert(choice.site);
     }
-    /// The unprotected calls after a failed acquire from lines that no holder runs, by the hash of
-    /// their lock and name. And such hashes of the holders' calls.
+    /// Unclaimed calls after a failed acquire, from lines that no holder runs. The map's key is the
+    /// hash of the lock and the call's name.
     std::map<std::uint64_t, Reliance> calls_of_outsiders;
-    Hashes calls_of_holders;
+    Hashes calls_of_holders;  ///< the same kind of hash, for each call under a lock
 
     void add(const Evidence& more) {
         facts |= more.facts;

@@ -70,9 +70,9 @@ struct Request;
 /// A worker's place in work that it has claimed. Workers that choose their idempotency keys by the
 /// work send the same key from the same place, in any run.
 struct Piece {
-    const Request* claim = nullptr;  ///< null unless it depends on what others have claimed
-    std::uint64_t place =
-        0;                  ///< stands for the claimed value, and for the lines of all calls since
+    const Request* claim = nullptr;  ///< a write after a read, or a remote call with a result
+    /// A hash of the claimed value, and of the lines of all calls since the claim.
+    std::uint64_t place = 0;
     bool is_exact = false;  ///< no request has failed since, so no call was repeated or left out
 
     /// Goes one call further. Returns the place of that call, from which a task can go on.

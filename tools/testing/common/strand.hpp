@@ -32,9 +32,9 @@ struct Strand {
     };
     /// The last entry of a key counts. Without one, a task knows what its parent knew at the spawn.
     std::vector<Known> known;
-    std::size_t known_to_tasks = 0;  ///< so many entries no longer change
+    std::size_t known_to_tasks = 0;  ///< tasks read the first so many, so these never change
     const Strand* parent = nullptr;
-    std::size_t known_of_parent = 0;     ///< so many of its entries
+    std::size_t known_of_parent = 0;     ///< the size of the parent's `known` at the spawn
     std::vector<Request*> async_writes;  ///< not awaited yet
     Answer async_answer;                 ///< of those awaited since the last flush
     const NamedLock* asks_for = nullptr;
@@ -49,7 +49,7 @@ struct Strand {
         std::uint32_t sleeps = 0;
         /// Its round when it first spawned a task under a lost lock.
         std::optional<std::uint32_t> round_of_stale_spawn{};
-        std::uint32_t round_of_tasks = 0;  ///< the highest of those that it has joined since then
+        std::uint32_t round_of_tasks = 0;  ///< the highest round of a task joined since then
         bool has_worked = false;
         bool had_lock = false;
         bool had_trouble = false;

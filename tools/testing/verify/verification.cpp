@@ -448,7 +448,7 @@ CheckResult Attempt::verdict(const std::vector<std::string>& names) const {
     if (doubt.empty() && !evidence.has(Evidence::Granted) && !evidence.has(Evidence::Wrote))
         doubt = "no worker ever got a lock or changed anything";
     if (!doubt.empty() && evidence.has(Evidence::EndlessTurn))
-        doubt += ". Some turns never ended, so no run may have reached their later calls";
+        doubt += ". Some turns never ended, so the runs may not have reached their later calls";
     if (!doubt.empty()) return saying(NotExercised, "NOT EXERCISED: " + doubt);
     return held(plan, evidence, names, ", in " + coverage_text(covered_, ground_, limits_));
 }
