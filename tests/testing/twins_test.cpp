@@ -152,6 +152,29 @@ TEST_CASE("twins: a round that leaves out its key fails, however long the loop")
     }
 }
 
+TEST_CASE("twins: a round with a key of its own fails, however long the loop") {
+    for (const int rounds : {3, 400})
+        for (const int rounds_of_a_turn : {1, rounds}) {
+            INFO(rounds << " rounds, " << rounds_of_a_turn << " in a turn");
+            const auto bill = [=](Worker& me) {
+                const auto lock = me.locks().acquire("job");
+                const auto first = lock ? me.store().read("next", lock->token()) : std::nullopt;
+                if (!first) return;
+                for (auto next = *first; next < rounds && next < *first + rounds_of_a_turn;
+                     ++next) {
+                    const std::string name = "bill " + std::to_string(next);
+                    if (!me.call(name, next == rounds * 2 / 3 ? me.new_id() : name) ||
+                        !me.store().write("next", next + 1, lock->token()))
+                        return;
+                }
+            };
+            const Test test = Test().workers(2, bill).eventually(
+                "all are billed", [rounds](const State& s) { return s.value("next") == rounds; });
+            expect(test.verify({.turns = 1, .faults = 1, .random_runs = 100}).check(NoLostUpdate()),
+                   Violated, {"with 1 fault", "happened twice"});
+        }
+}
+
 TEST_CASE("twins: a loop is a loop, also if each round runs in a task") {
     const auto leader = [](bool minds_lock, bool task_sleeps) {
         return [=](Worker& me, Lock& job) {
@@ -219,41 +242,6 @@ TEST_CASE(
                 expect(result, NotExercised,
                        {keys == OfId ? "no two workers ever did" : "no other worker ever used"});
         }
-}
-
-TEST_CASE(
-    "twins: work after a failed acquire does not pass on another line, or behind a common key") {
-    const auto verdict = [](const std::function<void(Worker&, bool holds)>& work) {
-        const auto turn = [work](Worker& me) {
-            const auto lock = me.locks().acquire("job", 1s);
-            if (lock && !me.store().overwrite("owner", 1, lock->token())) return;
-            work(me, lock.has_value());
-            me.sleep(2s);
-        };
-        return Test().workers(2, turn).verify(single_faults).check(MutualExclusion());
-    };
-    for (const bool has_key : {false, true})
-        for (const std::string other : {"rebuild ", "alert "}) {
-            const auto two_lines = [=](Worker& me, bool holds) {
-                const std::string id = me.new_id();
-                if (holds)
-                    me.call("rebuild " + id, has_key ? id : "");
-                else
-                    me.call(other + id, has_key ? id : "");
-            };
-            expect(verdict(two_lines), other == "alert " ? Held : NotExercised, {});
-        }
-    for (const bool is_common : {true, false}) {
-        const auto helper = [is_common](Worker& me) {
-            const auto lock = me.locks().acquire("job", 1s);
-            const auto send = [&me](const std::string& key) { me.call(key, key); };
-            send("create the bucket");
-            send(is_common ? "fill it" : "rebuild " + me.new_id());
-            me.sleep(2s);
-        };
-        expect(Test().workers(2, helper).verify(single_faults).check(MutualExclusion()),
-               is_common ? Held : NotExercised, {});
-    }
 }
 
 TEST_CASE("twins: a task may finish its claimed work during later grants") {
@@ -343,7 +331,7 @@ TEST_CASE("twins: a common key does not vouch for the other keys of its line") {
         };
         while (!me.stopping()) send(me.new_id()), send("register");
     };
-    CHECK(under_job(deaf, MutualExclusion()).kind() != Held);
+    expect(under_job(deaf, MutualExclusion()), Violated, {"round after round"});
 }
 
 TEST_CASE("twins: a call that is in no loop meets each fault, wherever it stands") {

@@ -31,6 +31,11 @@ void rely(Evidence::Reliance& reliance, const std::string& example, std::uint64_
     Evidence::keep(reliance.keys, key);
 }
 
+std::string name_of_claim(const Request& claim) {
+    return claim.key != nullptr ? "the write of " + claim.name
+                                : fmt::format("remote(\"{}\")", claim.name);
+}
+
 bool is_under(const Request& call, const Hold& hold) {
     return std::ranges::count(call.holds, &hold) > 0 || (call.of_task && call.former_hold == &hold);
 }
@@ -111,6 +116,16 @@ std::uint64_t CallJudge::use_of_line(const Request& call) const {
     return hash_words(call.site, std::min(uses, most_uses));
 }
 
+/// Where no experiment has come, a call counts as a holder's if a holder calls from its line.
+Likeness CallJudge::likeness_of(const Request& call) const {
+    if (experiments_ == nullptr) return {call.site};
+    const Experiments::Likenesses& known =
+        experiments_->calls_without(call.not_granted->name, call.worker);
+    for (const std::uint64_t place : {call.path, call.site})
+        if (const auto found = known.find(place); found != known.end()) return found->second;
+    return {call.site};
+}
+
 void CallJudge::judge_outsider(const Request& call) {
     const std::uint64_t name = hash_of(call.name);
     for (const Hold* hold : call.holds) {
@@ -119,20 +134,21 @@ void CallJudge::judge_outsider(const Request& call) {
         Evidence::keep(evidence_.calls_of_holders, hash_words(hold->lock->hash, name));
     }
     if (call.not_granted == nullptr || !journal_.would_hear(Rule::Exclusion)) return;
-    // It does the holder's work if the same line of code has made a call under the lock.
-    const auto guarded = guarded_.find({call.not_granted->number, call.site});
+    const Likeness likeness = likeness_of(call);
+    const auto guarded = likeness.holders_site == 0
+                             ? guarded_.end()
+                             : guarded_.find({call.not_granted->number, likeness.holders_site});
     if (guarded == guarded_.end() && call.claim == nullptr) {
         if (call.idempotency_key.empty())
             evidence_.leave_unjudged(Evidence::Unjudged::CallsWithoutLock, call.name);
-        // It may still be a call that holders make from another line. Only other runs can show
-        // that.
+        // Other runs may still show that holders make this call.
         if (evidence_.calls_of_outsiders.size() < Evidence::most_hashes)
             rely(evidence_.calls_of_outsiders[hash_words(call.not_granted->hash, name)], call.name,
                  hash_of(call.idempotency_key));
     }
     if (guarded == guarded_.end() || guarded->second->worker == call.worker) return;
     if (call.claim != nullptr) return rely_on_claim(call, *call.claim, 0);
-    if (!call.idempotency_key.empty())
+    if (!call.idempotency_key.empty() && (!likeness.has_own_key || has_common_keys_))
         return rely(evidence_.doubtful_keys[use_of_line(call)], call.name,
                     hash_of(call.idempotency_key));
     const std::string& lock = call.not_granted->name;
@@ -142,9 +158,12 @@ void CallJudge::judge_outsider(const Request& call) {
          fmt::format("{} made the call \"{}\" without {}, under which {} had made such a call",
                      who(call), call.name, lock, who(*guarded->second)),
          fmt::format(
-             "{} went on although it had not got {}. End the turn if acquire() returns nothing. If "
-             "this call needs no lock, make it from a line of code that no holder runs.",
-             who(call), lock),
+             "{} went on although it had not got {}.{} End the turn if acquire() returns nothing. "
+             "If this call needs no lock, give it a name and a line of code that no holder uses.",
+             who(call), lock,
+             call.idempotency_key.empty()
+                 ? ""
+                 : " Its key comes from new_id(), so no holder would choose the same."),
          {guarded->second->at_worker, call.refusal, call.at_worker, call.at_store}});
 }
 
@@ -157,11 +176,14 @@ void CallJudge::rely_on_claim(const Request& call, const Request& claim, std::si
     if (std::ranges::count(claims, nullptr, &Request::key) == 0)
         for (const Request* write : claims)
             rely(evidence_.claimed_by_writes[call.site], write->name, write->key->hash);
-    if (claim.change == Request::Change::Unknown)
-        evidence_.doubtful_claims.try_emplace(*claim.function_type, claim.name);
-    if (evidence_.claims.size() >= most_named) return;
-    evidence_.claims.insert(claim.key != nullptr ? "the write of " + claim.name
-                                                 : fmt::format("remote(\"{}\")", claim.name));
+    if (claim.change != Request::Change::Unknown) {
+        if (evidence_.claims.size() < most_named) evidence_.claims.insert(name_of_claim(claim));
+        return;
+    }
+    Evidence::Functions doubtful;
+    for (const Request* one : claims) doubtful.emplace(*one->function_type, name_of_claim(*one));
+    if (evidence_.doubtful_claims.size() < Evidence::most_hashes)
+        evidence_.doubtful_claims.insert(std::move(doubtful));
 }
 
 /// A holder that has lost its lock may go on if the next one chooses the same keys. This one has
@@ -181,8 +203,9 @@ const Request* CallJudge::last_beside(const Hold& old) const {
         if (!is_old(*request)) keys_of_others.insert(request->idempotency_key);
     }
     std::uint32_t rounds = 0;
-    const Request* own = nullptr;   // its last call with a key of its own
-    const Request* last = nullptr;  // with any key
+    const Request* own = nullptr;                            // its last call with a key of its own
+    const Request* last = nullptr;                           // with any key
+    std::map<std::string_view, std::uint32_t> first_rounds;  // of its keys
     bool is_followed = true;
     for (const Request* call : calls) {
         // Faults can keep two workers from ever sending the same key, although both would.
@@ -190,6 +213,10 @@ const Request* CallJudge::last_beside(const Hold& old) const {
             rounds = 0;
             is_followed = true;
         } else if (is_old(*call) && call->after_loss) {
+            // A key that outlasts its new ones, as of a heartbeat, says nothing about those.
+            const std::uint32_t since =
+                first_rounds.emplace(call->idempotency_key, call->round).first->second;
+            if (own != nullptr && since < own->round) continue;
             if (last != nullptr && last->round != call->round &&
                 (own == nullptr || own->round != last->round))
                 rounds = 0;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "tools/testing/common/experiments.hpp"
 #include "tools/testing/common/update_judge.hpp"
 
 #include <cstdint>
@@ -17,13 +18,15 @@ class CallJudge {
 public:
     using Requests = std::vector<std::unique_ptr<Request>>;
 
-    /// `requests` has all that the workers have sent so far, also the lost ones.
+    /// `requests` has all that the workers have sent so far, also the lost ones. `experiments` may
+    /// be null.
     CallJudge(Journal& journal, Evidence& evidence, Memory& memory, const Requests& requests,
-              bool has_common_keys)
+              Experiments* experiments, bool has_common_keys)
         : journal_(journal),
           evidence_(evidence),
           memory_(memory),
           requests_(requests),
+          experiments_(experiments),
           has_common_keys_(has_common_keys) {}
 
     /// Call this for each accepted request, of any kind. The request must stay alive.
@@ -45,6 +48,7 @@ private:
     };
 
     void judge_repeat(const Request& call, bool took_effect);
+    Likeness likeness_of(const Request& call) const;
     void judge_outsider(const Request& call);
     void judge_caller(const Request& call, const Hold& hold);
     void judge_two_leaders(const Request& call, const Hold& hold);
@@ -57,6 +61,7 @@ private:
     Evidence& evidence_;
     Memory& memory_;
     const Requests& requests_;
+    Experiments* const experiments_;
     const bool has_common_keys_;
     std::map<std::string_view, const Request*> effects_;
     std::map<std::string_view, const Request*> idempotency_keys_;

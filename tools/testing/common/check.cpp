@@ -46,16 +46,26 @@ const Evidence::Reliance* calls_with_own_keys(const Plan& plan, const Evidence& 
     return nullptr;
 }
 
+/// Names the doubtful claims that have been seen to change their service, or else those of calls
+/// that have no such claim. The order of types depends on the compiler, but that of names does not.
+std::set<std::string> doubtful_claims(const Evidence& evidence, bool with_change) {
+    std::set<std::string> names;
+    for (const Evidence::Functions& claims : evidence.doubtful_claims)
+        for (const auto& [function, name] : claims)
+            if (with_change ? evidence.changing_functions.contains(function)
+                            : !evidence.has_change_among(claims))
+                names.insert(name);
+    return names;
+}
+
 /// Says what to declare if a late call was harmless only by something that no run has shown.
 std::string doubt_about_late_calls(const Plan& plan, const Evidence& evidence) {
-    for (const auto& [function, name] : evidence.doubtful_claims)
-        if (!evidence.changing_functions.contains(function))
-            return fmt::format(
-                "a late call() is harmless only if remote(\"{}\") has claimed its work, and "
-                "Lockstep cannot see whether that changes your service. If it only reads, take the "
-                "service as a const reference. Otherwise let it count its claims in a member of "
-                "the service",
-                name);
+    if (const auto unseen = doubtful_claims(evidence, false); !unseen.empty())
+        return fmt::format(
+            "a late call() is harmless only if {} has claimed its work, and Lockstep cannot see "
+            "whether that changes your service. If it only reads, take the service as a const "
+            "reference. Otherwise let it count its claims in a member of the service",
+            harness::printable(joined(unseen, " or ")));
     for (const auto& [site, claims] : evidence.claimed_by_writes)
         if (plan.turns.size() > 1 && !claims.rests_on(evidence.shared_keys))
             return fmt::format(
@@ -185,11 +195,13 @@ CheckResult held(const Plan& plan, const Evidence& evidence, std::vector<std::st
     if (const auto things = unjudged_things(plan, evidence, rules_behind(names)); !things.empty())
         limits += " Not judged: " + joined(things, "; ") + ".";
     const bool judges_exclusion = (rules_behind(names) & only(Rule::Exclusion)) != 0;
-    if (judges_exclusion && !evidence.claims.empty())
+    std::set<std::string> claims = doubtful_claims(evidence, true);
+    claims.insert(evidence.claims.begin(), evidence.claims.end());
+    if (judges_exclusion && !claims.empty())
         limits += fmt::format(
             " Late calls were accepted because of a claim: {}. That protects them only if the next "
             "holder looks at it.",
-            harness::printable(joined(evidence.claims)));
+            harness::printable(joined(claims)));
     if (judges_exclusion && plan.has_common_keys)
         limits += " Declared: all holders choose the same idempotency keys.";
     if (!limits.empty()) text += (how.empty() ? "." : "") + limits;

@@ -64,10 +64,15 @@ struct Evidence {
     std::set<std::type_index> judged_services;
     /// The first few claims for whose sake a late call was accepted.
     std::set<std::string> claims;
-    /// Such claims by a remote call that may have changed nothing, and the functions that have been
-    /// seen to change something.
-    std::map<std::type_index, std::string> doubtful_claims;
+    /// For such a call, the remote calls before it, with their names, if each may have changed
+    /// nothing. And the functions that have been seen to change something.
+    using Functions = std::map<std::type_index, std::string>;
+    std::set<Functions> doubtful_claims;
     std::set<std::type_index> changing_functions;
+    bool has_change_among(const Functions& functions) const {
+        return std::ranges::any_of(
+            functions, [this](const auto& one) { return changing_functions.contains(one.first); });
+    }
     /// The late calls that only writes have claimed, by Request::site. And the keys of the store
     /// that two workers have used.
     std::map<std::uint64_t, Reliance> claimed_by_writes;

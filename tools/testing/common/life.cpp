@@ -72,8 +72,8 @@ bool Life::run_as(Strand& strand, const std::function<void()>& body) {
     sim::Fiber::running()->host_users_code();
     strand.runs_on = sim::Fiber::running();
     strand.is_busy = true;
-    strand.turn = {.began = run_.now()};
-    if (!strand.is_task) strand.piece = {};
+    if (!strand.is_task) strand.turn = {}, strand.piece = {};
+    strand.turn.began = run_.now();
     run_.end.on_begin(strand);
     polls_ = 0;
     bool has_thrown = false;
@@ -128,6 +128,9 @@ Task Life::start_task(const std::function<void()>& body) {
         task.parent = parent;
         task.known_of_parent = parent->known_to_tasks = parent->known.size();
         task.piece = parent->piece.next(0);
+        task.turn.not_granted = parent->turn.not_granted;
+        task.turn.refusal = parent->turn.refusal;
+        task.turn.path = spread(parent->turn.path);
         task.first_round =
             round_for_task(*parent, std::ranges::count(holds_, true, &Hold::lost) > 0);
     }

@@ -151,6 +151,7 @@ std::optional<Lock> Life::ask(std::string_view name, std::string_view value,
             stir();
         }
         strand.is_blocked = false;
+        strand.turn.path = 0;
         if (order != no_token) granted = grant(strand, lock, order, value);
         if (granted && !cancel.stop_requested()) return;
         granted.reset();

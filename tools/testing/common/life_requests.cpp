@@ -74,6 +74,24 @@ Piece piece_of(const Request& claim) {
             true};
 }
 
+/// A doubtful claim does not replace a certain one, and adds only to doubtful ones of its round.
+void note_claim(Strand& strand, Request& confirmed) {
+    using enum Request::Change;
+    Strand::Turn& turn = strand.turn;
+    const bool claims = confirmed.kind == Kind::Remote
+                            ? confirmed.change != None
+                            : confirmed.kind == Kind::Write && confirmed.token != no_token;
+    if (!claims) return;
+    if (confirmed.change == Unknown && turn.claim != nullptr) {
+        if (turn.claim->change != Unknown) return;
+        if (!turn.claimed.empty() && turn.claimed.front().second != turn.rounds)
+            turn.claim = nullptr;
+    }
+    confirmed.claim = std::exchange(turn.claim, &confirmed);
+    turn.claimed.clear();
+    strand.piece = piece_of(confirmed);
+}
+
 bool points_into(const RemoteCall& call, const sim::Fiber& fiber) {
     if (!call.show) return false;
     std::vector<std::max_align_t> room(call.size / sizeof(std::max_align_t) + 1);
@@ -104,6 +122,7 @@ Request& Life::begin(Strand& strand, Kind kind, std::string_view name, Token tok
     request.name = name;
     request.token = token;
     request.site = site;
+    request.path = strand.turn.path = hash_words(strand.turn.path, site);
     request.of_task = strand.is_task;
     request.round = strand.round();
     if (kind == Kind::Read || kind == Kind::Write) request.key = &run_.store.key_named(name);
@@ -176,16 +195,7 @@ Answer Life::finish(Strand& strand, Request& request) {
     }
     if (request.kind == Kind::Read || request.basis != nullptr || request.overwrites)
         known_of(strand, *request.key).from = &request;
-    // A doubtful claim does not replace a certain one.
-    using enum Request::Change;
-    const bool claims =
-        request.kind == Kind::Remote
-            ? request.change == Some || (request.change == Unknown && strand.turn.claim == nullptr)
-            : request.kind == Kind::Write && request.token != no_token;
-    if (!claims) return {};
-    request.claim = std::exchange(strand.turn.claim, &request);
-    strand.turn.claimed.clear();
-    strand.piece = piece_of(request);
+    note_claim(strand, request);
     return {};
 }
 
@@ -322,6 +332,7 @@ Answer Life::call_service(std::string_view name, const RemoteCall& call, std::an
         request.function = call.run;
         request.function_type = call.function;
         request.fingerprint = call.fingerprint;
+        request.print_of_result = call.print_of_result;
         request.at_worker = note_sending(run_, request);
         answer = finish(strand, request);
         if (answer) result = request.value;

@@ -98,6 +98,7 @@ struct Request {
     std::function<std::any(std::any&)> function;
     const std::type_info* function_type = nullptr;
     Fingerprint (*fingerprint)(std::any& service) = nullptr;
+    Fingerprint (*print_of_result)(const std::any& result) = nullptr;
     /// Of a remote call: whether its function has changed the service, now or earlier in the run.
     enum class Change : std::uint8_t { Some, None, Unknown } change = Change::Some;
     bool took_effect = false;
@@ -127,6 +128,7 @@ struct Request {
     const Request* claim = nullptr;  ///< the last confirmed change that may protect it
     Piece piece{};
     std::uint64_t site = 0;   ///< stands for its line in the user's code; zero: unknown
+    std::uint64_t path = 0;   ///< stands for the lines of all requests since the last acquire
     bool after_loss = false;  ///< its worker could have known that it had lost a lock
     std::uint32_t round = 0;  ///< how often its strand has slept, or asked stopping()
     Note at_worker{};

@@ -25,7 +25,8 @@ std::string decision_text(const Request& request, bool took_effect) {
 
 }  // namespace
 
-Run::Run(const Plan& test, const Pace& calm, Setting world, Rules wanted, Evidence& seen)
+Run::Run(const Plan& test, const Pace& calm, Setting world, Rules wanted, Evidence& seen,
+         Experiments* experiments)
     : Journal(wanted),
       plan(test),
       pace(calm),
@@ -35,7 +36,7 @@ Run::Run(const Plan& test, const Pace& calm, Setting world, Rules wanted, Eviden
       promises(plan, store, *this, evidence),
       end(*this),
       updates_(setting, *this, evidence, memory),
-      calls_(*this, evidence, memory, requests, plan.has_common_keys) {}
+      calls_(*this, evidence, memory, requests, experiments, plan.has_common_keys) {}
 
 const NamedLock& Run::lock_named(std::string_view name) {
     if (const auto known = locks.find(name); known != locks.end()) return known->second;

@@ -61,6 +61,7 @@ struct Strand {
         std::vector<const Hold*> given_up{};  ///< at most one of each lock; the latest comes last
         const NamedLock* not_granted = nullptr;
         Note refusal{};
+        std::uint64_t path = 0;  ///< see Request::path
     } turn;
     Piece piece{};
     /// Tasks that are spawned under a lost lock carry on their parent's rounds. Earlier ones only

@@ -203,6 +203,7 @@ CheckResult Exploration::check(std::vector<std::string> names) {
     if (failure != nullptr)
         return {Violated,
                 [this, alive = shared_from_this(), failure] { return report_of(*failure); }};
+    if (job_->experiments) job_->experiments->try_claims(evidence_);
     if (const std::string why = doubt(names); !why.empty())
         return saying(NotExercised, "NOT EXERCISED: " + why);
     return held(plan_, evidence_, names);

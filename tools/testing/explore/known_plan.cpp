@@ -14,6 +14,7 @@
 #include "tools/testing/common/search.hpp"
 #include "tools/testing/explore/application.hpp"
 #include "tools/testing/explore/stretch.hpp"
+#include "tools/testing/verify/ideal_experiments.hpp"
 #include "tools/testing/verify/runner.hpp"
 
 #include <algorithm>
@@ -93,8 +94,8 @@ Result<scenario::Scenario> load_with(const Plan& plan, const std::vector<std::st
     return loaded;
 }
 
-Pace pace_of(const Plan& plan, const scenario::Scenario& scenario, const std::string& last_words) {
-    Ground ground{plan, setting_of(harness::resolve(scenario, 1))};
+Pace pace_of(const Plan& plan, const Setting& setting, const std::string& last_words) {
+    Ground ground{plan, setting};
     ground.wanted = only(Rule::Own) | only(Rule::Deadlock);
     with_last_words([&] { return last_words; }, [&] { Runner(ground).measure_pace(); });
     return ground.pace;
@@ -165,7 +166,9 @@ Result<scenario::Scenario> KnownPlan::load(const std::string& last_words) const 
     if (auto error = objection_to_promises(plan)) return *std::move(error);
     auto loaded = load_with(plan, {});
     if (!loaded || plan.turns.empty()) return loaded;
-    job_->pace = pace_of(plan, loaded.value(), last_words);
+    const Setting setting = setting_of(harness::resolve(loaded.value(), 1));
+    job_->pace = pace_of(plan, setting, last_words);
+    job_->experiments = ideal_experiments(plan, setting);
     for (const bool slows_service : {true, false}) {
         const auto sets = stretched(loaded.value(), plan, job_->pace, slows_service);
         if (sets.empty()) break;

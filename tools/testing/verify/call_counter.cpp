@@ -37,6 +37,7 @@ bool CallCounter::count(Named kind, std::string_view name, std::uint32_t rounds,
     const std::uint64_t call = hash_words(std::uint64_t(Family::OneName), kind, hash_of(name));
     const bool is_new_site = site != 0 && std::ranges::count(sites_, site) == 0;
     if (is_new_site) sites_.push_back(site);
+    last_name_ = call;
     has_new_name_ = find(call) == nullptr;
     last_named_ = has_new_name_ ? hash_words(std::uint64_t(Family::NewNames), kind) : call;
     const bool in_loop =
@@ -60,7 +61,7 @@ bool CallCounter::count(Unnamed kind, std::uint32_t rounds, std::uint64_t argume
 void CallCounter::clear() {
     counted_.clear();
     sites_.clear();
-    last_named_ = place_ = line_ = path_ = 0;
+    last_named_ = last_name_ = place_ = line_ = path_ = 0;
     has_new_name_ = false;
 }
 

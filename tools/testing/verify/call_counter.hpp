@@ -27,6 +27,8 @@ public:
 
     /// Stands for the last named call, in any round.
     std::uint64_t last_named() const { return last_named_; }
+    /// Stands for the kind and the name of that call.
+    std::uint64_t last_name() const { return last_name_; }
     /// Stands for the last call and its round. It is the same in each run that makes this call.
     std::uint64_t place() const { return place_ + origin_; }
     /// Stands for the lines of the last two named calls, in any round and with any names.
@@ -45,6 +47,7 @@ private:
     std::vector<Counted> counted_;
     std::vector<std::uint64_t> sites_;
     std::uint64_t last_named_ = 0;
+    std::uint64_t last_name_ = 0;
     bool has_new_name_ = false;  ///< that call had
     std::uint64_t place_ = 0;
     std::uint64_t origin_ = 0;

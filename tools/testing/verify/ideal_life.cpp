@@ -244,7 +244,10 @@ Token IdealLife::take(Strand& strand, const NamedLock& lock, Duration limit,
     if (world_.holder_of(lock) != nullptr) world_.evidence.add(Evidence::Contended);
     one.lock = &lock;
     one.cancel = &cancel;
-    wait(one, Call::Acquire, {}, limit);
+    const auto& contest = world_.contest;
+    const bool contests = contest && contest->worker == worker() && contest->lock == lock.name;
+    wait(one, Call::Acquire, contests ? std::min(limit, world_.setting.lease) : Duration(), limit);
+    if (contests && contest->is_lost) return no_token;
     if (one.fault == Fault::Lost)
         return fail(one, "the lock service does not answer its acquire"), no_token;
     const bool gets = world_.holder_of(lock) == nullptr && !cancel.stop_requested();
@@ -337,7 +340,9 @@ void IdealLife::before_request(Strand& strand, Request::Kind kind, std::string_v
     IdealStrand& one = ideal(strand);
     constexpr std::array kinds{Named::Read, Named::Write, Named::Call, Named::Remote};
     count(one, kinds.at(static_cast<std::size_t>(kind)), name, site);
+    one.calls_outside = kind == Request::Kind::Call;
     wait(one, kind == Request::Kind::Read ? Call::Read : Call::Change);
+    one.calls_outside = false;
 }
 
 void IdealLife::identify(Request& request) {

@@ -27,7 +27,8 @@ Journal::Text saying_only(const char* text) {
 }  // namespace
 
 IdealWorld::IdealWorld(Ground& common, Dice& dice, std::uint64_t turns)
-    : Run(common.plan, common.pace, common.setting, common.wanted, common.evidence),
+    : Run(common.plan, common.pace, common.setting, common.wanted, common.evidence,
+          common.experiments.get()),
       cast(common.cast),
       ground(common),
       dice_(dice),
@@ -204,6 +205,11 @@ void IdealWorld::play(const Move& move) {
             if (move.fault != Fault::None)
                 ++faults_, ground.struck[place_of(move)] |= only(move.fault);
             if (move.fault != Fault::None && move.fault <= Fault::LostLease) return strike(move);
+            // The call is judged on the worker's fiber, where no experiment can run.
+            if (const NamedLock* lock = move.strand->turn.not_granted;
+                lock != nullptr && move.strand->calls_outside && ground.experiments &&
+                would_hear(Rule::Exclusion))
+                ground.experiments->calls_without(lock->name, move.worker);
             move.life->step(*move.strand, move);
             return rest_if_idle(move.worker);
         case What::Expire:
@@ -397,10 +403,10 @@ Duration IdealWorld::lead_of_clock(Actor worker) {
     return lead.emplace(is_ahead ? ground.skew : Duration());
 }
 
-/// No two steps read the same time.
+/// No two steps read the same time, except where two runs are to read the same times.
 Duration IdealWorld::read_clock() {
     ground.habits.read_clocks = true;
-    if (!std::exchange(clock_was_read_, true)) now_ += microseconds(1);
+    if (!std::exchange(clock_was_read_, true) && !contest) now_ += microseconds(1);
     return now_;
 }
 

@@ -9,6 +9,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 namespace lockstep::own {
@@ -63,6 +64,13 @@ public:
     std::uint64_t calls_in_vain = 0;
     Workers cast;               ///< the workers that may begin a turn
     bool is_measuring = false;  ///< this run gives the Pace
+    /// For an experiment: each acquire of this lock by this worker waits as if for a rival.
+    struct Contest {
+        Actor worker = 0;
+        std::string lock;
+        bool is_lost = false;
+    };
+    std::optional<Contest> contest;
     /// May give a fault to a step after the workers were told to stop.
     std::function<void(Move& step)> after_stop;
     /// Is called before each move and at each objection.

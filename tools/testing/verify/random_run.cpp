@@ -12,6 +12,11 @@ namespace {
 constexpr std::uint32_t rounds_before_a_loop = 5;
 constexpr std::uint64_t timings_to_try = 24;
 constexpr std::uint64_t steps_of_shrinking = 400'000;
+constexpr std::uint64_t runs_of_shrinking = 60;  ///< if these take more steps
+/// The sweep of single faults may only sample a job with more calls.
+constexpr std::uint64_t calls_of_a_long_job = 100;
+/// More are left out in chunks, and not one by one.
+constexpr std::size_t few_faults = 16;
 
 template <class T, std::size_t N>
 T one_of(Prng& prng, const std::array<T, N>& values) {
@@ -27,6 +32,13 @@ RandomRun::RandomRun(Ground& ground, std::uint64_t number, bool has_faults)
     length_ = few_turns * one_of(prng, std::array<std::uint64_t, 6>{1, 2, 3, 4, 6, 12});
     rarity_ = std::uint64_t{4} << prng.below(5);
     kinds_ = prng.below(2) == 0 ? UINT64_MAX : prng.next();
+    rarity_in_loops_ = std::max(rarity_, length_ / 8);
+    // Work that goes on where it broke off lets one run strike a good part of its rounds.
+    if (const std::uint64_t job = std::max(calls_of_a_turn(ground), ground.pace.calls_to_goals);
+        job > calls_of_a_long_job && number % 2 == 0) {
+        length_ = 4 * job;
+        rarity_ = rarity_in_loops_ = 4;
+    }
     if (!has_faults) kinds_ = 0;
     has_outages_ = prng.below(4) == 0;
     longest_latency_ =
@@ -41,6 +53,8 @@ std::uint64_t RandomRun::rewind() {
     faults_ = Prng(hash_words(number_, 2));
     luck_.clear();
     calls_.clear();
+    names_.clear();
+    landmark_ = 0;
     for (std::size_t worker = 0; worker < ground_.plan.turns.size(); ++worker)
         luck_.push_back(
             {Prng(hash_words(number_, 3, worker, timing_)), Prng(hash_words(number_, 4, worker))});
@@ -78,11 +92,18 @@ Duration RandomRun::draw_length(Fault fault) {
                                                                           turn * 2, limit * 2}));
 }
 
+std::uint64_t RandomRun::kind_of_call(const IdealStrand& strand) {
+    if (!uses_landmarks_) return hash_words(strand.calls.last_named(), strand.call);
+    if (names_.insert(strand.calls.last_name()).second) landmark_ = strand.calls.last_name();
+    return hash_words(landmark_, strand.calls.last_name(), strand.call);
+}
+
 void RandomRun::draw_fault(const IdealWorld& world, Move& move) {
     Luck& luck = luck_[move.worker];
-    const std::uint64_t call = hash_words(move.strand->calls.last_named(), move.strand->call);
-    auto seen = std::ranges::find(calls_, call, [](const auto& one) { return one.first; });
-    if (seen == calls_.end()) seen = calls_.emplace(seen, call, 0);
+    const std::uint64_t call = kind_of_call(*move.strand);
+    auto seen =
+        std::ranges::lower_bound(calls_, call, {}, [](const auto& one) { return one.first; });
+    if (seen == calls_.end() || seen->first != call) seen = calls_.emplace(seen, call, 0);
     const std::uint32_t nth = ++seen->second;
     if (is_placed_) {
         for (const Placed& one : placed_)
@@ -94,8 +115,7 @@ void RandomRun::draw_fault(const IdealWorld& world, Move& move) {
     if (luck.outage != Fault::None && world.can_strike(move, luck.outage)) {
         fault = std::exchange(luck.outage, Fault::None);
     } else {
-        // A long loop must not use up the faults of the calls after it.
-        if (faults_.below(std::max(rarity_, move.strand->in_loop ? length_ / 8 : 0)) != 0) return;
+        if (faults_.below(move.strand->in_loop ? rarity_in_loops_ : rarity_) != 0) return;
         const std::uint64_t kind = faults_.below(all_faults.size());
         fault = static_cast<Fault>(kind + 1);
         if (((kinds_ >> kind) & 1U) == 0 || !world.can_strike(move, fault)) return;
@@ -117,39 +137,76 @@ bool RandomRun::steer(IdealWorld& world) {
     return true;
 }
 
-std::unique_ptr<IdealWorld> RandomRun::shrink(Runner& runner, std::unique_ptr<IdealWorld> failed) {
-    const std::string kind = failed->objections().front().kind;
-    if (failed->promises.has_failed_assertion()) return failed;  // each try would report it again
+/// A failed run, while its faults are left out.
+struct RandomRun::Shrinking {
+    Runner& runner;
+    std::unique_ptr<IdealWorld> failed;
+    std::uint64_t last_step = 0;
+
+    void renew_budget() {
+        last_step =
+            runner.steps() + std::max(steps_of_shrinking, runs_of_shrinking * failed->steps());
+    }
+};
+
+/// Keeps the faults and the timing if the run then fails in the same way.
+bool RandomRun::fails_with(Shrinking& now, std::vector<Placed> faults, std::uint64_t timing) {
+    if (now.runner.steps() > now.last_step) return false;
+    std::swap(placed_, faults);
+    std::swap(timing_, timing);
+    auto world = now.runner.run(*this);
+    if (world->has_failed() &&
+        world->objections().front().kind == now.failed->objections().front().kind)
+        return now.failed = std::move(world), true;
+    placed_ = std::move(faults);
+    timing_ = timing;
+    return false;
+}
+
+void RandomRun::leave_out_chunks(Shrinking& now, bool uses_landmarks) {
+    uses_landmarks_ = uses_landmarks;
+    is_placed_ = false;
+    // The same faults are drawn again. Only a worker that is not deterministic survives them.
+    if (auto world = now.runner.run(*this); world->has_failed()) now.failed = std::move(world);
     is_placed_ = true;
+    now.renew_budget();
+    for (std::size_t size = placed_.size() / 2; size > 1; size = std::min(size, placed_.size()) / 2)
+        for (std::size_t at = 0; at + size <= placed_.size();) {
+            std::vector<Placed> fewer = placed_;
+            const auto first = fewer.begin() + static_cast<std::ptrdiff_t>(at);
+            fewer.erase(first, first + static_cast<std::ptrdiff_t>(size));
+            if (!fails_with(now, std::move(fewer), timing_)) at += size;
+        }
+}
+
+void RandomRun::leave_out_each(Shrinking& now) {
+    is_placed_ = true;
+    now.renew_budget();
     Prng nudges(number_);
-    const std::uint64_t last_step = runner.steps() + steps_of_shrinking;
-    const auto fails_with = [&](std::vector<Placed> faults, std::uint64_t timing) {
-        if (runner.steps() > last_step) return false;
-        std::swap(placed_, faults);
-        std::swap(timing_, timing);
-        auto world = runner.run(*this);
-        if (world->has_failed() && world->objections().front().kind == kind)
-            return failed = std::move(world), true;
-        placed_ = std::move(faults);
-        timing_ = timing;
-        return false;
-    };
     for (std::size_t before = SIZE_MAX; placed_.size() < before;) {
         before = placed_.size();
         for (std::size_t i = before; i-- > 0;) {
             std::vector<Placed> fewer = placed_;
             fewer.erase(fewer.begin() + static_cast<std::ptrdiff_t>(i));
-            if (fails_with(fewer, timing_)) continue;
+            if (fails_with(now, fewer, timing_)) continue;
             // Without that fault, others may have to strike a call earlier or later.
             for (std::uint64_t tried = 1; tried < timings_to_try; ++tried) {
                 std::vector<Placed> moved = fewer;
                 for (Placed& one : moved)
                     one.nth += tried % 2 == 0 ? static_cast<std::uint32_t>(nudges.below(3)) - 1 : 0;
-                if (fails_with(moved, timing_ + tried / 2)) break;
+                if (fails_with(now, moved, timing_ + tried / 2)) break;
             }
         }
     }
-    return failed;
+}
+
+std::unique_ptr<IdealWorld> RandomRun::shrink(Runner& runner, std::unique_ptr<IdealWorld> failed) {
+    if (failed->promises.has_failed_assertion()) return failed;  // each try would report it again
+    Shrinking now{runner, std::move(failed)};
+    for (const bool uses_landmarks : {true, false})
+        if (placed_.size() > few_faults) leave_out_chunks(now, uses_landmarks);
+    leave_out_each(now);
+    return std::move(now.failed);
 }
 
 }  // namespace lockstep::own

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -44,6 +45,12 @@ private:
         Fault outage = Fault::None;  ///< the fault of its last request
     };
 
+    struct Shrinking;
+
+    std::uint64_t kind_of_call(const IdealStrand& strand);
+    bool fails_with(Shrinking& now, std::vector<Placed> faults, std::uint64_t timing);
+    void leave_out_chunks(Shrinking& now, bool uses_landmarks);
+    void leave_out_each(Shrinking& now);
     void draw_fault(const IdealWorld& world, Move& move);
     Duration draw_length(Fault fault);
 
@@ -51,17 +58,24 @@ private:
     const std::uint64_t number_;
     std::uint64_t length_ = 0;  ///< in steps
     std::uint64_t rarity_ = 0;  ///< one step in so many meets a fault
-    std::uint64_t kinds_ = 0;   ///< a bit for each fault that this run has
+    /// In most runs, a long loop must not use up the faults of the calls after it.
+    std::uint64_t rarity_in_loops_ = 0;
+    std::uint64_t kinds_ = 0;  ///< a bit for each fault that this run has
     bool has_outages_ = false;
     Duration longest_latency_;
     Duration longest_rest_;
 
     Prng faults_{0};
     std::vector<Luck> luck_;
-    std::vector<std::pair<std::uint64_t, std::uint32_t>> calls_;  ///< each kind, with its count
+    std::vector<std::pair<std::uint64_t, std::uint32_t>> calls_;  ///< sorted kinds, with counts
     std::vector<Placed> placed_;
     bool is_placed_ = false;  ///< the faults are those of `placed_`, and not drawn
     std::uint64_t timing_ = 0;
+    /// Calls are counted from the last one with a new name. So a fault stays at its piece of work
+    /// when earlier faults, and their retries, are gone. That fails if the names have ids.
+    bool uses_landmarks_ = false;
+    std::set<std::uint64_t> names_;
+    std::uint64_t landmark_ = 0;
 };
 
 }  // namespace lockstep::own

@@ -132,6 +132,7 @@ void Attempt::search() {
         limits_ = wanted;
         search_cast(calm);
     }
+    if (!is_decided()) ground_.experiments->try_claims(ground_.evidence);
 }
 
 void Attempt::search_cast(std::unique_ptr<IdealWorld>& failed_calmly) {
