@@ -84,6 +84,20 @@ TEST_CASE("contract: in a test, a release and a second grant take time, and a st
         false);
 }
 
+TEST_CASE("contract: a lock can be lost right after its grant, so a stopwatch proves nothing") {
+    const Test test = Test().workers(2, [](Worker& me) {
+        const auto asked = me.now();
+        auto lock = me.locks().acquire("job");
+        if (!lock) return;
+        me.sleep(1s);
+        const bool is_held = lock->held();
+        if (me.now() - asked < 2s) me.check("still held", is_held);
+    });
+    CHECK(test.verify().check(Holds("still held")).kind() == Violated);
+    expect(test.verify({.faults = 1, .random_runs = 50}).check(Holds("still held")), Held,
+           {"No grant ended within half a lease"});
+}
+
 TEST_CASE("contract: an observer that is cut off gets no answer") {
     const auto observe = [](Worker& me) {
         auto lock = me.locks().acquire("other");

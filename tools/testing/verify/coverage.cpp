@@ -76,6 +76,9 @@ std::string coverage_text(const Coverage& covered, const Ground& ground,
         text += fmt::format(
             " Because of at_end, no fault met {} that only the stop of the workers brought.",
             counted(covered.spared_after_stop, "call"));
+    if (ground.habits.read_clocks && limits.faults > 0 &&
+        (limits.faults < faults_of_an_early_loss || covered.random_runs == 0))
+        text += " No grant ended within half a lease.";
     if (ground.habits.read_clocks)
         text += fmt::format(
             " Wall clocks differed by {}, and no clock drifted or jumped.",

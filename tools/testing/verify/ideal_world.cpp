@@ -258,17 +258,21 @@ void IdealWorld::rest_if_idle(Actor worker) {
     machine.starts_at = now_ + (phase_ == Phase::Steered ? dice_.rest(worker) : machine.calm_rest);
 }
 
+Duration IdealWorld::shortest_grant() const {
+    return dice_.ends_grants_early() ? Duration() : setting.lease / 2;
+}
+
 void IdealWorld::strike(const Move& move) {
     IdealLife& life = *move.life;
     Duration lease_ends = now_ + setting.lease;
     if (move.fault == Fault::LostLease) {
         note(move.worker, Weight::Fault, saying_only("its renewals stop getting through"));
         life.is_cut_off = true;
-        // They may have failed for some time, but each lease was fresh enough for its last grant.
+        // They may have failed for some time, but a grant shows that the service was there.
         lease_ends = now_ + move.lasts;
         for (const Entry& entry : table_)
             if (entry.life == &life)
-                lease_ends = std::max(lease_ends, entry.hold->granted_at + setting.lease / 2);
+                lease_ends = std::max(lease_ends, entry.hold->granted_at + shortest_grant());
     }
     life.lease_ends = std::min(life.lease_ends, lease_ends);
     if (move.fault == Fault::Pause) {
@@ -352,7 +356,7 @@ void IdealWorld::grant(Hold& hold, IdealLife& life) {
     if (table_.size() <= hold.lock->number) table_.resize(hold.lock->number + 1);
     table_[hold.lock->number] = {&hold, &life};
     if (life.is_cut_off && phase_ == Phase::Steered)
-        life.lease_ends = std::max(life.lease_ends, now_ + setting.lease / 2);
+        life.lease_ends = std::max(life.lease_ends, now_ + shortest_grant());
 }
 
 void IdealWorld::take_back(const Hold& hold) {

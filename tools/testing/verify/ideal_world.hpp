@@ -130,6 +130,7 @@ private:
 
     void on_objection(const Objection& objection) override;
     void start(Actor worker);
+    Duration shortest_grant() const;
     void strike(const Move& move);
     void resume(IdealLife& life);
     void expire(IdealLife& life);

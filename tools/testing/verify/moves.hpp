@@ -41,6 +41,9 @@ constexpr Faults only(Fault fault) {
 static_assert(only(Fault::None) == 0 && only(Fault::Crash) == Bounds::Crash &&
               only(Fault::Late) == Bounds::LateRequest);
 
+/// For a grant to end early, renewals must fail both before and after it.
+inline constexpr std::uint32_t faults_of_an_early_loss = 2;
+
 /// A bit for each worker.
 using Workers = std::uint32_t;
 inline constexpr Workers all_workers = ~Workers{0};
@@ -79,6 +82,8 @@ public:
     virtual Duration rest(Actor /*worker*/) { return {}; }  ///< before a turn
     /// By how much the tokens of the lock with this number rise.
     virtual Token token_step(std::uint32_t /*lock*/) { return 1; }
+    /// A lock can be lost right after its grant. Otherwise, that takes half a lease.
+    virtual bool ends_grants_early() const { return false; }
 };
 
 /// What any run has seen the workers do. Until they do it, more states are alike.

@@ -25,8 +25,8 @@ T one_of(Prng& prng, const std::array<T, N>& values) {
 
 }  // namespace
 
-RandomRun::RandomRun(Ground& ground, std::uint64_t number, bool has_faults)
-    : ground_(ground), number_(number) {
+RandomRun::RandomRun(Ground& ground, std::uint64_t number, std::uint32_t faults)
+    : ground_(ground), number_(number), ends_grants_early_(faults >= faults_of_an_early_loss) {
     Prng prng(hash_words(number, 1));
     const std::uint64_t few_turns = std::max<std::uint64_t>(24, 4 * (calls_of_a_turn(ground) + 1));
     length_ = few_turns * one_of(prng, std::array<std::uint64_t, 6>{1, 2, 3, 4, 6, 12});
@@ -39,7 +39,7 @@ RandomRun::RandomRun(Ground& ground, std::uint64_t number, bool has_faults)
         length_ = 4 * job;
         rarity_ = rarity_in_loops_ = 4;
     }
-    if (!has_faults) kinds_ = 0;
+    if (faults == 0) kinds_ = 0;
     has_outages_ = prng.below(4) == 0;
     longest_latency_ =
         one_of(prng, std::array{milliseconds(1), milliseconds(5), milliseconds(100)});
@@ -84,7 +84,10 @@ Token RandomRun::token_step(std::uint32_t lock) {
 
 Duration RandomRun::draw_length(Fault fault) {
     const Duration limit = fault == Fault::Late ? ground_.request_timeout : ground_.setting.lease;
-    if (fault == Fault::LostLease) return faults_.between(Duration(), limit);
+    if (fault == Fault::LostLease) {
+        // The lease has run out by now in a third of these faults.
+        return std::max(faults_.between(Duration(), limit * 3 / 2) - limit / 2, Duration());
+    }
     if (faults_.below(4) == 0) return faults_.between(Duration(), limit);
     // Most harm is done just after others have taken over, or have finished a turn.
     const Duration turn = ground_.pace.longest_turn;

@@ -15,7 +15,8 @@ namespace lockstep::own {
 /// A long run with drawn delays, in which a fault can strike at each call.
 class RandomRun final : public Script {
 public:
-    RandomRun(Ground& ground, std::uint64_t number, bool has_faults);
+    /// `faults` is the bound of the search of all orders. This run has more, unless it is zero.
+    RandomRun(Ground& ground, std::uint64_t number, std::uint32_t faults);
 
     /// After the run has failed, leaves out the faults that the failure does not need. Returns the
     /// run that remains.
@@ -29,6 +30,7 @@ public:
     Duration latency(Actor worker) override;
     Duration rest(Actor worker) override;
     Token token_step(std::uint32_t lock) override;
+    bool ends_grants_early() const override { return ends_grants_early_; }
 
 private:
     /// A fault at the n-th call of one kind. That keeps its meaning best if other faults are gone.
@@ -56,6 +58,7 @@ private:
 
     Ground& ground_;
     const std::uint64_t number_;
+    const bool ends_grants_early_;
     std::uint64_t length_ = 0;  ///< in steps
     std::uint64_t rarity_ = 0;  ///< one step in so many meets a fault
     /// In most runs, a long loop must not use up the faults of the calls after it.

@@ -292,7 +292,7 @@ void Attempt::try_early_random_runs() {
         std::min(early_random_runs, bounds_.random_runs.value_or(usual_random_runs));
     const std::uint64_t last_step = runner_.steps() + last_run * steps_of_a_random_run;
     for (std::uint64_t number = 1; number <= last_run && runner_.steps() < last_step; ++number) {
-        RandomRun script(ground_, number, true);
+        RandomRun script(ground_, number, limits_.faults);
         auto world = runner_.run(script);
         if (!world->has_failed()) continue;
         world = script.shrink(runner_, std::move(world));
@@ -315,7 +315,7 @@ void Attempt::try_random_runs() {
 }
 
 void Attempt::run_randomly(std::uint64_t number) {
-    RandomRun script(ground_, number, faults_ > 0);
+    RandomRun script(ground_, number, limits_.faults);
     auto world = runner_.run(script);
     if (world->has_failed()) return judge(script.shrink(runner_, std::move(world)), &script);
     // The first run shows whether those after it have left anything behind.
