@@ -119,20 +119,97 @@ TEST_CASE("experiments: explore tells the calls of one helper apart, too") {
     }
 }
 
-TEST_CASE("experiments: a token in the name of an effect hides no work without the lock") {
-    const auto fails_open = [](Worker& me) {
-        const auto lock = me.locks().acquire("job", 1s);
+TEST_CASE(
+    "experiments: a token or a time in the name of an effect hides no work without the lock") {
+    const bool with_token = GENERATE(true, false);
+    const bool shares_line = GENERATE(true, false);
+    const std::string other = GENERATE("rebuild", "busy");
+    INFO("token " << with_token << ", one line " << shares_line << ", " << other);
+    const auto work = [=](Worker& me, const std::optional<Lock>& lock) {
+        if (!lock) me.sleep(130ms);
         const std::string epoch = lock ? std::to_string(lock->token()) : "none";
-        const std::string id = me.new_id();
-        me.call("rebuild " + id + " in epoch " + epoch, id);
-        me.sleep(2s);
+        const std::string time = std::to_string(me.wall_clock().time_since_epoch().count());
+        const std::string end = " in " + (with_token ? epoch : time);
+        if (lock || shares_line)
+            send(me, me.new_id() + (lock ? "rebuild" : other) + end);
+        else
+            me.call(me.new_id() + other + end);
     };
-    expect(Test().workers(2, fails_open).verify(few_runs).check(MutualExclusion()), Violated,
-           {"had not got job"});
-    const auto logs = [](Worker& me, const std::optional<Lock>& lock) {
-        send(me, me.new_id() + (lock ? " in epoch " + std::to_string(lock->token()) : " busy"));
+    if (other == "rebuild")
+        expect(verdict_on(work), Violated, {"had not got job"});
+    else
+        expect(verdict_on(work), Held, {"Not judged: calls after a failed acquire"});
+}
+
+TEST_CASE("experiments: a report does not vouch for a rare call through the same helper") {
+    for (const std::string rare : {"rebuild ", "alert "}) {
+        const auto work = [rare](Worker& me, const std::optional<Lock>& lock) {
+            if (lock) return send(me, "rebuild " + me.new_id());
+            send(me, "busy " + me.new_id());
+            if (!me.store().read("owner")) send(me, rare + me.new_id());
+        };
+        expect(verdict_on(work), rare == "alert " ? Held : Violated, {});
+    }
+}
+
+TEST_CASE("experiments: a fallback repeats the work of another kind of worker") {
+    const auto deploys = [](Worker& me) {
+        const auto lock = me.locks().acquire("job");
+        if (lock && me.store().overwrite("owner", 1, lock->token()))
+            me.call("deploy " + me.new_id());
     };
-    expect(verdict_on(logs), Held, {"Not judged: calls after a failed acquire"});
+    const auto forces = [](Worker& me) {
+        const auto lock = me.locks().acquire("job", 1s);
+        if (!lock || me.store().overwrite("owner", 1, lock->token()))
+            me.call("deploy " + me.new_id());
+    };
+    expect(Test().workers(1, deploys).workers(1, forces).verify(few_runs).check(MutualExclusion()),
+           Violated, {"had not got job"});
+}
+
+TEST_CASE("experiments: they fail no acquire that the search would not fail") {
+    const auto waits = [](Worker& me) {
+        auto lock = me.locks().acquire("job", 0s);
+        if (!lock) {
+            me.call("waiting " + me.new_id());
+            lock = me.locks().acquire("job");
+        }
+        REQUIRE(lock);
+        me.store().overwrite("owner", 1, lock ? lock->token() : no_token);
+    };
+    const Bounds calm{.turns = 2, .faults = 0, .random_runs = 5};
+    expect(Test().workers(2, waits).verify(calm).check(MutualExclusion()), Held, {});
+}
+
+TEST_CASE("experiments: a task is no longer without the lock when its parent has got it") {
+    const auto turn = [](Worker& me) {
+        auto lock = me.locks().acquire("job", 0s);
+        auto task = me.spawn([&] {
+            me.sleep(40s);
+            if (lock) me.call("rebuild " + me.new_id());
+        });
+        if (!lock) lock = me.locks().acquire("job");
+        me.sleep(lock ? 1s : 0s);
+        task.join();
+    };
+    const auto late = [turn](Worker& me) {
+        me.sleep(me.name() == "worker-a" ? 0s : 39s), turn(me);
+    };
+    const Bounds calm{.turns = 2, .faults = 0, .random_runs = 0};
+    expect(Test().workers(2, late).verify(calm).check(MutualExclusion()), Held, {});
+}
+
+TEST_CASE(
+    "experiments: a private write under another lock is no claim of a worker without this one") {
+    const auto turn = [](Worker& me) {
+        const auto own = me.locks().acquire("own " + me.name());
+        const auto bank = me.locks().acquire("bank", 1s);
+        if (!own || !me.store().overwrite("seq " + me.name(), 1, own->token())) return;
+        if (!bank || me.store().overwrite("owner", 1, bank->token()))
+            me.call("wire " + me.new_id());
+    };
+    expect(Test().workers(2, turn).verify(few_runs).check(MutualExclusion()), NotExercised,
+           {"the write of seq"});
 }
 
 TEST_CASE("experiments: each call of a helper is judged by itself") {
@@ -194,17 +271,55 @@ TEST_CASE("experiments: a request to a class is a claim if it changes the answer
     expect(with_claim(take_next).explore(40).check(MutualExclusion()), Held, {});
 }
 
-TEST_CASE("experiments: a claim of one round is none for the next") {
-    const auto turn = [](Worker& me) {
-        const auto lock = me.locks().acquire("jobs");
-        if (!lock || !take_next(me)) return;
-        for (int round = 0; round < 2 && !me.stopping(); ++round) {
-            peek(me);
-            me.call("run " + me.new_id());
-        }
+TEST_CASE("experiments: a claim that its service has refused is none") {
+    struct Counter {
+        int next = 0;
     };
-    expect(Test().workers(2, turn).verify(few_runs).check(MutualExclusion()), NotExercised,
-           {"only if remote(\"peek\") has claimed"});
+    for (const bool reads_answer : {true, false}) {
+        const auto at_struct = [reads_answer](Worker& me) {
+            const auto lock = me.locks().acquire("jobs");
+            const auto job = me.remote<Counter>("peek", [](const Counter& c) { return c.next; });
+            if (!lock || !job) return;
+            const auto won = me.remote<Counter>(
+                "take", [job = *job](Counter& c) { return c.next == job && ++c.next > 0; });
+            if (won && (*won || !reads_answer)) me.call("run " + me.new_id());
+        };
+        const Test test = Test().workers(2, at_struct).always("it counts up", [](const State& s) {
+            return s.remote<Counter>().next >= 0;
+        });
+        expect(test.verify(few_runs).check(MutualExclusion()), reads_answer ? Held : Violated, {});
+
+        const auto at_class = [reads_answer](Worker& me) {
+            const auto job = peek(me);
+            if (!job) return false;
+            const auto won = me.remote<Jobs>("take", [job = *job](Jobs& jobs) {
+                return !jobs.is_taken(job) && (jobs.take(job), true);
+            });
+            return won && (*won || !reads_answer);
+        };
+        expect(with_claim(at_class).verify(few_runs).check(MutualExclusion()),
+               reads_answer ? Held : NotExercised, {});
+    }
+}
+
+TEST_CASE("experiments: a claim of one round is none for the next") {
+    for (const bool claims_again : {true, false}) {
+        const auto turn = [claims_again](Worker& me) {
+            const auto lock = me.locks().acquire("jobs");
+            if (!lock || !take_next(me)) return;
+            for (int round = 0; round < 2 && !me.stopping(); ++round) {
+                me.call("run " + me.new_id());
+                if (!(claims_again ? take_next(me) : peek(me).has_value())) return;
+            }
+        };
+        const Test test = Test().workers(2, turn).sometimes(
+            "a job is taken", [](const State& s) { return s.remote<Jobs>().is_taken(1); });
+        if (claims_again)
+            expect(test.verify(few_runs).check(MutualExclusion()), Held, {});
+        else
+            expect(test.verify(few_runs).check(MutualExclusion()), NotExercised,
+                   {"only if remote(\"peek\") has claimed"});
+    }
 }
 
 }  // namespace lockstep::test::workers

@@ -372,6 +372,18 @@ TEST_CASE("twins: a long start of an endless turn is no hang") {
     expect(under_job(warms_up, NoViolation(), {.faults = 0, .random_runs = 5}), Held, {});
 }
 
+TEST_CASE("twins: an endless loop may take a new lock in each round") {
+    const auto turn = [](Worker& me) {
+        for (int order = 0; !me.stopping(); ++order) {
+            const std::string name = "order " + std::to_string(order);
+            if (const auto lock = me.locks().acquire(name, 0s)) me.call("ship " + name, name);
+            me.sleep(1s);
+        }
+    };
+    const Bounds few{.turns = 2, .faults = 0, .rounds = 1, .random_runs = 5};
+    expect(Test().workers(2, turn).verify(few).check(MutualExclusion()), Held, {});
+}
+
 TEST_CASE("twins: observe can be late by more than one change") {
     const auto looks = [](Worker& me, Lock& job) {
         if (const auto seen = me.locks().observe("job", no_token, 0s))

@@ -58,7 +58,6 @@ struct RemoteCall {
     std::size_t size = 0;
     const std::type_info* function = nullptr;
     Fingerprint (*fingerprint)(std::any& service) = nullptr;
-    Fingerprint (*print_of_result)(const std::any& result) = nullptr;  ///< null without a result
 };
 
 template <class Service, class Function>
@@ -87,13 +86,6 @@ RemoteCall remote_call(const Function& function) {
             print.is_whole = print.is_whole || std::is_invocable_v<Function&, const Service&>;
         return print;
     };
-    using Result = std::decay_t<std::invoke_result_t<Function&, Service&>>;
-    if constexpr (!std::is_void_v<Result>)
-        call.print_of_result = [](const std::any& result) {
-            Fingerprint print;
-            print.add(std::any_cast<const Result&>(result));
-            return print;
-        };
     if (!standard || std::has_unique_object_representations_v<Function>)
         call.show = [&function](void* room, const std::function<void()>& look) {
             Function* copy = std::construct_at(static_cast<Function*>(room), function);

@@ -26,11 +26,6 @@ std::string why_twice(const Request& first, const Request& second) {
         how, keyless ? "without an" : "with another");
 }
 
-void rely(Evidence::Reliance& reliance, const std::string& example, std::uint64_t key) {
-    if (reliance.keys.empty()) reliance.example = example;
-    Evidence::keep(reliance.keys, key);
-}
-
 std::string name_of_claim(const Request& claim) {
     return claim.key != nullptr ? "the write of " + claim.name
                                 : fmt::format("remote(\"{}\")", claim.name);
@@ -116,14 +111,18 @@ std::uint64_t CallJudge::use_of_line(const Request& call) const {
     return hash_words(call.site, std::min(uses, most_uses));
 }
 
-/// Where no experiment has come, a call counts as a holder's if a holder calls from its line.
-Likeness CallJudge::likeness_of(const Request& call) const {
-    if (experiments_ == nullptr) return {call.site};
-    const Experiments::Likenesses& known =
-        experiments_->calls_without(call.not_granted->name, call.worker);
-    for (const std::uint64_t place : {call.path, call.site})
-        if (const auto found = known.find(place); found != known.end()) return found->second;
-    return {call.site};
+/// Returns the last call of a holder from one of these lines, if possible of another worker.
+const Request* CallJudge::guarded_call(const Request& outsider, const Likeness& likeness) const {
+    const auto rank = [&](const Request* call) {
+        return std::pair(call->worker != outsider.worker, call->number);
+    };
+    const Request* best = nullptr;
+    for (const std::uint64_t site : likeness.holders_sites) {
+        const auto call = guarded_.find({outsider.not_granted->number, site});
+        if (call != guarded_.end() && (best == nullptr || rank(call->second) > rank(best)))
+            best = call->second;
+    }
+    return best;
 }
 
 void CallJudge::judge_outsider(const Request& call) {
@@ -134,29 +133,28 @@ void CallJudge::judge_outsider(const Request& call) {
         Evidence::keep(evidence_.calls_of_holders, hash_words(hold->lock->hash, name));
     }
     if (call.not_granted == nullptr || !journal_.would_hear(Rule::Exclusion)) return;
-    const Likeness likeness = likeness_of(call);
-    const auto guarded = likeness.holders_site == 0
-                             ? guarded_.end()
-                             : guarded_.find({call.not_granted->number, likeness.holders_site});
-    if (guarded == guarded_.end() && call.claim == nullptr) {
-        if (call.idempotency_key.empty())
+    const Likeness likeness =
+        experiments_ != nullptr ? experiments_->compare(call) : Likeness{{call.site}};
+    const Request* guarded = guarded_call(call, likeness);
+    if (guarded == nullptr && call.claim == nullptr) {
+        if (call.idempotency_key.empty() || likeness.holders_sites.empty())
             evidence_.leave_unjudged(Evidence::Unjudged::CallsWithoutLock, call.name);
         // Other runs may still show that holders make this call.
         if (evidence_.calls_of_outsiders.size() < Evidence::most_hashes)
-            rely(evidence_.calls_of_outsiders[hash_words(call.not_granted->hash, name)], call.name,
-                 hash_of(call.idempotency_key));
+            evidence_.calls_of_outsiders[hash_words(call.not_granted->hash, name)].add(
+                call.name, hash_of(call.idempotency_key));
     }
-    if (guarded == guarded_.end() || guarded->second->worker == call.worker) return;
-    if (call.claim != nullptr) return rely_on_claim(call, *call.claim, 0);
+    if (guarded == nullptr || guarded->worker == call.worker) return;
+    if (call.claim != nullptr) return rely_on_claim(call, *call.claim, call.claims_since);
     if (!call.idempotency_key.empty() && (!likeness.has_own_key || has_common_keys_))
-        return rely(evidence_.doubtful_keys[use_of_line(call)], call.name,
-                    hash_of(call.idempotency_key));
+        return evidence_.doubtful_keys[use_of_line(call)].add(call.name,
+                                                              hash_of(call.idempotency_key));
     const std::string& lock = call.not_granted->name;
     journal_.object(
         {Rule::Exclusion,
          "call-without-lock",
          fmt::format("{} made the call \"{}\" without {}, under which {} had made such a call",
-                     who(call), call.name, lock, who(*guarded->second)),
+                     who(call), call.name, lock, who(*guarded)),
          fmt::format(
              "{} went on although it had not got {}.{} End the turn if acquire() returns nothing. "
              "If this call needs no lock, give it a name and a line of code that no holder uses.",
@@ -164,26 +162,34 @@ void CallJudge::judge_outsider(const Request& call) {
              call.idempotency_key.empty()
                  ? ""
                  : " Its key comes from new_id(), so no holder would choose the same."),
-         {guarded->second->at_worker, call.refusal, call.at_worker, call.at_store}});
+         {guarded->at_worker, call.refusal, call.at_worker, call.at_store}});
 }
 
 /// Only the requests after the number `since` count as claims.
 void CallJudge::rely_on_claim(const Request& call, const Request& claim, std::size_t since) {
-    constexpr std::size_t most_named = 3;
     std::vector<const Request*> claims;
     for (const Request* one = &claim; one != nullptr && one->number > since; one = one->claim)
         claims.push_back(one);
-    if (std::ranges::count(claims, nullptr, &Request::key) == 0)
-        for (const Request* write : claims)
-            rely(evidence_.claimed_by_writes[call.site], write->name, write->key->hash);
-    if (claim.change != Request::Change::Unknown) {
-        if (evidence_.claims.size() < most_named) evidence_.claims.insert(name_of_claim(claim));
-        return;
+    const auto is_change = [](const Request* one) { return one->change == Request::Change::Some; };
+    const auto named = std::ranges::find_if(claims, is_change);
+    if (named != claims.end() && evidence_.claims.size() < Evidence::most_named_claims)
+        evidence_.claims.insert(name_of_claim(**named));
+    std::set<std::uint64_t> sites;
+    for (const Request* one : claims) {
+        if (one->key == nullptr && is_change(one)) return;
+        const auto answer = one->key == nullptr ? function_of(*one).second : std::nullopt;
+        sites.insert(hash_words(one->site, answer == false));
     }
-    Evidence::Functions doubtful;
-    for (const Request* one : claims) doubtful.emplace(*one->function_type, name_of_claim(*one));
-    if (evidence_.doubtful_claims.size() < Evidence::most_hashes)
-        evidence_.doubtful_claims.insert(std::move(doubtful));
+    // The claims of a holder do not vouch for those of a worker without the lock.
+    std::uint64_t lines = hash_words(call.site, call.not_granted != nullptr);
+    for (const std::uint64_t site : sites) lines = hash_words(lines, site);
+    Evidence::Claims& doubtful = evidence_.doubtful_claims[lines];
+    for (const Request* one : claims) {
+        if (one->key != nullptr)
+            doubtful.writes.add(one->name, one->key->hash);
+        else
+            doubtful.functions.try_emplace(function_of(*one), name_of_claim(*one));
+    }
 }
 
 /// A holder that has lost its lock may go on if the next one chooses the same keys. This one has
@@ -272,17 +278,17 @@ void CallJudge::judge_caller(const Request& call, const Hold& hold) {
     memory_.of_all += hash_words(hold.lock->hash, hold.order, stale.calls, stale.rounds);
     const bool is_second_leader = stale.rounds >= rounds_of_a_second_leader;
     const std::uint64_t key = hash_of(call.idempotency_key);
-    if (has_key && !is_second_leader) return rely(evidence_.late_keys[call.site], call.name, key);
+    if (has_key && !is_second_leader) return evidence_.late_keys[call.site].add(call.name, key);
     if (has_key && !is_in_piece(call, hold))
-        return rely(evidence_.doubtful_keys[use_of_line(call)], call.name, key);
+        return evidence_.doubtful_keys[use_of_line(call)].add(call.name, key);
     if (has_key) {
         rely_on_claim(call, *call.piece.claim, call.piece.claim->number - 1);
-        return rely(evidence_.claimed_keys[call.site], call.name, key);
+        return evidence_.claimed_keys[call.site].add(call.name, key);
     }
     // A claim protects one piece of work, but does not stop a second leader.
     const bool is_protected = call.claim != nullptr && call.claim->number > hold.requests_before;
     if (is_protected && !is_second_leader)
-        return rely_on_claim(call, *call.claim, hold.requests_before);
+        return rely_on_claim(call, *call.claim, std::max(hold.requests_before, call.claims_since));
     if (call.holds.empty() && stale.calls < 2) return;
     const std::string& lock = hold.lock->name;
     const std::string what =

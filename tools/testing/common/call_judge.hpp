@@ -48,7 +48,7 @@ private:
     };
 
     void judge_repeat(const Request& call, bool took_effect);
-    Likeness likeness_of(const Request& call) const;
+    const Request* guarded_call(const Request& outsider, const Likeness& likeness) const;
     void judge_outsider(const Request& call);
     void judge_caller(const Request& call, const Hold& hold);
     void judge_two_leaders(const Request& call, const Hold& hold);

@@ -46,33 +46,44 @@ const Evidence::Reliance* calls_with_own_keys(const Plan& plan, const Evidence& 
     return nullptr;
 }
 
-/// Names the doubtful claims that have been seen to change their service, or else those of calls
-/// that have no such claim. The order of types depends on the compiler, but that of names does not.
-std::set<std::string> doubtful_claims(const Evidence& evidence, bool with_change) {
-    std::set<std::string> names;
-    for (const Evidence::Functions& claims : evidence.doubtful_claims)
-        for (const auto& [function, name] : claims)
-            if (with_change ? evidence.changing_functions.contains(function)
-                            : !evidence.has_change_among(claims))
-                names.insert(name);
+std::string doubt_about_claims(const Plan& plan, const Evidence& evidence) {
+    // The order of functions depends on the compiler, but that of their names does not.
+    std::set<std::string> functions;
+    std::set<std::string> writes;
+    for (const auto& [lines, claims] : evidence.doubtful_claims) {
+        if (evidence.bears_out(claims)) continue;
+        for (const auto& [function, name] : claims.functions) functions.insert(name);
+        if (claims.functions.empty() && plan.turns.size() > 1) writes.insert(claims.writes.example);
+    }
+    if (!functions.empty())
+        return fmt::format(
+            "a late call() is harmless only if {} has claimed its work, and Lockstep cannot see "
+            "whether that changes your service. If it only reads, take the service as a const "
+            "reference. If it claims work, let it count the successful claims in a member of the "
+            "service",
+            harness::printable(*functions.begin()));
+    if (writes.empty()) return "";
+    return fmt::format(
+        "a late call() is harmless only if the write of {} has claimed its work, but no "
+        "other worker ever used that key. Claim the work with a key that the next holder "
+        "reads, or give the call an idempotency key that each holder would choose",
+        harness::printable(*writes.begin()));
+}
+
+std::set<std::string> accepted_claims(const Evidence& evidence) {
+    std::set<std::string> functions;
+    for (const auto& [lines, claims] : evidence.doubtful_claims)
+        for (const auto& [function, name] : claims.functions)
+            if (evidence.changing_functions.contains(function)) functions.insert(name);
+    std::set<std::string> names = evidence.claims;
+    for (const std::string& name : functions)
+        if (names.size() < Evidence::most_named_claims) names.insert(name);
     return names;
 }
 
 /// Says what to declare if a late call was harmless only by something that no run has shown.
 std::string doubt_about_late_calls(const Plan& plan, const Evidence& evidence) {
-    if (const auto unseen = doubtful_claims(evidence, false); !unseen.empty())
-        return fmt::format(
-            "a late call() is harmless only if {} has claimed its work, and Lockstep cannot see "
-            "whether that changes your service. If it only reads, take the service as a const "
-            "reference. Otherwise let it count its claims in a member of the service",
-            harness::printable(joined(unseen, " or ")));
-    for (const auto& [site, claims] : evidence.claimed_by_writes)
-        if (plan.turns.size() > 1 && !claims.rests_on(evidence.shared_keys))
-            return fmt::format(
-                "a late call() is harmless only if the write of {} has claimed its work, but no "
-                "other worker ever used that key. Claim the work with a key that the next holder "
-                "reads, or give the call an idempotency key that each holder would choose",
-                harness::printable(claims.example));
+    if (std::string doubt = doubt_about_claims(plan, evidence); !doubt.empty()) return doubt;
     const Evidence::Reliance* calls = calls_with_own_keys(plan, evidence);
     if (calls != nullptr)
         return fmt::format(
@@ -195,8 +206,7 @@ CheckResult held(const Plan& plan, const Evidence& evidence, std::vector<std::st
     if (const auto things = unjudged_things(plan, evidence, rules_behind(names)); !things.empty())
         limits += " Not judged: " + joined(things, "; ") + ".";
     const bool judges_exclusion = (rules_behind(names) & only(Rule::Exclusion)) != 0;
-    std::set<std::string> claims = doubtful_claims(evidence, true);
-    claims.insert(evidence.claims.begin(), evidence.claims.end());
+    const std::set<std::string> claims = accepted_claims(evidence);
     if (judges_exclusion && !claims.empty())
         limits += fmt::format(
             " Late calls were accepted because of a claim: {}. That protects them only if the next "

@@ -5,9 +5,11 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <typeindex>
+#include <utility>
 
 namespace lockstep::own {
 
@@ -54,6 +56,13 @@ struct Evidence {
     struct Reliance {
         std::string example;
         Hashes keys{};
+        void add(const std::string& name, std::uint64_t key) {
+            if (keys.empty()) example = name;
+            keep(keys, key);
+        }
+        void add(const Reliance& more) {
+            for (const std::uint64_t key : more.keys) add(more.example, key);
+        }
         bool rests_on(const Hashes& used) const {
             return std::ranges::any_of(keys,
                                        [&used](std::uint64_t key) { return used.contains(key); });
@@ -64,19 +73,25 @@ struct Evidence {
     std::set<std::type_index> judged_services;
     /// The first few claims for whose sake a late call was accepted.
     std::set<std::string> claims;
-    /// For such a call, the remote calls before it, with their names, if each may have changed
-    /// nothing. And the functions that have been seen to change something.
-    using Functions = std::map<std::type_index, std::string>;
-    std::set<Functions> doubtful_claims;
-    std::set<std::type_index> changing_functions;
-    bool has_change_among(const Functions& functions) const {
-        return std::ranges::any_of(
-            functions, [this](const auto& one) { return changing_functions.contains(one.first); });
+    static constexpr std::size_t most_named_claims = 3;
+    /// A remote function, with its answer if that is a bool. It may change its service with one
+    /// answer, and refuse with the other.
+    using Function = std::pair<std::type_index, std::optional<bool>>;
+    /// The requests before a late call, if none of them is sure to be a claim. A write is one if
+    /// another worker uses its key. A remote call is one if its function changes the service.
+    struct Claims {
+        Reliance writes{};
+        std::map<Function, std::string> functions{};  ///< each with the name of one call
+    };
+    std::map<std::uint64_t, Claims> doubtful_claims;  ///< by the lines of the call and the claims
+    Hashes shared_keys;                               ///< of the store; two workers have used them
+    std::set<Function> changing_functions;
+    bool bears_out(const Claims& doubtful) const {
+        return doubtful.writes.rests_on(shared_keys) ||
+               std::ranges::any_of(doubtful.functions, [this](const auto& one) {
+                   return changing_functions.contains(one.first);
+               });
     }
-    /// The late calls that only writes have claimed, by Request::site. And the keys of the store
-    /// that two workers have used.
-    std::map<std::uint64_t, Reliance> claimed_by_writes;
-    Hashes shared_keys;
     /// For each line of code: the idempotency keys that a worker has sent without its lock. They do
     /// no harm if holders choose the same keys. `common_keys` has those that two workers have sent.
     std::map<std::uint64_t, Reliance> doubtful_keys;
@@ -111,16 +126,14 @@ struct Evidence {
         unjudged.insert(more.unjudged.begin(), more.unjudged.end());
         called_services.insert(more.called_services.begin(), more.called_services.end());
         claims.insert(more.claims.begin(), more.claims.end());
-        doubtful_claims.insert(more.doubtful_claims.begin(), more.doubtful_claims.end());
+        for (const auto& [lines, one] : more.doubtful_claims) {
+            doubtful_claims[lines].writes.add(one.writes);
+            doubtful_claims[lines].functions.insert(one.functions.begin(), one.functions.end());
+        }
         changing_functions.insert(more.changing_functions.begin(), more.changing_functions.end());
-        for (const auto member :
-             {&Evidence::claimed_by_writes, &Evidence::doubtful_keys, &Evidence::late_keys,
-              &Evidence::claimed_keys, &Evidence::calls_of_outsiders})
-            for (const auto& [site, one] : more.*member) {
-                Hashes& keys =
-                    (this->*member).try_emplace(site, Reliance{one.example}).first->second.keys;
-                for (const std::uint64_t key : one.keys) keep(keys, key);
-            }
+        for (const auto member : {&Evidence::doubtful_keys, &Evidence::late_keys,
+                                  &Evidence::claimed_keys, &Evidence::calls_of_outsiders})
+            for (const auto& [site, one] : more.*member) (this->*member)[site].add(one);
         for (const std::uint64_t key : more.shared_keys) keep(shared_keys, key);
         for (const std::uint64_t key : more.common_keys) keep(common_keys, key);
         for (const std::uint64_t call : more.calls_of_holders) keep(calls_of_holders, call);

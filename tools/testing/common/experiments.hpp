@@ -1,33 +1,33 @@
 #pragma once
 
 #include "tools/testing/common/evidence.hpp"
-#include "tools/testing/common/journal.hpp"
+#include "tools/testing/common/records.hpp"
 
 #include <cstdint>
-#include <map>
-#include <string>
+#include <set>
 
 namespace lockstep::own {
 
-/// How a call after a failed acquire compares with the calls of a holder.
+/// How a call after a failed acquire compares with the calls of the lock's holders.
 struct Likeness {
-    std::uint64_t holders_site = 0;  ///< from there, a holder makes the same call; zero: none does
-    bool has_own_key = false;        ///< its key comes from a new_id() that nobody else can know
+    std::set<std::uint64_t> holders_sites{};  ///< the lines from which holders make the same call
+    bool has_own_key = false;  ///< its key comes from a new_id() that nobody else can know
 };
 
 /// Answers what one run cannot show, with short runs that differ in one thing. Nobody judges these
 /// runs. Their results depend only on the test, so a repeated run gets the same ones.
+///
+/// Runs cannot nest in a worker's fiber. So call prepare() outside, before compare() is called
+/// in one.
 class Experiments {
 public:
     virtual ~Experiments() = default;
 
-    /// Has the calls that the experiment has reached, by Request::path and by Request::site.
-    using Likenesses = std::map<std::uint64_t, Likeness>;
-    /// The first call with these arguments makes the runs, and must not come from a worker's fiber.
-    virtual const Likenesses& calls_without(const std::string& lock, Actor worker) = 0;
+    virtual void prepare(Actor worker, Acquires before_refusal) = 0;
+    virtual Likeness compare(const Request& call_without_lock) = 0;
 
-    /// Adds those of the doubtful claims to the changing functions after which their service gives
-    /// other answers.
+    /// Tests the remote functions of doubtful claims. Adds a function to the evidence's changing
+    /// functions if the workers go on differently after it has run.
     virtual void try_claims(Evidence& evidence) const = 0;
 };
 

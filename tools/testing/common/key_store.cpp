@@ -56,14 +56,16 @@ bool KeyStore::decide(Request& request) {
 }
 
 void KeyStore::run_function(Request& request, std::any& service) {
-    if (request.fingerprint == nullptr || changing_functions_.contains(*request.function_type)) {
+    const std::pair use(std::type_index(*request.function_type), request.worker);
+    if (request.fingerprint == nullptr || changing_functions_.contains(use)) {
         request.value = request.function(service);
         return;
     }
     const Fingerprint before = request.fingerprint(service);
     request.value = request.function(service);
-    if (request.fingerprint(service).hash != before.hash)
-        changing_functions_.insert(*request.function_type);
+    request.shows_change = request.fingerprint(service).hash != before.hash;
+    if (request.shows_change)
+        changing_functions_.insert(use);
     else
         request.change = before.is_whole ? Request::Change::None : Request::Change::Unknown;
 }

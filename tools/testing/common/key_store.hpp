@@ -9,6 +9,7 @@
 #include <set>
 #include <string>
 #include <typeindex>
+#include <utility>
 #include <vector>
 
 namespace lockstep::own {
@@ -46,7 +47,7 @@ private:
     std::set<std::string> idempotency_keys_;
     std::vector<std::string> effects_;
     std::map<std::type_index, Service> services_;
-    std::set<std::type_index> changing_functions_;
+    std::set<std::pair<std::type_index, Actor>> changing_functions_;
     std::uint64_t digest_ = 0;
     std::uint64_t calls_ = 0;
 };

@@ -130,6 +130,8 @@ Task Life::start_task(const std::function<void()>& body) {
         task.piece = parent->piece.next(0);
         task.turn.not_granted = parent->turn.not_granted;
         task.turn.refusal = parent->turn.refusal;
+        task.turn.before_refusal = parent->turn.before_refusal;
+        task.turn.acquires = parent->turn.acquires;
         task.turn.path = spread(parent->turn.path);
         task.first_round =
             round_for_task(*parent, std::ranges::count(holds_, true, &Hold::lost) > 0);

@@ -151,9 +151,13 @@ std::optional<Lock> Life::ask(std::string_view name, std::string_view value,
             stir();
         }
         strand.is_blocked = false;
-        strand.turn.path = 0;
         if (order != no_token) granted = grant(strand, lock, order, value);
-        if (granted && !cancel.stop_requested()) return;
+        const bool has_failed = !granted || cancel.stop_requested();
+        const Acquires before = strand.turn.acquires;
+        strand.turn.acquires.add(has_failed);
+        strand.turn.path = has_failed ? 1 : 2;
+        if (!has_failed) return;
+        strand.turn.before_refusal = before;
         granted.reset();
         strand.turn.not_granted = &lock;
         strand.turn.refusal = run_.note(worker_, Journal::Weight::Trouble,
@@ -208,7 +212,9 @@ Lock Life::grant(Strand& strand, const NamedLock& lock, Token order, std::string
     run_.evidence.add(Evidence::Granted);
     strand.waits_for = nullptr;
     strand.turn.had_lock = true;
-    if (strand.turn.not_granted == &lock) strand.turn.not_granted = nullptr;
+    for (const auto& each : strands_)
+        if (each->turn.not_granted == &lock && (each.get() == &strand || each->parent == &strand))
+            each->turn.not_granted = nullptr;
     on_grant(*hold);
     return {run_.setting.tokenless_service.empty() ? order : no_token,
             std::make_unique<OwnGrant>(std::move(hold)), Lock::StopTokenOnDemand()};

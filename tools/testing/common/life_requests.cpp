@@ -54,15 +54,18 @@ bool has_lock_of(const Hold& hold, const std::vector<const Hold*>& holds) {
 }
 
 /// A claim covers one round of a loop. So it ends when a line calls again, in a later round.
-const Request* claim_for(Strand& strand, std::uint64_t site) {
+void find_claim(Strand& strand, Request& call) {
     Strand::Turn& turn = strand.turn;
-    const auto before =
-        std::ranges::find(turn.claimed, site, [](const auto& one) { return one.first; });
-    if (before == turn.claimed.end())
-        turn.claimed.emplace_back(site, turn.rounds);
-    else if (before->second != turn.rounds)
-        turn.claim = nullptr, strand.piece = {};
-    return turn.claim;
+    auto last = std::ranges::find(turn.last_calls, call.site, &Strand::Turn::LastCall::site);
+    if (last == turn.last_calls.end())
+        last = turn.last_calls.insert(last, {call.site, turn.rounds});
+    if (last->round != turn.rounds) turn.claims_since = std::max(turn.claims_since, last->number);
+    *last = {call.site, turn.rounds, call.number};
+    if (turn.claim != nullptr && turn.claim->number <= turn.claims_since) turn.claim = nullptr;
+    if (strand.piece.claim != nullptr && strand.piece.claim->number <= turn.claims_since)
+        strand.piece = {};
+    call.claim = turn.claim;
+    call.claims_since = turn.claims_since;
 }
 
 Piece piece_of(const Request& claim) {
@@ -72,24 +75,6 @@ Piece piece_of(const Request& claim) {
             hash_words(claim.key != nullptr ? claim.key->hash : claim.site, claim.print.hash,
                        hash_of(result)),
             true};
-}
-
-/// A doubtful claim does not replace a certain one, and adds only to doubtful ones of its round.
-void note_claim(Strand& strand, Request& confirmed) {
-    using enum Request::Change;
-    Strand::Turn& turn = strand.turn;
-    const bool claims = confirmed.kind == Kind::Remote
-                            ? confirmed.change != None
-                            : confirmed.kind == Kind::Write && confirmed.token != no_token;
-    if (!claims) return;
-    if (confirmed.change == Unknown && turn.claim != nullptr) {
-        if (turn.claim->change != Unknown) return;
-        if (!turn.claimed.empty() && turn.claimed.front().second != turn.rounds)
-            turn.claim = nullptr;
-    }
-    confirmed.claim = std::exchange(turn.claim, &confirmed);
-    turn.claimed.clear();
-    strand.piece = piece_of(confirmed);
 }
 
 bool points_into(const RemoteCall& call, const sim::Fiber& fiber) {
@@ -148,6 +133,7 @@ void Life::find_holds(Strand& strand, Request& request) {
     if (!has_token) {
         request.not_granted = strand.turn.not_granted;
         request.refusal = strand.turn.refusal;
+        request.before_refusal = strand.turn.before_refusal;
     }
     const std::vector<const Hold*>& given_up = strand.turn.given_up;
     if (request.holds.empty() && inherits_all && !former_holds_.empty())
@@ -195,7 +181,16 @@ Answer Life::finish(Strand& strand, Request& request) {
     }
     if (request.kind == Kind::Read || request.basis != nullptr || request.overwrites)
         known_of(strand, *request.key).from = &request;
-    note_claim(strand, request);
+    using enum Request::Change;
+    const bool claims = request.kind == Kind::Remote
+                            ? request.change != None
+                            : request.kind == Kind::Write && request.token != no_token;
+    if (!claims) return {};
+    request.claim = std::exchange(strand.turn.claim, &request);
+    // A request that may only have read does not end the work of a certain claim.
+    const Request* before = strand.piece.claim;
+    if (request.change != Unknown || before == nullptr || before->change == Unknown)
+        strand.piece = piece_of(request);
     return {};
 }
 
@@ -307,7 +302,7 @@ Answer Life::call(std::string_view effect, std::string_view idempotency_key) {
         Request& request =
             begin(strand, Kind::Call, effect, no_token, site, !idempotency_key.empty());
         request.idempotency_key = idempotency_key;
-        request.claim = claim_for(strand, site);
+        find_claim(strand, request);
         request.piece = strand.piece.next(site);
         request.at_worker = note_sending(run_, request);
         answer = finish(strand, request);
@@ -332,7 +327,6 @@ Answer Life::call_service(std::string_view name, const RemoteCall& call, std::an
         request.function = call.run;
         request.function_type = call.function;
         request.fingerprint = call.fingerprint;
-        request.print_of_result = call.print_of_result;
         request.at_worker = note_sending(run_, request);
         answer = finish(strand, request);
         if (answer) result = request.value;

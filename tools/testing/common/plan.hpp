@@ -12,7 +12,6 @@
 namespace lockstep::own {
 
 inline constexpr std::size_t most_workers = 26;
-inline constexpr std::size_t most_locks = 4'096;
 
 struct StatedPromise {
     enum class When : std::uint8_t { Always, AtEnd, Eventually, Sometimes };

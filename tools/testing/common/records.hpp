@@ -1,11 +1,13 @@
 #pragma once
 
 #include "core/base/hash.hpp"
+#include "tools/testing/common/evidence.hpp"
 #include "tools/testing/common/journal.hpp"
 #include "tools/testing/fingerprint.hpp"
 #include "tools/testing/worker.hpp"
 
 #include <any>
+#include <compare>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -65,6 +67,22 @@ struct Key {
     Token fence = no_token;
 };
 
+/// How the first three acquires of a turn have ended. Workers that differ in this may be at
+/// different places in their code.
+struct Acquires {
+    static constexpr std::uint8_t most = 3;
+    std::uint8_t count = 0;
+    std::uint8_t failed = 0;  ///< a bit for each
+
+    void add(bool has_failed) {
+        if (count == most) return;
+        if (has_failed) failed |= static_cast<std::uint8_t>(1U << count);
+        ++count;
+    }
+    bool has_failed(std::uint8_t number) const { return (failed & (1U << number)) != 0; }
+    auto operator<=>(const Acquires&) const = default;
+};
+
 struct Request;
 
 /// A worker's place in work that it has claimed. Workers that choose their idempotency keys by the
@@ -98,9 +116,10 @@ struct Request {
     std::function<std::any(std::any&)> function;
     const std::type_info* function_type = nullptr;
     Fingerprint (*fingerprint)(std::any& service) = nullptr;
-    Fingerprint (*print_of_result)(const std::any& result) = nullptr;
-    /// Of a remote call: whether its function has changed the service, now or earlier in the run.
+    /// Of a remote call: whether its function has changed the service, now or in an earlier request
+    /// of this worker. A retry changes nothing.
     enum class Change : std::uint8_t { Some, None, Unknown } change = Change::Some;
+    bool shows_change = false;  ///< this very request was seen to change it
     bool took_effect = false;
 
     std::optional<bool> accepted;  ///< absent until the first copy arrives
@@ -123,9 +142,11 @@ struct Request {
     bool of_task = false;
     const NamedLock* not_granted = nullptr;  ///< its turn has asked for this lock in vain
     Note refusal{};                          ///< of that lock
+    Acquires before_refusal{};
     bool released_early = false;     ///< its worker released the lock without awaiting the answer
     bool has_old_token = false;      ///< its worker holds a later grant of that token's lock
     const Request* claim = nullptr;  ///< the last confirmed change that may protect it
+    std::size_t claims_since = 0;    ///< claims up to this number were for earlier rounds
     Piece piece{};
     std::uint64_t site = 0;   ///< stands for its line in the user's code; zero: unknown
     std::uint64_t path = 0;   ///< stands for the lines of all requests since the last acquire
@@ -135,6 +156,12 @@ struct Request {
     Note at_store{};
     Note unanswered{};  ///< how the worker went on without the answer, if it did
 };
+
+/// Of a remote call that has been carried out.
+inline Evidence::Function function_of(const Request& request) {
+    const bool* answer = std::any_cast<bool>(&request.value);
+    return {*request.function_type, answer != nullptr ? std::optional(*answer) : std::nullopt};
+}
 
 /// Returns "" for a value that is neither a number nor a text.
 std::string text_of(const std::any& value);

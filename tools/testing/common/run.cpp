@@ -87,8 +87,7 @@ void Run::count(const Request& request) {
     if (request.kind == Request::Kind::Remote) {
         if (!request.took_effect) return;
         evidence.called_services.try_emplace(*request.service, request.name);
-        if (request.change == Request::Change::Some)
-            evidence.changing_functions.insert(*request.function_type);
+        if (request.shows_change) evidence.changing_functions.insert(function_of(request));
     }
     evidence.add(Evidence::Wrote);
     for (const Hold* hold : request.holds) {

@@ -38,6 +38,7 @@ public:
     KeyStore store;
     PromiseJudge promises;
     EndJudge end;
+    std::size_t most_locks = SIZE_MAX;
     std::uint32_t strands = 0;
     std::uint64_t ids = 0;
     bool has_read_clock = false;

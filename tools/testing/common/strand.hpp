@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
-#include <utility>
 #include <vector>
 
 namespace lockstep::own {
@@ -56,11 +55,18 @@ struct Strand {
         bool watches_lock = false;  ///< it has asked held(), or for a stop token
         /// Its last confirmed write with a token, or remote call that may have changed something.
         const Request* claim = nullptr;
-        /// The site of each call since that claim, with the round in which it came.
-        std::vector<std::pair<std::uint64_t, std::uint32_t>> claimed{};
+        std::size_t claims_since = 0;  ///< see Request::claims_since
+        struct LastCall {
+            std::uint64_t site = 0;
+            std::uint32_t round = 0;
+            std::size_t number = 0;
+        };
+        std::vector<LastCall> last_calls{};   ///< of each line
         std::vector<const Hold*> given_up{};  ///< at most one of each lock; the latest comes last
         const NamedLock* not_granted = nullptr;
         Note refusal{};
+        Acquires before_refusal{};
+        Acquires acquires{};
         std::uint64_t path = 0;  ///< see Request::path
     } turn;
     Piece piece{};

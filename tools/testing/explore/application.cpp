@@ -22,6 +22,7 @@ namespace {
 
 using properties::PropertyId;
 
+constexpr std::size_t most_simulated_locks = 4'096;
 constexpr std::array properties_of_rules{PropertyId::Fence1, PropertyId::Fence2, PropertyId::Own1,
                                          PropertyId::Live4};
 
@@ -110,7 +111,9 @@ Application::Application(std::shared_ptr<Job> job, const scenario::Resolved& res
       settings(resolved),
       world(simulated),
       job_(std::move(job)),
-      recorder_(recorder) {}
+      recorder_(recorder) {
+    most_locks = most_simulated_locks;
+}
 
 sim::ProcessId Application::process_of(Actor actor) const {
     if (actor == nobody) return {};

@@ -203,7 +203,9 @@ CheckResult Exploration::check(std::vector<std::string> names) {
     if (failure != nullptr)
         return {Violated,
                 [this, alive = shared_from_this(), failure] { return report_of(*failure); }};
-    if (job_->experiments) job_->experiments->try_claims(evidence_);
+    if (job_->experiments)
+        with_last_words([] { return "\nlockstep: a run with a lost request was cut short\n"; },
+                        [this] { job_->experiments->try_claims(evidence_); });
     if (const std::string why = doubt(names); !why.empty())
         return saying(NotExercised, "NOT EXERCISED: " + why);
     return held(plan_, evidence_, names);

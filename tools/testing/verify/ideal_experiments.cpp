@@ -1,11 +1,10 @@
 #include "tools/testing/verify/ideal_experiments.hpp"
 
 #include "core/base/assert.hpp"
-#include "tools/testing/verify/ideal_world.hpp"
+#include "tools/testing/verify/holders_calls.hpp"
+#include "tools/testing/verify/quiet_run.hpp"
 
 #include <algorithm>
-#include <array>
-#include <bit>
 #include <mutex>
 #include <set>
 #include <span>
@@ -14,130 +13,32 @@
 namespace lockstep::own {
 namespace {
 
-constexpr std::uint64_t turns_of_each_worker = 12;
-constexpr std::uint64_t most_steps = 5'000;
-
-/// All that can differ between two runs of an experiment.
-struct Conditions {
-    Workers cast = all_workers;
-    std::optional<IdealWorld::Contest> contest{};
-    Token token_step = 1;
-    std::uint64_t ids_before = 0;
-};
-
-/// A finished run without faults.
-class QuietRun final : Dice {
-public:
-    QuietRun(const Plan& plan, const Setting& setting, const Conditions& conditions)
-        : token_step_(conditions.token_step),
-          ground_{.plan = plan, .setting = setting, .wanted = 0, .cast = conditions.cast} {
-        world_.contest = conditions.contest;
-        world_.ids = conditions.ids_before;
-        const auto workers = std::min<std::uint64_t>(
-            plan.turns.size(), static_cast<unsigned>(std::popcount(world_.cast)));
-        while (world_.steps() < most_steps && world_.end.turns() < turns_of_each_worker * workers)
-            if (!world_.play_calmly()) break;
-    }
-
-    const Run* operator->() const { return &world_; }
-
-private:
-    /// A worker gets the same numbers whatever it has seen.
-    std::uint64_t pick(Actor worker, std::uint64_t count, bool /*in_loop*/,
-                       std::uint64_t /*salt*/) override {
-        return hash_words(worker, ++draws_[{worker, count}]) % count;
-    }
-    Duration rest(Actor /*worker*/) override { return milliseconds(500); }
-    Token token_step(std::uint32_t /*lock*/) override { return token_step_; }
-
-    const Token token_step_;
-    std::map<std::pair<Actor, std::uint64_t>, std::uint64_t> draws_;
-    Ground ground_;
-    IdealWorld world_{ground_, *this, UINT64_MAX};
-};
-
-// Calls after a failed acquire
-
-/// What the holders of one lock have called.
-struct HoldersCalls {
-    std::map<std::string, std::uint64_t> sites;  ///< by the name of the effect
-    /// The paths of calls whose names change with the token. No worker without one can match them.
-    std::set<std::uint64_t> paths_with_tokens;
-
-    std::uint64_t site_of(const Request& call) const {
-        const auto same = sites.find(call.name);
-        if (same != sites.end()) return same->second;
-        return paths_with_tokens.contains(call.path) ? call.site : 0;
-    }
-};
-
-std::vector<const Request*> calls_under(const std::string& lock, const QuietRun& run) {
-    const auto is_of_lock = [&lock](const Hold* hold) { return hold->lock->name == lock; };
-    std::vector<const Request*> calls;
-    for (const auto& request : run->requests)
-        if (request->kind == Request::Kind::Call && std::ranges::any_of(request->holds, is_of_lock))
-            calls.push_back(request.get());
-    return calls;
-}
+// These differ from the usual values in their first and last digits, in most units.
+constexpr Token other_token_step = 7'777'777;
+constexpr Duration other_time = microseconds(1'111'111'111'111'111);
+constexpr std::uint64_t other_ids = 4'321;
+constexpr int most_tries_of_a_claim = 4;
 
 /// True if the call has another key with other ids, although nothing has been stored before it.
-bool has_own_key(const Request& call, const QuietRun& run, const QuietRun& with_other_ids) {
+bool has_own_key(const Request& call, const Run& run, const Run& with_other_ids) {
     const auto stores = [](const auto& request) {
         return request->kind != Request::Kind::Read && request->kind != Request::Kind::Call &&
                request->change != Request::Change::None;
     };
-    if (call.number > with_other_ids->requests.size() ||
-        std::ranges::any_of(std::span(run->requests).first(call.number), stores))
+    if (call.number > with_other_ids.requests.size() ||
+        std::ranges::any_of(std::span(run.requests).first(call.number), stores))
         return false;
-    const Request& twin = *with_other_ids->requests[call.number - 1];
+    const Request& twin = *with_other_ids.requests[call.number - 1];
     return twin.path == call.path && twin.idempotency_key != call.idempotency_key;
 }
 
-// Claims
-
-/// Returns the answer of a service that has got only `requests`. An answer may point into the
-/// service, so the caller keeps that.
-std::optional<std::uint64_t> answer_after(std::span<const Request* const> requests,
-                                          const Request& question, std::any& service) {
-    try {
-        for (const Request* request : requests) std::function(request->function)(service);
-        const Fingerprint answer =
-            question.print_of_result(std::function(question.function)(service));
-        return answer.is_exact ? std::optional(answer.hash) : std::nullopt;
-    } catch (...) {
-        return std::nullopt;
-    }
-}
-
-/// True if this request, or one of its neighbours, gets another answer after it than before it.
-bool changes_answers(std::span<const Request* const> requests, std::size_t at) {
-    constexpr std::size_t neighbours = 4;
-    const auto changes = [&](const Request* question) {
-        if (question->print_of_result == nullptr) return false;
-        std::array<std::any, 3> services;
-        const auto before = answer_after(requests.first(at), *question, services[0]);
-        const auto again = answer_after(requests.first(at), *question, services[1]);
-        const auto after = answer_after(requests.first(at + 1), *question, services[2]);
-        return before && before == again && after && after != before;
-    };
-    const std::size_t first = at - std::min(at, neighbours);
-    const std::size_t end = std::min(at + neighbours + 1, requests.size());
-    return changes(requests[at]) ||
-           std::ranges::any_of(requests.subspan(first, end - first), changes);
-}
-
-bool changes_service(std::type_index function, const QuietRun& run) {
-    constexpr int most_tries = 8;
-    std::map<std::type_index, std::vector<const Request*>> by_service;
+/// A hash of what the workers have asked for, and of the answers that can be told.
+std::uint64_t course_of(const QuietRun& run, std::size_t after_request) {
+    std::uint64_t course = run.trace();
     for (const auto& request : run->requests)
-        if (request->service != nullptr) by_service[*request->service].push_back(request.get());
-    int tries = 0;
-    for (const auto& [service, requests] : by_service)
-        for (std::size_t at = 0; at < requests.size(); ++at)
-            if (function == *requests[at]->function_type && ++tries <= most_tries &&
-                changes_answers(requests, at))
-                return true;
-    return false;
+        if (request->number > after_request)
+            course = hash_words(course, hash_of(text_of(request->value)));
+    return course;
 }
 
 class IdealExperiments final : public Experiments {
@@ -147,72 +48,104 @@ public:
         plan_.promises.clear();
     }
 
-    const Likenesses& calls_without(const std::string& lock, Actor worker) override {
-        const std::scoped_lock guard(mutex_);
-        const auto [known, is_new] = known_.try_emplace({lock, worker});
-        if (!is_new) return known->second;
-        LOCKSTEP_ASSERT(sim::Fiber::running() == nullptr, "runs cannot nest in a fiber");
-        // Alone, it is sure to get the lock. But its work may have to come from other kinds.
-        const std::size_t own = worker % plan_.turns.size();
-        Workers others = 0;
-        for (std::size_t other = 0; other < plan_.turns.size(); ++other)
-            if (plan_.first_of_kind[other] != plan_.first_of_kind[own]) others |= 1U << other;
-        for (const Workers company : std::set<Workers>{0, others})
-            compare(company | (1U << own), {static_cast<Actor>(own), lock}, known->second);
-        return known->second;
+    void prepare(Actor worker, Acquires before_refusal) override {
+        findings_on(worker, before_refusal);
+    }
+
+    Likeness compare(const Request& call) override {
+        const Findings& found = findings_on(call.worker, call.before_refusal);
+        Likeness likeness{found.holders.sites_of(call)};
+        if (const auto known = found.by_path.find(call.path); known != found.by_path.end()) {
+            likeness.holders_sites.insert(known->second.holders_sites.begin(),
+                                          known->second.holders_sites.end());
+            likeness.has_own_key = known->second.has_own_key;
+        } else if (!found.holders.has_site(call.site)) {
+            // Nothing tells this call from those that a holder may make from its line.
+            likeness.holders_sites.insert(call.site);
+        }
+        return likeness;
     }
 
     void try_claims(Evidence& evidence) const override {
-        std::set<std::type_index> functions;
-        for (const Evidence::Functions& claims : evidence.doubtful_claims)
-            if (!evidence.has_change_among(claims))
-                for (const auto& [function, name] : claims) functions.insert(function);
+        std::set<Evidence::Function> functions;
+        for (const auto& [lines, claims] : evidence.doubtful_claims)
+            if (!evidence.bears_out(claims))
+                for (const auto& [function, name] : claims.functions) functions.insert(function);
         if (functions.empty()) return;
-        const QuietRun run(plan_, setting_, {});
-        for (const std::type_index function : functions)
-            if (changes_service(function, run)) evidence.changing_functions.insert(function);
+        const QuietRun calm = run({});
+        for (const Evidence::Function& function : functions)
+            if (changes_service(function, calm)) evidence.changing_functions.insert(function);
     }
 
 private:
-    HoldersCalls calls_of_holders(const QuietRun& won, Conditions conditions) const {
-        const std::string& lock = conditions.contest.value().lock;
-        HoldersCalls calls;
-        for (const Request* call : calls_under(lock, won))
-            calls.sites.emplace(call->name, call->site);
-        conditions.token_step = 7;
-        const QuietRun with_other_tokens(plan_, setting_, conditions);
-        for (const Request* call : calls_under(lock, with_other_tokens))
-            if (!calls.sites.contains(call->name)) calls.paths_with_tokens.insert(call->path);
-        return calls;
+    /// About the calls after one failed acquire of one worker.
+    struct Findings {
+        HoldersCalls holders;
+        std::map<std::uint64_t, Likeness> by_path;
+    };
+
+    QuietRun run(const Conditions& conditions) const { return {plan_, setting_, conditions}; }
+
+    const Findings& findings_on(Actor actor, Acquires before_refusal) {
+        const auto worker = static_cast<Actor>(actor % plan_.turns.size());
+        const std::scoped_lock guard(mutex_);
+        const auto [known, is_new] = known_.try_emplace({worker, before_refusal});
+        if (!is_new) return known->second;
+        LOCKSTEP_ASSERT(sim::Fiber::running() == nullptr, "runs cannot nest in a fiber");
+        // Alone, it is sure to get the lock. But its work may have to come from other kinds.
+        Workers others = 0;
+        for (std::size_t other = 0; other < plan_.turns.size(); ++other)
+            if (plan_.first_of_kind[other] != plan_.first_of_kind[worker]) others |= 1U << other;
+        for (const Workers company : std::set<Workers>{0, others})
+            win_and_lose(company | (1U << worker), {worker, before_refusal}, known->second);
+        return known->second;
     }
 
-    /// Lets the worker win each contest for the lock, and then lose each.
-    void compare(Workers cast, IdealWorld::Contest contest, Likenesses& found) const {
-        const QuietRun won(plan_, setting_, {cast, contest});
-        const auto is_won = [&](const auto& hold) { return hold->lock->name == contest.lock; };
-        if (std::ranges::none_of(won->holds, is_won)) return;
-        const HoldersCalls holders = calls_of_holders(won, {cast, contest});
+    /// Lets the worker win the contest in each turn, and then lose it in each turn.
+    void win_and_lose(Workers cast, IdealWorld::Contest contest, Findings& found) const {
+        const QuietRun won = run({cast, contest});
+        found.holders.add(*won);
+        found.holders.add_variants(
+            *won, *run({.cast = cast, .contest = contest, .token_step = other_token_step}));
+        found.holders.add_variants(
+            *won, *run({.cast = cast, .contest = contest, .clocks_ahead = other_time}));
+        std::set<std::string_view> granted;
+        for (const auto& hold : won->holds) granted.insert(hold->lock->name);
         contest.is_lost = true;
-        const QuietRun lost(plan_, setting_, {cast, contest});
-        const QuietRun with_other_ids(plan_, setting_,
-                                      {.cast = cast, .contest = contest, .ids_before = 4'321});
+        const QuietRun lost = run({cast, contest});
+        const QuietRun renamed = run({.cast = cast, .contest = contest, .ids_before = other_ids});
         for (const auto& call : lost->requests) {
             if (call->kind != Request::Kind::Call || call->worker != contest.worker ||
-                call->not_granted == nullptr || call->not_granted->name != contest.lock)
+                call->not_granted == nullptr || call->before_refusal != contest.before ||
+                !granted.contains(call->not_granted->name))
                 continue;
-            Likeness& of_path = found[call->path];
-            Likeness& of_line = found[call->site];
-            const std::uint64_t site = holders.site_of(*call);
-            if (site == 0) continue;
-            of_path.holders_site = of_line.holders_site = site;
-            of_path.has_own_key = of_path.has_own_key || has_own_key(*call, lost, with_other_ids);
+            Likeness& likeness = found.by_path[call->path];
+            std::set<std::uint64_t> sites = found.holders.sites_of(*call);
+            if (!sites.empty() && has_own_key(*call, *lost, *renamed)) likeness.has_own_key = true;
+            likeness.holders_sites.merge(sites);
         }
+    }
+
+    /// The sender cannot tell a lost request from a lost answer. So if the workers then go on
+    /// differently, the request has changed its service.
+    bool changes_service(const Evidence::Function& function, const QuietRun& calm) const {
+        int tries = 0;
+        for (const auto& request : calm->requests) {
+            if (request->function_type == nullptr || function != function_of(*request)) continue;
+            const auto course_after = [&](Fault fault) {
+                return course_of(run({.fault = fault, .struck_step = calm.step_of(*request)}),
+                                 request->number);
+            };
+            if (course_after(Fault::Lost) != course_after(Fault::Unanswered)) return true;
+            if (++tries == most_tries_of_a_claim) break;
+        }
+        return false;
     }
 
     Plan plan_;
     const Setting setting_;
     std::mutex mutex_;
-    std::map<std::pair<std::string, Actor>, Likenesses> known_;
+    std::map<std::pair<Actor, Acquires>, Findings> known_;
 };
 
 }  // namespace

@@ -29,6 +29,14 @@ std::uint64_t hash_of_value(const std::any& value) {
     return text != nullptr ? hash_of(*text) : 0;
 }
 
+enum class Rival : std::uint8_t { None, Loses, Wins };
+
+Rival rival_of(const std::optional<IdealWorld::Contest>& contest, Actor worker, Acquires so_far) {
+    if (!contest || contest->worker != worker) return Rival::None;
+    if (so_far == contest->before) return contest->is_lost ? Rival::Wins : Rival::Loses;
+    return contest->before.has_failed(so_far.count) ? Rival::Wins : Rival::None;
+}
+
 }  // namespace
 
 IdealLife::IdealLife(IdealWorld& world, Actor worker) : Life(world, worker), world_(world) {
@@ -244,10 +252,10 @@ Token IdealLife::take(Strand& strand, const NamedLock& lock, Duration limit,
     if (world_.holder_of(lock) != nullptr) world_.evidence.add(Evidence::Contended);
     one.lock = &lock;
     one.cancel = &cancel;
-    const auto& contest = world_.contest;
-    const bool contests = contest && contest->worker == worker() && contest->lock == lock.name;
-    wait(one, Call::Acquire, contests ? std::min(limit, world_.setting.lease) : Duration(), limit);
-    if (contests && contest->is_lost) return no_token;
+    const Rival rival = rival_of(world_.contest, worker(), strand.turn.acquires);
+    wait(one, Call::Acquire,
+         rival == Rival::None ? Duration() : std::min(limit, world_.setting.lease), limit);
+    if (rival == Rival::Wins) return no_token;
     if (one.fault == Fault::Lost)
         return fail(one, "the lock service does not answer its acquire"), no_token;
     const bool gets = world_.holder_of(lock) == nullptr && !cancel.stop_requested();

@@ -206,10 +206,9 @@ void IdealWorld::play(const Move& move) {
                 ++faults_, ground.struck[place_of(move)] |= only(move.fault);
             if (move.fault != Fault::None && move.fault <= Fault::LostLease) return strike(move);
             // The call is judged on the worker's fiber, where no experiment can run.
-            if (const NamedLock* lock = move.strand->turn.not_granted;
-                lock != nullptr && move.strand->calls_outside && ground.experiments &&
-                would_hear(Rule::Exclusion))
-                ground.experiments->calls_without(lock->name, move.worker);
+            if (move.strand->turn.not_granted != nullptr && move.strand->calls_outside &&
+                ground.experiments && would_hear(Rule::Exclusion))
+                ground.experiments->prepare(move.worker, move.strand->turn.before_refusal);
             move.life->step(*move.strand, move);
             return rest_if_idle(move.worker);
         case What::Expire:
@@ -411,7 +410,7 @@ Duration IdealWorld::lead_of_clock(Actor worker) {
 Duration IdealWorld::read_clock() {
     ground.habits.read_clocks = true;
     if (!std::exchange(clock_was_read_, true) && !contest) now_ += microseconds(1);
-    return now_;
+    return now_ + clocks_ahead;
 }
 
 std::uint64_t IdealWorld::pick(Actor worker, std::uint64_t count, bool in_loop,

@@ -9,7 +9,6 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <string>
 #include <vector>
 
 namespace lockstep::own {
@@ -64,13 +63,15 @@ public:
     std::uint64_t calls_in_vain = 0;
     Workers cast;               ///< the workers that may begin a turn
     bool is_measuring = false;  ///< this run gives the Pace
-    /// For an experiment: each acquire of this lock by this worker waits as if for a rival.
+    /// For an experiment: in each turn of this worker, the acquire that follows such acquires waits
+    /// as if for a rival. Those of them that have failed do so again.
     struct Contest {
         Actor worker = 0;
-        std::string lock;
+        Acquires before{};
         bool is_lost = false;
     };
     std::optional<Contest> contest;
+    Duration clocks_ahead{};
     /// May give a fault to a step after the workers were told to stop.
     std::function<void(Move& step)> after_stop;
     /// Is called before each move and at each objection.

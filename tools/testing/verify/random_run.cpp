@@ -12,10 +12,11 @@ namespace {
 constexpr std::uint32_t rounds_before_a_loop = 5;
 constexpr std::uint64_t timings_to_try = 24;
 constexpr std::uint64_t steps_of_shrinking = 400'000;
-constexpr std::uint64_t runs_of_shrinking = 60;  ///< if these take more steps
+/// A long run gets at least so many tries.
+constexpr std::uint64_t runs_of_shrinking = 60;
 /// The sweep of single faults may only sample a job with more calls.
 constexpr std::uint64_t calls_of_a_long_job = 100;
-/// More are left out in chunks, and not one by one.
+/// With more faults than this, leaving them out one by one takes too long.
 constexpr std::size_t few_faults = 16;
 
 template <class T, std::size_t N>
@@ -206,8 +207,11 @@ void RandomRun::leave_out_each(Shrinking& now) {
 std::unique_ptr<IdealWorld> RandomRun::shrink(Runner& runner, std::unique_ptr<IdealWorld> failed) {
     if (failed->promises.has_failed_assertion()) return failed;  // each try would report it again
     Shrinking now{runner, std::move(failed)};
-    for (const bool uses_landmarks : {true, false})
-        if (placed_.size() > few_faults) leave_out_chunks(now, uses_landmarks);
+    if (placed_.size() > few_faults) leave_out_chunks(now, true);
+    if (const std::size_t left = placed_.size(); left > few_faults) {
+        leave_out_chunks(now, false);
+        if (placed_.size() > left) leave_out_chunks(now, true);
+    }
     leave_out_each(now);
     return std::move(now.failed);
 }

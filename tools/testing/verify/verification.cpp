@@ -62,7 +62,9 @@ private:
     void try_single_faults();
     void run_sweep(FaultSweep& sweep);
     void run_sweep(FaultSweep& sweep, const FaultSweep::Strike& strike);
-    bool try_all_orders(int faults, std::uint64_t usual_runs);
+    bool try_all_orders(int faults);
+    bool may_narrow(int faults) const { return faults <= 1 && !bounds_.most_runs; }
+    std::uint64_t usual_runs(int faults) const;
     bool can_spare_turn() const { return !bounds_.turns && limits_.turns > fewest_turns; }
     bool can_spare_round() const {
         return !bounds_.rounds && ground_.habits.loop && limits_.rounds > 1;
@@ -143,7 +145,7 @@ void Attempt::search_cast(std::unique_ptr<IdealWorld>& failed_calmly) {
     if (!is_decided() && covered_.finished_faults == faults_ - 1 && faults_ > required_faults_) {
         try_early_random_runs();
         ground_.longest_calm = calm_of_short_runs;
-        if (!is_decided()) try_all_orders(faults_, runs_for_the_rest);
+        if (!is_decided()) try_all_orders(faults_);
     }
     if (!is_decided()) try_random_runs();
 }
@@ -153,12 +155,9 @@ void Attempt::try_required_orders(std::unique_ptr<IdealWorld>& failed_calmly) {
     covered_.has_narrowed = false;
     ordered_runs_before_cast_ = ordered_runs_;
     for (int faults = 0; faults <= required_faults_ && !is_decided(); ++faults) {
-        const bool may_narrow = faults <= 1 && !bounds_.most_runs;
-        bool is_finished = false;
-        do
-            is_finished = try_all_orders(
-                faults, may_narrow && can_narrow() ? runs_for_the_rest : runs_for_what_must_finish);
-        while (!is_finished && !is_decided() && may_narrow && narrow());
+        bool is_finished = try_all_orders(faults);
+        while (!is_finished && !is_decided() && may_narrow(faults) && narrow())
+            is_finished = try_all_orders(faults);
         if (!is_decided() && failed_calmly) judge(std::move(failed_calmly), nullptr);
         if (!is_finished) break;
     }
@@ -205,20 +204,28 @@ bool Attempt::narrow() {
     return true;
 }
 
+/// This can fall during a search, when that meets its first loop or task.
+std::uint64_t Attempt::usual_runs(int faults) const {
+    const bool must_finish = faults <= required_faults_ && !(may_narrow(faults) && can_narrow());
+    return must_finish ? runs_for_what_must_finish : runs_for_the_rest;
+}
+
 /// Returns true if the search has finished without a failure.
-bool Attempt::try_all_orders(int faults, std::uint64_t usual_runs) {
+bool Attempt::try_all_orders(int faults) {
     const std::uint64_t runs_before = ordered_runs_;
-    const std::uint64_t last_run =
-        bounds_.most_runs ? ordered_runs_before_cast_ + std::min(*bounds_.most_runs, UINT64_MAX / 2)
-                          : ordered_runs_ + usual_runs;
-    const std::uint64_t last_step =
-        bounds_.most_runs ? UINT64_MAX : runner_.steps() + usual_runs * steps_of_a_short_run;
+    const std::uint64_t steps_before = runner_.steps();
+    const auto is_spent = [&] {
+        if (bounds_.most_runs)
+            return ordered_runs_ - ordered_runs_before_cast_ >= *bounds_.most_runs;
+        return ordered_runs_ - runs_before >= usual_runs(faults) ||
+               runner_.steps() - steps_before >= usual_runs(faults) * steps_of_a_short_run;
+    };
     AllOrders::Limits limits = limits_;
     limits.faults = static_cast<std::uint32_t>(faults);
     AllOrders orders(ground_, limits);
     for (bool more = true; more; more = orders.advance()) {
         covered_.runs_of_last_search = ordered_runs_ - runs_before;
-        if (ordered_runs_ >= last_run || runner_.steps() >= last_step) return false;
+        if (is_spent()) return false;
         run_in_order(orders);
         if (is_decided()) return false;
     }
