@@ -21,6 +21,7 @@ enum class Work : std::uint8_t {
     Invoice,  ///< the slip: each turn makes the same call without a key
     Switch,   ///< the slip: it does not claim the work of its call
     Mails,    ///< the slip: a leader that never asks held() sends keys of its own
+    Rebuild,  ///< the slip: without the lock it does the work, and does not just report that
 };
 
 /// What a holder does before its work.
@@ -77,6 +78,8 @@ inline void do_job(Worker& me, const Job& job, const std::string& prefix) {
 inline void take_turn(Worker& me, const Design& design) {
     const std::string& prefix = design.prefix;
     auto lock = me.locks().acquire(prefix + "lock");
+    const auto send = [&](const char* what) { me.call(prefix + what + me.new_id()); };
+    if (!lock && design.work == Work::Rebuild) send(design.is_right ? "busy" : "rebuild");
     if (!lock) return;
     const Token token = lock->token();
     const auto count = me.store().read(prefix + "count", token);
@@ -104,6 +107,9 @@ inline void take_turn(Worker& me, const Design& design) {
         case Work::Switch:
             if (!design.is_right || me.store().write(prefix + "count", *count + 1, token))
                 me.call(prefix + me.new_id());
+            return;
+        case Work::Rebuild:
+            if (me.store().write(prefix + "count", *count + 1, token)) send("rebuild");
             return;
         case Work::Mails:
             for (int mail = 0; design.is_right ? mail < 4 : !me.stopping(); ++mail) {
@@ -144,7 +150,8 @@ inline Job short_job() {
 }
 
 inline Design any_design() {
-    return {.work = one_of(Work::Deposit, Work::Report, Work::Invoice, Work::Switch, Work::Mails),
+    return {.work = one_of(Work::Deposit, Work::Report, Work::Invoice, Work::Switch, Work::Mails,
+                           Work::Rebuild),
             .is_right = one_of(true, false),
             .job = short_job()};
 }

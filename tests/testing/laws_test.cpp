@@ -16,7 +16,8 @@ Kind verdict_on(const Design& design) {
     const CheckResult result =
         test_of(design)
             .verify({.turns = 2, .faults = 1, .rounds = 1, .random_runs = 10})
-            .check(design.work == Work::Switch || design.work == Work::Mails
+            .check(design.work == Work::Switch || design.work == Work::Mails ||
+                           design.work == Work::Rebuild
                        ? Promise(MutualExclusion())
                        : Promise(NoLostUpdate()));
     RC_LOG() << design << "\n" << result << "\n";

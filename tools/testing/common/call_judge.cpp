@@ -257,7 +257,8 @@ void CallJudge::judge_two_leaders(const Request& call, const Hold& hold) {
                  who(*last), last->name, hold.lock->name, who(call)),
              fmt::format("{} went on round after round without {}, and the new holder sent none of "
                          "its idempotency keys. Leave the loop when held() is false. If each "
-                         "holder would choose these keys, declare that with .common_keys().",
+                         "holder would choose these keys, declare that with .common_keys(). That "
+                         "is never true of a key from new_id() that the worker has not stored.",
                          who(*last), hold.lock->name),
              {stale.hold->loss, act_under(*hold.lock).request->at_worker, last->at_worker,
               last->at_store, call.at_worker, call.at_store}});
