@@ -323,6 +323,19 @@ TEST_CASE("twins: the cause of a forgotten task's write names the task") {
     expect(under_job(forgets, MutualExclusion()), Violated, {"A task of"});
 }
 
+TEST_CASE("twins: workers that are paused in turn miss each other's keys, which are still common") {
+    const auto cron = [](Worker& me, Lock&) {
+        for (int round = 0; round < 20 && !me.stopping(); ++round) {
+            const std::string period = std::to_string(me.wall_clock().time_since_epoch() / 5s);
+            me.call("report " + period, period);
+            me.sleep(5s);
+        }
+    };
+    const Bounds pauses{
+        .turns = 1, .faults = 1, .rounds = 1, .random_runs = 1'500, .kinds = Bounds::Pause};
+    expect(under_job(cron, MutualExclusion(), pauses), Held, {});
+}
+
 TEST_CASE("twins: a common key does not vouch for the other keys of its line") {
     const auto deaf = [](Worker& me, Lock&) {
         const auto send = [&me](const std::string& key) {

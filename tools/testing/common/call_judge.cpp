@@ -201,11 +201,13 @@ const Request* CallJudge::last_beside(const Hold& old) const {
     const auto is_later = [&old](const Hold* hold) {
         return hold->lock == old.lock && hold->order > old.order;
     };
+    // Faults can keep two workers from ever sending the same key, although both would.
+    const Note calm_since = journal_.last_fault();
     std::vector<const Request*> calls;
     std::set<std::string_view> keys_of_others;
     for (const auto& request : std::span(requests_).subspan(old.requests_before)) {
         if (request->idempotency_key.empty()) continue;
-        calls.push_back(request.get());
+        if (request->at_worker > calm_since) calls.push_back(request.get());
         if (!is_old(*request)) keys_of_others.insert(request->idempotency_key);
     }
     std::uint32_t rounds = 0;
@@ -214,7 +216,6 @@ const Request* CallJudge::last_beside(const Hold& old) const {
     std::map<std::string_view, std::uint32_t> first_rounds;  // of its keys
     bool is_followed = true;
     for (const Request* call : calls) {
-        // Faults can keep two workers from ever sending the same key, although both would.
         if (call->timed_out || call->turned_away) {
             rounds = 0;
             is_followed = true;
