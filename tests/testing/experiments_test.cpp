@@ -280,8 +280,11 @@ TEST_CASE("experiments: a claim that its service has refused is none") {
             const auto lock = me.locks().acquire("jobs");
             const auto job = me.remote<Counter>("peek", [](const Counter& c) { return c.next; });
             if (!lock || !job) return;
-            const auto won = me.remote<Counter>(
-                "take", [job = *job](Counter& c) { return c.next == job && ++c.next > 0; });
+            const auto won = me.remote<Counter>("take", [job = *job](Counter& c) {
+                if (c.next != job) return false;
+                ++c.next;
+                return true;
+            });
             if (won && (*won || !reads_answer)) me.call("run " + me.new_id());
         };
         const Test test = Test().workers(2, at_struct).always("it counts up", [](const State& s) {
