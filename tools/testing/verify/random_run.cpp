@@ -145,6 +145,7 @@ bool RandomRun::steer(IdealWorld& world) {
 struct RandomRun::Shrinking {
     Runner& runner;
     std::unique_ptr<IdealWorld> failed;
+    std::uint64_t few_enough = 0;
     std::uint64_t last_step = 0;
 
     void renew_budget() {
@@ -155,7 +156,7 @@ struct RandomRun::Shrinking {
 
 /// Keeps the faults and the timing if the run then fails in the same way.
 bool RandomRun::fails_with(Shrinking& now, std::vector<Placed> faults, std::uint64_t timing) {
-    if (now.runner.steps() > now.last_step) return false;
+    if (now.runner.steps() > now.last_step || now.failed->faults() <= now.few_enough) return false;
     std::swap(placed_, faults);
     std::swap(timing_, timing);
     auto world = now.runner.run(*this);
@@ -204,9 +205,10 @@ void RandomRun::leave_out_each(Shrinking& now) {
     }
 }
 
-std::unique_ptr<IdealWorld> RandomRun::shrink(Runner& runner, std::unique_ptr<IdealWorld> failed) {
+std::unique_ptr<IdealWorld> RandomRun::shrink(Runner& runner, std::unique_ptr<IdealWorld> failed,
+                                              std::uint64_t few_enough) {
     if (failed->promises.has_failed_assertion()) return failed;  // each try would report it again
-    Shrinking now{runner, std::move(failed)};
+    Shrinking now{runner, std::move(failed), few_enough};
     if (placed_.size() > few_faults) leave_out_chunks(now, true);
     if (const std::size_t left = placed_.size(); left > few_faults) {
         leave_out_chunks(now, false);

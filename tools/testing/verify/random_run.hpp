@@ -19,8 +19,9 @@ public:
     RandomRun(Ground& ground, std::uint64_t number, std::uint32_t faults);
 
     /// After the run has failed, leaves out the faults that the failure does not need. Returns the
-    /// run that remains.
-    std::unique_ptr<IdealWorld> shrink(Runner& runner, std::unique_ptr<IdealWorld> failed);
+    /// run that remains. Stops early at a run with at most `few_enough` faults.
+    std::unique_ptr<IdealWorld> shrink(Runner& runner, std::unique_ptr<IdealWorld> failed,
+                                       std::uint64_t few_enough = 0);
 
     std::uint64_t rewind() override;
     bool steer(IdealWorld& world) override;

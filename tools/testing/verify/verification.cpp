@@ -302,7 +302,7 @@ void Attempt::try_early_random_runs() {
         RandomRun script(ground_, number, limits_.faults);
         auto world = runner_.run(script);
         if (!world->has_failed()) continue;
-        world = script.shrink(runner_, std::move(world));
+        world = script.shrink(runner_, std::move(world), limits_.faults);
         if (world->faults() <= limits_.faults && !world->promises.has_failed_assertion()) return;
         covered_.random_runs += number;
         return judge(std::move(world), &script);
