@@ -135,7 +135,7 @@ TEST_CASE("gate: scenarios whose seeds draw the same faults miss no minimum by c
         const harness::Minimum all = harness::minimums(batch, rates).back();
         INFO(harness::missed_text(all));
         REQUIRE(all.scenario.empty());
-        // Each seed hits in all scenarios, or in none.
+        // The worst case: a seed fires the fault in all scenarios, or in none.
         const std::uint64_t seeds_needed = (all.least + scenarios - 1) / scenarios;
         CHECK(harness::binomial_below(runs, 0.2, seeds_needed) <= harness::gate_chance);
         if (runs >= 300) CHECK(all.least > runs * scenarios / 50);

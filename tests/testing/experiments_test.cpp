@@ -233,6 +233,16 @@ TEST_CASE("experiments: a task of a worker without the lock is without it, too")
     }
 }
 
+TEST_CASE("experiments: a task without the lock may write its status, but not the holder's key") {
+    for (const bool writes_status : {true, false}) {
+        const auto work = [writes_status](Worker& me, const std::optional<Lock>& lock) {
+            const std::string key = writes_status ? "status " + me.name() : "owner";
+            if (!lock) me.spawn([&] { me.store().overwrite(key, 2); }).join();
+        };
+        expect(verdict_on(work), writes_status ? Held : Violated, {});
+    }
+}
+
 TEST_CASE("experiments: a worker may do the work of the next lock that is free") {
     const auto shards = [](Worker& me) {
         for (const std::string shard : {"shard 1", "shard 2"}) {

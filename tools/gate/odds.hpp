@@ -19,8 +19,8 @@ std::uint64_t least_of_binomial(std::uint64_t n, double p, double chance);
 /// `mean`. Up to mean - 1, the lower tail of such a sum is no heavier than that of a Poisson
 /// distribution (Anderson and Samuels, 1967). So the function never returns more than `mean`.
 std::uint64_t least_of_sum(double mean, double chance);
-/// Like that, but the hits come in independent groups of up to `together`, within which they may
-/// depend on each other in any way. It uses Chernoff's bound.
+/// The same for hits that come in groups of up to `together`, such as the runs of one seed. Only
+/// the groups must be independent. Uses Chernoff's bound.
 std::uint64_t least_of_sum(double mean, double chance, std::uint64_t together);
 
 /// Clopper-Pearson bounds for a rate, after `hits` of n runs hit. The true rate is above the upper

@@ -104,7 +104,8 @@ std::uint64_t CallJudge::use_of_line(const Request& call) const {
     for (std::size_t back = 1; back < std::min<std::size_t>(call.number, farthest); ++back) {
         const Request& other = *requests_[call.number - 1 - back];
         if (other.sender != call.sender) continue;
-        if (other.round != call.round || other.refusal != call.refusal || other.holds != call.holds)
+        if (other.round != call.round || other.failed_acquire.note != call.failed_acquire.note ||
+            other.holds != call.holds)
             break;
         if (other.site == call.site && other.idempotency_key != call.idempotency_key) ++uses;
     }
@@ -118,7 +119,7 @@ const Request* CallJudge::guarded_call(const Request& outsider, const Likeness& 
     };
     const Request* best = nullptr;
     for (const std::uint64_t site : likeness.holders_sites) {
-        const auto call = guarded_.find({outsider.not_granted->number, site});
+        const auto call = guarded_.find({outsider.failed_acquire.lock->number, site});
         if (call != guarded_.end() && (best == nullptr || rank(call->second) > rank(best)))
             best = call->second;
     }
@@ -132,7 +133,7 @@ void CallJudge::judge_outsider(const Request& call) {
         memory_.of_worker.at(call.worker) += hash_words(hold->lock->hash, call.site);
         Evidence::keep(evidence_.calls_of_holders, hash_words(hold->lock->hash, name));
     }
-    if (call.not_granted == nullptr || !journal_.would_hear(Rule::Exclusion)) return;
+    if (call.failed_acquire.lock == nullptr || !journal_.would_hear(Rule::Exclusion)) return;
     const Likeness likeness =
         experiments_ != nullptr ? experiments_->compare(call) : Likeness{{call.site}};
     const Request* guarded = guarded_call(call, likeness);
@@ -141,7 +142,7 @@ void CallJudge::judge_outsider(const Request& call) {
             evidence_.leave_unjudged(Evidence::Unjudged::CallsWithoutLock, call.name);
         // Other runs may still show that holders make this call.
         if (evidence_.calls_of_outsiders.size() < Evidence::most_hashes)
-            evidence_.calls_of_outsiders[hash_words(call.not_granted->hash, name)].add(
+            evidence_.calls_of_outsiders[hash_words(call.failed_acquire.lock->hash, name)].add(
                 call.name, hash_of(call.idempotency_key));
     }
     if (guarded == nullptr || guarded->worker == call.worker) return;
@@ -149,7 +150,7 @@ void CallJudge::judge_outsider(const Request& call) {
     if (!call.idempotency_key.empty() && (!likeness.has_own_key || has_common_keys_))
         return evidence_.doubtful_keys[use_of_line(call)].add(call.name,
                                                               hash_of(call.idempotency_key));
-    const std::string& lock = call.not_granted->name;
+    const std::string& lock = call.failed_acquire.lock->name;
     journal_.object(
         {Rule::Exclusion,
          "call-without-lock",
@@ -157,12 +158,13 @@ void CallJudge::judge_outsider(const Request& call) {
                      who(call), call.name, lock, who(*guarded)),
          fmt::format(
              "{} went on although it had not got {}.{} End the turn if acquire() returns nothing. "
-             "If this call needs no lock, give it a name and a line of code that no holder uses.",
+             "If this call needs no lock, make it before acquire(), or give it a name and a line "
+             "of code that no holder uses.",
              who(call), lock,
              call.idempotency_key.empty()
                  ? ""
                  : " Its key comes from new_id(), so no holder would choose the same."),
-         {guarded->at_worker, call.refusal, call.at_worker, call.at_store}});
+         {guarded->at_worker, call.failed_acquire.note, call.at_worker, call.at_store}});
 }
 
 /// Only the requests after the number `since` count as claims.
@@ -181,7 +183,7 @@ void CallJudge::rely_on_claim(const Request& call, const Request& claim, std::si
         sites.insert(hash_words(one->site, answer == false));
     }
     // The claims of a holder do not vouch for those of a worker without the lock.
-    std::uint64_t lines = hash_words(call.site, call.not_granted != nullptr);
+    std::uint64_t lines = hash_words(call.site, call.failed_acquire.lock != nullptr);
     for (const std::uint64_t site : sites) lines = hash_words(lines, site);
     Evidence::Claims& doubtful = evidence_.doubtful_claims[lines];
     for (const Request* one : claims) {

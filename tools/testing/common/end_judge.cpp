@@ -96,7 +96,7 @@ void EndJudge::on_turn_ended(const Strand& strand, Actor worker) {
     const std::uint32_t kind = 1U << run_.plan.first_of_kind[own];
     const auto is_at_lock = [&](const Strand* other) {
         return run_.plan.first_of_kind[worker_of(*other)] == run_.plan.first_of_kind[own] &&
-               (other->turn.had_lock || other->turn.not_granted != nullptr ||
+               (other->turn.had_lock || other->turn.failed_acquire.lock != nullptr ||
                 other->asks_for != nullptr);
     };
     if ((kinds_with_locks_ & kind) == 0 && std::ranges::any_of(strands_, is_at_lock))
@@ -212,11 +212,11 @@ bool EndJudge::is_service(const Strand& strand) const {
 
 /// True if the strand keeps asking for a lock that no worker holds.
 bool EndJudge::waits_for_service(const Strand& strand) const {
-    const bool polls = strand.turn.not_granted != nullptr &&
-                       run_.now() - run_.line(strand.turn.refusal).at < longest_last_turn / 2;
-    const NamedLock* lock = strand.asks_for != nullptr ? strand.asks_for
-                            : polls                    ? strand.turn.not_granted
-                                                       : nullptr;
+    const FailedAcquire& failed = strand.turn.failed_acquire;
+    const bool polls = failed.lock != nullptr && failed.asker == &strand &&
+                       run_.now() - run_.line(failed.note).at < longest_last_turn / 2;
+    const NamedLock* lock = strand.asks_for;
+    if (lock == nullptr && polls) lock = failed.lock;
     return lock != nullptr && std::ranges::none_of(strands_, [lock](const Strand* other) {
                return std::ranges::any_of(other->life->holds(), [lock](const Hold* hold) {
                    return hold->lock == lock && !hold->lost;

@@ -98,8 +98,8 @@ struct Evidence {
     Hashes common_keys;
     /// Like `doubtful_keys`, but of an old holder that may only be finishing its last work.
     std::map<std::uint64_t, Reliance> late_keys;
-    /// Like `doubtful_keys`, but within claimed work. These also do no harm if the work decides the
-    /// key.
+    /// Like `doubtful_keys`, but sent while the worker finishes a job that it has claimed. Such
+    /// keys also do no harm if the same job always gives the same keys.
     std::map<std::uint64_t, Reliance> claimed_keys;
     struct Choice {
         std::uint64_t site;

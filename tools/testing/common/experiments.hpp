@@ -23,7 +23,7 @@ class Experiments {
 public:
     virtual ~Experiments() = default;
 
-    virtual void prepare(Actor worker, Acquires before_refusal) = 0;
+    virtual void prepare(Actor worker, Acquires before) = 0;
     virtual Likeness compare(const Request& call_without_lock) = 0;
 
     /// Tests the remote functions of doubtful claims. Adds a function to the evidence's changing

@@ -128,9 +128,7 @@ Task Life::start_task(const std::function<void()>& body) {
         task.parent = parent;
         task.known_of_parent = parent->known_to_tasks = parent->known.size();
         task.piece = parent->piece.next(0);
-        task.turn.not_granted = parent->turn.not_granted;
-        task.turn.refusal = parent->turn.refusal;
-        task.turn.before_refusal = parent->turn.before_refusal;
+        task.turn.failed_acquire = parent->turn.failed_acquire;
         task.turn.acquires = parent->turn.acquires;
         task.turn.path = spread(parent->turn.path);
         task.first_round =

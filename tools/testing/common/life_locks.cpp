@@ -157,11 +157,10 @@ std::optional<Lock> Life::ask(std::string_view name, std::string_view value,
         strand.turn.acquires.add(has_failed);
         strand.turn.path = has_failed ? 1 : 2;
         if (!has_failed) return;
-        strand.turn.before_refusal = before;
         granted.reset();
-        strand.turn.not_granted = &lock;
-        strand.turn.refusal = run_.note(worker_, Journal::Weight::Trouble,
-                                        [&lock] { return "does not get " + lock.name; });
+        const Note note = run_.note(worker_, Journal::Weight::Trouble,
+                                    [&lock] { return "does not get " + lock.name; });
+        strand.turn.failed_acquire = {&lock, note, before, &strand};
     });
     return granted;
 }
@@ -213,8 +212,9 @@ Lock Life::grant(Strand& strand, const NamedLock& lock, Token order, std::string
     strand.waits_for = nullptr;
     strand.turn.had_lock = true;
     for (const auto& each : strands_)
-        if (each->turn.not_granted == &lock && (each.get() == &strand || each->parent == &strand))
-            each->turn.not_granted = nullptr;
+        if (each->turn.failed_acquire.lock == &lock &&
+            (each.get() == &strand || each->parent == &strand))
+            each->turn.failed_acquire.lock = nullptr;
     on_grant(*hold);
     return {run_.setting.tokenless_service.empty() ? order : no_token,
             std::make_unique<OwnGrant>(std::move(hold)), Lock::StopTokenOnDemand()};

@@ -130,11 +130,7 @@ void Life::find_holds(Strand& strand, Request& request) {
             else if (!has_lock_of(*hold, request.holds))
                 request.other_holds.push_back(hold);
         }
-    if (!has_token) {
-        request.not_granted = strand.turn.not_granted;
-        request.refusal = strand.turn.refusal;
-        request.before_refusal = strand.turn.before_refusal;
-    }
+    if (!has_token) request.failed_acquire = strand.turn.failed_acquire;
     const std::vector<const Hold*>& given_up = strand.turn.given_up;
     if (request.holds.empty() && inherits_all && !former_holds_.empty())
         request.former_hold = former_holds_.back();

@@ -83,10 +83,19 @@ struct Acquires {
     auto operator<=>(const Acquires&) const = default;
 };
 
+/// The last acquire of a turn that returned nothing, unless the turn has got that lock since.
+struct FailedAcquire {
+    const NamedLock* lock = nullptr;  ///< null: there is none
+    Note note{};
+    Acquires before{};
+    const Strand* asker = nullptr;  ///< a task inherits the failed acquire of its parent
+};
+
 struct Request;
 
-/// A worker's place in work that it has claimed. Workers that choose their idempotency keys by the
-/// work send the same key from the same place, in any run.
+/// How far a worker has come in a job that it has claimed, such as the third mail of batch 7. If
+/// two runs send different idempotency keys from the same place, the job does not decide these
+/// keys.
 struct Piece {
     const Request* claim = nullptr;  ///< a write after a read, or a remote call with a result
     /// A hash of the claimed value, and of the lines of all calls since the claim.
@@ -140,9 +149,7 @@ struct Request {
     bool after_failed_read = false;
     const Hold* former_hold = nullptr;  ///< without `holds`: the last one of this turn
     bool of_task = false;
-    const NamedLock* not_granted = nullptr;  ///< its turn has asked for this lock in vain
-    Note refusal{};                          ///< of that lock
-    Acquires before_refusal{};
+    FailedAcquire failed_acquire{};
     bool released_early = false;     ///< its worker released the lock without awaiting the answer
     bool has_old_token = false;      ///< its worker holds a later grant of that token's lock
     const Request* claim = nullptr;  ///< the last confirmed change that may protect it

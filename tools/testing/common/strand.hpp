@@ -63,9 +63,7 @@ struct Strand {
         };
         std::vector<LastCall> last_calls{};   ///< of each line
         std::vector<const Hold*> given_up{};  ///< at most one of each lock; the latest comes last
-        const NamedLock* not_granted = nullptr;
-        Note refusal{};
-        Acquires before_refusal{};
+        FailedAcquire failed_acquire{};
         Acquires acquires{};
         std::uint64_t path = 0;  ///< see Request::path
     } turn;

@@ -154,10 +154,10 @@ void UpdateJudge::judge_outsider(const Request& write, History& history) {
         last != nullptr && last->worker != write.worker && !last->holds.empty() &&
         !write.holds.empty() && common_lock(write, *last) == nullptr)
         evidence_.leave_unjudged(WritesUnderTwoLocks, write.name);
-    if (write.not_granted == nullptr || !journal_.would_hear(Rule::Exclusion)) return;
-    const Request* guarded = history.under(write.not_granted).write;
+    if (write.failed_acquire.lock == nullptr || !journal_.would_hear(Rule::Exclusion)) return;
+    const Request* guarded = history.under(write.failed_acquire.lock).write;
     if (guarded == nullptr || guarded->worker == write.worker) return;
-    const std::string& lock = write.not_granted->name;
+    const std::string& lock = write.failed_acquire.lock->name;
     journal_.object(
         {Rule::Exclusion,
          "write-without-lock",
@@ -167,7 +167,7 @@ void UpdateJudge::judge_outsider(const Request& write, History& history) {
          fmt::format("{} went on although it had not got {}. End the turn if acquire() returns "
                      "nothing. If {} needs no lock, write it before you ask for one.",
                      who(write), lock, write.name),
-         {guarded->at_worker, write.refusal, write.at_worker, write.at_store}});
+         {guarded->at_worker, write.failed_acquire.note, write.at_worker, write.at_store}});
 }
 
 void UpdateJudge::judge_basis(const Request& write, const History& history) {

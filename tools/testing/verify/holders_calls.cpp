@@ -46,7 +46,7 @@ void HoldersCalls::add_variants(const Run& run, const Run& twin) {
 }
 
 std::set<std::uint64_t> HoldersCalls::sites_of(const Request& call) const {
-    const std::string& lock = call.not_granted->name;
+    const std::string& lock = call.failed_acquire.lock->name;
     const std::string& name = call.name;
     const auto equal = sites_.find({lock, name});
     std::set<std::uint64_t> sites;

@@ -33,7 +33,7 @@ private:
         std::size_t longest = 0;  ///< of the whole name
     };
 
-    /// By lock and effect.
+    /// For the name of a lock and the name of an effect: the lines that made this call under it.
     std::map<std::pair<std::string, std::string>, std::set<std::uint64_t>> sites_;
     std::map<std::uint64_t, std::vector<Variant>> variants_;  ///< has an entry for each site
 };

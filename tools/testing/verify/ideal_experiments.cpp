@@ -13,7 +13,8 @@
 namespace lockstep::own {
 namespace {
 
-// These differ from the usual values in their first and last digits, in most units.
+// Names that contain a token, a time or an id must change visibly. So these values change the first
+// and the last digit, also of a time in seconds or milliseconds.
 constexpr Token other_token_step = 7'777'777;
 constexpr Duration other_time = microseconds(1'111'111'111'111'111);
 constexpr std::uint64_t other_ids = 4'321;
@@ -32,7 +33,8 @@ bool has_own_key(const Request& call, const Run& run, const Run& with_other_ids)
     return twin.path == call.path && twin.idempotency_key != call.idempotency_key;
 }
 
-/// A hash of what the workers have asked for, and of the answers that can be told.
+/// Returns a hash of all requests of the run, and of the values that the later ones wrote or got.
+/// Only numbers and texts count as values.
 std::uint64_t course_of(const QuietRun& run, std::size_t after_request) {
     std::uint64_t course = run.trace();
     for (const auto& request : run->requests)
@@ -48,19 +50,17 @@ public:
         plan_.promises.clear();
     }
 
-    void prepare(Actor worker, Acquires before_refusal) override {
-        findings_on(worker, before_refusal);
-    }
+    void prepare(Actor worker, Acquires before) override { findings_on(worker, before); }
 
     Likeness compare(const Request& call) override {
-        const Findings& found = findings_on(call.worker, call.before_refusal);
+        const Findings& found = findings_on(call.worker, call.failed_acquire.before);
         Likeness likeness{found.holders.sites_of(call)};
         if (const auto known = found.by_path.find(call.path); known != found.by_path.end()) {
             likeness.holders_sites.insert(known->second.holders_sites.begin(),
                                           known->second.holders_sites.end());
             likeness.has_own_key = known->second.has_own_key;
         } else if (!found.holders.has_site(call.site)) {
-            // Nothing tells this call from those that a holder may make from its line.
+            // The runs reached neither this call nor a holder's from its line. Assume the worst.
             likeness.holders_sites.insert(call.site);
         }
         return likeness;
@@ -86,18 +86,19 @@ private:
 
     QuietRun run(const Conditions& conditions) const { return {plan_, setting_, conditions}; }
 
-    const Findings& findings_on(Actor actor, Acquires before_refusal) {
+    const Findings& findings_on(Actor actor, Acquires before) {
         const auto worker = static_cast<Actor>(actor % plan_.turns.size());
         const std::scoped_lock guard(mutex_);
-        const auto [known, is_new] = known_.try_emplace({worker, before_refusal});
+        const auto [known, is_new] = known_.try_emplace({worker, before});
         if (!is_new) return known->second;
         LOCKSTEP_ASSERT(sim::Fiber::running() == nullptr, "runs cannot nest in a fiber");
-        // Alone, it is sure to get the lock. But its work may have to come from other kinds.
+        // Alone, the worker is sure to get the lock. But it may have no work unless workers of
+        // other kinds run, too. So try both.
         Workers others = 0;
         for (std::size_t other = 0; other < plan_.turns.size(); ++other)
             if (plan_.first_of_kind[other] != plan_.first_of_kind[worker]) others |= 1U << other;
         for (const Workers company : std::set<Workers>{0, others})
-            win_and_lose(company | (1U << worker), {worker, before_refusal}, known->second);
+            win_and_lose(company | (1U << worker), {worker, before}, known->second);
         return known->second;
     }
 
@@ -116,8 +117,9 @@ private:
         const QuietRun renamed = run({.cast = cast, .contest = contest, .ids_before = other_ids});
         for (const auto& call : lost->requests) {
             if (call->kind != Request::Kind::Call || call->worker != contest.worker ||
-                call->not_granted == nullptr || call->before_refusal != contest.before ||
-                !granted.contains(call->not_granted->name))
+                call->failed_acquire.lock == nullptr ||
+                call->failed_acquire.before != contest.before ||
+                !granted.contains(call->failed_acquire.lock->name))
                 continue;
             Likeness& likeness = found.by_path[call->path];
             std::set<std::uint64_t> sites = found.holders.sites_of(*call);
@@ -126,8 +128,8 @@ private:
         }
     }
 
-    /// The sender cannot tell a lost request from a lost answer. So if the workers then go on
-    /// differently, the request has changed its service.
+    /// Compares a run in which a request is lost with one in which only its answer is. Its sender
+    /// sees a timeout in both. So if the runs differ later, the request has changed its service.
     bool changes_service(const Evidence::Function& function, const QuietRun& calm) const {
         int tries = 0;
         for (const auto& request : calm->requests) {

@@ -206,9 +206,9 @@ void IdealWorld::play(const Move& move) {
                 ++faults_, ground.struck[place_of(move)] |= only(move.fault);
             if (move.fault != Fault::None && move.fault <= Fault::LostLease) return strike(move);
             // The call is judged on the worker's fiber, where no experiment can run.
-            if (move.strand->turn.not_granted != nullptr && move.strand->calls_outside &&
+            if (move.strand->turn.failed_acquire.lock != nullptr && move.strand->calls_outside &&
                 ground.experiments && would_hear(Rule::Exclusion))
-                ground.experiments->prepare(move.worker, move.strand->turn.before_refusal);
+                ground.experiments->prepare(move.worker, move.strand->turn.failed_acquire.before);
             move.life->step(*move.strand, move);
             return rest_if_idle(move.worker);
         case What::Expire:
@@ -267,7 +267,7 @@ void IdealWorld::strike(const Move& move) {
     if (move.fault == Fault::LostLease) {
         note(move.worker, Weight::Fault, saying_only("its renewals stop getting through"));
         life.is_cut_off = true;
-        // They may have failed for some time, but a grant shows that the service was there.
+        // The renewals may have been failing for a while, so the lease can end at any time.
         lease_ends = now_ + move.lasts;
         for (const Entry& entry : table_)
             if (entry.life == &life)
@@ -406,7 +406,8 @@ Duration IdealWorld::lead_of_clock(Actor worker) {
     return lead.emplace(is_ahead ? ground.skew : Duration());
 }
 
-/// No two steps read the same time, except where two runs are to read the same times.
+/// No two steps read the same time. In a contest they may, so that an extra look at the clock does
+/// not shift the times of the run that it is compared with.
 Duration IdealWorld::read_clock() {
     ground.habits.read_clocks = true;
     if (!std::exchange(clock_was_read_, true) && !contest) now_ += microseconds(1);

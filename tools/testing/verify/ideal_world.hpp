@@ -63,8 +63,9 @@ public:
     std::uint64_t calls_in_vain = 0;
     Workers cast;               ///< the workers that may begin a turn
     bool is_measuring = false;  ///< this run gives the Pace
-    /// For an experiment: in each turn of this worker, the acquire that follows such acquires waits
-    /// as if for a rival. Those of them that have failed do so again.
+    /// An experiment makes one acquire in each turn of `worker` wait as if for a rival, and then
+    /// win or lose. It is the acquire that follows `before`. Acquires that failed in `before` fail
+    /// again.
     struct Contest {
         Actor worker = 0;
         Acquires before{};

@@ -10,7 +10,7 @@
 
 namespace lockstep::own {
 
-/// All that can differ between two runs of an experiment.
+/// The inputs of a QuietRun. An experiment compares two runs that differ in one of them.
 struct Conditions {
     Workers cast = all_workers;
     std::optional<IdealWorld::Contest> contest{};
@@ -22,7 +22,8 @@ struct Conditions {
     std::uint64_t struck_step = 0;
 };
 
-/// A finished run of a few turns in the calm order. It objects to nothing.
+/// Runs a few turns of each worker, and always takes the earliest move. No promise is checked. The
+/// constructor makes the whole run.
 class QuietRun final : Dice {
 public:
     QuietRun(const Plan& plan, const Setting& setting, const Conditions& conditions);
@@ -33,7 +34,8 @@ public:
     std::uint64_t trace() const { return world_.trace(); }
 
 private:
-    /// A worker gets the same numbers whatever it has seen.
+    /// A worker's n-th call of random(count) has the same result in each run, so runs can be
+    /// compared.
     std::uint64_t pick(Actor worker, std::uint64_t count, bool /*in_loop*/,
                        std::uint64_t /*salt*/) override {
         return hash_words(worker, ++draws_[{worker, count}]) % count;
