@@ -1061,6 +1061,7 @@ class _Attempt:
         self._is_cut_short = self.wait < until - self.sent
         self.status: int = 0  # without an answer, it stays 0, and the body has the error
         self.body: dict[str, Any] = {}
+        self.has_tls: bool = servers.network.has_tls
         self.has_bad_certificate: bool = False
         self.has_connected: threading.Event = _Event()  # or has failed to
         self._servers, self._call = servers, call
@@ -1179,6 +1180,12 @@ def _at_exit() -> None:
         client._begin_to_close()
     for client in clients:
         client.close()
+    # OpenSSL frees its global state when the process ends, so no thread should still be using it then.
+    end = now() + 1
+    while (running := [attempt for attempt in _connections.copy() if attempt.has_tls]) and now() < end:
+        for attempt in running:
+            attempt.hang_up()
+        time.sleep(0.01)
 
 
 def _prepare_exit_of_child() -> None:
