@@ -1,8 +1,11 @@
 #include "harness/group_properties.hpp"
 
 #include "core/base/format.hpp"
+#include "harness/services.hpp"
 #include "properties/facts/property_traits.hpp"
+#include "scenarios/services/lockstepd/hosts.hpp"
 #include "scenarios/services/raft/groups.hpp"
+#include "scenarios/world/hindrances_of.hpp"
 
 #include <memory>
 #include <tuple>
@@ -14,6 +17,13 @@ namespace {
 bool matters_more(const properties::Violation& a, const properties::Violation& b) {
     return std::tuple(a.excused_by.has_value(), a.at, a.ordinal) <
            std::tuple(b.excused_by.has_value(), b.at, b.ordinal);
+}
+
+/// Another service may have a setting of the same name.
+std::uint64_t address_length(const scenario::Resolved& settings) {
+    const ServiceEntry* service = find_service(settings.service);
+    const bool has_addresses = service != nullptr && service->built_in_as == "lockstepd";
+    return has_addresses ? services::lockstepd::address_length.in(settings) : 0;
 }
 
 }  // namespace
@@ -33,16 +43,19 @@ void add_report(properties::Report& sum, const properties::Report& more) {
     if (sum.forgone && !sum.first) sum.verdict = properties::Verdict::NotExercised;
 }
 
-GroupProperties::GroupProperties(const properties::Setup& setup,
-                                 const scenario::Resolved& settings) {
+GroupProperties::GroupProperties(const properties::Setup& setup, const scenario::Resolved& settings)
+    : transfers_(std::make_unique<properties::Transfers>(
+          world::transfers_of(settings, address_length(settings)))) {
+    properties::Setup shared = setup;
+    shared.transfers = transfers_.get();
     if (!settings.has_groups()) {
-        suites_.emplace_back(setup);
+        suites_.emplace_back(shared);
         return;
     }
     const services::Groups groups(settings);
     idle_allowance_ = std::make_unique<properties::Setup::IdleAllowance>();
     for (std::uint32_t group = 0; group < groups.size(); ++group) {
-        properties::Setup own = setup;
+        properties::Setup own = shared;
         own.groups = groups.size();
         own.idle_allowance = idle_allowance_.get();
         own.first_voters = groups[group].first.event().voters;

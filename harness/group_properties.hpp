@@ -1,5 +1,6 @@
 #pragma once
 
+#include "properties/facts/transfers.hpp"
 #include "properties/suite.hpp"
 #include "scenarios/resolve.hpp"
 #include "scenarios/world/recorder.hpp"
@@ -20,7 +21,10 @@ public:
     GroupProperties(const properties::Setup& setup, const scenario::Resolved& settings);
 
     void on_event(const world::Stamp& s, const events::Event& event) override {
-        suites_[s.group == world::no_group ? 0 : s.group].on({s.at, s.process, s.ordinal}, event);
+        const properties::Stamp stamp{s.at, s.process, s.ordinal};
+        const std::uint32_t group = s.group == world::no_group ? 0 : s.group;
+        transfers_->on(stamp, group, event);
+        suites_[group].on(stamp, event);
     }
     void on_world_event(const world::Stamp& s, const sim::WorldEvent& event) override {
         for (properties::Suite& suite : suites_) suite.on({s.at, s.process, s.ordinal}, event);
@@ -31,6 +35,7 @@ public:
     std::vector<properties::Report> reports() const;
 
 private:
+    std::unique_ptr<properties::Transfers> transfers_;
     std::unique_ptr<properties::Setup::IdleAllowance> idle_allowance_;
     std::vector<properties::Suite> suites_;  ///< by group
 };

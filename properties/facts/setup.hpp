@@ -10,6 +10,8 @@
 
 namespace lockstep::properties {
 
+class Transfers;
+
 /// What a protected resource refuses (core/resource).
 enum class FencingMode : std::uint8_t {
     Fenced,     ///< writes below (token, n), and reads below the token
@@ -107,6 +109,8 @@ struct Setup {
     /// The longest time without service beside a healthy majority, whatever the other servers do.
     /// `slack` comes on top. Zero if the service and its clients promise none.
     Duration longest_outage{};
+    /// Whoever sets this also tells it each event. If null, bytes take no time beyond `entry_time`.
+    const Transfers* transfers = nullptr;
 
     /// How long after healing there must be a leader again.
     Duration live1_bound() const { return election_timeout_max * 10; }

@@ -1,5 +1,7 @@
 #include "properties/progress/steady_majority.hpp"
 
+#include "properties/facts/transfers.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -264,10 +266,10 @@ void SteadyMajority::judge_follower(const Stamp& stamp, sim::ProcessId server) {
         std::max(begun, later(progress.stored_at, timeout * timeouts_to_catch_up)) +
         setup.vote_time * 4 + setup.entry_bytes_time * entries;
     const sim::SimTime from = std::max(appended, context_.majority.since());
-    const Duration allowed =
-        std::min(begun + setup.entry_time * entries + setup.vote_time * progress.pieces,
-                 next_step) -
-        from;
+    const Duration for_bytes = setup.transfers ? setup.transfers->needed(server, from) : Duration();
+    const Duration for_backlog =
+        setup.entry_time * entries + setup.vote_time * progress.pieces + for_bytes;
+    const Duration allowed = std::min(begun + for_backlog, next_step) - from;
     const Hindrances::Concerns of_follower = [&](const Hindrances::Hiccup& hiccup) {
         return hiccup.joins(leader_, server) && !hiccup.by_load;
     };

@@ -60,6 +60,14 @@ TEST_CASE("background: a hiccup explains a missed time limit only while it can h
     CHECK(contains(invariant.cause, "a bug in the code that n1 runs"));
 }
 
+TEST_CASE("background: the network is not blamed for a link that its sender has filled") {
+    FailureLog log = with_timers();
+    log.at(59'000, n2, sim::LinkHiccup{n1, seconds(2), true});
+    const auto why = why_objected(log);
+    CHECK(shows_step(why, "its messages to n1 wait behind each other on a full link for 2.000 s"));
+    CHECK_FALSE(shows_step(why, "hiccup"));
+}
+
 TEST_CASE("background: messages that outlast their fault are told") {
     const auto arriving_at = [](std::int64_t ms) {
         FailureLog log = with_timers();

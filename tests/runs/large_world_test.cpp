@@ -62,6 +62,13 @@ TEST_CASE("weather: nor do they in many seeds", "[long]") {
     check_bad_weather(1'500);
 }
 
+TEST_CASE("weather: snapshots in tiny pieces raise no alarm on a slow link, alone or in shards") {
+    const properties::Margins margins;
+    passing_run("lockstepd-narrow-links", 278'124'575'432'223);
+    passing_run("lockstepd-slow-links", 16, {"raft.snapshot_piece=16", "raft.snapshot_every=20"});
+    CHECK(margins.highest().at("AVAIL-4 follower") <= 75);
+}
+
 TEST_CASE("weather: a dead connection is replaced within the promised time") {
     const properties::Margins margins;
     passing_run("lockstepd-long-leases", 1, {"service_settings.connections=true"});

@@ -104,7 +104,8 @@ void NodeAudit::check_progress() {
         for (std::uint32_t group = 0; group < groups_.size(); ++group)
             groups_[group].owed = scene_.committed[group];
     }
-    const Duration time = settings.live1_bound() + settings.slack;
+    const Duration time = settings.live1_bound() + settings.slack +
+                          scene_.weather.transfers().needed(process_.id(), *behind_since_);
     if (now < *behind_since_ + time ||
         now < scene_.weather.hindrances().after(*behind_since_, time))
         return;

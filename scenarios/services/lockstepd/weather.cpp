@@ -14,11 +14,13 @@ bool holds_any(const Variant& event) {
 }  // namespace
 
 void Weather::on(const world::Stamp& stamp, const events::Event& event) {
+    const std::uint32_t group = stamp.group == world::no_group ? 0 : stamp.group;
+    transfers_.on({stamp.at, stamp.process, stamp.ordinal}, group, event);
     if (!holds_any<events::BecameLeader, events::SteppedDown, events::TransferBegan,
                    events::TransferAborted, events::MembersChanged, events::SnapshotSent>(event))
         return;
     disturb(stamp.at);
-    Leader& leader = leaders_[stamp.group == world::no_group ? 0 : stamp.group];
+    Leader& leader = leaders_[group];
     if (const auto* became = std::get_if<events::BecameLeader>(&event)) {
         if (became->term > leader.term) leader = {stamp.process, became->term};
     } else if (holds_any<events::SteppedDown>(event) && stamp.process == leader.server) {

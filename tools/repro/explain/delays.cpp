@@ -138,8 +138,8 @@ private:
         const auto* line =
             place + 1 < log_.size() ? std::get_if<MessageLine>(&log_.at(place + 1).what) : nullptr;
         if (hiccup.lasts.ns > 0)
-            add({DelayTale::Kind::Hiccup, from, hiccup.peer, place,
-                 log_.time(place) + hiccup.lasts});
+            add({hiccup.by_load ? DelayTale::Kind::Load : DelayTale::Kind::Hiccup, from,
+                 hiccup.peer, place, log_.time(place) + hiccup.lasts});
         else if (line == nullptr || !line->dropped.empty())
             all_.push_back({DelayTale::Kind::Lost, from, hiccup.peer, place, log_.time(place)});
     }

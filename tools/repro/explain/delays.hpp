@@ -15,6 +15,7 @@ struct DelayTale {
         AfterFault,  ///< a fault has ended, but the messages that it held back have not arrived
         Lost,        ///< the network loses a message without any fault
         SlowSync,
+        Load,  ///< messages wait behind other messages of their sender
     };
     Kind kind = Kind::Hiccup;
     sim::ProcessId process;  ///< the sender, or the owner of the disk

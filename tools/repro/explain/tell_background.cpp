@@ -79,6 +79,9 @@ std::string delay_step(const Telling& t, const DelayTale& delay) {
         case DelayTale::Kind::Hiccup:
             return fmt::format("DELAY: a hiccup of the network holds back its messages to {} {}",
                                peer, how_long(t, delay));
+        case DelayTale::Kind::Load:
+            return fmt::format("DELAY: its messages to {} wait behind each other on a full link {}",
+                               peer, how_long(t, delay));
         case DelayTale::Kind::AfterFault:
             return fmt::format("DELAY: its messages to {} are held back beyond the fault's end, {}",
                                peer, how_long(t, delay));
