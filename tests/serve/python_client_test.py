@@ -354,6 +354,26 @@ class Certificates(Case):
         server.settled("DELETE", f"/locks/{self.name}", {"clientId": "a", "fencingToken": token})
         self.assertTrue(waiting.result(PATIENCE))
 
+    def test_no_thread_still_uses_tls_when_the_exit_handler_returns(self):
+        self.program("""
+            import lock_client
+            tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+            tls.load_verify_locations(sys.argv[1])
+            tls.load_cert_chain(*sys.argv[2:])
+            client = Client(servers, tls=tls)
+            client.observe(name, wait=0)
+            threading.Thread(target=client.observe, args=[name], daemon=True).start()
+            while not lock_client._connections:
+                time.sleep(0.01)
+            class Slow(set):
+                def discard(self, attempt):
+                    time.sleep(0.2)
+                    super().discard(attempt)
+            lock_client._connections = Slow(lock_client._connections)
+            lock_client._at_exit()
+            assert not lock_client._connections
+            """, self.cluster.authority.ca, *self.cluster.authority.issue("client"), server=self.cluster[0])
+
     def test_a_certificate_that_stays_bad_ends_a_wait(self):
         client = self.client(self.cluster[0], tls=self.tls)
         client.observe(self.name, wait=0)
