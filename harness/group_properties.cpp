@@ -5,7 +5,6 @@
 #include "properties/facts/property_traits.hpp"
 #include "scenarios/services/lockstepd/hosts.hpp"
 #include "scenarios/services/raft/groups.hpp"
-#include "scenarios/world/hindrances_of.hpp"
 
 #include <memory>
 #include <tuple>
@@ -19,11 +18,18 @@ bool matters_more(const properties::Violation& a, const properties::Violation& b
            std::tuple(b.excused_by.has_value(), b.at, b.ordinal);
 }
 
-/// Another service may have a setting of the same name.
-std::uint64_t address_length(const scenario::Resolved& settings) {
+/// Returns null if bytes take no time.
+std::unique_ptr<properties::Transfers> transfers_of(const scenario::Resolved& settings) {
+    if (settings.server_link.per_kib.ns == 0 && settings.disk.per_kib.ns == 0) return nullptr;
+    namespace lockstepd = services::lockstepd;
     const ServiceEntry* service = find_service(settings.service);
-    const bool has_addresses = service != nullptr && service->built_in_as == "lockstepd";
-    return has_addresses ? services::lockstepd::address_length.in(settings) : 0;
+    const bool pads = service != nullptr && service->built_in_as == "lockstepd" &&
+                      lockstepd::connections.in(settings);
+    constexpr std::uint64_t usual_member = 32;
+    const std::uint64_t member = usual_member + (pads ? lockstepd::address_length.in(settings) : 0);
+    return std::make_unique<properties::Transfers>(
+        properties::Transfers::Costs{settings.server_link.per_kib, settings.disk.per_kib,
+                                     static_cast<std::int64_t>(member * settings.servers.size())});
 }
 
 }  // namespace
@@ -44,8 +50,7 @@ void add_report(properties::Report& sum, const properties::Report& more) {
 }
 
 GroupProperties::GroupProperties(const properties::Setup& setup, const scenario::Resolved& settings)
-    : transfers_(std::make_unique<properties::Transfers>(
-          world::transfers_of(settings, address_length(settings)))) {
+    : transfers_(transfers_of(settings)) {
     properties::Setup shared = setup;
     shared.transfers = transfers_.get();
     if (!settings.has_groups()) {

@@ -23,10 +23,11 @@ public:
     void on_event(const world::Stamp& s, const events::Event& event) override {
         const properties::Stamp stamp{s.at, s.process, s.ordinal};
         const std::uint32_t group = s.group == world::no_group ? 0 : s.group;
-        transfers_->on(stamp, group, event);
+        if (transfers_) transfers_->on(stamp, group, event);
         suites_[group].on(stamp, event);
     }
     void on_world_event(const world::Stamp& s, const sim::WorldEvent& event) override {
+        if (transfers_) transfers_->on(event);
         for (properties::Suite& suite : suites_) suite.on({s.at, s.process, s.ordinal}, event);
     }
     void finish(sim::SimTime end);

@@ -14,34 +14,24 @@ constexpr std::int64_t share_of_pieces = 2;
 
 }  // namespace
 
-void Transfers::count(const Stamp& stamp, std::uint32_t group, const events::Event& event) {
-    if (std::holds_alternative<events::Appended>(event)) {
-        add(stamp, small_bytes);
-    } else if (std::holds_alternative<events::BecameLeader>(event)) {
-        taken_[group] = {};  // another leader has another snapshot
-    } else if (std::holds_alternative<events::SnapshotInstalled>(event) ||
-               std::holds_alternative<events::Recovered>(event)) {
-        taken_[group][stamp.process] = 0;
-    } else if (const auto* piece = std::get_if<events::SnapshotPieceTaken>(&event)) {
-        std::uint64_t& taken = taken_[group][stamp.process];
-        if (piece->bytes <= taken) return;
-        const auto fresh = static_cast<std::int64_t>(piece->bytes - taken);
-        taken = piece->bytes;
-        add(stamp, (fresh + small_bytes + member_bytes_) * share_of_pieces);
-    }
+void Transfers::on(const Stamp& stamp, std::uint32_t group, const events::Event& event) {
+    if (std::holds_alternative<events::Appended>(event))
+        return add(stamp, small_bytes, small_bytes);
+    const auto fresh = static_cast<std::int64_t>(pieces_.on(stamp, group, event));
+    if (fresh > 0) add(stamp, (fresh + small_bytes + costs_.member_bytes) * share_of_pieces, fresh);
 }
 
-void Transfers::add(const Stamp& stamp, std::int64_t bytes) {
+void Transfers::add(const Stamp& stamp, std::int64_t on_link, std::int64_t on_disk) {
+    const Duration time = (costs_.link_per_kib * on_link + costs_.disk_per_kib * on_disk) / 1'024;
     std::vector<Sum>& sums = sums_[stamp.process];
-    sums.push_back({stamp.at, bytes + (sums.empty() ? 0 : sums.back().bytes)});
+    sums.push_back({stamp.at, sums.empty() ? time : sums.back().needed + time});
 }
 
 Duration Transfers::needed(sim::ProcessId server, sim::SimTime from) const {
     const std::vector<Sum>* sums = sums_.find(server);
     if (sums == nullptr) return {};
     const auto first = std::ranges::lower_bound(*sums, from, {}, &Sum::at);
-    const std::int64_t before = first == sums->begin() ? 0 : std::prev(first)->bytes;
-    return per_kib_ * (sums->back().bytes - before) / 1'024;
+    return sums->back().needed - (first == sums->begin() ? Duration() : std::prev(first)->needed);
 }
 
 }  // namespace lockstep::properties

@@ -1,7 +1,6 @@
 #pragma once
 
 #include "properties/facts/hindrances.hpp"
-#include "properties/facts/transfers.hpp"
 #include "scenarios/resolve.hpp"
 
 #include <cstdint>
@@ -19,14 +18,6 @@ inline properties::Hindrances hindrances_of(const scenario::Resolved& settings) 
     setup.election_timeout_max = settings.election_max;
     setup.heartbeat = settings.heartbeat;
     return properties::Hindrances(setup);
-}
-
-/// Returns an empty account. `address_length` is zero unless the service pads its addresses.
-inline properties::Transfers transfers_of(const scenario::Resolved& settings,
-                                          std::uint64_t address_length) {
-    constexpr std::uint64_t usual_member = 32;
-    return {settings.server_link.per_kib + settings.disk.per_kib,
-            static_cast<std::int64_t>((usual_member + address_length) * settings.servers.size())};
 }
 
 }  // namespace lockstep::world

@@ -39,7 +39,7 @@ struct Lag {
         return story.end(PropertyId::Avail4).verdict == Verdict::Violated;
     }
 
-    Transfers account{milliseconds(500), 0};
+    Transfers account{{.link_per_kib = milliseconds(500)}};
     Story story{with(account)};
     Duration now = seconds(60);
 };
@@ -83,7 +83,7 @@ TEST_CASE("transfers: a snapshot that begins again and again gains no time") {
     }));
 }
 
-TEST_CASE("transfers: the next snapshot counts after an install, a restart or an election") {
+TEST_CASE("transfers: the next snapshot counts after an install, an election or trouble") {
     Lag lag;
     lag.piece(1, 9 * kib);
     lag.now = lag.now + seconds(1);
@@ -91,17 +91,33 @@ TEST_CASE("transfers: the next snapshot counts after an install, a restart or an
         lag.piece(1, kib);
         return lag.account.needed(n2, sim::SimTime() + lag.now);
     };
+    lag.account.on(sim::LinkHiccup{n2, seconds(1), true});
     REQUIRE(gained() == Duration());
     SECTION("install") {
         lag.tell(n2, 1, events::SnapshotInstalled{});
     }
     SECTION("restart") {
-        lag.tell(n2, 1, events::Recovered{});
+        lag.account.on(sim::ProcessStarted{2});
+    }
+    SECTION("cut") {
+        lag.account.on(sim::LinkTroubled{n2, false, true});
+    }
+    SECTION("hiccup") {
+        lag.account.on(sim::LinkHiccup{n2, seconds(1)});
     }
     SECTION("election") {
         lag.tell(n3, 1, leads(2));
     }
     CHECK(gained() >= milliseconds(500));
+}
+
+TEST_CASE("transfers: a snapshot that goes on after an election is not counted again") {
+    Lag lag;
+    lag.piece(1, 90 * kib);
+    lag.now = lag.now + seconds(1);
+    lag.tell(n1, 1, leads(2));
+    lag.piece(1, 91 * kib);
+    CHECK(lag.account.needed(n2, sim::SimTime() + lag.now) < seconds(2));
 }
 
 }  // namespace lockstep::properties::test::transfers

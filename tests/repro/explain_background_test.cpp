@@ -62,7 +62,9 @@ TEST_CASE("background: a hiccup explains a missed time limit only while it can h
 
 TEST_CASE("background: the network is not blamed for a link that its sender has filled") {
     FailureLog log = with_timers();
-    log.at(59'000, n2, sim::LinkHiccup{n1, seconds(2), true});
+    const bool is_datagram = GENERATE(false, true);
+    log.at(59'000, n2, sim::LinkHiccup{n1, seconds(is_datagram ? 0 : 2), true});
+    send_until(log, 59'000, n2, n1, 61'000);
     const auto why = why_objected(log);
     CHECK(shows_step(why, "its messages to n1 wait behind each other on a full link for 2.000 s"));
     CHECK_FALSE(shows_step(why, "hiccup"));

@@ -69,6 +69,12 @@ TEST_CASE("weather: snapshots in tiny pieces raise no alarm on a slow link, alon
     CHECK(margins.highest().at("AVAIL-4 follower") <= 75);
 }
 
+TEST_CASE("weather: a member may need a round trip for each of many pieces") {
+    passing_run("lockstepd-slow-links", 1,
+                {"raft.snapshot_piece=16", "raft.snapshot_every=20", "network.per_kib=0s",
+                 "network.delay=50ms..60ms"});
+}
+
 TEST_CASE("weather: a dead connection is replaced within the promised time") {
     const properties::Margins margins;
     passing_run("lockstepd-long-leases", 1, {"service_settings.connections=true"});

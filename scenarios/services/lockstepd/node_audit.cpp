@@ -104,19 +104,28 @@ void NodeAudit::check_progress() {
         for (std::uint32_t group = 0; group < groups_.size(); ++group)
             groups_[group].owed = scene_.committed[group];
     }
-    const Duration time = settings.live1_bound() + settings.slack +
-                          scene_.weather.transfers().needed(process_.id(), *behind_since_);
-    if (now < *behind_since_ + time ||
-        now < scene_.weather.hindrances().after(*behind_since_, time))
-        return;
+    for (Group& group : groups_)
+        if (std::exchange(group.last, group.replica.last_index()) < group.replica.last_index())
+            group.grew_at = now;
+    const Weather& weather = scene_.weather;
+    const auto is_over = [&](sim::SimTime from, Duration time) {
+        return now >= from + time && now >= weather.hindrances().after(from, time);
+    };
+    if (!is_over(*behind_since_, settings.live1_bound() + settings.slack)) return;
     caught_up_ = true;
-    if (!scene_.serves_all(process_.id()) || !scene_.weather.disks_honest()) return;
-    for (std::uint32_t group = 0; group < groups_.size(); ++group)
+    if (!scene_.serves_all(process_.id()) || !weather.disks_honest()) return;
+    for (std::uint32_t number = 0; number < groups_.size(); ++number) {
+        const Group& group = groups_[number];
+        if (group.last >= group.owed || !weather.leader_of(number)) continue;
+        // A large backlog may take longer. AVAIL-4 judges the speed of a member that advances.
+        const sim::SimTime advanced =
+            std::max(group.grew_at, weather.pieces().last_at(process_.id(), number));
         LOCKSTEP_DEMAND(
-            "member-catches-up",
-            replica(group).last_index() >= groups_[group].owed || !scene_.weather.leader_of(group),
+            "member-catches-up", !is_over(advanced, settings.election_max * 3 + settings.slack),
             "long after healing, its log ends at entry {} of group {}; the others had committed {}",
-            replica(group).last_index().value, group, groups_[group].owed.value);
+            group.last.value, number, group.owed.value);
+        caught_up_ = false;
+    }
 }
 
 /// A handover counts as a disturbance. So if the cluster is still healthy, none was tried.

@@ -38,6 +38,8 @@ private:
         raft::MembersWatch members{};
         sim::SimTime wrong_since = sim::SimTime::never();  ///< its address in these members
         LogIndex owed{};  ///< it must have this entry soon after `behind_since_`
+        LogIndex last{};  ///< of its log; followed from `behind_since_` on
+        sim::SimTime grew_at{};
     };
 
     const raft::Replica& replica(std::uint32_t group) const { return groups_[group].replica; }

@@ -15,7 +15,7 @@ bool holds_any(const Variant& event) {
 
 void Weather::on(const world::Stamp& stamp, const events::Event& event) {
     const std::uint32_t group = stamp.group == world::no_group ? 0 : stamp.group;
-    transfers_.on({stamp.at, stamp.process, stamp.ordinal}, group, event);
+    pieces_.on({stamp.at, stamp.process, stamp.ordinal}, group, event);
     if (!holds_any<events::BecameLeader, events::SteppedDown, events::TransferBegan,
                    events::TransferAborted, events::MembersChanged, events::SnapshotSent>(event))
         return;
@@ -33,6 +33,7 @@ void Weather::on(const world::Stamp& stamp, const sim::WorldEvent& event) {
         return;
     disturb(stamp.at);
     hindrances_.on({stamp.at, stamp.process, stamp.ordinal}, event);
+    pieces_.on(event);
     healed_ = healed_ || holds_any<sim::Healed>(event);
     if (holds_any<sim::ProcessStarted, sim::ProcessStopped>(event)) {
         down_[stamp.process] = holds_any<sim::ProcessStopped>(event);

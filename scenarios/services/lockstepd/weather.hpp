@@ -1,7 +1,7 @@
 #pragma once
 
+#include "properties/facts/fresh_pieces.hpp"
 #include "scenarios/resolve.hpp"
-#include "scenarios/services/lockstepd/hosts.hpp"
 #include "scenarios/world/hindrances_of.hpp"
 #include "scenarios/world/recorder.hpp"
 
@@ -17,7 +17,6 @@ public:
     explicit Weather(const scenario::Resolved& settings)
         : settings_(settings),
           hindrances_(world::hindrances_of(settings)),
-          transfers_(world::transfers_of(settings, address_length.in(settings))),
           leaders_(settings.shards) {}
 
     void on(const world::Stamp& stamp, const events::Event& event);
@@ -37,7 +36,7 @@ public:
     /// True once all faults are over, and all that they held back has arrived.
     bool healed() const { return healed_; }
     const properties::Hindrances& hindrances() const { return hindrances_; }
-    const properties::Transfers& transfers() const { return transfers_; }
+    const properties::FreshPieces& pieces() const { return pieces_; }
     bool disks_honest() const { return disks_honest_; }
     /// Those of the servers.
     bool clocks_sound() const { return clocks_sound_; }
@@ -59,7 +58,7 @@ private:
 
     const scenario::Resolved& settings_;
     properties::Hindrances hindrances_;
-    properties::Transfers transfers_;
+    properties::FreshPieces pieces_;
     std::vector<Stretch> calm_;
     bool all_clocks_sound_ = true;
     std::vector<Leader> leaders_;         ///< by group

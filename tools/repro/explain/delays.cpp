@@ -16,6 +16,10 @@ namespace {
 using Ends = std::pair<sim::ProcessId, sim::ProcessId>;
 constexpr Duration noticeable = sim::LinkHiccup::noticeable;
 
+DelayTale::Kind kind_of(const sim::LinkHiccup* hiccup) {
+    return hiccup != nullptr && hiccup->by_load ? DelayTale::Kind::Load : DelayTale::Kind::Hiccup;
+}
+
 class DelayFinder {
 public:
     DelayFinder(const Chronicle& log, const scenario::Resolved& settings)
@@ -126,8 +130,9 @@ private:
                 log_.time(trouble.from) < arrival &&
                 (trouble.from < place || line.arrives == sim::SimTime::never() || fault != nullptr))
                 fault = &trouble;
+        const auto* hiccup = place > 0 ? log_.world_event<sim::LinkHiccup>(place - 1) : nullptr;
         if (fault == nullptr && line.arrives != sim::SimTime::never())
-            add({DelayTale::Kind::Hiccup, from, line.to, place, arrival});
+            add({kind_of(hiccup), from, line.to, place, arrival});
         else if (fault != nullptr && arrival - late > end_of_faults(*fault, arrival))
             add({DelayTale::Kind::AfterFault, from, line.to, place, arrival});
     }
@@ -138,8 +143,7 @@ private:
         const auto* line =
             place + 1 < log_.size() ? std::get_if<MessageLine>(&log_.at(place + 1).what) : nullptr;
         if (hiccup.lasts.ns > 0)
-            add({hiccup.by_load ? DelayTale::Kind::Load : DelayTale::Kind::Hiccup, from,
-                 hiccup.peer, place, log_.time(place) + hiccup.lasts});
+            add({kind_of(&hiccup), from, hiccup.peer, place, log_.time(place) + hiccup.lasts});
         else if (line == nullptr || !line->dropped.empty())
             all_.push_back({DelayTale::Kind::Lost, from, hiccup.peer, place, log_.time(place)});
     }

@@ -1,0 +1,35 @@
+#pragma once
+
+#include "core/base/flat_map.hpp"
+#include "core/events/event.hpp"
+#include "properties/facts/property.hpp"
+#include "sim/world_events.hpp"
+
+#include <cstdint>
+#include <utility>
+
+namespace lockstep::properties {
+
+/// Tells which pieces bring a server nearer to a whole snapshot than it has been before.
+///
+/// A leader may have to begin a snapshot again after a fault, a hiccup or an election. If it does
+/// so without such a reason, the pieces are no progress until they pass the earlier attempt.
+class FreshPieces {
+public:
+    /// Returns the new bytes if the event reports a fresh piece, and zero otherwise.
+    std::uint64_t on(const Stamp& stamp, std::uint32_t group, const events::Event& event);
+    void on(const sim::WorldEvent& event);
+    /// When the server last took a fresh piece in this group. Zero if it never did.
+    sim::SimTime last_at(sim::ProcessId server, std::uint32_t group) const;
+
+private:
+    struct Receiver {
+        events::SnapshotPieceTaken last{};
+        std::uint64_t most = 0;  ///< bytes of any attempt since the last reason to begin again
+        sim::SimTime fresh_at;
+    };
+
+    FlatMap<std::pair<sim::ProcessId, std::uint32_t>, Receiver> receivers_;
+};
+
+}  // namespace lockstep::properties
