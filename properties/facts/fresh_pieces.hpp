@@ -10,10 +10,10 @@
 
 namespace lockstep::properties {
 
-/// Tells which pieces bring a server nearer to a whole snapshot than it has been before.
+/// Tells which pieces of a snapshot are progress for the server that takes them.
 ///
-/// A leader may have to begin a snapshot again after a fault, a hiccup or an election. If it does
-/// so without such a reason, the pieces are no progress until they pass the earlier attempt.
+/// Say a server has 900 bytes, and its leader begins again at byte 0. Then only pieces beyond byte
+/// 900 are fresh. After a fault, a hiccup or an election, a new start is justified, and all are.
 class FreshPieces {
 public:
     /// Returns the new bytes if the event reports a fresh piece, and zero otherwise.

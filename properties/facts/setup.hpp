@@ -109,7 +109,7 @@ struct Setup {
     /// The longest time without service beside a healthy majority, whatever the other servers do.
     /// `slack` comes on top. Zero if the service and its clients promise none.
     Duration longest_outage{};
-    /// Whoever sets this also tells it each event. If null, bytes take no time beyond `entry_time`.
+    /// Its owner must pass it the events of all groups. Null if links and disks have no `per_kib`.
     const Transfers* transfers = nullptr;
 
     /// How long after healing there must be a leader again.

@@ -7,7 +7,7 @@
 namespace lockstep::properties {
 namespace {
 
-/// Generous for an entry, and for the heading of a piece.
+/// The assumed size of a log entry, and of the heading of a piece. Real ones are mostly smaller.
 constexpr std::int64_t small_bytes = 128;
 /// Heartbeats and calls may take half of a link that carries a snapshot.
 constexpr std::int64_t share_of_pieces = 2;

@@ -34,6 +34,7 @@ struct Lag {
     bool objects_after(auto step) {
         for (std::uint64_t n = 1; n <= 120; ++n) {
             now = now + milliseconds(500);
+            story.at(now);
             step(n);
         }
         return story.end(PropertyId::Avail4).verdict == Verdict::Violated;
@@ -70,10 +71,7 @@ TEST_CASE("transfers: other groups delay a follower only on its own link") {
 
 TEST_CASE("transfers: a busy link does not excuse a group that gets no turn") {
     Lag lag;
-    CHECK(lag.objects_after([&](std::uint64_t n) {
-        lag.piece(1, n * kib);
-        lag.story.at(lag.now);
-    }));
+    CHECK(lag.objects_after([&](std::uint64_t n) { lag.piece(1, n * kib); }));
 }
 
 TEST_CASE("transfers: a snapshot that begins again and again gains no time") {

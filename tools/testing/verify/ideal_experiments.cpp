@@ -13,8 +13,8 @@
 namespace lockstep::own {
 namespace {
 
-// Names that contain a token, a time or an id must change visibly. So these values change the first
-// and the last digit, also of a time in seconds or milliseconds.
+// A second run has other tokens, times and ids, to show which part of an effect's name holds them.
+// These values change both the first and the last digit, so the whole number shows as changed.
 constexpr Token other_token_step = 7'777'777;
 constexpr Duration other_time = microseconds(1'111'111'111'111'111);
 constexpr std::uint64_t other_ids = 4'321;
@@ -33,8 +33,8 @@ bool has_own_key(const Request& call, const Run& run, const Run& with_other_ids)
     return twin.path == call.path && twin.idempotency_key != call.idempotency_key;
 }
 
-/// Returns a hash of all requests of the run, and of the values that the later ones wrote or got.
-/// Only numbers and texts count as values.
+/// Returns a hash by which two runs are compared. It covers all requests. For those that follow
+/// `after_request`, it also covers the numbers and texts that they wrote or got.
 std::uint64_t course_of(const QuietRun& run, std::size_t after_request) {
     std::uint64_t course = run.trace();
     for (const auto& request : run->requests)
@@ -60,7 +60,8 @@ public:
                                           known->second.holders_sites.end());
             likeness.has_own_key = known->second.has_own_key;
         } else if (!found.holders.has_site(call.site)) {
-            // The runs reached neither this call nor a holder's from its line. Assume the worst.
+            // The experiment never got to this line of code. So assume that a holder makes the
+            // same call from there.
             likeness.holders_sites.insert(call.site);
         }
         return likeness;

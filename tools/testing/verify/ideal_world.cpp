@@ -406,8 +406,8 @@ Duration IdealWorld::lead_of_clock(Actor worker) {
     return lead.emplace(is_ahead ? ground.skew : Duration());
 }
 
-/// No two steps read the same time. In a contest they may, so that an extra look at the clock does
-/// not shift the times of the run that it is compared with.
+/// A step that reads the clock moves it on by 1 us, so no two steps read the same time. Experiments
+/// leave that out: their two runs must see equal times, even if one reads the clock more often.
 Duration IdealWorld::read_clock() {
     ground.habits.read_clocks = true;
     if (!std::exchange(clock_was_read_, true) && !contest) now_ += microseconds(1);
