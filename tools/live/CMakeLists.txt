@@ -6,8 +6,7 @@ lockstep_library(live_drivers COLD FOLDERS drivers LINKS lockstep::live_situatio
 lockstep_library(live_real COLD FOLDERS real LINKS lockstep::live_drivers)
 lockstep_library(live_simulated COLD FOLDERS simulated LINKS lockstep::live_drivers lockstep::sandbox)
 lockstep_library(adapter COLD FOLDERS adapter LINKS lockstep::live_real lockstep::live_simulated)
-lockstep_library(live_explore COLD FOLDERS explore application application/model
-  LINKS lockstep::adapter)
-lockstep_library(live_seeds COLD FOLDERS seeds LINKS lockstep::live_explore lockstep::gate
+lockstep_library(live_explore COLD FOLDERS explore LINKS lockstep::adapter lockstep::verify_model)
+lockstep_library(live_seeds COLD FOLDERS seeds LINKS lockstep::verify_run lockstep::gate
   HEADERS_OF nlohmann_json::nlohmann_json)
 include(clients.cmake)

@@ -3,12 +3,12 @@
 #include "core/base/time.hpp"
 #include "harness/run.hpp"
 #include "sim/fault.hpp"
-#include "tools/live/application/model/application.hpp"
-#include "tools/live/application/model/asked.hpp"
 #include "tools/live/explore/story.hpp"
 #include "tools/live/own/test.hpp"
 #include "tools/live/situations/setup.hpp"
 #include "tools/live/situations/verdict.hpp"
+#include "tools/verify/model/application.hpp"
+#include "tools/verify/model/asked.hpp"
 
 #include <algorithm>
 #include <cstddef>

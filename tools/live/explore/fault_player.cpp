@@ -4,7 +4,7 @@
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "support/text/text.hpp"
-#include "tools/live/application/model/application.hpp"
+#include "tools/verify/model/application.hpp"
 
 #include <algorithm>
 #include <map>

@@ -2,7 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
-#include "tools/live/application/secrets.hpp"
+#include "tools/verify/wire/secrets.hpp"
 
 #include <algorithm>
 #include <map>
@@ -42,7 +42,7 @@ std::string words_of(const sim::Fault& fault) {
 }  // namespace
 
 std::string workers_text(const Application& application) {
-    const Secrets secrets;
+    const verify::Secrets secrets;
     std::vector<std::string> all;
     all.reserve(application.commands.size());
     for (const std::string& command : application.commands)

@@ -7,7 +7,7 @@
 #include "scenarios/fault_file.hpp"
 #include "scenarios/scenario_values.hpp"
 #include "support/text/text.hpp"
-#include "tools/live/application/application_run.hpp"
+#include "tools/verify/run/application_run.hpp"
 
 #include <algorithm>
 #include <array>

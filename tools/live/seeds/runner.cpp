@@ -2,10 +2,10 @@
 
 #include "core/base/format.hpp"
 #include "harness/explore/stop_signals.hpp"
-#include "tools/live/application/application_run.hpp"
 #include "tools/live/drivers/child_run.hpp"
 #include "tools/live/drivers/own_bug.hpp"
 #include "tools/live/simulated/simulated_engine.hpp"
+#include "tools/verify/run/application_run.hpp"
 
 #include <sys/resource.h>
 #include <system_error>

@@ -2,10 +2,10 @@
 
 #include "core/base/format.hpp"
 #include "scenarios/fault_file.hpp"
-#include "tools/live/application/application_run.hpp"
 #include "tools/live/drivers/own_bug.hpp"
 #include "tools/repro/shrink/search.hpp"
 #include "tools/repro/shrink/shrunk_failure.hpp"
+#include "tools/verify/run/application_run.hpp"
 
 #include <algorithm>
 #include <array>

@@ -8,10 +8,10 @@
 #include "scenarios/scenario_toml.hpp"
 #include "support/text/text.hpp"
 #include "tools/live/adapter/command.hpp"
-#include "tools/live/application/secrets.hpp"
 #include "tools/live/common/linkage.hpp"
 #include "tools/live/explore/own_episode.hpp"
 #include "tools/live/situations/situations.hpp"
+#include "tools/verify/wire/secrets.hpp"
 
 #include <algorithm>
 #include <array>
@@ -227,7 +227,7 @@ std::string command_line_of(SubjectOptions options) {
     const bool is_verify = !options.workers.empty();
     std::string line =
         harness::shell_word(harness::program_name()) + (is_verify ? " verify" : " live");
-    const Secrets secrets;
+    const verify::Secrets secrets;
     const auto add = [&](std::string_view name, const std::string& value) {
         if (value.empty()) return;
         if (name != "service") line += fmt::format(" --{}", name);

@@ -8,8 +8,8 @@
 #include "tools/live/adapter/command.hpp"
 #include "tools/live/command/live_common.hpp"
 #include "tools/live/command/seed_runs.hpp"
-#include "tools/live/seeds/cases.hpp"
 #include "tools/sandbox/world.hpp"
+#include "tools/verify/search/cases.hpp"
 
 #include <algorithm>
 #include <unistd.h>

@@ -1,9 +1,9 @@
-#include "tools/live/application/crew.hpp"
+#include "tools/verify/run/crew.hpp"
 
 #include "core/base/format.hpp"
 #include "support/text/text.hpp"
-#include "tools/live/application/variables.hpp"
 #include "tools/live/drivers/shell.hpp"
+#include "tools/verify/run/variables.hpp"
 
 #include <algorithm>
 #include <csignal>

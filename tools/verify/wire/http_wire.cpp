@@ -1,5 +1,5 @@
 // HTTP/1. Headers are never shown, because they carry credentials.
-#include "tools/live/application/wire.hpp"
+#include "tools/verify/wire/wire.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -7,7 +7,7 @@
 #include <optional>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::verify {
 namespace {
 
 constexpr std::size_t longest_body = 100;
@@ -105,4 +105,4 @@ std::unique_ptr<Wire> http_wire(std::string_view first, Secrets& secrets) {
     return std::make_unique<HttpWire>(secrets);
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::verify

@@ -1,9 +1,9 @@
 #include "core/base/format.hpp"
 #include "support/text/text.hpp"
-#include "tools/live/application/happenings.hpp"
-#include "tools/live/application/model/application.hpp"
 #include "tools/repro/timeline/model.hpp"
 #include "tools/repro/timeline/timeline.hpp"
+#include "tools/verify/model/application.hpp"
+#include "tools/verify/run/happenings.hpp"
 
 #include <algorithm>
 

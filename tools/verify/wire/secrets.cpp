@@ -1,4 +1,4 @@
-#include "tools/live/application/secrets.hpp"
+#include "tools/verify/wire/secrets.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -6,7 +6,7 @@
 #include <string_view>
 #include <unistd.h>
 
-namespace lockstep::adapter {
+namespace lockstep::verify {
 namespace {
 
 constexpr std::string_view mask = "***";
@@ -75,4 +75,4 @@ std::string Secrets::hidden_in_command(const std::string& text) const {
     return std::regex_replace(std::regex_replace(safe, following, "$1***"), of_client, "$1***");
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::verify

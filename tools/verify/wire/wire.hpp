@@ -1,6 +1,6 @@
 #pragma once
 
-#include "tools/live/application/secrets.hpp"
+#include "tools/verify/wire/secrets.hpp"
 
 #include <cstddef>
 #include <memory>
@@ -9,12 +9,15 @@
 #include <string_view>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::verify {
 
 /// The bytes are not those of the protocol, for example because TLS has begun.
 struct Unreadable : std::exception {};
 
-/// Puts the bytes of one connection into words. Both functions may throw Unreadable.
+/// Puts the bytes of one connection into words. Its functions may throw Unreadable.
+///
+/// The words label and order the cases of the search. The places for faults come from the bytes,
+/// so a mistake here can make a story worse or a search slower, but it hides no fault.
 class Wire {
 public:
     struct Words {
@@ -22,17 +25,26 @@ public:
         bool is_whole = false;
         /// It logs in or out, or prepares a statement. So it neither reads nor changes any data.
         bool is_routine = false;
-        std::size_t replies = 1;  ///< that will answer it
+        std::size_t replies = 1;  ///< that answer all of it so far, also those that have come
+        bool only_reads = false;  ///< false in doubt
+        /// The keys, tables or paths that it names. Empty if they are unknown.
+        std::vector<std::string> names{};
     };
     struct Reply {
         std::string text;
-        bool was_routine = false;  ///< the server has done nothing, and expects another request
+        /// The server has done nothing, and expects another request. A request is routine only if
+        /// all its replies are.
+        bool was_routine = false;
     };
 
     virtual ~Wire() = default;
     virtual Words request(std::string_view bytes) = 0;
-    /// Returns the replies that these bytes complete.
+    /// Returns the replies that these bytes complete. A greeting, a notice or a push is no reply.
     virtual std::vector<Reply> replies(std::string_view bytes) = 0;
+    /// The server has written these bytes to a file while it worked on the oldest request without a
+    /// reply. Returns the changes that they show and the request's own words do not, such as those
+    /// of a script: their text and their names. The text is empty if there are none.
+    virtual Words changes(std::string_view /*bytes*/) { return {}; }
 };
 
 /// Each returns null unless a client of its protocol may begin with these bytes.
@@ -48,4 +60,4 @@ std::string shown_value(std::string_view bytes);
 /// Returns at most so many bytes. "..." stands for the rest.
 std::string shortened(const std::string& text, std::size_t most);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::verify

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from verifying import Verifying
 
-EXAMPLES = Path(__file__).resolve().parents[3] / "examples/applications"
+EXAMPLES = Path(__file__).resolve().parents[2] / "examples/applications"
 
 
 class Examples(Verifying):

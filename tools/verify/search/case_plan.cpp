@@ -3,8 +3,8 @@
 #include "core/base/joined.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "support/text/text.hpp"
-#include "tools/live/seeds/cases.hpp"
 #include "tools/live/seeds/finding.hpp"
+#include "tools/verify/search/cases.hpp"
 
 #include <algorithm>
 #include <array>

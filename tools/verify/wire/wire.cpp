@@ -1,11 +1,11 @@
-#include "tools/live/application/wire.hpp"
+#include "tools/verify/wire/wire.hpp"
 
 #include "core/base/format.hpp"
 #include "support/text/text.hpp"
 
 #include <cctype>
 
-namespace lockstep::adapter {
+namespace lockstep::verify {
 
 void add_to_buffer(std::string& buffer, std::string_view bytes) {
     constexpr std::size_t largest_message = std::size_t{1} << 23;
@@ -34,4 +34,4 @@ std::string shortened(const std::string& text, std::size_t most) {
     return text.substr(0, end) + "...";
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::verify

@@ -3,7 +3,7 @@
 #include <set>
 #include <string>
 
-namespace lockstep::adapter {
+namespace lockstep::verify {
 
 /// Keeps passwords out of reports. Knows those of this process's variables from the start.
 class Secrets {
@@ -20,4 +20,4 @@ private:
     std::set<std::string> known_;
 };
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::verify

@@ -1,11 +1,11 @@
 #pragma once
 
-#include "tools/live/application/happenings.hpp"
-#include "tools/live/application/model/application.hpp"
-#include "tools/live/application/traffic.hpp"
 #include "tools/live/explore/episode.hpp"
 #include "tools/live/simulated/simulated_engine.hpp"
 #include "tools/live/situations/protocol.hpp"
+#include "tools/verify/model/application.hpp"
+#include "tools/verify/run/happenings.hpp"
+#include "tools/verify/run/traffic.hpp"
 
 #include <cstddef>
 #include <deque>

@@ -1,9 +1,9 @@
 #pragma once
 
 #include "core/base/time.hpp"
-#include "tools/live/application/model/asked.hpp"
-#include "tools/live/application/secrets.hpp"
 #include "tools/live/explore/story.hpp"
+#include "tools/verify/model/asked.hpp"
+#include "tools/verify/wire/wire.hpp"
 
 #include <cstdint>
 #include <deque>
@@ -12,6 +12,9 @@
 #include <vector>
 
 namespace lockstep::adapter {
+
+using verify::Secrets;
+using verify::shortened;
 
 /// What has happened in a run of an application, besides its requests.
 struct Happening {

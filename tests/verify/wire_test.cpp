@@ -1,10 +1,10 @@
-#include "tools/live/application/wire.hpp"
+#include "tools/verify/wire/wire.hpp"
 
 #include "tests/support/catch.hpp"
 
 #include <string>
 
-namespace lockstep::adapter {
+namespace lockstep::verify {
 namespace {
 
 using namespace std::string_literals;
@@ -84,4 +84,4 @@ TEST_CASE("wire: secrets are hidden in URLs, settings and commands") {
           "./job --password *** --token=7");
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::verify

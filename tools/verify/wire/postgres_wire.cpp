@@ -1,7 +1,7 @@
 // Version 3 of PostgreSQL's protocol: https://www.postgresql.org/docs/current/protocol.html
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
-#include "tools/live/application/wire.hpp"
+#include "tools/verify/wire/wire.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -9,7 +9,7 @@
 #include <optional>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::verify {
 namespace {
 
 constexpr std::uint64_t asks_for_tls = 80'877'103;
@@ -184,4 +184,4 @@ std::unique_ptr<Wire> postgres_wire(std::string_view first, Secrets& secrets) {
     return std::make_unique<PostgresWire>(secrets);
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::verify

@@ -1,14 +1,14 @@
 // One run: the servers, the setup, the workers with their faults, and the check.
-#include "tools/live/application/application_run.hpp"
+#include "tools/verify/run/application_run.hpp"
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "core/base/prng.hpp"
 #include "support/text/text.hpp"
-#include "tools/live/application/crew.hpp"
 #include "tools/live/drivers/own_bug.hpp"
 #include "tools/live/drivers/shell.hpp"
 #include "tools/live/explore/fault_player.hpp"
+#include "tools/verify/run/crew.hpp"
 
 #include <algorithm>
 #include <filesystem>

@@ -1,5 +1,5 @@
 // Plays one case, and draws the faults of a random seed.
-#include "tools/live/seeds/cases.hpp"
+#include "tools/verify/search/cases.hpp"
 
 #include "core/base/prng.hpp"
 #include "tools/live/explore/fault_player.hpp"

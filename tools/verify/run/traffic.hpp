@@ -1,9 +1,9 @@
 #pragma once
 
-#include "tools/live/application/model/application.hpp"
-#include "tools/live/application/model/asked.hpp"
-#include "tools/live/application/wire.hpp"
 #include "tools/sandbox/world.hpp"
+#include "tools/verify/model/application.hpp"
+#include "tools/verify/model/asked.hpp"
+#include "tools/verify/wire/wire.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -16,6 +16,11 @@
 #include <vector>
 
 namespace lockstep::adapter {
+
+using verify::Secrets;
+using verify::shortened;
+using verify::Unreadable;
+using verify::Wire;
 
 /// Sees what one worker sends and gets. Numbers its requests, and stops the one that a strike
 /// awaits.

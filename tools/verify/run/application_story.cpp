@@ -1,8 +1,8 @@
 #include "core/base/format.hpp"
 #include "support/text/text.hpp"
-#include "tools/live/application/happenings.hpp"
-#include "tools/live/application/model/application.hpp"
-#include "tools/live/application/wire.hpp"
+#include "tools/verify/model/application.hpp"
+#include "tools/verify/run/happenings.hpp"
+#include "tools/verify/wire/wire.hpp"
 
 #include <algorithm>
 #include <map>

@@ -1,4 +1,4 @@
-#include "tools/live/application/model/application.hpp"
+#include "tools/verify/model/application.hpp"
 
 #include "core/base/format.hpp"
 

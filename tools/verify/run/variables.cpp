@@ -1,4 +1,4 @@
-#include "tools/live/application/variables.hpp"
+#include "tools/verify/run/variables.hpp"
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"

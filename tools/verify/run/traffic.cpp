@@ -1,7 +1,8 @@
-#include "tools/live/application/traffic.hpp"
+#include "tools/verify/run/traffic.hpp"
 
 #include "core/base/format.hpp"
 #include "core/base/hash.hpp"
+#include "tools/verify/run/decoders.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -60,9 +61,8 @@ std::string text_of(const Asked& asked, std::size_t most) {
 sandbox::Tap::Fate Traffic::see(const Bytes& bytes) {
     const auto [found, is_new] = connections_.try_emplace(bytes.connection);
     Connection& connection = found->second;
-    if (is_new && bytes.is_from_opener)
-        for (const auto make : {redis_wire, postgres_wire, http_wire})
-            if (!connection.wire) connection.wire = make(bytes.text, around_.secrets);
+    if (is_new)
+        connection.wire = verify::decoder_for(bytes.text, bytes.is_from_opener, around_.secrets);
     if (!bytes.is_from_opener) return on_reply(connection, bytes);
     return on_request(connection, bytes) ? Fate::Stop : Fate::Pass;
 }

@@ -1,6 +1,6 @@
 // RESP 2 and 3, as https://redis.io/docs/latest/develop/reference/protocol-spec/ describes them.
 #include "core/base/joined.hpp"
-#include "tools/live/application/wire.hpp"
+#include "tools/verify/wire/wire.hpp"
 
 #include <algorithm>
 #include <array>
@@ -10,7 +10,7 @@
 #include <optional>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::verify {
 namespace {
 
 constexpr std::size_t most_words = 64;
@@ -143,4 +143,4 @@ std::unique_ptr<Wire> redis_wire(std::string_view first, Secrets& secrets) {
     return first.starts_with('*') ? std::make_unique<RedisWire>(secrets) : nullptr;
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::verify
