@@ -9,9 +9,9 @@ namespace {
 
 struct WriteStopper : sandbox::Tap {
     Fate see(const Bytes& /*bytes*/) override { return Fate::Pass; }
-    bool stops_after(std::string_view call) override {
-        calls.append(call) += ' ';
-        return call == "write";
+    bool stops_after(const FileCall& call) override {
+        calls.append(call.name) += ' ';
+        return call.name == "write";
     }
 
     std::string calls;

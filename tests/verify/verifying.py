@@ -11,8 +11,10 @@ LOCKSTEP = Path(os.environ["LOCKSTEP_BUILD"]) / "lockstep"
 
 
 class Verifying(unittest.TestCase):
+    needs_redis = True
+
     def setUp(self):
-        if not shutil.which("redis-server") or not shutil.which("redis-cli"):
+        if self.needs_redis and not (shutil.which("redis-server") and shutil.which("redis-cli")):
             self.skipTest("Redis is not installed")
         scratch = tempfile.TemporaryDirectory()
         self.addCleanup(scratch.cleanup)

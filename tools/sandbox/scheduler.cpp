@@ -2,7 +2,6 @@
 
 #include "core/base/assert.hpp"
 #include "core/base/hash.hpp"
-#include "tools/sandbox/calls/file_steps.hpp"
 #include "tools/sandbox/calls/location.hpp"
 
 #include <algorithm>
@@ -18,6 +17,9 @@ constexpr std::uint64_t calls_of_polling = 20'000;
 constexpr Duration cost_when_polling = microseconds(200);
 /// One call on a shared file in so many has to wait for the disk.
 constexpr std::uint64_t steps_between_slow_ones = 16;
+
+/// In place of an answer, after Postponed.
+constexpr Answer postponed = restarts + 1;
 
 Answer serve_unknown(const Call& call) {
     const std::string what = "the system call " + call_name(call.number);
@@ -98,10 +100,15 @@ void Scheduler::run(Thread& thread) {
     }
 }
 
-Answer Scheduler::answer_of(const Call& call, const Handler& handler) try {
+Answer Scheduler::answer_of(const Call& call, const Handler& handler, const FileStep& step) try {
+    if (step.takes_descriptor) locate_descriptor(call, call.integer(0));
     return handler.serve(call);
 } catch (const Errno& error) {
     return -error.number;
+} catch (const Postponed&) {
+    kernel_.set_state(call.thread, Thread::State::Woken);
+    call.node.is_paused = kernel_.has_news = true;
+    return postponed;
 }
 
 Scheduler::Served Scheduler::serve(Thread& thread) {
@@ -110,9 +117,8 @@ Scheduler::Served Scheduler::serve(Thread& thread) {
     const bool is_known = number < handlers_.size() && handlers_[number].serve != nullptr;
     const Handler handler = is_known ? handlers_[number] : Handler{call.number, serve_unknown};
     const FileStep step = file_step_of(call);
-    if (step.takes_descriptor) call.area = area_behind(call, call.integer(0));
-    Answer answer = answer_of(call, handler);
-    if (thread.state == Thread::State::Gone) return Served::NotYet;
+    Answer answer = answer_of(call, handler, step);
+    if (thread.state == Thread::State::Gone || answer == postponed) return Served::NotYet;
     if (answer == waits) {
         LOCKSTEP_ASSERT(
             thread.state == Thread::State::Waiting || thread.state == Thread::State::Frozen,
@@ -141,19 +147,33 @@ Scheduler::Served Scheduler::serve(Thread& thread) {
     kernel_.agenda.advance(cost);
     thread.processor_time += cost;
     if (!is_quiet) kernel_.record.note(kernel_.now(), thread, call.number, answer);
-    if (is_step && call.area == Area::Shared) finish_shared_step(thread, step.name);
+    if (is_step && call.area == Area::Shared) finish_shared_step(call, step, answer);
+    if (call.area == Area::Inside && step.name == "write" && answer > 0) finish_write(call);
     return Served::Noted;
 }
 
 /// Nodes work side by side. So the step takes time, in which the others make their own steps.
-void Scheduler::finish_shared_step(Thread& thread, std::string_view name) {
+void Scheduler::finish_shared_step(const Call& call, const FileStep& step, Answer answer) {
+    Thread& thread = call.thread;
     const bool is_slow = random_.below(steps_between_slow_ones) == 0;
     const Duration span = random_.between(call_cost, is_slow ? milliseconds(2) : microseconds(50));
     thread.wait.is_answered = true;
     kernel_.sleep_until(thread, kernel_.now() + span.ns);
-    Node& node = *thread.process->node;
-    if (node.tap != nullptr && node.tap->stops_after(name))
+    Node& node = call.node;
+    if (node.tap != nullptr &&
+        node.tap->stops_after({step.name, call.shared_paths, thread.id, changes_file(call, step),
+                               static_cast<int>(std::max<Answer>(-answer, 0))}))
         node.is_paused = kernel_.has_news = true;
+}
+
+/// A server that stands still between a request and its reply serves other requests meanwhile.
+void Scheduler::finish_write(const Call& call) {
+    Tap* const tap = kernel_.network.tap_of(call.thread.serves);
+    if (tap == nullptr) return;
+    const Duration span = tap->holds_writer(call.thread.serves, written_bytes(call));
+    if (span == Duration()) return;
+    call.thread.wait.is_answered = kernel_.has_news = true;
+    kernel_.sleep_until(call.thread, kernel_.now() + span.ns);
 }
 
 }  // namespace lockstep::sandbox

@@ -2,6 +2,7 @@
 
 #include "core/base/prng.hpp"
 #include "tools/sandbox/calls/call.hpp"
+#include "tools/sandbox/calls/file_steps.hpp"
 
 #include <vector>
 
@@ -22,8 +23,9 @@ private:
     Thread* choose();
     void run(Thread& thread);
     Served serve(Thread& thread);
-    void finish_shared_step(Thread& thread, std::string_view name);
-    Answer answer_of(const Call& call, const Handler& handler);
+    void finish_shared_step(const Call& call, const FileStep& step, Answer answer);
+    void finish_write(const Call& call);
+    Answer answer_of(const Call& call, const Handler& handler, const FileStep& step);
 
     Kernel& kernel_;
     Runner& runner_;

@@ -176,6 +176,12 @@ public:
     void release_connection(std::uint64_t connection) override {
         kernel_->network.release_connection(connection);
     }
+    void release_one(std::uint64_t connection) override {
+        kernel_->network.release_one(connection);
+    }
+    bool is_listening(NodeId node, std::uint16_t port) const override {
+        return kernel_->network.is_listening(node_at(node), port);
+    }
     std::vector<std::string> unreached(NodeId node) const override {
         return kernel_->network.unreached(node);
     }

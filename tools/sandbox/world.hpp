@@ -114,7 +114,8 @@ struct Link {
     Duration delay = {};  ///< for each packet that is sent from now on
 };
 
-/// Sees the bytes of each TCP connection that one node opens to another, as they are sent.
+/// Sees the bytes of each TCP connection that one node opens to another, as they are sent, and the
+/// node's calls on shared files. Its functions must not call the world, except now().
 class Tap {
 public:
     struct Bytes {
@@ -130,15 +131,38 @@ public:
         Reset,  ///< they are lost, and both ends are reset
         Stop,   ///< as Wait, and World::run_until() returns
         Break,  ///< as Reset, and World::run_until() returns
+        Note,   ///< as Pass, and World::run_until() returns
+        Drop,   ///< they are lost, nobody learns of it, and World::run_until() returns
+    };
+    /// A completed call on files in `shared_folder`.
+    struct FileCall {
+        std::string_view name;           ///< such as "open"
+        std::vector<std::string> paths;  ///< as the guest has named them
+        Pid thread = 0;
+        bool changes = false;  ///< it changes a file or its lock, unless it fails
+        int error = 0;
     };
 
     virtual ~Tap() = default;
-    /// Must not call the world, except now().
     virtual Fate see(const Bytes& bytes) = 0;
-    /// A process of the node has completed a call, such as "open", on a file in `shared_folder`.
-    /// The call may have failed. True pauses the node before the thread goes on, and makes
-    /// World::run_until() return. Must not call the world, except now().
-    virtual bool stops_after(std::string_view /*call*/) { return false; }
+    /// A thread of the node is about to make a call on a file in `shared_folder`. True pauses the
+    /// node before the call, and makes World::run_until() return.
+    virtual bool stops_before(Pid /*thread*/) { return false; }
+    /// True pauses the node before the thread goes on, and makes World::run_until() return.
+    virtual bool stops_after(const FileCall& /*call*/) { return false; }
+    /// The peer's thread that has read from this connection has not answered yet, and has written
+    /// to a file in the world's folder. `bytes` are the first of that write, if they are known.
+    /// Returns for how long that thread stands still.
+    virtual Duration holds_writer(std::uint64_t /*connection*/, std::string_view /*bytes*/) {
+        return {};
+    }
+    /// The node connects to a port of localhost at which only other nodes listen. Returns the
+    /// place of the one that gets the connection, or nothing for the one that has bound it last.
+    virtual std::optional<std::size_t> choose(const std::vector<NodeId>& /*listeners*/) {
+        return std::nullopt;
+    }
+    /// The node talks to another one through something that no tap sees, such as "UDP".
+    virtual void misses(NodeId /*peer*/, std::string_view /*way*/) {}
 };
 
 /// A process may have one world at a time, and must have neither threads nor children beside it.
@@ -194,6 +218,9 @@ public:
     /// Lets all bytes go on that the node's tap has held.
     virtual void release(NodeId node) = 0;
     virtual void release_connection(std::uint64_t connection) = 0;
+    /// Lets only the oldest send go on that a tap has held on this connection.
+    virtual void release_one(std::uint64_t connection) = 0;
+    virtual bool is_listening(NodeId node, std::uint16_t port) const = 0;
     /// What the node's guests have tried to reach, but the world lacks: host names, addresses with
     /// their port, and "localhost:PORT" for a port at which nobody has ever listened. Sorted.
     virtual std::vector<std::string> unreached(NodeId node) const = 0;

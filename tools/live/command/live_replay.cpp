@@ -204,13 +204,13 @@ ExitCode print_miss(const OpenRepro& open, const adapter::Played& first,
     for (std::int64_t run = 1; run <= other_runs; ++run) {
         adapter::Episode episode = open.repro.episode;
         std::string change;
-        if (open.runner.subject.application && run <= similar_runs && !episode.faults.empty()) {
+        if (open.runner.subject.application && run <= similar_runs &&
+            !episode.choices.faults.empty()) {
             // A change of the program may have added or removed requests.
             const std::int64_t shift = run % 2 == 0 ? -run / 2 : (run + 1) / 2;
-            for (sim::Fault& fault : episode.faults)
-                if (fault.trigger)
-                    fault.trigger->nth = static_cast<std::uint32_t>(
-                        std::max<std::int64_t>(1, fault.trigger->nth + shift));
+            for (verify::RequestFault& fault : episode.choices.faults)
+                fault.number =
+                    static_cast<std::uint32_t>(std::max<std::int64_t>(1, fault.number + shift));
             change = fmt::format("all faults {} requests {}", std::abs(shift),
                                  shift < 0 ? "earlier" : "later");
         } else if (open.runner.subject.application) {

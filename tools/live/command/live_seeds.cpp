@@ -79,7 +79,7 @@ void run_seeds(SeedsReport& report, const Runner& runner, const SeedsArguments& 
         played.episode = episode;
         return played;
     };
-    explore_seeds(report, runner, exploring, {"live", play});
+    explore_seeds(report, runner, exploring, play);
     tell_results(report, runner, exploring, tell);
 }
 
@@ -158,14 +158,14 @@ ExitCode live_seeds(const LiveArguments& arguments) {
 ExitCode merge_seeds(const MergeArguments& arguments) {
     if (!arguments.out.empty() || !arguments.rates.empty())
         return bad_input(error_of("--out and --rates are only for the results of `explore`"));
-    const auto merged = adapter::merged_report(arguments.directories, arguments.partial);
+    auto merged = adapter::merged_report(arguments.directories, arguments.partial);
     if (!merged) return bad_input(merged.error());
-    const SeedsReport& report = merged.value();
+    SeedsReport& report = merged.value();
     auto files = ReportFiles::open(arguments.json, arguments.junit);
     if (!files) return bad_input(files.error());
     const Teller tell{harness::printing_for(STDOUT_FILENO, arguments.verbose),
                       arguments.json == "-" || arguments.junit == "-"};
-    tell(summary_text(report, tell.printing));
+    tell.summary(report);
     std::size_t told = 0;
     for (const adapter::Finding& finding : report.findings)
         if (!finding.is_expected) tell.finding(finding, told++ == 0);

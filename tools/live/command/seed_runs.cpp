@@ -6,6 +6,7 @@
 #include "tools/cli/progress.hpp"
 #include "tools/live/command/live_common.hpp"
 #include "tools/repro/command/shrink_progress.hpp"
+#include "tools/verify/search/report.hpp"
 
 #include <cstdio>
 #include <utility>
@@ -35,21 +36,20 @@ std::chrono::milliseconds checked_time(const std::string& text) {
 }
 
 void explore_seeds(SeedsReport& report, const Runner& runner, const SeedsArguments& exploring,
-                   const SeedPlayer& player) {
+                   const std::function<Played(std::uint64_t)>& play) {
     harness::ExplorePlan plan;
     plan.first_seed = report.seeds.first;
     plan.seeds = report.seeds.count;
     plan.budget = checked_time(exploring.budget);
     std::size_t errors = 0;
     plan.enough = [&] {
-        return errors >= most_errors || (exploring.fail_fast && report.failed() > 0) ||
-               (player.enough && player.enough());
+        return errors >= most_errors || (exploring.fail_fast && report.failed() > 0);
     };
-    Progress progress(player.command, report.subject.application ? "cases" : "runs");
+    Progress progress("live");
     const harness::Exploration exploration = runner.play_all(
         plan,
         [&](std::uint64_t seed) {
-            Played played = player.play(seed);
+            Played played = play(seed);
             if (!needs_second_run(runner.subject, played)) return played;
             const Played second = runner.play_in_worker({played.episode});
             played.repeats = is_same_run(played, second);
@@ -75,6 +75,12 @@ void Teller::operator()(const std::string& text) const {
     std::fflush(stdout);
 }
 
+void Teller::summary(SeedsReport& report) const {
+    if (!report.subject.application) return (*this)(adapter::summary_text(report, printing));
+    report.gaps = verify::gaps_of(report);
+    (*this)(verify::summary_text(report, printing));
+}
+
 void Teller::finding(const adapter::Finding& one, bool is_first) const {
     (*this)("\n" + (is_first || printing.verbose ? finding_text(one, printing)
                                                  : brief_finding_text(one, printing)));
@@ -82,7 +88,7 @@ void Teller::finding(const adapter::Finding& one, bool is_first) const {
 
 void tell_results(SeedsReport& report, const Runner& runner, const SeedsArguments& exploring,
                   const Teller& tell) {
-    tell(summary_text(report, tell.printing));
+    tell.summary(report);
     std::size_t told = 0;
     for (adapter::Finding& finding : report.findings) {
         if (finding.is_expected) continue;
@@ -117,8 +123,12 @@ void work_out(adapter::Finding& finding, const Runner& runner,
     harness::ShrinkOptions shrinking;
     shrinking.budget = budget.value_or(shrinking.budget);
     shrinking.stop = harness::StopSignals::caught;
-    shrinking.on_progress = [&](const harness::ShrinkProgress& now) { progress.show(now); };
-    adapter::work_out(finding, runner, options, budget ? &shrinking : nullptr, place);
+    harness::ShrinkProgress last;
+    shrinking.on_progress = [&](const harness::ShrinkProgress& now) { last = now; };
+    // The runs that explain the failure, and the replay of its repro, take time, too.
+    Runner watched = runner;
+    if (budget) watched.on_wait = [&] { progress.show(last); };
+    adapter::work_out(finding, watched, options, budget ? &shrinking : nullptr, place);
     progress.finish();
 }
 

@@ -16,15 +16,11 @@ namespace lockstep::cli {
 /// Zero for an empty text. The parser has checked the others.
 std::chrono::milliseconds checked_time(const std::string& text);
 
-struct SeedPlayer {
-    const char* command;
-    /// Is called in a worker. Sets Played::episode.
-    std::function<adapter::Played(std::uint64_t)> play;
-    std::function<bool()> enough = nullptr;
-};
-/// Plays the seeds of the report, each failure twice, and adds their results.
+/// Plays the seeds of the report, each failure twice, and adds their results. `play` is called in a
+/// worker, and sets Played::episode.
 void explore_seeds(adapter::SeedsReport& report, const adapter::Runner& runner,
-                   const SeedsArguments& exploring, const SeedPlayer& player);
+                   const SeedsArguments& exploring,
+                   const std::function<adapter::Played(std::uint64_t)>& play);
 
 /// Prints to standard output, unless a report goes there.
 struct Teller {
@@ -32,6 +28,8 @@ struct Teller {
     bool is_quiet = false;
 
     void operator()(const std::string& text) const;
+    /// Also completes the report of an application.
+    void summary(adapter::SeedsReport& report) const;
     /// Only the first finding gets its story, unless the user wants all.
     void finding(const adapter::Finding& one, bool is_first) const;
 };

@@ -8,7 +8,7 @@
 #include "tools/live/situations/setup.hpp"
 #include "tools/live/situations/verdict.hpp"
 #include "tools/verify/model/application.hpp"
-#include "tools/verify/model/asked.hpp"
+#include "tools/verify/model/observed.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -35,7 +35,7 @@ struct Subject {
     /// kind, or else the first of these.
     std::vector<std::string> known = {};
     /// Given: the clients are the user's workers, and `setup` has the services as its parts.
-    std::optional<Application> application = {};
+    std::optional<verify::Application> application = {};
 
     bool knows(std::string_view kind) const { return std::ranges::count(known, kind) > 0; }
 };
@@ -51,9 +51,17 @@ struct Episode {
     /// Some releases of a library's clients are a Meeting, and nobody overtakes a waiter that is
     /// late for a free lock.
     bool aims_at_timers = false;
-    /// For an application: when each worker starts, and perhaps the check. Empty: at once.
+
+    // Only for an application.
+    /// When each program starts, and perhaps the check. Empty: at once. Duration::max(): never.
     std::vector<Duration> starts = {};
-    bool jitters = false;  ///< for an application: latencies keep changing
+    bool jitters = false;  ///< latencies keep changing
+    verify::Choices choices = {};
+    /// The signatures of the requests in which it differs from the nearest run that passes. They
+    /// choose the lines of its story, and change nothing else.
+    std::vector<std::uint64_t> evidence = {};
+
+    bool has_faults() const { return !faults.empty() || !choices.faults.empty(); }
 };
 
 struct EpisodeResult {
@@ -72,7 +80,7 @@ struct EpisodeResult {
     std::uint64_t digest = 0;
     std::vector<std::string> lacks = {};   ///< see sandbox::World
     std::vector<std::string> inputs = {};  ///< see sandbox::World
-    Observed observed = {};
+    verify::Observed observed = {};
 };
 
 /// What comes back from the process of an episode (live::packed).

@@ -72,7 +72,10 @@ std::optional<Party> party_called(std::string_view name, const Setup& setup, std
     for (Party server{true}; server.number < setup.servers(); ++server.number)
         if (name == name_of(server)) return server;
     for (Party client{false}; client.number < clients; ++client.number)
-        if (name == name_of(client) || name == fmt::format("worker-{}", name_of(client).back()))
+        if (name == name_of(client) ||
+            name == (client.number < setup.client_names.size()
+                         ? setup.client_names[client.number]
+                         : fmt::format("worker-{}", name_of(client).back())))
             return client;
     return std::nullopt;
 }

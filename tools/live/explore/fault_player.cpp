@@ -4,7 +4,6 @@
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "support/text/text.hpp"
-#include "tools/verify/model/application.hpp"
 
 #include <algorithm>
 #include <map>
@@ -30,7 +29,8 @@ bool acts_on(const PlayedFault& played, const Party& from, const Party& to) {
 /// Plans call a single server n1, too.
 std::string told_name(const Party& party, const Setup& setup) {
     if (!setup.parts.empty())
-        return party.is_server ? server_name(setup, party.number) : worker_name(party.number);
+        return party.is_server ? server_name(setup, party.number)
+                               : setup.client_names.at(party.number);
     return party.is_server && setup.servers() == 1 ? "the server" : name_of(party);
 }
 
@@ -115,7 +115,7 @@ sandbox::Tap::Fate FaultPlayer::Ear::see(const Bytes& bytes) {
     return Fate::Wait;
 }
 
-bool FaultPlayer::Ear::stops_after(std::string_view /*call*/) {
+bool FaultPlayer::Ear::stops_after(const FileCall& /*call*/) {
     if (player_.setup_.servers() > 0) return false;
     for (const std::string_view call : {std::string_view("call"), player_.cast_.call_of(client_)})
         has_stopped = player_.meet(sim::Trigger::On::Message, call, client_) || has_stopped;

@@ -108,7 +108,7 @@ private:
         Ear(FaultPlayer& player, std::size_t client)
             : player_(player), client_(client), line_(player.engine_.line_tap(client)) {}
         Fate see(const Bytes& bytes) override;
-        bool stops_after(std::string_view call) override;
+        bool stops_after(const FileCall& call) override;
         bool is_holding = false;
         bool has_stopped = false;
 

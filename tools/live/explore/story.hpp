@@ -25,12 +25,15 @@ struct StoryLine {
     /// If the lines have ranks, from 1, a short story consists of those with the lowest.
     std::uint32_t rank = 0;
     std::string who = {};  ///< of a line with a rank: the name with which its text begins
+    /// Of a request of an application; see verify::Request. Those of idle loops have no names.
+    std::uint64_t signature = 0;
+    std::vector<std::uint64_t> names = {};
 };
 
 /// See live::packed().
 inline auto members_of(StoryLine& one) {
     return std::tie(one.at, one.text, one.is_violation, one.also_about, one.fault, one.ends_fault,
-                    one.rank, one.who);
+                    one.rank, one.who, one.signature, one.names);
 }
 
 /// Returns the places of the `most` lines with the lowest ranks, in the story's order.

@@ -7,10 +7,12 @@
 #include "scenarios/fault_file.hpp"
 #include "scenarios/scenario_values.hpp"
 #include "support/text/text.hpp"
+#include "tools/verify/model/fault_text.hpp"
 #include "tools/verify/run/application_run.hpp"
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <span>
 #include <sstream>
 #include <string_view>
@@ -24,7 +26,8 @@ using scenario::Shape;
 using Words = std::vector<std::string>;
 
 /// Format 1 had no `aims_at_timers`. Format 2 had neither applications nor several adapters.
-constexpr std::uint64_t repro_format = 3;
+/// Format 3 had no verify::Choices, and kept the faults at requests as tables with a trigger.
+constexpr std::uint64_t repro_format = 4;
 constexpr std::string_view programs_table = "programs.";
 constexpr Duration longest_span = seconds(3600) * 24 * 30;
 
@@ -34,7 +37,16 @@ struct Bookkeeping {
     std::uint64_t clients = 0;
     std::string content;
     Words starts = {};
+    Words faults = {};
+    Words order = {};
+    Words routes = {};
+    Words evidence = {};
 };
+
+Words programs_in(const SubjectOptions& options) {
+    return verify::program_names(options.workers.size() * options.copies,
+                                 options.web_service.empty() ? 0 : options.copies);
+}
 
 /// Calls f(key, value) for each key but those of faults and programs, in the order of the file.
 template <class F>
@@ -61,6 +73,13 @@ void visit_keys(EpisodeRepro& repro, Bookkeeping& more, F&& f) {
     f("episode.aims_at_timers", repro.episode.aims_at_timers);
     f("episode.starts", more.starts);
     f("episode.jitters", repro.episode.jitters);
+    f("episode.faults", more.faults);
+    f("episode.serial", repro.episode.choices.is_serial);
+    f("episode.order", more.order);
+    f("episode.patience", repro.episode.choices.patience);
+    f("episode.spreads", repro.episode.choices.spreads);
+    f("episode.routes", more.routes);
+    f("survey.evidence", more.evidence);
     f("survey.requests", repro.calm.requests);
     f("survey.quiet", repro.calm.quiet);
     f("survey.longest_pause", repro.calm.longest_pause);
@@ -78,16 +97,30 @@ void visit_keys(EpisodeRepro& repro, Bookkeeping& more, F&& f) {
     f("repro.version", repro.version);
 }
 
+Bookkeeping bookkeeping_of(const EpisodeRepro& repro, const std::string& content) {
+    const Episode& episode = repro.episode;
+    const verify::Choices& choices = episode.choices;
+    // A repro that fits an older format keeps it, and with it the hash of its content.
+    const bool has_choices = choices.spreads || choices.is_serial || !choices.faults.empty() ||
+                             !episode.evidence.empty();
+    const bool has_several = !repro.options.workers.empty() || !repro.options.more_adapters.empty();
+    Bookkeeping more{has_choices              ? repro_format
+                     : has_several            ? 3
+                     : episode.aims_at_timers ? 2
+                                              : 1,
+                     episode.clients, content};
+    const Words programs = programs_in(repro.options);
+    for (const Duration start : episode.starts) more.starts.push_back(scenario::text_of(start));
+    for (const auto& fault : choices.faults) more.faults.push_back(text_of(fault, programs));
+    for (const auto& turn : choices.order) more.order.push_back(text_of(turn, programs));
+    for (const unsigned route : choices.routes) more.routes.push_back(std::to_string(route + 1));
+    for (const std::uint64_t hash : episode.evidence) more.evidence.push_back(digest_text(hash));
+    return more;
+}
+
 /// Leaves out what is empty, zero or false, except numbers.
 std::vector<Field> fields_in(EpisodeRepro repro, const std::string& content) {
-    // A repro that fits the older format keeps it, and with it the hash of its content.
-    const bool is_newest = !repro.options.workers.empty() || !repro.options.more_adapters.empty();
-    Bookkeeping more{is_newest                      ? repro_format
-                     : repro.episode.aims_at_timers ? 2
-                                                    : 1,
-                     repro.episode.clients, content};
-    for (const Duration start : repro.episode.starts)
-        more.starts.push_back(scenario::text_of(start));
+    Bookkeeping more = bookkeeping_of(repro, content);
     if (!repro.options.workers.empty()) repro.options.ttl = {};
     std::vector<Field> all;
     visit_keys(repro, more,
@@ -236,6 +269,57 @@ std::optional<scenario::Objection> objection_to(const EpisodeRepro& repro, const
     return std::nullopt;
 }
 
+/// Reads the lists of [episode] and [survey].
+std::optional<scenario::Objection> read_lists(const Bookkeeping& more, EpisodeRepro& repro) {
+    const auto wrong = [](const char* key, const std::string& found, const char* expected) {
+        return scenario::Objection{key, fmt::format("found \"{}\"; expected {}", found, expected)};
+    };
+    const auto number_in = [](const std::string& text, int base) {
+        std::uint64_t number = 0;
+        const char* const end = text.data() + text.size();
+        return std::from_chars(text.data(), end, number, base).ptr == end ? number : 0;
+    };
+    const Words programs = programs_in(repro.options);
+    verify::Choices& choices = repro.episode.choices;
+    for (const std::string& text : more.starts)
+        if (take({{"", Shape::Text, text}}, repro.episode.starts.emplace_back()))
+            return wrong("episode.starts", text, "0s to 720h");
+    for (const std::string& text : more.faults) {
+        const auto fault = verify::fault_in(text, programs);
+        if (!fault)
+            return wrong("episode.faults", text,
+                         "a fault of a program in [live], such as \"pause at receive 3 of worker-a "
+                         "for 2s\" or \"lost-request at send 1 of worker-a\"");
+        choices.faults.push_back(*fault);
+    }
+    for (const std::string& text : more.order) {
+        const auto turn = verify::turn_in(text, programs);
+        if (!turn) return wrong("episode.order", text, "a send such as \"worker-a 3\"");
+        choices.order.push_back(*turn);
+    }
+    for (const std::string& text : more.routes) {
+        const std::uint64_t route = number_in(text, 10);
+        if (route == 0 || route > verify::most_programs)
+            return wrong("episode.routes", text, "1 to 25");
+        choices.routes.push_back(static_cast<std::uint8_t>(route - 1));
+    }
+    for (const std::string& text : more.evidence)
+        repro.episode.evidence.push_back(number_in(text, 16));
+    return std::nullopt;
+}
+
+/// Moves the faults at requests of a repro of format 3 to where format 4 has them.
+void migrate_faults(EpisodeRepro& repro) {
+    sim::FaultPlan& tables = repro.episode.faults;
+    std::vector<verify::RequestFault>& faults = repro.episode.choices.faults;
+    for (std::size_t i = tables.size(); i-- > 0;)
+        if (const auto fault = verify::fault_in(tables[i], programs_in(repro.options))) {
+            faults.insert(faults.begin(), *fault);
+            tables.erase(tables.begin() + static_cast<std::ptrdiff_t>(i));
+            repro.fault_lines.erase(repro.fault_lines.begin() + static_cast<std::ptrdiff_t>(i));
+        }
+}
+
 }  // namespace
 
 std::string digest_text(std::uint64_t digest) {
@@ -260,7 +344,8 @@ Result<EpisodeRepro> load_episode_repro(const std::string& path) {
     const scenario::FaultFile& file = loaded.value();
     for (const scenario::Setting& setting : file.others)
         if (setting.field.key == "live.format" && setting.field.value != "1" &&
-            setting.field.value != "2" && setting.field.value != std::to_string(repro_format))
+            setting.field.value != "2" && setting.field.value != "3" &&
+            setting.field.value != std::to_string(repro_format))
             return Error{fmt::format("live.format: found {}; this program reads formats 1 to {}. "
                                      "Replay the file with the version that wrote it",
                                      setting.field.value, repro_format),
@@ -271,13 +356,12 @@ Result<EpisodeRepro> load_episode_repro(const std::string& path) {
     for (const scenario::Setting& setting : file.others)
         if (const auto wrong = read_key(setting, repro, more))
             return Error{fmt::format("{}: {}", setting.field.key, *wrong), path, setting.line};
-    for (Commands* commands : {&repro.options.workers, &repro.options.more_adapters})
+    for (Commands* commands :
+         {&repro.options.workers, &repro.options.more_adapters, &repro.options.fail_on})
         std::erase(*commands, "");
-    for (const std::string& start : more.starts)
-        if (take({{"", Shape::Text, start}}, repro.episode.starts.emplace_back()))
-            return Error{fmt::format("episode.starts: found \"{}\"; expected 0s to 720h", start),
-                         path, file.line_of("episode.starts")};
-    if (const auto objection = objection_to(repro, more, file))
+    auto objection = read_lists(more, repro);
+    if (!objection) objection = objection_to(repro, more, file);
+    if (objection)
         return Error{fmt::format("{}: {}", objection->key, objection->message), path,
                      file.line_of(objection->key)};
     repro.episode.clients = more.clients;
@@ -286,6 +370,7 @@ Result<EpisodeRepro> load_episode_repro(const std::string& path) {
     repro.episode_line = file.line_of("episode");
     for (std::size_t i = 1; i <= file.faults.size(); ++i)
         repro.fault_lines.push_back(file.line_of(fmt::format("fault[{}]", i)));
+    migrate_faults(repro);
     return repro;
 }
 
@@ -303,7 +388,7 @@ Result<Subject> subject_of(const EpisodeRepro& repro, const std::string& path) {
     episode.faults.clear();
     for (std::size_t i = 0; i <= repro.episode.faults.size(); ++i) {
         if (i > 0) episode.faults.push_back(repro.episode.faults[i - 1]);
-        if (const std::string why = why_episode_cannot_play(subject, episode); !why.empty())
+        if (const std::string why = verify::why_episode_cannot_play(subject, episode); !why.empty())
             return Error{why, path, i == 0 ? repro.episode_line : repro.fault_lines.at(i - 1)};
     }
     return made;

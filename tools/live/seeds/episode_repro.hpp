@@ -19,7 +19,7 @@ struct EpisodeRepro {
     Duration hand_over;
     bool outlives_connection = false;
     Duration patience;
-    CalmPace calm = {.longest_pause = {}};  ///< of an application
+    verify::CalmPace calm = {.longest_pause = {}};  ///< of an application
     Episode episode;
     Programs programs;
     std::string kind;

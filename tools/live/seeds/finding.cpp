@@ -7,12 +7,12 @@
 #include "support/text/paths.hpp"
 #include "support/text/program_word.hpp"
 #include "tools/live/explore/fault_player.hpp"
-#include "tools/live/seeds/application_report.hpp"
 #include "tools/live/seeds/episode_repro.hpp"
 #include "tools/live/seeds/seed_advice.hpp"
 #include "tools/live/seeds/shrink_episode.hpp"
 #include "tools/repro/repro.hpp"
 #include "tools/repro/shrink/shrunk_failure.hpp"
+#include "tools/verify/model/fault_text.hpp"
 
 #include <algorithm>
 #include <filesystem>
@@ -98,6 +98,9 @@ void work_out(Finding& finding, const Runner& runner, const SubjectOptions& opti
         finding.episode = std::move(shrunk.failure.episode);
         finding.played.result = std::move(shrunk.failure.result);
         finding.reduction = std::move(shrunk.reduction);
+        finding.advice = std::move(shrunk.cause);
+        for (const verify::RequestFault& fault : finding.episode.choices.faults)
+            finding.faults.push_back(text_of(fault, runner.subject.setup.client_names));
         for (const sim::Fault& fault : finding.episode.faults) {
             const bool is_shut_down = finding.episode.shuts_down &&
                                       fault.kind == sim::FaultKind::CrashKill &&
@@ -110,9 +113,6 @@ void work_out(Finding& finding, const Runner& runner, const SubjectOptions& opti
     finding.is_of_case = runner.subject.application.has_value();
     if (!runner.subject.application)
         finding.advice = advice_for(runner, finding.episode, finding.played.result);
-    else if (finding.episode.faults.empty() || (shrinking != nullptr && finding.doubt.empty()))
-        finding.advice =
-            advice_for(*runner.subject.application, finding.episode, finding.played.result);
     std::string kind = finding.kind;
     std::ranges::replace(kind, '/', '-');
     const auto path = harness::keep_repro_text(

@@ -57,8 +57,9 @@ SeedsReport frame_of(const Json& json) {
     setup.is_wrapper = json.contains("wrapper");
     if (json.contains("workers")) {
         report.subject.application =
-            Application{.commands = {""}, .copies = number_at(json, "workers")};
+            verify::Application{.commands = {""}, .copies = number_at(json, "workers")};
         report.sampled = texts_at(json, "sampled");
+        report.coverage.is_listed = true;
     } else if (!setup.is_wrapper && !json.contains("adapter"))
         report.subject.own.emplace();
     setup.ttl = span_at(json, "ttl_ns");
@@ -100,6 +101,21 @@ void add_finding(SeedsReport& report, const Json& json) {
     for (const Json& seed : json.at("seeds")) finding->seeds.push_back(seed.get<std::uint64_t>());
 }
 
+void add_cases(verify::Coverage& coverage, const Json& shard) {
+    if (!shard.contains("cases")) {
+        coverage[verify::Part::Groups].tried += shard.at("seeds").size();
+        return;
+    }
+    const Json& json = shard.at("cases");
+    for (std::size_t i = 0; i < coverage.parts.size(); ++i) {
+        coverage.parts.at(i).tried += number_at(json.at("parts").at(i), "tried");
+        coverage.parts.at(i).left += number_at(json.at("parts").at(i), "left");
+    }
+    coverage.not_judged += number_at(json, "not_judged");
+    coverage.is_listed = coverage.is_listed && json.at("listed").get<bool>();
+    if (coverage.go_on.empty()) coverage.go_on = text_at(json, "go_on");
+}
+
 void add_shard(SeedsReport& report, const Json& json) {
     for (const Json& row : json.at("seeds")) report.rows.push_back(row_of(row));
     for (const Json& finding : json.at("failures")) add_finding(report, finding);
@@ -117,6 +133,7 @@ void add_shard(SeedsReport& report, const Json& json) {
                                     {&report.server_limit, "server_limit"}})
         if (text->empty()) *text = text_at(json, key);
     if (report.subject.application) {
+        add_cases(report.coverage, json);
         report.other_runs += number_at(json, "other_runs");
         for (std::string& warning : texts_at(json, "warnings"))
             report.warnings.insert(std::move(warning));
@@ -151,6 +168,8 @@ Result<SeedsReport> merged_report(const std::vector<std::string>& paths, bool is
             auto json = report_in(path = next);
             if (!json) return json.error();
             const Json& whole = json.value().at("exploration");
+            if (json.value().value("format", format_of_verify_shards) > format_of_verify_shards)
+                return Error{"found a newer format; merge it with the version that wrote it", path};
             if (!shards.empty() && whole != shards.begin()->second.second.at("exploration"))
                 return Error{fmt::format("found another command, build, or number of seeds or "
                                          "shards than in {}; expected shards of one exploration",
@@ -174,6 +193,12 @@ Result<SeedsReport> merged_report(const std::vector<std::string>& paths, bool is
             if (report.failed() == 0 && number_at(shard.second, "failed") > 0)
                 return no_report(path);
         }
+        if (first.contains("cases")) {
+            report.coverage.missing_shards = count - shards.size();
+            return report;
+        }
+        if (report.subject.application && report.rows.size() < report.seeds.count)
+            report.coverage[verify::Part::Groups].left = report.seeds.count - report.rows.size();
         if (report.rows.size() < report.seeds.count && !is_partial &&
             !(report.subject.application && report.failed() > 0))
             return Error{fmt::format("found results of {} of {} seeds, because a shard has ended "

@@ -40,12 +40,14 @@ static auto members_of(Fault& one) {
 namespace lockstep::adapter {
 
 static auto members_of(Episode& one) {
-    auto& [seed, clients, length, faults, shuts_down, aims_at_timers, starts, jitters] = one;
-    return std::tie(seed, clients, length, faults, shuts_down, aims_at_timers, starts, jitters);
+    auto& [seed, clients, length, faults, shuts_down, aims_at_timers, starts, jitters, choices,
+           evidence] = one;
+    return std::tie(seed, clients, length, faults, shuts_down, aims_at_timers, starts, jitters,
+                    choices, evidence);
 }
 
 static auto members_of(Played& one) {
-    return std::tie(one.result, one.processor, one.timed_out, one.repeats, one.episode, one.runs);
+    return std::tie(one.result, one.processor, one.timed_out, one.repeats, one.episode);
 }
 
 namespace {
@@ -132,7 +134,7 @@ Played Runner::play_in_worker(const Take& take) const {
             if (!take.stem.empty()) files.stem = take.stem;
             files.has_timeline = !take.stem.empty();
             files.trace = take.trace;
-            return play_any_episode(tested, take.episode, files);
+            return verify::play_any_episode(tested, take.episode, files);
         });
     Played played{.result = {}, .timed_out = !result};
     if (result)
@@ -146,8 +148,8 @@ harness::Exploration Runner::play_all(
     const std::function<void(std::uint64_t, Played)>& on_played,
     const std::function<void(const harness::ExploreProgress&)>& on_progress) const {
     plan.jobs = jobs;
-    // Each run has its own watchdog. A seed may be run twice, and a case more often.
-    plan.watchdog = watchdog * (subject.application ? 30 : 2) + std::chrono::minutes(1);
+    // Each run has its own watchdog. A seed may be run twice.
+    plan.watchdog = watchdog * 2 + std::chrono::minutes(1);
     harness::Exploration exploration = harness::explore(
         plan, [&](std::size_t, std::uint64_t seed) { return carrying(in_worker(seed)); },
         [&](std::size_t, const harness::Outcome& outcome) {
@@ -155,7 +157,10 @@ harness::Exploration Runner::play_all(
                                         ? live::unpacked<Played>(outcome.end_detail)
                                         : played_with_error(own_bug(outcome.end_detail)));
         },
-        on_progress);
+        [&](const harness::ExploreProgress& progress) {
+            if (on_progress) on_progress(progress);
+            if (on_wait) on_wait();
+        });
     // A worker that was ended in the middle of a run has left its files.
     std::error_code ignored;
     for (const auto& left : fs::directory_iterator(folder / "runs")) fs::remove_all(left, ignored);

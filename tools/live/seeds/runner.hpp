@@ -26,8 +26,7 @@ struct Played {
     Duration processor = {};
     bool timed_out = false;            ///< if so, `result` is empty
     std::optional<bool> repeats = {};  ///< a second run was the same; absent: there was none
-    Episode episode = {};              ///< only set for explore_seeds()
-    std::uint64_t runs = 1;            ///< see play_case()
+    Episode episode = {};              ///< only set for SeedsReport::add()
 
     bool has_verdict() const { return !timed_out && result.error.empty(); }
     bool failed() const { return has_verdict() && is_failure(result.verdict.outcome); }
@@ -41,6 +40,7 @@ struct Runner {
     unsigned jobs = 1;
     std::chrono::milliseconds watchdog{600'000};  ///< wall time of one run
     std::filesystem::path folder = {};            ///< for the files of all runs
+    std::function<void()> on_wait = nullptr;      ///< is called a few times a second during runs
 
     /// Sets `folder`. Keep the result until the last run has ended.
     Result<live::WorkFolder> make_folder();

@@ -3,11 +3,11 @@
 #include "core/base/joined.hpp"
 #include "support/text/json_writer.hpp"
 #include "support/text/junit.hpp"
-#include "tools/live/seeds/application_report.hpp"
 #include "tools/live/seeds/episode_repro.hpp"
 #include "tools/live/seeds/seeds_report.hpp"
 
 #include <algorithm>
+#include <sstream>
 #include <utility>
 
 namespace lockstep::adapter {
@@ -42,30 +42,11 @@ T sum_of(const SeedsReport& report, T SeedRow::* member) {
     return sum;
 }
 
-std::string server_of(const SeedsReport& report) {
-    const std::string& service = report.options.service;
-    if (report.server.empty()) return service.empty() ? "your server" : service;
-    const std::size_t nodes = report.subject.setup.servers();
-    if (nodes <= 1 || report.subject.application) return report.server;
-    return fmt::format(
-        "{} ({})", report.server,
-        report.server.starts_with(service) ? fmt::format("{} nodes", nodes) : service);
-}
-
 std::string answer_of(const SeedsReport& report, const harness::Paint& paint) {
-    const bool has_cases = report.subject.application.has_value();
-    const std::string all =
-        has_cases ? fmt::format("{} run{}", grouped(report.runs()), report.runs() == 1 ? "" : "s")
-        : report.is_single ? fmt::format("seed {}", report.seeds.first)
-                           : seeds_text(report.rows.size());
-    if (has_cases && report.exit_code() == ExitCode::AsExpected &&
-        report.rows.size() < report.seeds.count)
-        return fmt::format("{}  {}, no failure, but only {} of {} cases",
-                           paint(Tone::Warn, "PASSED"), all, report.rows.size(),
-                           report.seeds.count);
+    const std::string all = report.is_single ? fmt::format("seed {}", report.seeds.first)
+                                             : seeds_text(report.rows.size());
     switch (report.exit_code()) {
         case ExitCode::Violated:
-            if (has_cases) return fmt::format("{}  after {}", paint(Tone::Bad, "FAILED"), all);
             if (report.is_single)
                 return fmt::format("{}  {}  {}: {}", paint(Tone::Bad, "FAILED"), all,
                                    report.findings.front().kind,
@@ -74,14 +55,12 @@ std::string answer_of(const SeedsReport& report, const harness::Paint& paint) {
                                all);
         case ExitCode::BadInput:
             return fmt::format("{}  the programs could not be run in {}", paint(Tone::Bad, "ERROR"),
-                               has_cases ? "one case" : some_of(report.seeds_with("error")));
+                               some_of(report.seeds_with("error")));
         case ExitCode::Undecided:
-            return fmt::format(
-                "{}  {}", paint(Tone::Warn, "UNDECIDED"),
-                report.interrupted
-                    ? "interrupted after " + (has_cases ? all : seeds_text(report.rows.size()))
-                : has_cases ? "a run did not end in time; raise --watchdog"
-                            : "not every seed has a result");
+            return fmt::format("{}  {}", paint(Tone::Warn, "UNDECIDED"),
+                               report.interrupted
+                                   ? "interrupted after " + seeds_text(report.rows.size())
+                                   : "not every seed has a result");
         case ExitCode::Inconclusive:
             return fmt::format("{}  {}: {}", paint(Tone::Warn, "INCONCLUSIVE"), all,
                                joined(report.doubts(), "; "));
@@ -175,7 +154,10 @@ std::string array_of(const Items& items, ToJson to_json) {
 }
 
 std::string text_json(const std::string& text) {
-    return JsonObject().text("text", printable(text)).str();
+    std::vector<std::string> lines;
+    std::istringstream stream(text);
+    for (std::string line; std::getline(stream, line);) lines.push_back(printable(line));
+    return JsonObject().text("text", joined(lines, "\n")).str();
 }
 
 const char* truth_json(std::optional<bool> truth) {
@@ -243,34 +225,43 @@ std::string fault_json(const std::pair<const std::string, harness::FaultCount>& 
         .str();
 }
 
-std::string time_text(const SeedsReport& report) {
-    return report.processor < seconds(10) ? rough_text(report.processor)
-                                          : harness::long_span_text(report.processor);
-}
-
-std::string summary_of_cases(const SeedsReport& report, const harness::Printing& printing) {
-    const std::size_t width = report_width(printing);
-    std::string text = answer_of(report, printing.paint) + "\n";
-    if (const std::size_t end = report.doubt.find('\n'); end != std::string::npos)
-        text += labelled("details", report.doubt.substr(end + 1));
-    text += labelled("tested", fmt::format("{}: {}", server_of(report), report.clients), width);
-    if (report.shard) text += labelled("cases", range_text(report), width);
-    const bool has_passed = report.exit_code() == ExitCode::AsExpected;
-    if (has_passed) {
-        text += coverage_text(report, printing);
-        text += labelled("not tested", joined(report.not_tested(), "; "), width);
-        text += labelled("time", time_text(report) + " of processor time");
-    }
-    if (report.failed() == 0 || printing.verbose)
-        for (const std::string& warning : report.warnings)
-            text += labelled("warning", warning, width);
-    return text + labelled("lacking", joined(report.lacks, "\n"), width);
+std::string cases_json(const verify::Coverage& coverage) {
+    std::vector<std::string> parts;
+    parts.reserve(coverage.parts.size());
+    for (std::size_t i = 0; i < coverage.parts.size(); ++i)
+        parts.push_back(JsonObject()
+                            .text("part", verify::part_names.at(i))
+                            .number("tried", coverage.parts.at(i).tried)
+                            .number("left", coverage.parts.at(i).left)
+                            .str());
+    return JsonObject()
+        .number("tried", coverage.all().tried)
+        .number("left", coverage.all().left)
+        .number("not_judged", coverage.not_judged)
+        .raw("listed", truth_json(coverage.is_listed))
+        .text("go_on", printable(coverage.go_on))
+        .raw("parts", "[" + joined(parts, ",") + "]")
+        .str();
 }
 
 }  // namespace
 
+std::string server_of(const SeedsReport& report) {
+    const std::string& service = report.options.service;
+    if (report.server.empty()) return service.empty() ? "your server" : service;
+    const std::size_t nodes = report.subject.setup.servers();
+    if (nodes <= 1 || report.subject.application) return report.server;
+    return fmt::format(
+        "{} ({})", report.server,
+        report.server.starts_with(service) ? fmt::format("{} nodes", nodes) : service);
+}
+
+std::string processor_text(const SeedsReport& report) {
+    return report.processor < seconds(10) ? rough_text(report.processor)
+                                          : harness::long_span_text(report.processor);
+}
+
 std::string summary_text(const SeedsReport& report, const harness::Printing& printing) {
-    if (report.subject.application) return summary_of_cases(report, printing);
     const std::size_t width = report_width(printing);
     const Setup& setup = report.subject.setup;
     std::string text = answer_of(report, printing.paint) + "\n" + results_text(report, width);
@@ -296,7 +287,7 @@ std::string summary_text(const SeedsReport& report, const harness::Printing& pri
         text += labelled("time",
                          fmt::format("{} simulated, in {} of processor time",
                                      harness::long_span_text(sum_of(report, &SeedRow::simulated)),
-                                     time_text(report)));
+                                     processor_text(report)));
     text += labelled("lacking", joined(report.lacks, "\n"), width);
     if (tells_all && !report.is_single)
         text += labelled("not tested", joined(report.not_tested(), "; "), width);
@@ -310,6 +301,8 @@ std::string report_json(const SeedsReport& report) {
     json.text("server", printable(server_of(report))).text("clients", printable(report.clients));
     if (report.subject.application)
         json.number("workers", std::uint64_t{report.subject.application->workers()})
+            .number("format", format_of_verify_shards)
+            .raw("cases", cases_json(report.coverage))
             .number("other_runs", report.other_runs)
             .raw("sampled", array_of(report.sampled, text_json))
             .raw("warnings", array_of(report.warnings, text_json));
@@ -350,9 +343,9 @@ std::string report_junit(const SeedsReport& report) {
     using CaseResult = harness::JunitCase::Result;
     harness::JunitSuite suite{server_of(report) + ": " + report.clients, {}};
     const bool has_cases = report.subject.application.has_value();
-    const std::string range = !has_cases                ? "seeds " + range_text(report)
-                              : report.seeds.count == 0 ? "cases"
-                                                        : "cases " + range_text(report);
+    const std::string range = !has_cases     ? "seeds " + range_text(report)
+                              : report.shard ? "cases of shard " + to_string(*report.shard)
+                                             : "cases";
     const auto add_error = [&](const char* kind, const std::string& text) {
         suite.cases.push_back({fmt::format("{}: {}", range, kind), CaseResult::Error, kind,
                                text.substr(0, text.find('\n')), text});
@@ -374,6 +367,15 @@ std::string report_junit(const SeedsReport& report) {
     if (report.interrupted) add_error("interrupted", "a signal ended the exploration");
     if (const Seeds seeds = report.seeds_with("timed-out"); !seeds.empty())
         add_error("timed-out", "no result in " + some_of(seeds));
+    const std::uint64_t left = report.coverage.all().left;
+    if (left > 0 && report.failed() == 0) {
+        const std::string text = fmt::format("{} cases are left\n{}", left, report.coverage.go_on);
+        if (report.coverage[verify::Part::Likeliest].left > 0)
+            add_error("undecided", text);
+        else
+            suite.cases.push_back({range + ": the rest", CaseResult::Skipped, "left",
+                                   text.substr(0, text.find('\n')), text});
+    }
     if (report.exit_code() == ExitCode::Inconclusive)
         add_error("inconclusive", joined(report.doubts(), "; "));
     if (report.exit_code() == ExitCode::AsExpected)

@@ -5,7 +5,6 @@
 #include "core/base/joined.hpp"
 #include "harness/explore/explore_store.hpp"
 #include "tools/live/drivers/own_bug.hpp"
-#include "tools/live/seeds/application_report.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -33,7 +32,6 @@ SeedsReport empty_report(const SubjectOptions& options, const Subject& subject,
     report.command = command_line_of(options);
     report.build = harness::build_id();
     report.clients = subject.own ? "Lockstep's careful clients" : subject.setup.all_commands();
-    if (subject.application) report.clients = workers_text(*subject.application);
     return report;
 }
 
@@ -54,9 +52,6 @@ void SeedsReport::add(std::uint64_t seed, Played played) {
     lacks.insert(result.lacks.begin(), result.lacks.end());
     SeedRow& row = rows.emplace_back();
     row.seed = seed;
-    row.runs = played.runs;
-    if (subject.application)
-        warnings.insert(result.verdict.caveats.begin(), result.verdict.caveats.end());
     if (!played.has_verdict()) {
         row.result = played.timed_out ? "timed-out" : "error";
         if (error.empty()) error = result.error;
@@ -118,6 +113,8 @@ std::vector<std::string> SeedsReport::doubts() const {
     if (subject.application) {
         if (!doubt.empty()) all.push_back(doubt.substr(0, doubt.find('\n')));
         for (const auto& [reason, count] : did_not_hit) all.push_back(reason);
+        if (coverage.not_judged * 2 > coverage.all().tried)
+            all.emplace_back("most cases prove nothing");
         return all;
     }
     if (std::ranges::none_of(rows, [](const SeedRow& row) { return row.digest.has_value(); }))
@@ -143,7 +140,7 @@ std::vector<std::string> SeedsReport::doubts() const {
 }
 
 std::vector<std::string> SeedsReport::not_tested() const {
-    if (subject.application) return gaps_of_application(*this);
+    if (subject.application) return gaps;
     using enum sim::FaultKind;
     std::vector<std::string> idle;
     for (const sim::FaultKind kind : {Pause, Cut, Delay, Reset, CrashKill, ClockDrift, ClockStep}) {
@@ -176,9 +173,10 @@ harness::ExitCode SeedsReport::exit_code() const {
     if (failed() > 0) return Violated;
     if (!error.empty()) return is_own_bug(error) ? Inconclusive : BadInput;
     if (!doubt.empty()) return Inconclusive;
-    const bool has_no_case = subject.application && seeds.count == 0 && all_seeds.count > 0;
-    if (interrupted || (rows.empty() && !has_no_case) || !seeds_with("timed-out").empty())
-        return Undecided;
+    const bool is_too_short =
+        subject.application ? !coverage.is_listed || coverage[verify::Part::Likeliest].left > 0
+                            : rows.empty();
+    if (interrupted || is_too_short || !seeds_with("timed-out").empty()) return Undecided;
     return doubts().empty() ? AsExpected : Inconclusive;
 }
 

@@ -3,6 +3,7 @@
 #include "harness/explore/explore_shard.hpp"
 #include "harness/judge.hpp"
 #include "tools/live/seeds/finding.hpp"
+#include "tools/verify/model/coverage.hpp"
 
 #include <cstdint>
 #include <map>
@@ -13,6 +14,9 @@
 
 namespace lockstep::adapter {
 
+/// The JSON of `verify` had no key `format` in 0.6.0, and no `cases`.
+inline constexpr std::uint64_t format_of_verify_shards = 2;
+
 struct SeedRow {
     std::uint64_t seed = 0;
     std::string result;  ///< a kind of failure, the name of an Outcome, "error" or "timed-out"
@@ -22,9 +26,10 @@ struct SeedRow {
     std::uint64_t faults = 0;  ///< that fired
     Duration simulated;
     // Only for an application, whose rows are its cases.
-    std::uint64_t runs = 1;
-    std::string fault = {};  ///< this and the next one: see Case
-    std::string request = {};
+    std::uint64_t runs = 1;  ///< more only in a shard of 0.6.0
+    std::string fault = {};  ///< "none", "several" for a random seed, or kinds, as in "kill,pause"
+    std::string request =
+        {};  ///< for one fault in the first run: "worker-a   3  redis: GET balance"
 };
 
 /// What has come of the seeds of one command.
@@ -51,11 +56,13 @@ struct SeedsReport {
     std::string error = {};
     bool interrupted = false;
     bool out_of_time = false;
-    // Only for an application; see CasePlan.
+    // Only for an application.
+    verify::Coverage coverage = {};
     std::vector<std::string> sampled = {};
+    std::vector<std::string> gaps = {};  ///< see not_tested()
     std::set<std::string> warnings = {};
-    std::string doubt = {};
-    std::uint64_t other_runs = 0;
+    std::string doubt = {};        ///< why no search can prove anything: a line, and then details
+    std::uint64_t other_runs = 0;  ///< that are no cases, such as control runs
 
     /// Call these in the order of the seeds.
     void add(const Episode& episode, Played played);
@@ -77,7 +84,10 @@ struct SeedsReport {
 SeedsReport empty_report(const SubjectOptions& options, const Subject& subject,
                          harness::SeedRange seeds, std::optional<harness::Shard> shard);
 
-/// The answer, and what it rests on. The findings have texts of their own.
+/// The products and their versions.
+std::string server_of(const SeedsReport& report);
+std::string processor_text(const SeedsReport& report);
+/// The answer for seeds, and what it rests on. The findings have texts of their own.
 std::string summary_text(const SeedsReport& report, const harness::Printing& printing);
 std::string report_json(const SeedsReport& report);
 std::string report_junit(const SeedsReport& report);

@@ -2,14 +2,19 @@
 
 #include "core/base/format.hpp"
 #include "scenarios/fault_file.hpp"
+#include "tools/live/common/packed.hpp"
 #include "tools/live/drivers/own_bug.hpp"
 #include "tools/repro/shrink/search.hpp"
 #include "tools/repro/shrink/shrunk_failure.hpp"
 #include "tools/verify/run/application_run.hpp"
+#include "tools/verify/run/cause.hpp"
+#include "tools/verify/run/happenings.hpp"
+#include "tools/verify/run/shrinking.hpp"
 
 #include <algorithm>
 #include <array>
 #include <cstdio>
+#include <map>
 #include <set>
 #include <string_view>
 #include <utility>
@@ -147,40 +152,6 @@ void with_round_faults(Candidates& to) {
     }
 }
 
-std::vector<Episode> simpler_episodes(const Episode& episode) {
-    std::vector<Episode> all;
-    for (std::size_t i = episode.faults.size(); i-- > 0;) {
-        sim::FaultPlan& faults = all.emplace_back(episode).faults;
-        faults.erase(faults.begin() + static_cast<std::ptrdiff_t>(i));
-    }
-    if (episode.jitters) all.emplace_back(episode).jitters = false;
-    return all;
-}
-
-/// Takes the same time out of all that is long, so that their ends keep their distances. Each
-/// length is a little more than a usual lease.
-std::vector<Episode> shorter_episodes(const Episode& episode) {
-    std::vector<Episode> all;
-    for (const std::int64_t length : {1, 3, 12, 35, 70, 360, 1'260, 4'200, 25'200}) {
-        Episode changed = episode;
-        std::vector<Duration*> spans;
-        for (sim::Fault& fault : changed.faults) {
-            spans.push_back(&fault.duration);
-            if (fault.kind == sim::FaultKind::Delay) spans.push_back(&fault.amount);
-        }
-        for (Duration& start : changed.starts) spans.push_back(&start);
-        std::erase_if(spans, [&](const Duration* span) { return *span < seconds(length) * 2; });
-        if (spans.empty()) break;
-        const Duration shortest =
-            **std::ranges::min_element(spans, {}, [](const Duration* span) { return *span; });
-        for (Duration* span : spans)
-            *span = seconds(length) +
-                    std::min(*span - shortest, seconds(std::max<std::int64_t>(length, 5)));
-        all.push_back(std::move(changed));
-    }
-    return all;
-}
-
 constexpr std::array<harness::Stage, 2> fewer_faults{with_last_faults, harness::without_faults};
 constexpr std::array<harness::Stage, 1> last_faults{with_last_faults};
 constexpr std::array<harness::Stage, 1> one_short_run{with_last_fault_at_once};
@@ -201,7 +172,8 @@ public:
         seed_ = best_.episode.seed;
         is_valid_ = [this](const Scenario& carrier) {
             return carrier.cluster.clients >= 2 &&
-                   why_episode_cannot_play(runner_.subject, episode_in(carrier, seed_)).empty();
+                   verify::why_episode_cannot_play(runner_.subject, episode_in(carrier, seed_))
+                       .empty();
         };
     }
 
@@ -225,12 +197,14 @@ private:
                (options_.stop && options_.stop());
     }
     harness::ScenarioSize size() const {
-        return {current_.faults.size(), static_cast<std::uint32_t>(runner_.subject.setup.servers()),
+        return {current_.faults.size() + best_.episode.choices.faults.size(),
+                static_cast<std::uint32_t>(runner_.subject.setup.servers()),
                 current_.cluster.clients, 1, best_.result.failed_at};
     }
     std::optional<std::size_t> take_first(const std::vector<Trial>& trials) override;
     std::optional<std::size_t> take_first_of(const std::vector<Episode>& episodes);
-    ShrunkEpisode shrink_application();
+    ShrunkEpisode shrink_application(const verify::Application& application);
+    const EpisodeResult* result_of(const Episode& episode);
     void cut_after_failure();
     void try_short_runs();
     void remove_what_can_go();
@@ -238,8 +212,9 @@ private:
     const Runner& runner_;
     const harness::ShrinkOptions& options_;
     const std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
-    FailedEpisode best_;                    ///< `current_` with `seed_`
-    std::set<std::string> refused_;         ///< key_of() each episode that did not fail in this way
+    FailedEpisode best_;  ///< `current_` with `seed_`
+    /// By key_of() each episode that did not fail in this way. Only an application keeps results.
+    std::map<std::string, std::optional<EpisodeResult>> refused_;
     std::chrono::milliseconds reserve_{0};  ///< the part of the budget that later stages need
     std::uint64_t tried_ = 0;
     std::uint64_t taken_ = 0;
@@ -249,7 +224,7 @@ std::string key_of(const Episode& episode) {
     std::string key = fmt::format("{} {} {} {}", episode.seed, episode.clients, episode.length.ns,
                                   episode.jitters);
     for (const Duration start : episode.starts) key += fmt::format(" {}", start.ns);
-    return key + scenario::fault_tables(episode.faults);
+    return key + live::packed(episode.choices) + scenario::fault_tables(episode.faults);
 }
 
 std::optional<std::size_t> EpisodeSearch::take_first(const std::vector<Trial>& trials) {
@@ -281,7 +256,9 @@ std::optional<std::size_t> EpisodeSearch::take_first_of(const std::vector<Episod
                 fmt::print(stderr, "live: while shrinking: {}\n", played.result.error);
             const auto& [position, episode] = fresh[i];
             if (!played.failed() || played.result.kind != best_.result.kind) {
-                refused_.insert(key_of(episode));
+                std::optional<EpisodeResult>& kept = refused_[key_of(episode)];
+                if (runner_.subject.application && played.has_verdict())
+                    kept = std::move(played.result);
                 return;
             }
             ++taken_;
@@ -334,18 +311,42 @@ void EpisodeSearch::remove_what_can_go() {
     }
 }
 
-/// Its faults are few, and tied to requests. So they only go away, or get shorter.
-ShrunkEpisode EpisodeSearch::shrink_application() {
-    const std::size_t before = best_.episode.faults.size();
-    while (take_first_of(simpler_episodes(best_.episode))) {
+/// Returns null after Ctrl-C, and for a run without a verdict.
+const EpisodeResult* EpisodeSearch::result_of(const Episode& episode) {
+    const std::string key = key_of(episode);
+    if (!refused_.contains(key) && !(options_.stop && options_.stop())) {
+        std::optional<Played> played = runner_.play({episode});
+        std::optional<EpisodeResult>& kept = refused_[key];
+        if (played && played->has_verdict()) kept = std::move(played->result);
     }
-    take_first_of(shorter_episodes(best_.episode));
-    const std::size_t after = best_.episode.faults.size();
-    return {best_, before > after + 1 ? fmt::format("{} faults to {}", before, after) : ""};
+    const auto found = refused_.find(key);
+    return found == refused_.end() || !found->second ? nullptr : &*found->second;
+}
+
+/// Its faults are few, and tied to requests. So they only go away, or get shorter.
+ShrunkEpisode EpisodeSearch::shrink_application(const verify::Application& application) {
+    const std::size_t before = verify::faults_in(best_.episode);
+    best_.episode.evidence.clear();
+    while (take_first_of(verify::simpler_episodes(best_.episode))) {
+    }
+    if (verify::faults_in(best_.episode) > 1)
+        if (const EpisodeResult* const calm = result_of(verify::without_faults(best_.episode)))
+            take_first_of(
+                verify::single_faults(best_.episode, best_.result.observed, calm->observed));
+    take_first_of(verify::shorter_episodes(best_.episode));
+    const verify::Cause cause =
+        verify::cause_of(application, best_.episode, best_.result,
+                         [this](const Episode& episode) { return result_of(episode); });
+    best_.episode.evidence = cause.evidence;
+    verify::rank_by_evidence(best_.result.story, cause.evidence);
+    const std::size_t after = verify::faults_in(best_.episode);
+    return {best_, before > after + 1 ? fmt::format("{} faults to {}", before, after) : "",
+            cause.text};
 }
 
 ShrunkEpisode EpisodeSearch::shrink() {
-    if (runner_.subject.application) return shrink_application();
+    if (const auto& application = runner_.subject.application)
+        return shrink_application(*application);
     harness::Shrunk sizes;
     sizes.before = size();
     cut_after_failure();

@@ -11,11 +11,11 @@
 #include "tools/live/common/linkage.hpp"
 #include "tools/live/explore/own_episode.hpp"
 #include "tools/live/situations/situations.hpp"
+#include "tools/verify/run/subject.hpp"
 #include "tools/verify/wire/secrets.hpp"
 
 #include <algorithm>
 #include <array>
-#include <sstream>
 #include <string_view>
 
 namespace lockstep::adapter {
@@ -85,105 +85,10 @@ Result<Subject> subject_with_library(const Request& request) {
     return Subject{std::move(setup).value()};
 }
 
-Result<std::vector<Setup>> services_of(const SubjectOptions& options) {
-    std::vector<Setup> services;
-    std::istringstream names(options.service);
-    for (std::string name; names >> name;) {
-        Setup service;
-        service.server = live::server_kind(name);
-        if (service.server == nullptr)
-            return Error{fmt::format("found the server '{}'; expected one of {}. For any other, "
-                                     "add --server-command COMMAND",
-                                     name, joined(server_names(), ", ")),
-                         {}};
-        const std::string_view program = service.server->program;
-        for (const Setup& other : services)
-            if (other.server->program == program)
-                return Error{
-                    fmt::format(
-                        "found {} and {}; expected only one, because they have the same variables",
-                        other.server->name, name),
-                    {}};
-        const auto path =
-            live::find_program(*service.server, services.empty() ? options.server : "");
-        if (!path) return path.error();
-        service.server_program = path.value();
-        service.name = service.runs_on("Redis")        ? "redis"
-                       : service.runs_on("PostgreSQL") ? "postgres"
-                                                       : name.substr(0, name.find('-'));
-        services.push_back(std::move(service));
-    }
-    if (options.server_command.empty() && !options.server_ready.empty())
-        return Error{"--server-ready needs --server-command", {}};
-    if (services.empty() && !options.server.empty())
-        return Error{
-            "--server needs the name of its server, as in: lockstep verify redis --server PATH",
-            {}};
-    if (options.server_command.empty()) return services;
-    if (options.server_command.find("{port}") == std::string::npos && options.server_ready.empty())
-        return Error{
-            "--server-command: found no {port}; expected a command such as 'my-server --listen "
-            "{host}:{port}'. "
-            "For a server with a fixed port, add --server-ready COMMAND",
-            {}};
-    Setup& own = services.emplace_back();
-    own.name = "server";
-    own.server_command = options.server_command;
-    own.server_ready = options.server_ready;
-    return services;
-}
-
-Result<Subject> subject_with_application(const SubjectOptions& options) {
-    auto services = services_of(options);
-    if (!services) return services.error();
-    if (services.value().empty())
-        return Error{
-            fmt::format("found no server; expected some of {}, or --server-command COMMAND",
-                        joined(server_names(), ", ")),
-            {}};
-    Application application{options.setup, options.workers, options.check, options.copies,
-                            options.stop_after};
-    // The setup and the check have a machine, too.
-    constexpr std::uint64_t most_workers = 25;
-    if (options.copies == 0 || options.copies > most_workers ||
-        application.workers() > most_workers)
-        return Error{
-            fmt::format("--copies: found {}; expected 1 or more, and at most {} workers in all",
-                        options.copies, most_workers),
-            {}};
-    const auto is_blank = [](const std::string& text) {
-        return text.find_first_not_of(" \t\n") == text.npos;
-    };
-    if (is_blank(options.check) || std::ranges::any_of(options.workers, is_blank))
-        return Error{"found an empty --worker or --check; expected a command", {}};
-    for (const std::string& name : options.faults)
-        if (std::ranges::count(trouble_names, name) == 0 &&
-            (name != "none" || options.faults.size() > 1))
-            return Error{
-                fmt::format(
-                    "--faults: found '{}'; expected some of {}, or only none", name,
-                    joined(std::vector<std::string>(trouble_names.begin(), trouble_names.end()))),
-                {}};
-    for (std::size_t i = 0; i < trouble_names.size(); ++i)
-        if (options.faults.empty() || std::ranges::count(options.faults, trouble_names.at(i)) > 0)
-            application.troubles.push_back(static_cast<Trouble>(i));
-    constexpr Duration longest_span = seconds(3'600) * 720;
-    if (options.longest_pause > longest_span || options.stop_after > longest_span)
-        return Error{"--for and --longest-pause: expected at most 720h", {}};
-    if (options.longest_pause != Duration()) application.calm.longest_pause = options.longest_pause;
-    Subject subject{.setup = {}, .application = std::move(application)};
-    subject.setup.parts = std::move(services).value();
-    subject.setup.is_simulated = true;
-    // A repro has a hash of each file that this names.
-    subject.setup.command = fmt::format("{} {} {} {}", options.setup, joined(options.workers, " "),
-                                        options.check, options.server_command);
-    return subject;
-}
-
 }  // namespace
 
 Result<Subject> subject_of(const SubjectOptions& options) {
-    if (!options.workers.empty()) return subject_with_application(options);
+    if (!options.workers.empty()) return verify::subject_with_application(options);
     const auto known = known_kinds(options.expect);
     if (!known) return known.error();
     const Request request = request_of(options);
@@ -230,7 +135,8 @@ std::string command_line_of(SubjectOptions options) {
     const verify::Secrets secrets;
     const auto add = [&](std::string_view name, const std::string& value) {
         if (value.empty()) return;
-        if (name != "service") line += fmt::format(" --{}", name);
+        if (name != "service")
+            line += fmt::format(" --{}", name == "web-service" ? "service" : name);
         line += " " + (!is_verify          ? harness::shell_word(value)
                        : name == "service" ? value
                                            : harness::shell_word(secrets.hidden_in_command(value)));

@@ -220,8 +220,8 @@ private:
 
     GuestClient& client_of(std::size_t number) {
         if (const auto found = clients_.find(number); found != clients_.end()) return found->second;
-        std::string name = client_name(number);
-        if (!setup_.parts.empty()) name.replace(0, name.find('-'), "worker");
+        const std::string name =
+            setup_.parts.empty() ? client_name(number) : setup_.client_names.at(number);
         const std::string address = address_at(first_client_place + number);
         // PostgreSQL and Redis trust only 127.0.0.1, from which the real engine's proxy comes, too.
         const SimulatedHost::Options options{

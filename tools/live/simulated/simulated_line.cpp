@@ -48,7 +48,7 @@ void SimulatedLine::heal() {
     world_.release(client_);
 }
 
-bool SimulatedLine::stops_after(std::string_view /*call*/) {
+bool SimulatedLine::stops_after(const FileCall& /*call*/) {
     return servers_ == 0 && count_call(world_.now());
 }
 

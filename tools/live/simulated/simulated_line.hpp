@@ -25,7 +25,7 @@ public:
 
 private:
     Fate see(const Bytes& bytes) override;
-    bool stops_after(std::string_view call) override;
+    bool stops_after(const FileCall& call) override;
     void set_cut_links(const sandbox::Link& link);
 
     sandbox::World& world_;

@@ -57,6 +57,8 @@ struct Setup {
     /// name. The servers of all parts are numbered one after the other.
     std::vector<Setup> parts = {};
     std::string name = {};
+    /// Of an application: its programs, and then the machine of its setup and its check.
+    std::vector<std::string> client_names = {};
 
     /// Zero for locks in files.
     std::size_t servers() const {

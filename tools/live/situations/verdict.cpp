@@ -15,7 +15,7 @@ struct OutcomeName {
 };
 
 /// In the order of Outcome.
-constexpr std::array<OutcomeName, 16> outcome_names{{
+constexpr std::array<OutcomeName, 17> outcome_names{{
     {"no-such-message", "no such message"},
     {"passed", "passed"},
     {"blocks", "blocks"},
@@ -32,8 +32,9 @@ constexpr std::array<OutcomeName, 16> outcome_names{{
     {"two-holders", "two holders"},
     {"released-anothers-lock", "released another's lock"},
     {"check-failed", "check failed"},
+    {"assertion-failed", "assertion failed"},
 }};
-static_assert(outcome_names.size() == static_cast<std::size_t>(Outcome::CheckFailed) + 1);
+static_assert(outcome_names.size() == static_cast<std::size_t>(Outcome::AssertionFailed) + 1);
 
 }  // namespace
 

@@ -28,7 +28,8 @@ enum class Outcome : std::uint8_t {
     NeverTold,
     TwoHolders,
     ReleasedAnothers,
-    CheckFailed,  ///< only of an application
+    CheckFailed,  ///< this and the next one: only of an application
+    AssertionFailed,
 };
 
 inline bool is_failure(Outcome outcome) {

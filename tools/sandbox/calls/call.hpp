@@ -23,6 +23,9 @@ inline constexpr Answer passes = INT64_MIN;        ///< the real kernel answers
 inline constexpr Answer waits = INT64_MIN + 1;     ///< the handler runs again after a wake-up
 inline constexpr Answer restarts = INT64_MIN + 2;  ///< the guest makes the call again
 
+/// Thrown before a call has had any effect. Its handler runs again after the node's pause.
+struct Postponed {};
+
 struct Patience {
     Deadline until = {};  ///< only that of a call's first wait counts
     Answer at_timeout = 0;
@@ -76,6 +79,7 @@ struct Call {
     const Arguments args;
     /// The innermost area of the files that the call has named so far.
     mutable Area area = Area::Outside;
+    mutable std::vector<std::string> shared_paths;  ///< those among them in Area::Shared
 };
 
 struct Handler {

@@ -62,4 +62,21 @@ FileStep file_step_of(const Call& call) {
     return steps[number];
 }
 
+bool changes_file(const Call& call, const FileStep& step) {
+    if (step.name == "open")
+        return call.number == SYS_creat ||
+               (call.integer(call.number == SYS_openat ? 2 : 1) & (O_CREAT | O_TRUNC)) != 0;
+    constexpr std::array looks{"stat",    "access", "readlink", "getxattr",
+                               "connect", "read",   "getdents", "close"};
+    return std::ranges::count(looks, step.name) == 0;
+}
+
+std::string written_bytes(const Call& call) {
+    constexpr std::size_t most = 65'536;
+    if (call.number != SYS_write && call.number != SYS_pwrite64) return "";
+    std::string bytes(std::min<std::size_t>(call.args[2], most), '\0');
+    call.guest.read(call.args[1], bytes.data(), bytes.size());
+    return bytes;
+}
+
 }  // namespace lockstep::sandbox

@@ -13,5 +13,9 @@ struct FileStep {
 };
 
 FileStep file_step_of(const Call& call);
+/// True if the step changes a file or its lock, unless it fails.
+bool changes_file(const Call& call, const FileStep& step);
+/// Returns the first bytes of a write from one buffer. Empty for any other call.
+std::string written_bytes(const Call& call);
 
 }  // namespace lockstep::sandbox

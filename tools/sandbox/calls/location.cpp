@@ -1,8 +1,11 @@
 #include "tools/sandbox/calls/location.hpp"
 
+#include "tools/sandbox/calls/file_steps.hpp"
+
 #include <algorithm>
 #include <filesystem>
 #include <string_view>
+#include <utility>
 
 namespace lockstep::sandbox {
 
@@ -60,23 +63,35 @@ Location translate(const Call& call, int folder, std::string path) {
 Area area_of(const Call& call, const Location& place) {
     if (place.imitation) return Area::Outside;
     if (place.real.starts_with('/')) return call.kernel.disk.area_of(place.real);
-    if (place.real.empty()) return area_behind(call, place.folder);
     std::error_code gone;
     const std::string start =
         std::filesystem::read_symlink(Location{place.folder, "", ""}.for_us(call), gone);
     return call.kernel.disk.area_of(start + "/" + place.real);
 }
 
+void note_file(const Call& call, Area area, const std::string& path) {
+    call.area = std::max(call.area, area);
+    if (area != Area::Shared) return;
+    if (std::ranges::count(call.shared_paths, path) == 0) call.shared_paths.push_back(path);
+    if (call.node.tap != nullptr && !file_step_of(call).name.empty() &&
+        !std::exchange(call.thread.wait.is_announced, true) &&
+        call.node.tap->stops_before(call.thread.id))
+        throw Postponed();
+}
+
 }  // namespace
 
-Area area_behind(const Call& call, int descriptor) {
-    const auto* const file = dynamic_cast<const DiskFile*>(call.process.file(descriptor).get());
-    return file == nullptr ? Area::Outside : file->area;
+void locate_descriptor(const Call& call, int descriptor) {
+    if (const auto* const file = dynamic_cast<const DiskFile*>(call.process.file(descriptor).get()))
+        note_file(call, file->area, file->path);
 }
 
 Location locate(const Call& call, int folder, std::string path) {
     Location place = translate(call, folder, std::move(path));
-    call.area = std::max(call.area, area_of(call, place));
+    if (place.given.empty() && !place.imitation)
+        locate_descriptor(call, folder);
+    else
+        note_file(call, area_of(call, place), place.given);
     return place;
 }
 

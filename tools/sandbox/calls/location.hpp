@@ -46,10 +46,9 @@ struct Location {
     bool is_of_system() const;
 };
 
-Area area_behind(const Call& call, int descriptor);
-
-/// Both set Call::area, and throw Errno. The second takes a path from an argument, after a
-/// descriptor if `is_at`, and makes the argument in `changed` point to the real path.
+/// All three set Call::area, and throw Errno or Postponed. The last takes a path from an argument,
+/// after a descriptor if `is_at`, and makes the argument in `changed` point to the real path.
+void locate_descriptor(const Call& call, int descriptor);
 Location locate(const Call& call, int folder, std::string path);
 Location locate_argument(const Call& call, std::size_t position, bool is_at, Arguments& changed,
                          std::size_t slot = 0);

@@ -66,7 +66,7 @@ std::shared_ptr<File> file_behind(const Call& call, const Location& place, Answe
     }
     if (!stamp) return nullptr;
     call.area = std::max(call.area, disk.area_of(path));
-    return std::make_shared<DiskFile>(call.kernel, stamp, call.area);
+    return std::make_shared<DiskFile>(call.kernel, stamp, call.area, place.given);
 }
 
 std::optional<std::pair<dev_t, ino_t>> key_of_pipe(const Call& call, const Location& place) {

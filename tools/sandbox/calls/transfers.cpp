@@ -62,6 +62,14 @@ Answer after_progress(const Call& call, const std::shared_ptr<File>& file, Answe
     return answer != waits && wait.progress > 0 ? wait.progress : answer;
 }
 
+/// Returns zero unless the file is the accepted end of a TCP connection.
+std::uint64_t served_connection(const File& file) {
+    const auto* const socket = dynamic_cast<const Socket*>(&file);
+    const bool is_served =
+        socket != nullptr && socket->is_tcp() && socket->connection != nullptr && socket->side == 1;
+    return is_served ? socket->connection->id : 0;
+}
+
 /// Without `parcels`, descriptors that come with the bytes are closed.
 Answer receive(const Call& call, const std::shared_ptr<File>& file, const Pieces& to, int options,
                Parcels* parcels = nullptr) {
@@ -79,6 +87,7 @@ Answer receive(const Call& call, const std::shared_ptr<File>& file, const Pieces
             call.guest.write(address, &bytes[at], size);
         });
         done += count;
+        if (const std::uint64_t served = served_connection(*file)) call.thread.serves = served;
         const Parcels came =
             socket == nullptr ? Parcels{} : std::exchange(socket->last_read.parcels, {});
         if (parcels != nullptr) *parcels = came;
@@ -112,6 +121,7 @@ Answer transmit(const Call& call, const std::shared_ptr<File>& file, const Piece
         if (count == -EPIPE && (options & MSG_NOSIGNAL) == 0) signal_broken_pipe(call);
         if (count < 0) return after_progress(call, file, count, options, SO_SNDTIMEO);
         call.kernel.record.add_bytes(std::string_view(bytes).substr(0, count));
+        if (served_connection(*file) == call.thread.serves) call.thread.serves = 0;
         done += count;
         if (!file->is_stream() || static_cast<std::size_t>(done) == from.size()) return done;
     }

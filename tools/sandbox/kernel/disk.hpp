@@ -79,12 +79,13 @@ struct FolderEntry {
 /// An open file that has a stamp.
 class DiskFile final : public File {
 public:
-    DiskFile(Kernel& kernel, std::shared_ptr<Stamp> stamp, Area area)
-        : File(kernel, 0), stamp(std::move(stamp)), area(area) {}
+    DiskFile(Kernel& kernel, std::shared_ptr<Stamp> stamp, Area area, std::string path)
+        : File(kernel, 0), stamp(std::move(stamp)), area(area), path(std::move(path)) {}
     bool is_real() const override { return true; }
 
     const std::shared_ptr<Stamp> stamp;
     const Area area;                   ///< when it was opened
+    const std::string path;            ///< as the guest has named it then
     std::vector<FolderEntry> entries;  ///< of a folder, when its listing began
 };
 

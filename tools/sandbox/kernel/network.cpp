@@ -92,18 +92,25 @@ void Network::made_room(const Socket& socket) {
     other->watch_peer();
 }
 
+Tap* Network::tap_of(std::uint64_t id) const {
+    const auto found = connections_.find(id);
+    if (found == connections_.end()) return nullptr;
+    const auto& [opener, served] = found->second.ends;
+    return found->second.is_tcp && opener.node != served.node ? opener.node->tap : nullptr;
+}
+
 void Network::send(Socket& socket, std::string_view bytes) {
     Connection& connection = *socket.connection;
-    const auto& [opener, served] = connection.ends;
-    Tap* const tap = connection.is_tcp && opener.node != served.node ? opener.node->tap : nullptr;
-    const Tap::Fate fate =
-        tap == nullptr
-            ? Tap::Fate::Pass
-            : tap->see({connection.id, served.node->id, socket.side == 0, bytes.size(), bytes});
-    if (fate == Tap::Fate::Stop || fate == Tap::Fate::Break) kernel_.has_news = true;
-    if (fate == Tap::Fate::Reset || fate == Tap::Fate::Break) return break_both(connection);
+    using enum Tap::Fate;
+    Tap* const tap = tap_of(connection.id);
+    const Tap::Fate fate = tap == nullptr ? Pass
+                                          : tap->see({connection.id, connection.ends[1].node->id,
+                                                      socket.side == 0, bytes.size(), bytes});
+    if (fate != Pass && fate != Wait && fate != Reset) kernel_.has_news = true;
+    if (fate == Reset || fate == Break) return break_both(connection);
+    if (fate == Drop) return;
     post(connection, socket.side,
-         {PacketKind::Bytes, std::string(bytes), 0, fate != Tap::Fate::Pass,
+         {PacketKind::Bytes, std::string(bytes), 0, fate == Wait || fate == Stop,
           std::exchange(socket.enclosed, {})});
     if (socket.connection != nullptr && is_unacknowledged(socket)) socket.watch_peer();
 }
@@ -306,6 +313,13 @@ void Network::release_connection(std::uint64_t id) {
     for (const std::size_t side : {0, 1})
         for (Connection::Packet& packet : found->second.ends.at(side).sent)
             if (std::exchange(packet.is_held, false)) deliver_later(id, side, kernel_.agenda.now());
+}
+
+void Network::release_one(std::uint64_t id) {
+    const auto found = connections_.find(id);
+    if (found == connections_.end()) return;
+    for (Connection::Packet& packet : found->second.ends[0].sent)
+        if (std::exchange(packet.is_held, false)) return deliver_later(id, 0, kernel_.agenda.now());
 }
 
 }  // namespace lockstep::sandbox

@@ -80,6 +80,10 @@ public:
     void abandon(NodeId node, NodeId other);
     void release(NodeId node);
     void release_connection(std::uint64_t id);
+    void release_one(std::uint64_t id);
+    bool is_listening(const Node& node, std::uint16_t port) const;
+    /// Returns null if no tap sees this connection, or if it is gone.
+    Tap* tap_of(std::uint64_t id) const;
     std::vector<std::string> unreached(NodeId node) const;
     /// Ends TIME_WAIT for all its ports.
     void end_time_waits(NodeId node);
@@ -104,6 +108,7 @@ private:
     Duration latency(const Node& from, const Node& to);
     bool is_cut(const Connection& connection);
     Node* route(const Socket& socket, const SocketName& to);
+    Node* chosen_listener(const Socket& socket, std::uint16_t port);
     void note_unreached(const Socket& socket, std::string target);
     void name_source(Socket& socket, const Node& to, const SocketName& name);
     Socket* find(const Node& node, const SocketName& name, int type) const;

@@ -40,6 +40,10 @@ std::string name_in_query(std::string_view query) {
     return name;
 }
 
+void tell_tap_of_miss(const Socket& socket, const Node& peer, std::string_view way) {
+    if (socket.node.tap != nullptr && &peer != &socket.node) socket.node.tap->misses(peer.id, way);
+}
+
 std::string text_of(const SocketName& name) {
     if (is_loopback(name.host)) return fmt::format("localhost:{}", name.port);
     return fmt::format("{}.{}.{}.{}:{}", name.host >> 24, name.host >> 16 & 255,
@@ -145,10 +149,25 @@ Socket* Network::find(const Node& node, const SocketName& name, int type) const 
     return found;
 }
 
+bool Network::is_listening(const Node& node, std::uint16_t port) const {
+    return find(node, {localhost, port}, SOCK_STREAM) != nullptr;
+}
+
+/// Returns null unless the socket's tap chooses among the nodes that listen at this port.
+Node* Network::chosen_listener(const Socket& socket, std::uint16_t port) {
+    if (socket.node.tap == nullptr || !socket.is_tcp()) return nullptr;
+    std::vector<NodeId> listeners;
+    for (const Node& node : kernel_.nodes)
+        if (is_listening(node, port)) listeners.push_back(node.id);
+    const auto chosen = listeners.empty() ? std::nullopt : socket.node.tap->choose(listeners);
+    return chosen ? &kernel_.nodes.at(listeners.at(*chosen)) : nullptr;
+}
+
 Node* Network::route(const Socket& socket, const SocketName& to) {
     if (to.host == 0 || to.host == localhost) {
         const auto other = last_listeners_.find(to.port);
         const bool is_own = find(socket.node, to, socket.type) != nullptr;
+        if (Node* const chosen = is_own ? nullptr : chosen_listener(socket, to.port)) return chosen;
         return is_own || other == last_listeners_.end() ? &socket.node : other->second;
     }
     for (Node& node : kernel_.nodes)
@@ -173,6 +192,7 @@ int Network::connect(Socket& socket, SocketName name) {
             return -EAGAIN;
         }
         socket.remote = other->local;
+        if (!other->is_ours) tell_tap_of_miss(socket, other->node, "a Unix socket");
         if (socket.type != SOCK_DGRAM) welcome(open(socket, other->node, other->local));
         return 0;
     }
@@ -198,6 +218,7 @@ std::int64_t Network::send_datagram(Socket& socket, const SocketName& to, std::s
     if (socket.domain == AF_UNIX) {
         Socket* const other = find(socket.node, to, SOCK_DGRAM);
         if (other == nullptr || other->type != SOCK_DGRAM) return -ECONNREFUSED;
+        tell_tap_of_miss(socket, other->node, "a Unix socket");
         other->take({std::string(bytes), socket.local, std::exchange(socket.enclosed, {})});
         return size;
     }
@@ -205,6 +226,7 @@ std::int64_t Network::send_datagram(Socket& socket, const SocketName& to, std::s
     if (to.port == port_of_dns) note_unreached(socket, name_in_query(bytes));
     const Node* const node = route(socket, to);
     if (node == nullptr) return -ENETUNREACH;
+    tell_tap_of_miss(socket, *node, "UDP");
     if (socket.local.is_empty()) bind(socket, {});
     SocketName from = socket.local;
     if (from.host == 0) from.host = to.host == localhost ? localhost : socket.node.address;

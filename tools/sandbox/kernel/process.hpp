@@ -40,8 +40,9 @@ struct Wait {
     std::optional<SignalSet> mask = {};  ///< in place of the thread's own
     std::shared_ptr<File> file = {};     ///< stays open, even if its descriptor is closed
     std::int64_t progress = 0;
-    bool is_over = false;      ///< what it waited for has happened
-    bool is_answered = false;  ///< the call has its result, and only takes its time
+    bool is_over = false;       ///< what it waited for has happened
+    bool is_answered = false;   ///< the call has its result, and only takes its time
+    bool is_announced = false;  ///< see Tap::stops_before()
 
     Address futex = 0;
     bool is_shared_futex = false;
@@ -67,6 +68,7 @@ struct Thread {
 
     bool has_made_real_call = false;  ///< since it last ran its own code
     bool may_have_signal = false;
+    std::uint64_t serves = 0;  ///< the connection whose request it has read, and not answered
     Address clears_at_exit = 0;
     Duration processor_time = {};
     std::uint64_t calls_since_wait = 0;

@@ -5,11 +5,13 @@
 #include "tools/cli/command_line.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/cli/option_checks.hpp"
+#include "tools/cli/progress.hpp"
 #include "tools/live/adapter/command.hpp"
 #include "tools/live/command/live_common.hpp"
 #include "tools/live/command/seed_runs.hpp"
 #include "tools/sandbox/world.hpp"
-#include "tools/verify/search/cases.hpp"
+#include "tools/verify/search/report.hpp"
+#include "tools/verify/search/search.hpp"
 
 #include <algorithm>
 #include <unistd.h>
@@ -18,59 +20,66 @@
 namespace lockstep::cli {
 namespace {
 
+constexpr std::uint64_t usual_seeds = 16;
+
 struct VerifyArguments {
+    std::vector<std::string> servers;
     std::vector<std::string> services;
     adapter::SubjectOptions subject;
     std::string stop_after;
     std::string longest_pause;
-    std::uint64_t most_runs = 2'000;
-    SeedsArguments exploring{.seeds = 16, .fail_fast = true};
+    std::optional<std::uint64_t> most_runs;
+    std::uint64_t most_faults = verify::SearchOptions().most_faults;
+    SeedsArguments exploring{.seeds = usual_seeds, .fail_fast = true};
     std::string json;
     std::string junit;
 };
 
-/// Plans the cases, and plays those of this shard.
+/// Returns the same command with a higher limit. It repeats the runs so far, and then goes on.
+std::string command_to_go_on(const adapter::SeedsReport& report, const VerifyArguments& arguments) {
+    const SeedsArguments& exploring = arguments.exploring;
+    std::string command = report.command;
+    const auto add = [&](const char* name, std::uint64_t value, std::uint64_t usual) {
+        if (value != usual) command += fmt::format(" {} {}", name, value);
+    };
+    add("--seeds", exploring.seeds.value_or(0), usual_seeds);
+    add("--first-seed", exploring.first_seed, 1);
+    add("--max-faults", arguments.most_faults, verify::SearchOptions().most_faults);
+    if (report.shard) command += " --shard " + to_string(*report.shard);
+    const verify::Coverage& coverage = report.coverage;
+    const std::uint64_t of_first_parts =
+        coverage[verify::Part::Likeliest].left + coverage[verify::Part::Groups].left;
+    const std::uint64_t runs = 2 * (report.runs() + of_first_parts) + verify::usual_runs_of_rest;
+    return fmt::format("{} --max-runs {}", command, (runs + 99) / 100 * 100);
+}
+
 void search(adapter::SeedsReport& report, adapter::Runner& runner,
             const VerifyArguments& arguments) {
     const SeedsArguments& exploring = arguments.exploring;
-    const auto plan =
-        adapter::plan_cases(runner, {exploring.first_seed, exploring.seeds.value_or(0)},
-                            arguments.longest_pause.empty());
-    if (!plan) {
-        report.error = plan.error().message;
-        return;
-    }
-    const std::vector<adapter::Case>& cases = plan.value().cases;
-    // The number of cases is known only now. A shard without any still writes its report.
-    report.all_seeds = {1, cases.size()};
-    report.seeds = part_of(report.shard.value_or(harness::Shard{}), report.all_seeds);
-    report.subject = runner.subject;
-    report.server = plan.value().version;
-    report.sampled = plan.value().sampled;
-    report.warnings = {plan.value().warnings.begin(), plan.value().warnings.end()};
-    report.doubt = plan.value().doubt;
-    report.other_runs = plan.value().runs;
-    report.processor = plan.value().processor;
-    if (report.seeds.count == 0) return;
-    explore_seeds(
-        report, runner, exploring,
-        {"verify", [&](std::uint64_t number) { return play_case(runner, cases.at(number - 1)); },
-         [&] { return report.runs() >= arguments.most_runs; }});
-    for (adapter::SeedRow& row : report.rows) {
-        row.fault = cases.at(row.seed - 1).fault;
-        row.request = cases.at(row.seed - 1).request;
-    }
-    const bool is_cut_short = report.rows.size() < report.seeds.count && report.failed() == 0 &&
-                              report.runs() >= arguments.most_runs;
-    if (is_cut_short && cases.back().fault != "none" &&
-        std::ranges::all_of(report.rows, [](const auto& row) { return row.fault == "none"; }))
-        report.doubt = "--max-runs ended the search before the first fault";
+    Progress progress("verify");
+    StatusLine line;
+    const auto show = [&](const std::string& stage, const harness::ExploreProgress& now) {
+        if (stage.empty()) return progress.show(now);
+        if (line.due()) line.show(fmt::format("verify: {}, after {} runs", stage, now.done));
+    };
+    verify::search(report, runner,
+                   {arguments.most_runs,
+                    checked_time(exploring.budget),
+                    {exploring.first_seed, exploring.seeds.value_or(0)},
+                    arguments.most_faults,
+                    show});
+    progress.finish();
+    line.finish();
+    report.sampled = {"cuts, clock steps, restarts and more faults at once, by the random seeds"};
+    if (exploring.seeds == 0U) report.sampled.clear();
+    if (report.coverage.all().left > 0 || !report.coverage.is_listed)
+        report.coverage.go_on = command_to_go_on(report, arguments);
 }
 
 ExitCode verify(const VerifyArguments& arguments) {
     const SeedsArguments& exploring = arguments.exploring;
     adapter::SubjectOptions options = arguments.subject;
-    options.service = joined(arguments.services, " ");
+    options.service = joined(arguments.servers, " ");
     options.stop_after = milliseconds(checked_time(arguments.stop_after).count());
     options.longest_pause = milliseconds(checked_time(arguments.longest_pause).count());
     const auto fail = [](const Error& error) { return live_error(error, "verify"); };
@@ -79,6 +88,11 @@ ExitCode verify(const VerifyArguments& arguments) {
             error_of(fmt::format("found no {}; expected a command such as: lockstep verify redis "
                                  "--worker ./worker --copies 2 --check ./check",
                                  options.workers.empty() ? "--worker" : "--check")));
+    if (arguments.services.size() > 1 || std::ranges::count(arguments.services, "") > 0)
+        return fail(error_of(
+            "--service: found several commands, or an empty one; expected one, such as --service "
+            "./server. Start any other service with --server-command"));
+    options.web_service = joined(arguments.services, "");
     const auto subject = adapter::subject_of(options);
     if (!subject) return fail(subject.error());
     if (const auto fits = check_seeds(exploring.first_seed,
@@ -92,6 +106,8 @@ ExitCode verify(const VerifyArguments& arguments) {
 
     const harness::StopSignals signals;
     adapter::SeedsReport report = empty_report(options, subject.value(), {1, 0}, shard.value());
+    if (const auto& application = report.subject.application)
+        report.clients = verify::programs_text(*application);
     adapter::Runner runner{report.subject, jobs_of(exploring.jobs),
                            checked_time(exploring.watchdog)};
     const auto work = runner.make_folder();
@@ -118,15 +134,21 @@ void add_program_options(CLI::App* command, VerifyArguments& arguments) {
     adapter::SubjectOptions& subject = arguments.subject;
     const auto add = adder_to(command, "Options");
     command
-        ->add_option("servers", arguments.services,
+        ->add_option("servers", arguments.servers,
                      "redis, postgres, etcd, zookeeper, consul, kubernetes, lockstepd, or any "
                      "other of `live`")
         ->type_name("SERVER");
     add("--worker", subject.workers, "COMMAND", "Your program; may be repeated")
         ->allow_extra_args(false);
-    add("--copies", subject.copies, "N", "Runs each worker so many times at once (default 1)")
+    add("--service", arguments.services, "COMMAND",
+        "Your web service. It listens on $PORT, and workers call it at $SERVICE_URL")
+        ->allow_extra_args(false);
+    add("--copies", subject.copies, "N", "Copies of each worker and of the service (default 1)")
         ->check(whole_number());
     add("--check", subject.check, "COMMAND", "Exits with 0 if the data is right");
+    add("--fail-on", subject.fail_on, "TEXT",
+        "Fails a run in which a worker or service prints this; may be repeated")
+        ->allow_extra_args(false);
     add("--setup", subject.setup, "COMMAND", "Runs before the workers");
     add("--for", arguments.stop_after, "SPAN",
         "For workers that never end: SIGTERM comes so long after the last fault")
@@ -144,7 +166,8 @@ void add_search_options(CLI::App* command, VerifyArguments& arguments) {
     const char* const group = "The search";
     const auto add = adder_to(command, group);
     add("--faults", arguments.subject.faults, "NAME,...",
-        "pause, kill, late, lost-reply, cut, clock-step, restart, or none (default: all)")
+        "pause, kill, kill-before, late, lost-request, lost-reply, deploy, cut, clock-step, "
+        "restart, or none (default: all)")
         ->delimiter(',')
         ->allow_extra_args(false);
     add("--longest-pause", arguments.longest_pause, "SPAN",
@@ -155,9 +178,14 @@ void add_search_options(CLI::App* command, VerifyArguments& arguments) {
         ->check(CLI::Range(0, 1'000'000));
     add("--first-seed", exploring.first_seed, "N", "First of them (default 1)")
         ->check(whole_number());
-    add("--max-runs", arguments.most_runs, "N",
-        "Starts no new case after so many runs (default 2,000)")
+    add("--max-runs", arguments.most_runs, "N", "Goes on until so many runs, or the last case")
         ->check(whole_number());
+    add("--budget", exploring.budget, "SPAN", "Goes on for so long, or until the last case: 10m")
+        ->check(wall_time());
+    add("--max-faults", arguments.most_faults, "N",
+        "Faults in one run, apart from random seeds (default 2)")
+        ->check(whole_number())
+        ->check(CLI::Range(1, 10));
     add_jobs(command, exploring.jobs);
     command->get_option("--jobs")->group(group);
     add("--shard", exploring.shard, "i/n", "Runs only one part of the cases: 2/4");
@@ -172,8 +200,8 @@ void add_verify(CommandLine& line) {
         line.add("verify", "Tries faults at each request of your own program", verify);
     Command& added = line.last();
     // These mean something else for other commands.
-    added.own_keys = {"seeds",  "first-seed",     "for",         "faults",
-                      "server", "server-command", "server-ready"};
+    added.own_keys = {"seeds",          "first-seed",   "for",    "faults", "server",
+                      "server-command", "server-ready", "budget", "service"};
     added.completions = {.words = adapter::server_names, .file_options = {"--server"}};
     CLI::App* command = added.options;
     add_program_options(command, arguments);
@@ -194,6 +222,7 @@ void add_verify(CommandLine& line) {
         "Examples:\n"
         "  lockstep verify redis postgres --setup ./setup --worker ./worker --copies 2 --check "
         "./check\n"
+        "  lockstep verify redis --service ./shop --worker ./buy --copies 2 --check ./check\n"
         "  lockstep verify redis --worker 'rq worker' --for 30s --faults kill --check ./check");
 }
 

@@ -2,12 +2,16 @@
 
 #include "tools/live/explore/episode.hpp"
 
-namespace lockstep::adapter {
+#include <string>
 
-/// Like play_episode(), but the subject may also be an application.
-EpisodeResult play_any_episode(const Subject& subject, const Episode& episode,
-                               const EpisodeFiles& files);
-/// Likewise for why_unplayable().
-std::string why_episode_cannot_play(const Subject& subject, const Episode& episode);
+namespace lockstep::verify {
 
-}  // namespace lockstep::adapter
+/// Like adapter::play_episode(), but the subject may also be an application.
+adapter::EpisodeResult play_any_episode(const adapter::Subject& subject,
+                                        const adapter::Episode& episode,
+                                        const adapter::EpisodeFiles& files);
+/// Likewise for adapter::why_unplayable().
+std::string why_episode_cannot_play(const adapter::Subject& subject,
+                                    const adapter::Episode& episode);
+
+}  // namespace lockstep::verify

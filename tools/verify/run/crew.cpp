@@ -1,80 +1,78 @@
 #include "tools/verify/run/crew.hpp"
 
+#include "core/base/assert.hpp"
 #include "core/base/format.hpp"
-#include "support/text/text.hpp"
 #include "tools/live/drivers/shell.hpp"
-#include "tools/verify/run/variables.hpp"
 
 #include <algorithm>
 #include <csignal>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::verify {
 namespace {
 
 using enum Happening::Kind;
-using State = Crew::Worker::State;
+using State = Crew::Program::State;
 
 /// Each further failure triples this, because each start costs processor time.
 constexpr Duration first_rest = seconds(1);
 constexpr std::size_t most_triples = 10;
-/// The processes that outlive a worker get SIGTERM, and so much time to end.
-constexpr Duration grace_of_leftovers = seconds(30);
-constexpr std::size_t most_lines = 200;
-/// A worker that fails again and again is told of only so often.
+/// In a serial run, a new start comes at once, so that it can overtake the other programs.
+constexpr Duration rest_in_serial_run = milliseconds(1);
+/// From SIGTERM to the kill, as in Kubernetes.
+constexpr Duration grace_period = seconds(30);
+/// A program that fails again and again is told of only so often.
 constexpr std::size_t failures_told = 2;
 
-std::string length_text(Duration span) {
-    return span >= seconds(120) ? harness::long_span_text(span) : rough_text(span);
+std::string fault_text(const Traffic::Hit& hit) {
+    const RequestFault& fault = hit.fault;
+    const std::string length = length_text(fault.lasts);
+    const std::string reply = hit.request.empty() ? "a message from the server" : "that reply";
+    const std::string before =
+        hit.connection == 0 ? "just before " + hit.request : "just before it sends " + hit.request;
+    switch (fault.kind) {
+        case FaultKind::LostReply:
+            return reply + " is lost, and the connection breaks";
+        case FaultKind::LostRequest:
+            return hit.request + " is lost, and the connection breaks";
+        case FaultKind::Late:
+            return fmt::format("{} is held up for {}", hit.request, length);
+        case FaultKind::KillBefore:
+            return "is killed " + before;
+        case FaultKind::Kill:
+            return hit.connection == 0  ? "is killed"
+                   : fault.is_at_send() ? "is killed after sending " + hit.request
+                                        : "is killed before it gets " + reply;
+        case FaultKind::Overlap:
+            return fmt::format("the server takes {} longer for {}", length, hit.request);
+        default:
+            return fmt::format("is paused for {}{}", length,
+                               fault.is_at_send() ? ", " + before : "");
+    }
 }
 
 }  // namespace
 
-sandbox::Started Site::start(const std::string& command, const std::string& machine,
-                             sandbox::NodeId node) const {
-    return engine.world().start(node,
-                                launch_of(command, machine, subject.setup, engine.server_nodes()));
-}
-
-void Site::tell(Happening happening) {
-    happening.at = now();
-    if (happening.kind == Output)
-        engine.transcript().add(happening.who, happening.text);
-    else
-        engine.transcript().add("run", happening.who + " " + happening.text);
-    happenings.push_back(std::move(happening));
-}
-
-Crew::Crew(Site& site, const Episode& episode)
-    : site_(site),
-      around_{[this] { return site_.now(); },
-              [this](sandbox::NodeId node) { return site_.engine.name_of(node); },
-              [this](const Asked& asked) {
-                  site_.engine.transcript().add(
-                      "request",
-                      fmt::format("{} of {}  {} -> {}", asked.number, worker_name(asked.worker),
-                                  text_of(asked, SIZE_MAX), asked.reply));
-              },
-              site.secrets} {
-    for (std::size_t number = 0; number < episode.clients; ++number) {
-        workers_.emplace_back().starts_at =
-            number < episode.starts.size() ? episode.starts[number] : Duration();
-        traffic_.emplace_back(number, around_);
+Crew::Crew(Site& site) : site_(site) {
+    for (std::size_t number = 0; number < site.episode.clients; ++number) {
+        Program& program = programs_.emplace_back(site, turnstile_, number);
+        if (site.application.is_service(number)) program.starts_at = Duration();
     }
-    for (const sim::Fault& fault : episode.faults)
-        if (const auto strike = strike_in(fault))
-            traffic_.at(strike->worker).armed.push_back(*strike);
+    site.observed.struck_at.resize(site.episode.choices.faults.size());
 }
 
 void Crew::listen() {
-    for (std::size_t number = 0; number < traffic_.size(); ++number)
-        site_.engine.world().set_tap(node_of(number), &traffic_[number]);
+    for (std::size_t number = 0; number < programs_.size(); ++number) {
+        site_.nodes.push_back(site_.engine.client_node(number));
+        world().set_tap(site_.nodes.back(), &programs_[number].traffic);
+    }
 }
 
 void Crew::act() {
-    for (std::size_t number = 0; number < workers_.size(); ++number) {
+    for (std::size_t number = 0; number < programs_.size(); ++number) {
         read_output(number);
-        for (const Traffic::Hit& hit : std::exchange(traffic_[number].hits, {})) begin(hit);
+        for (const Traffic::Hit& hit : std::exchange(programs_[number].traffic.hits, {}))
+            begin(hit);
     }
     for (std::size_t i = 0; i < lasting_.size();) {
         if (lasting_[i].until > site_.now()) {
@@ -84,213 +82,299 @@ void Crew::act() {
         end(lasting_[i].hit);
         lasting_.erase(lasting_.begin() + static_cast<std::ptrdiff_t>(i));
     }
-    for (std::size_t number = 0; number < workers_.size(); ++number) supervise(number);
+    start_workers_when_due();
+    for (std::size_t number = 0; number < programs_.size(); ++number) supervise(number);
+    turnstile_.act();
+    for (std::size_t number = 0; number < programs_.size(); ++number)
+        world().set_paused(site_.nodes[number],
+                           programs_[number].pauses > 0 || turnstile_.holds_machine(number));
 }
 
 void Crew::read_output(std::size_t number) {
-    Worker& worker = workers_[number];
-    if (!worker.process.output) return;
-    std::string bytes = worker.process.output->receive();
-    const bool lacks_break = bytes.empty() ? !worker.output.rest().empty() : !bytes.ends_with('\n');
-    if (lacks_break && !worker.process.output->is_open()) bytes += '\n';
-    for (const std::string& line : worker.output.add(bytes)) {
-        // The indented lines of a stack trace would fill the screen.
-        const bool is_told = !line.empty() && line.front() != ' ' && line.front() != '\t' &&
-                             !line.starts_with("Picked up JAVA_TOOL_OPTIONS") &&
-                             worker.failures < failures_told && ++worker.lines <= most_lines;
-        if (is_told)
-            site_.tell({Output, {}, worker_name(number), line});
+    Program& program = programs_[number];
+    if (program.process.output)
+        program.output.read(*program.process.output, program.failures >= failures_told);
+}
+
+bool Crew::listens(std::size_t program) const {
+    return world().is_listening(site_.nodes[program], site_.application.service_port);
+}
+
+bool Crew::is_service_ready() const {
+    for (std::size_t number = site_.application.workers(); number < programs_.size(); ++number)
+        if (!listens(number)) return false;
+    return true;
+}
+
+/// As a load balancer would, the workers do without a copy that a fault has stopped.
+void Crew::start_workers_when_due() {
+    if (have_workers_begun_) return;
+    const std::size_t workers = std::min(site_.application.workers(), programs_.size());
+    bool is_any_ready = workers == programs_.size();
+    bool is_any_coming = false;
+    for (std::size_t number = workers; number < programs_.size(); ++number) {
+        is_any_ready = is_any_ready || listens(number);
+        is_any_coming = is_any_coming || (!listens(number) && !programs_[number].is_touched);
+    }
+    if ((!is_any_ready || is_any_coming) && site_.now() < longest_start_of_service) return;
+    have_workers_begun_ = true;
+    const std::vector<Duration>& starts = site_.episode.starts;
+    for (std::size_t number = 0; number < workers; ++number) {
+        const Duration delay = number < starts.size() ? starts[number] : Duration();
+        if (delay == Duration::max())
+            programs_[number].state = State::Ended;
         else
-            site_.engine.transcript().add(worker_name(number), line);
+            programs_[number].starts_at = site_.now() + delay;
     }
 }
 
+void Crew::start(std::size_t number) {
+    Program& program = programs_[number];
+    const std::vector<Duration>& starts = site_.episode.starts;
+    const bool is_late = number < starts.size() && starts[number] > Duration();
+    if (program.has_started ? program.failures <= failures_told : is_late)
+        site_.tell(
+            {Life, {}, site_.name_of(number), program.has_started ? "starts again" : "starts"});
+    if (!std::exchange(program.has_started, true)) last_change_ = site_.now();
+    if (std::exchange(program.is_deployed, false)) forget();
+    program.state = State::Running;
+    program.traffic.on_start();
+    program.output.on_start();
+    site_.engine.transcript().forget(site_.name_of(number));
+    program.process = site_.start(site_.application.command_of(number), number);
+}
+
+void Crew::terminate(std::size_t number) {
+    Program& program = programs_[number];
+    if (program.state != State::Running || program.killed_at) return;
+    program.killed_at = site_.now() + grace_period;
+    world().signal(program.process.id, SIGTERM);
+}
+
 void Crew::supervise(std::size_t number) {
-    Worker& worker = workers_[number];
-    sandbox::World& world = site_.engine.world();
-    if (worker.state == State::Down && is_stopping_) worker.state = State::Ended;
-    if (worker.state == State::Down && worker.starts_at <= site_.now()) {
-        if (worker.has_started ? worker.failures <= failures_told : worker.starts_at > Duration())
-            site_.tell(
-                {Life, {}, worker_name(number), worker.has_started ? "starts again" : "starts"});
-        if (!std::exchange(worker.has_started, true)) last_change_ = site_.now();
-        worker.state = State::Running;
-        site_.engine.transcript().forget(worker_name(number));
-        worker.process =
-            site_.start(site_.application.command_of(number), worker_name(number), node_of(number));
+    Program& program = programs_[number];
+    if (program.state == State::Down && is_stopping_) program.state = State::Ended;
+    if (program.state == State::Down && program.starts_at <= site_.now()) start(number);
+    if (program.state != State::Running) return;
+    if (is_stopping_ && site_.application.is_service(number) && have_workers_ended())
+        terminate(number);
+    if (program.killed_at && *program.killed_at <= site_.now()) {
+        if (program.is_deployed)
+            site_.tell({FaultEnds, {}, site_.name_of(number), "still runs, and is killed"});
+        world().kill(site_.nodes[number]);
     }
-    if (worker.state != State::Running) return;
-    const std::optional<int> status = world.status_of(worker.process.id);
+    const std::optional<int> status = world().status_of(program.process.id);
     if (!status) return;
-    const std::vector<sandbox::Pid> leftovers = world.family_of(worker.process.id);
-    if (!worker.leftovers_end) {
-        worker.leftovers_end = site_.now() + grace_of_leftovers;
-        for (const sandbox::Pid process : leftovers) world.signal(process, SIGTERM);
+    const std::vector<sandbox::Pid> leftovers = world().family_of(program.process.id);
+    if (!program.leftovers_end) {
+        program.leftovers_end = site_.now() + grace_period;
+        for (const sandbox::Pid process : leftovers) world().signal(process, SIGTERM);
     }
-    if (!leftovers.empty() && site_.now() < *worker.leftovers_end) return;
-    if (!leftovers.empty()) world.kill(node_of(number));
-    worker.leftovers_end.reset();
+    if (!leftovers.empty() && site_.now() < *program.leftovers_end) return;
+    if (!leftovers.empty()) world().kill(site_.nodes[number]);
+    program.leftovers_end = program.killed_at = std::nullopt;
+    turnstile_.drop_calls_of(number);
     read_output(number);
     on_exit(number, *status);
 }
 
+/// A fault at a program also touches all that call it.
+bool Crew::is_touched(std::size_t number) const {
+    for (std::size_t other = 0; other < programs_.size(); ++other)
+        if ((programs_[other].is_touched || turnstile_.has_delayed(other)) &&
+            (other == number || programs_[number].traffic.has_called(other)))
+            return true;
+    return false;
+}
+
 void Crew::on_exit(std::size_t number, int status) {
-    Worker& worker = workers_[number];
-    worker.last_failure = status == 0 || is_stopping_ ? "" : ending_text(status);
-    if (worker.last_failure.empty()) {
-        worker.state = State::Ended;
+    Program& program = programs_[number];
+    const bool is_service = site_.application.is_service(number);
+    const bool has_failed = !is_stopping_ && !program.is_deployed && (status != 0 || is_service);
+    const Duration usual_rest = site_.episode.choices.is_serial ? rest_in_serial_run : first_rest;
+    program.last_failure = has_failed ? adapter::ending_text(status) : "";
+    program.state = has_failed || program.is_deployed ? State::Down : State::Ended;
+    program.starts_at = site_.now() + usual_rest;
+    if (program.is_deployed)
+        site_.tell({Life, {}, site_.name_of(number), "ends with " + adapter::ending_text(status)});
+    if (!has_failed) {
         last_change_ = site_.now();
         return;
     }
-    if (worker.first_failure.empty()) worker.first_failure = worker.last_failure;
+    if (!is_touched(number) && !std::exchange(has_told_of_death_, true)) {
+        const std::string words = program.output.last_words();
+        site_.caveats.insert(fmt::format(
+            "a {} failed with {} although no fault had touched it, and was started again. {}",
+            is_service ? "service" : "worker", program.last_failure,
+            words.empty() ? "It printed nothing"
+                          : "If that is a bug, add --fail-on TEXT. Its last words:\n" + words));
+    }
     Duration rest = first_rest;
-    for (std::size_t i = 0; i < std::min(worker.failures, most_triples); ++i) rest = rest * 3;
-    if (++worker.failures <= failures_told)
-        site_.tell({Life, {}, worker_name(number), "fails with " + worker.last_failure});
-    worker.state = State::Down;
-    worker.starts_at = site_.now() + rest;
+    for (std::size_t i = 0; i < std::min(program.failures, most_triples); ++i) rest = rest * 3;
+    if (program.failures > 0) program.starts_at = site_.now() + rest;
+    if (++program.failures <= failures_told)
+        site_.tell({Life, {}, site_.name_of(number), "fails with " + program.last_failure});
 }
 
 void Crew::begin(const Traffic::Hit& hit) {
-    const Strike& strike = hit.strike;
-    sandbox::World& world = site_.engine.world();
-    const Duration until = site_.now() + strike.lasts;
-    Happening fault{FaultBegins, {}, worker_name(strike.worker)};
-    const std::string length = length_text(strike.lasts);
-    const std::string request = hit.request;
-    if (strike.trouble == Trouble::LostReply) {
-        fault.text = "that reply is lost, and the connection breaks";
-    } else if (strike.trouble == Trouble::Late) {
-        fault.text = fmt::format("{} is held up for {}", request, length);
-    } else if (strike.trouble == Trouble::Kill) {
-        fault.text = !hit.connection   ? "is killed"
-                     : strike.at_reply ? "is killed before it gets that reply"
-                                       : "is killed after sending " + request;
-    } else {
-        fault.text = fmt::format("is paused for {}{}", length,
-                                 strike.at_reply ? "" : ", just before it sends " + request);
+    const RequestFault& fault = hit.fault;
+    const Duration until = site_.now() + fault.lasts;
+    const bool kills = fault.kind == FaultKind::Kill || fault.kind == FaultKind::KillBefore;
+    was_struck_ = true;
+    if (fault.kind != FaultKind::Deploy) {
+        Happening told{FaultBegins, {}, site_.name_of(fault.program), fault_text(hit)};
+        if (kills || fault.kind == FaultKind::Pause) told.until = until;
+        told.is_kill = kills;
+        site_.tell(std::move(told));
     }
-    if (strike.trouble == Trouble::Pause || strike.trouble == Trouble::Kill) fault.until = until;
-    fault.is_kill = strike.trouble == Trouble::Kill;
-    site_.tell(std::move(fault));
-    first_strike_ = first_strike_.value_or(site_.now());
-    struck_.push_back(strike);
+    if (fault.kind != FaultKind::Overlap) programs_[fault.program].is_touched = true;
     forget();
-    const bool holds_request = !strike.at_reply && strike.trouble != Trouble::Kill;
-    if (hit.connection && !holds_request) world.release_connection(*hit.connection);
-    if (strike.trouble == Trouble::Pause) set_paused(strike.worker, true);
-    if (strike.trouble == Trouble::Kill) {
-        world.kill(node_of(strike.worker));
-        on_killed(strike.worker);
+    if (fault.kind == FaultKind::Pause) set_paused(fault.program, true);
+    if (kills) {
+        world().kill(site_.nodes[fault.program]);
+        on_killed(fault.program);
     }
-    if (strike.trouble != Trouble::LostReply) lasting_.push_back({hit, until});
+    if (fault.kind != FaultKind::LostReply && fault.kind != FaultKind::LostRequest)
+        lasting_.push_back({hit, until});
 }
 
 void Crew::end(const Traffic::Hit& hit) {
-    const Strike& strike = hit.strike;
+    const RequestFault& fault = hit.fault;
+    Program& program = programs_[fault.program];
+    const std::string& name = site_.name_of(fault.program);
     forget();
-    if (strike.trouble == Trouble::Kill) return start_again(strike.worker);
-    site_.tell(
-        {FaultEnds,
-         {},
-         worker_name(strike.worker),
-         strike.trouble == Trouble::Pause ? "goes on after its pause" : "its request arrives"});
-    if (hit.connection && !strike.at_reply)
-        site_.engine.world().release_connection(*hit.connection);
-    if (strike.trouble == Trouble::Pause) set_paused(strike.worker, false);
+    if (fault.kind == FaultKind::Kill || fault.kind == FaultKind::KillBefore)
+        start_again(fault.program);
+    if (fault.kind == FaultKind::Deploy && program.state == State::Running) {
+        site_.tell({FaultBegins, {}, name, "gets SIGTERM for a deploy"});
+        program.is_deployed = true;
+        terminate(fault.program);
+    }
+    if (!is_wait(fault.kind)) return;
+    const bool is_pause = fault.kind == FaultKind::Pause;
+    site_.tell({FaultEnds, {}, name, is_pause ? "goes on after its pause" : "its request arrives"});
+    if (hit.connection != 0 && fault.is_at_send()) world().release_connection(hit.connection);
+    if (is_pause) set_paused(fault.program, false);
 }
 
 void Crew::forget() {
     last_fault_ = last_change_ = site_.now();
-    for (Traffic& traffic : traffic_) traffic.forget();
-    for (Worker& worker : workers_) {
-        worker.lines = 0;
-        if (std::exchange(worker.failures, 0) > 0 && worker.starts_at != Duration::max())
-            worker.starts_at = std::min(worker.starts_at, site_.now() + first_rest);
+    for (Program& program : programs_) {
+        program.traffic.log.forget();
+        program.output.forget();
+        if (std::exchange(program.failures, 0) > 0 && program.starts_at != Duration::max())
+            program.starts_at = std::min(program.starts_at, site_.now() + first_rest);
     }
 }
 
-void Crew::set_paused(std::size_t worker, bool is_paused) {
-    std::size_t& pauses = workers_.at(worker).pauses;
+void Crew::touch_all() {
+    for (Program& program : programs_) program.is_touched = true;
+}
+
+void Crew::set_paused(std::size_t program, bool is_paused) {
+    std::size_t& pauses = programs_.at(program).pauses;
     pauses = is_paused ? pauses + 1 : pauses - std::min<std::size_t>(pauses, 1);
-    site_.engine.world().set_paused(node_of(worker), pauses > 0);
 }
 
 void Crew::on_killed(std::size_t number) {
-    Worker& worker = workers_.at(number);
-    if (worker.state != State::Running) return;
+    Program& program = programs_.at(number);
+    if (program.state != State::Running) return;
     read_output(number);
-    worker.state = State::Down;
-    worker.starts_at = Duration::max();
-    worker.leftovers_end.reset();
-    worker.pauses = 0;
+    turnstile_.drop_calls_of(number);
+    program.state = State::Down;
+    program.starts_at = Duration::max();
+    program.leftovers_end = program.killed_at = std::nullopt;
+    program.pauses = 0;
 }
 
 void Crew::start_again(std::size_t number) {
-    Worker& worker = workers_.at(number);
-    if (worker.starts_at == Duration::max()) worker.starts_at = site_.now();
-}
-
-void Crew::restore_pauses() {
-    for (std::size_t number = 0; number < workers_.size(); ++number)
-        site_.engine.world().set_paused(node_of(number), workers_[number].pauses > 0);
+    Program& program = programs_.at(number);
+    if (program.has_started && program.starts_at == Duration::max())
+        program.starts_at = site_.now();
 }
 
 void Crew::stop() {
+    LOCKSTEP_ASSERT(!is_disturbed(), "{} faults still last", lasting_.size());
     is_stopping_ = true;
     forget();
-    for (Traffic& traffic : traffic_) traffic.armed.clear();
-    for (const Worker& worker : workers_)
-        if (worker.state == State::Running) site_.engine.world().signal(worker.process.id, SIGTERM);
+    for (std::size_t number = 0; number < programs_.size(); ++number) {
+        Program& program = programs_[number];
+        program.traffic.close();
+        if (program.state == State::Running && !site_.application.is_service(number))
+            world().signal(program.process.id, SIGTERM);
+    }
 }
 
 std::optional<Duration> Crew::next_time() const {
-    Duration next = Duration::max();
+    Duration next = turnstile_.next_time().value_or(Duration::max());
+    if (!have_workers_begun_) next = std::min(next, site_.now() + milliseconds(10));
     for (const Lasting& one : lasting_) next = std::min(next, one.until);
-    for (const Worker& worker : workers_) {
-        if (worker.state == State::Down) next = std::min(next, worker.starts_at);
-        if (worker.leftovers_end) next = std::min(next, site_.now() + milliseconds(100));
+    for (const Program& program : programs_) {
+        if (program.state == State::Down) next = std::min(next, program.starts_at);
+        if (program.killed_at) next = std::min(next, *program.killed_at);
+        if (program.leftovers_end) next = std::min(next, site_.now() + milliseconds(100));
     }
     return next == Duration::max() ? std::nullopt : std::optional(next);
 }
 
+bool Crew::have_workers_ended() const {
+    for (std::size_t number = 0; number < programs_.size(); ++number)
+        if (!site_.application.is_service(number) && programs_[number].state != State::Ended)
+            return false;
+    return true;
+}
+
 bool Crew::have_ended() const {
-    return lasting_.empty() && std::ranges::all_of(workers_, [](const Worker& worker) {
-               return worker.state == State::Ended;
-           });
+    return lasting_.empty() && turnstile_.is_empty() &&
+           std::ranges::all_of(programs_,
+                               [](const Program& one) { return one.state == State::Ended; });
 }
 
 bool Crew::is_any_busy() const {
-    return std::ranges::any_of(workers_, [](const Worker& worker) {
-        return worker.state == State::Running && worker.pauses == 0;
+    return std::ranges::any_of(programs_, [](const Program& one) {
+        return one.state == State::Running && one.pauses == 0;
     });
 }
 
+bool Crew::is_any_worker_busy() const {
+    for (std::size_t number = 0; number < programs_.size(); ++number)
+        if (!site_.application.is_service(number) && programs_[number].state == State::Running &&
+            programs_[number].pauses == 0)
+            return true;
+    return false;
+}
+
 bool Crew::is_disturbed() const {
-    return !lasting_.empty() ||
-           (!is_stopping_ && std::ranges::count(workers_, false, &Worker::has_started) > 0);
+    return !lasting_.empty() || turnstile_.awaits_turn() ||
+           (!is_stopping_ && std::ranges::any_of(programs_, [](const Program& one) {
+               return (!one.has_started && one.state == State::Down) || one.is_deployed;
+           }));
 }
 
 std::uint64_t Crew::requests() const {
     std::uint64_t sum = 0;
-    for (const Traffic& traffic : traffic_) sum += traffic.requests();
+    for (const Program& program : programs_) sum += program.traffic.log.requests();
     return sum;
 }
 
 Duration Crew::last_news() const {
     Duration last = last_change_;
-    for (const Traffic& traffic : traffic_) last = std::max(last, traffic.last_news());
+    for (const Program& program : programs_) last = std::max(last, program.traffic.log.last_news());
     return last;
 }
 
-std::vector<Asked> Crew::finish() {
-    std::vector<Asked> all;
-    for (std::size_t number = 0; number < traffic_.size(); ++number) {
-        site_.engine.world().set_tap(node_of(number), nullptr);
-        std::ranges::move(traffic_[number].finish(), std::back_inserter(all));
+std::vector<Request> Crew::finish() {
+    std::vector<Request> all;
+    for (std::size_t number = 0; number < programs_.size(); ++number) {
+        RequestLog& log = programs_[number].traffic.log;
+        world().set_tap(site_.nodes[number], nullptr);
+        site_.observed.requests.push_back(log.requests());
+        std::ranges::move(log.finish(), std::back_inserter(all));
     }
-    std::ranges::stable_sort(all, {}, &Asked::at);
+    if (site_.observed.steps.size() < site_.episode.choices.order.size())
+        site_.observed.has_followed_order = false;
+    std::ranges::stable_sort(all, {}, &Request::at);
     return all;
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::verify

@@ -1,11 +1,9 @@
 #pragma once
 
-#include "tools/live/explore/episode.hpp"
-#include "tools/live/simulated/simulated_engine.hpp"
-#include "tools/live/situations/protocol.hpp"
-#include "tools/verify/model/application.hpp"
-#include "tools/verify/run/happenings.hpp"
+#include "tools/verify/run/output.hpp"
+#include "tools/verify/run/site.hpp"
 #include "tools/verify/run/traffic.hpp"
+#include "tools/verify/run/turnstile.hpp"
 
 #include <cstddef>
 #include <deque>
@@ -13,74 +11,70 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::verify {
 
-/// The machines of one run of an application, and its record.
-struct Site {
-    const Subject& subject;
-    const Application& application;
-    SimulatedEngine& engine;
-    Secrets secrets{};
-    std::deque<Happening> happenings{};
-    Time began = 0;  ///< when the setup had ended
-
-    Duration now() const { return {engine.world().now() - began}; }
-    sandbox::Started start(const std::string& command, const std::string& machine,
-                           sandbox::NodeId node) const;
-    /// Gives the happening its time, and adds it to the log.
-    void tell(Happening happening);
-};
-
-/// Keeps the workers running, as a supervisor would, and carries out the strikes at their requests.
+/// Keeps workers and services running, as a supervisor would, and carries out the faults that
+/// strike their requests.
 class Crew {
 public:
-    struct Worker {
+    struct Program {
         enum class State : std::uint8_t { Down, Running, Ended };
+
+        Program(Site& site, Turnstile& turnstile, std::size_t number)
+            : traffic(site, turnstile, number), output(site, number) {}
+
+        Traffic traffic;
+        Output output;
         State state = State::Down;
-        Duration starts_at{};  ///< while it is down
+        /// While it is down. Duration::max(): it waits for the end of a kill, or for the service.
+        Duration starts_at = Duration::max();
         bool has_started = false;
         sandbox::Started process{};
-        LineBuffer output{};
-        std::size_t lines = 0;       ///< that it has printed since a fault last began or ended
-        std::size_t failures = 0;    ///< likewise
+        std::size_t failures = 0;    ///< since a fault last began or ended
         std::string last_failure{};  ///< "exit code 1"; empty unless its last run has failed
-        std::string first_failure{};
-        std::size_t pauses = 0;                   ///< that are active
+        std::size_t pauses = 0;      ///< that are active
+        bool is_touched = false;     ///< by any fault
+        bool is_deployed = false;    ///< from the SIGTERM of a deploy until its new start
+        std::optional<Duration> killed_at{};      ///< after SIGTERM, if it still runs then
         std::optional<Duration> leftovers_end{};  ///< when its other processes are killed
     };
 
-    Crew(Site& site, const Episode& episode);
+    explicit Crew(Site& site);
     Crew(const Crew&) = delete;
     Crew& operator=(const Crew&) = delete;
 
     /// Call this after the FaultPlayer was made, which has taps of its own.
     void listen();
-    /// Call this after each wait.
+    /// Call this after each wait. It also lets each machine run, or not, as its own faults demand.
     void act();
     /// When act() has something to do, at the latest.
     std::optional<Duration> next_time() const;
-    /// Sends SIGTERM. No worker starts again, and no further strike comes.
+    /// Sends SIGTERM to the workers, and after their end to the service. Nothing starts again, and
+    /// no further fault strikes.
     void stop();
-    /// A fault has begun or ended, so what the workers do next counts as new.
+    /// A fault has begun or ended, so what the programs do next counts as new.
     void forget();
-    void set_paused(std::size_t worker, bool is_paused);
-    void on_killed(std::size_t worker);
-    void start_again(std::size_t worker);
-    /// Lets each worker's machine run, or not, as its own pauses demand.
-    void restore_pauses();
+    /// Something has happened that may make any program fail.
+    void touch_all();
+    void set_paused(std::size_t program, bool is_paused);
+    void on_killed(std::size_t program);
+    void start_again(std::size_t program);
 
-    const std::deque<Worker>& workers() const { return workers_; }
+    const std::deque<Program>& programs() const { return programs_; }
+    bool have_workers_ended() const;
     bool have_ended() const;
     bool is_any_busy() const;
-    /// True while a strike lasts, or a worker waits for its first start or for one after a kill.
+    bool is_any_worker_busy() const;
+    /// True if each copy of the service listens at its port.
+    bool is_service_ready() const;
+    /// True while a fault lasts, or a program waits for a start that is not due to its own failure.
     bool is_disturbed() const;
-    const std::vector<Strike>& struck() const { return struck_; }
-    std::optional<Duration> first_strike() const { return first_strike_; }
+    bool was_struck() const { return was_struck_; }
     Duration last_fault() const { return last_fault_; }
     std::uint64_t requests() const;
     Duration last_news() const;
-    /// In the order of their times. Call it once.
-    std::vector<Asked> finish();
+    /// Returns the requests in the order of their times. Call it once.
+    std::vector<Request> finish();
 
 private:
     struct Lasting {
@@ -88,23 +82,31 @@ private:
         Duration until;
     };
 
-    sandbox::NodeId node_of(std::size_t worker) const { return site_.engine.client_node(worker); }
+    sandbox::World& world() const { return site_.engine.world(); }
+    bool listens(std::size_t program) const;
+    void start_workers_when_due();
+    void start(std::size_t number);
+    void terminate(std::size_t number);
     void supervise(std::size_t number);
     void on_exit(std::size_t number, int status);
+    bool is_touched(std::size_t number) const;
     void read_output(std::size_t number);
     void begin(const Traffic::Hit& hit);
     void end(const Traffic::Hit& hit);
 
     Site& site_;
-    const Traffic::Surroundings around_;
-    std::deque<Worker> workers_;
-    std::deque<Traffic> traffic_;
+    Turnstile turnstile_{site_};
+    std::deque<Program> programs_;
     std::vector<Lasting> lasting_;
-    std::vector<Strike> struck_;
-    std::optional<Duration> first_strike_;
+    bool have_workers_begun_ = false;
+    bool was_struck_ = false;
+    bool has_told_of_death_ = false;
     Duration last_fault_;  ///< when one began or ended
     Duration last_change_;
     bool is_stopping_ = false;
 };
 
-}  // namespace lockstep::adapter
+/// The workers start without the service if it does not listen after this time.
+inline constexpr Duration longest_start_of_service = seconds(120);
+
+}  // namespace lockstep::verify

@@ -2,7 +2,7 @@
 
 #include "core/base/time.hpp"
 #include "tools/live/explore/story.hpp"
-#include "tools/verify/model/asked.hpp"
+#include "tools/verify/run/request.hpp"
 #include "tools/verify/wire/wire.hpp"
 
 #include <cstdint>
@@ -11,10 +11,7 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::adapter {
-
-using verify::Secrets;
-using verify::shortened;
+namespace lockstep::verify {
 
 /// What has happened in a run of an application, besides its requests.
 struct Happening {
@@ -29,18 +26,24 @@ struct Happening {
 };
 
 /// Returns the requests and the happenings in their order, with their ranks. Leaves out routine.
-std::vector<StoryLine> story_of(const std::vector<Asked>& requests,
-                                const std::deque<Happening>& happenings, const Secrets& secrets);
+std::vector<adapter::StoryLine> story_of(const std::vector<Request>& requests,
+                                         const std::deque<Happening>& happenings,
+                                         const Secrets& secrets);
+
+/// Moves the requests with these signatures ahead, the first ones furthest, and behind them the
+/// other requests on their data. See Episode::evidence.
+void rank_by_evidence(std::vector<adapter::StoryLine>& story,
+                      const std::vector<std::uint64_t>& evidence);
 
 struct TimelineOfRun {
     std::vector<std::string> workers;
     std::vector<std::string> servers;
     std::string failure;  ///< empty after a pass
     Duration end;
-    std::vector<StoryLine> story;
+    std::vector<adapter::StoryLine> story;
     std::string command = {};  ///< that repeats the run; empty without a repro
 };
-std::string timeline_of(const TimelineOfRun& run, const std::vector<Asked>& requests,
+std::string timeline_of(const TimelineOfRun& run, const std::vector<Request>& requests,
                         const std::deque<Happening>& happenings, const Secrets& secrets);
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::verify

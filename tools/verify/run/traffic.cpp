@@ -1,200 +1,177 @@
 #include "tools/verify/run/traffic.hpp"
 
+#include "core/base/assert.hpp"
 #include "core/base/format.hpp"
 #include "core/base/hash.hpp"
-#include "tools/verify/run/decoders.hpp"
 
 #include <algorithm>
-#include <cctype>
 #include <span>
 #include <utility>
 
-namespace lockstep::adapter {
+namespace lockstep::verify {
 namespace {
 
-/// Bytes that follow each other more closely belong to one request, unless that is known to be
-/// whole.
-constexpr Duration gap_between_requests = milliseconds(1);
-constexpr std::size_t most_open_requests = 256;
-constexpr std::size_t longest_text = 300;
-/// A word with a digit that has so many hex digits is taken for an ID or a time stamp.
-constexpr std::size_t digits_of_an_id = 6;
-/// With decimal digits alone, it needs more. A shorter one may well be the number of an order.
-constexpr std::size_t digits_of_a_time_stamp = 9;
-/// So many requests with one outline may count as new. Then their words are taken for fresh IDs.
-constexpr std::size_t most_shapes_of_outline = 24;
+/// A run that polls for hours has many more. The search counts those as cases that are left.
+constexpr std::size_t most_places = 10'000;
 
-/// Returns a hash of the text, without its numbers of at least so many digits.
-std::uint64_t hash_without_numbers(std::string_view text, std::size_t digits) {
-    std::string rest;
-    while (!text.empty()) {
-        const std::string_view number =
-            text.substr(0, text.find_first_not_of("0123456789abcdefABCDEF-."));
-        const bool is_decimal = number.find_first_not_of("0123456789") == number.npos;
-        const bool is_number =
-            number.size() >= (is_decimal && digits > 1 ? digits_of_a_time_stamp : digits) &&
-            number.find_first_of("0123456789") != number.npos;
-        const std::size_t size = std::max<std::size_t>(number.size(), 1);
-        rest += is_number ? "#" : text.substr(0, size);
-        text.remove_prefix(size);
-    }
-    return hash_bytes(std::as_bytes(std::span(rest)));
-}
-
-/// Returns a hash of the server, the first word and the number of words.
-std::uint64_t outline_of(const Asked& asked) {
-    const std::string verb = asked.server + " " + asked.text.substr(0, asked.text.find(' '));
-    return hash_words(hash_bytes(std::as_bytes(std::span(verb))),
-                      static_cast<std::uint64_t>(std::ranges::count(asked.text, ' ')));
-}
-
-std::string size_text(std::size_t bytes) {
-    return fmt::format("{} byte{}", bytes, bytes == 1 ? "" : "s");
+/// What becomes of the bytes that this fault strikes.
+sandbox::Tap::Fate fate_under(const RequestFault& fault) {
+    using enum sandbox::Tap::Fate;
+    if (fault.kind == FaultKind::LostReply || fault.kind == FaultKind::LostRequest) return Break;
+    if (fault.kind == FaultKind::KillBefore) return Drop;
+    return fault.is_at_send() && is_wait(fault.kind) ? Stop : Note;
 }
 
 }  // namespace
 
-std::string text_of(const Asked& asked, std::size_t most) {
-    return (asked.server.empty() ? "" : asked.server + ": ") + shortened(asked.text, most);
+Traffic::Traffic(Site& site, Turnstile& turnstile, std::size_t program)
+    : log(site, site.name_of(program)),
+      site_(site),
+      turnstile_(turnstile),
+      program_(program),
+      history_(program) {}
+
+void Traffic::on_start() {
+    history_ = hash_words(history_, hash_name("start"));
+}
+
+void Traffic::close() {
+    is_closed_ = true;
+    overlaps_.clear();
+}
+
+Place Traffic::next_place(bool is_send, std::uint64_t connection) {
+    history_ = hash_words(history_, is_send ? 1U : 0U);
+    return {.program = program_,
+            .is_send = is_send,
+            .number = is_send ? ++sends_ : ++receives_,
+            .at = site_.now(),
+            .connection = connection,
+            .history = history_,
+            .turn = static_cast<std::uint32_t>(site_.observed.steps.size()),
+            .left = site_.now()};
+}
+
+std::optional<std::size_t> Traffic::record(const Place& place) {
+    std::vector<Place>& places = site_.observed.places;
+    if (is_closed_) return std::nullopt;
+    if (places.size() == most_places) {
+        ++site_.observed.more_places;
+        return std::nullopt;
+    }
+    places.push_back(place);
+    return places.size() - 1;
+}
+
+bool Traffic::strike(Moment moment, std::uint32_t number, std::uint64_t connection) {
+    const std::vector<RequestFault>& faults = site_.episode.choices.faults;
+    for (std::size_t i = 0; i < faults.size() && !is_closed_; ++i) {
+        const RequestFault& fault = faults[i];
+        if (fault.program != program_ || fault.moment != moment || fault.number != number ||
+            (connection == 0 && traits_of(fault.kind).needs_network))
+            continue;
+        std::optional<Duration>& struck_at = site_.observed.struck_at.at(i);
+        LOCKSTEP_ASSERT(!struck_at, "fault {} strikes twice", i);
+        struck_at = site_.now();
+        hits.push_back({fault, connection});
+        return true;
+    }
+    return false;
+}
+
+RequestLog::Sight Traffic::sight_at(const Place& place) {
+    const std::optional<std::size_t> recorded = record(place);
+    const bool is_struck =
+        strike(place.is_send ? Moment::Send : Moment::Receive, place.number, place.connection);
+    return {recorded, is_struck, [this, connection = place.connection](Moment moment, auto number) {
+                return strike(moment, number, connection);
+            }};
+}
+
+void Traffic::name_hits(std::size_t first, const std::string& words) {
+    for (Hit& hit : std::span(hits).subspan(first)) hit.request = words;
 }
 
 sandbox::Tap::Fate Traffic::see(const Bytes& bytes) {
-    const auto [found, is_new] = connections_.try_emplace(bytes.connection);
-    Connection& connection = found->second;
-    if (is_new)
-        connection.wire = verify::decoder_for(bytes.text, bytes.is_from_opener, around_.secrets);
-    if (!bytes.is_from_opener) return on_reply(connection, bytes);
-    return on_request(connection, bytes) ? Fate::Stop : Fate::Pass;
-}
-
-/// Returns true if a strike meets these bytes.
-bool Traffic::on_request(Connection& connection, const Bytes& bytes) {
-    const Duration now = around_.now();
-    const bool begins = connection.open.empty() || !connection.sending ||
-                        now > *connection.sending + gap_between_requests;
-    if (begins) {
-        while (connection.open.size() >= most_open_requests ||
-               (!connection.open.empty() && connection.open.front().missing_replies == 0)) {
-            keep(std::move(connection.open.front().asked));
-            connection.open.pop_front();
-        }
-        connection.open.push_back(
-            {{worker_, ++requests_, around_.name_of(bytes.peer), "", "", now}});
-        connection.size = 0;
+    history_ = hash_bytes(std::as_bytes(std::span(bytes.text)), history_);
+    Place place = next_place(bytes.is_from_opener, bytes.connection);
+    place.peer = site_.program_at(bytes.peer);
+    if (place.peer) callees_.insert(*place.peer);
+    const std::size_t old_hits = hits.size();
+    const RequestLog::Sight sight = sight_at(place);
+    const std::string words = log.add(bytes, sight);
+    name_hits(old_hits, words);
+    Fate fate = hits.size() > old_hits ? fate_under(hits.back().fault) : Fate::Pass;
+    if (hits.size() > old_hits && hits.back().fault.kind == FaultKind::Overlap) {
+        overlaps_.insert_or_assign(bytes.connection, hits.back());
+        hits.pop_back();
     }
-    connection.size += bytes.size;
-    Wire::Words words{size_text(connection.size)};
-    try {
-        if (connection.wire) words = connection.wire->request(bytes.text);
-    } catch (const Unreadable&) {
-        connection.wire.reset();
+    const auto earlier = unanswered_.extract(bytes.connection);
+    if (!place.is_send) {
+        if (earlier) site_.observed.places[earlier.mapped()].answered = place.at;
+        return turnstile_.ends_step(place) && fate == Fate::Pass ? Fate::Note : fate;
     }
-    connection.sending = words.is_whole ? std::nullopt : std::optional(now);
-    Open& open = connection.open.back();
-    open.asked.text = shortened(around_.secrets.hidden_in_command(words.text), longest_text);
-    open.asked.is_routine = words.is_routine;
-    open.missing_replies = words.replies;
-    is_news(open.asked, hash_without_numbers(open.asked.text, 1));
-    return begins && strike(open.asked, false, bytes.connection) != nullptr;
-}
-
-sandbox::Tap::Fate Traffic::on_reply(Connection& connection, const Bytes& bytes) {
-    connection.sending.reset();
-    std::vector<Wire::Reply> replies;
-    try {
-        if (connection.wire) replies = connection.wire->replies(bytes.text);
-    } catch (const Unreadable&) {
-        connection.wire.reset();
-    }
-    if (!connection.wire) replies.assign(connection.open.size(), {size_text(bytes.size)});
-    Fate fate = Fate::Pass;
-    for (auto reply = replies.begin(); !connection.open.empty();) {
-        Open& open = connection.open.front();
-        Asked& asked = open.asked;
-        if (!asked.answered) {
-            asked.answered = around_.now();
-            if (const Strike* hit = strike(asked, true, bytes.connection))
-                fate =
-                    std::max(fate, hit->trouble == Trouble::LostReply ? Fate::Break : Fate::Stop);
-        }
-        for (; reply != replies.end() && open.missing_replies > 0; ++reply) {
-            --open.missing_replies;
-            asked.is_routine =
-                asked.is_routine || (reply->was_routine && open.missing_replies == 0);
-            if (asked.reply.size() < longest_text)
-                asked.reply += (asked.reply.empty() ? "" : "; ") +
-                               around_.secrets.hidden_in_command(reply->text);
-        }
-        if (open.missing_replies > 0) break;
-        keep(std::move(asked));
-        connection.open.pop_front();
-        if (reply == replies.end()) break;
+    if (!sight.place) return fate;
+    unanswered_[bytes.connection] = *sight.place;
+    if (site_.episode.choices.is_serial && (fate == Fate::Pass || fate == Fate::Note)) {
+        turnstile_.add(*sight.place, words);
+        fate = Fate::Stop;
     }
     return fate;
 }
 
-bool Traffic::stops_after(std::string_view call) {
-    Asked asked{worker_, ++requests_,  "", fmt::format("{} of a shared file", call),
-                "",      around_.now()};
-    asked.answered = asked.at;
-    const bool stops = strike(asked, true, std::nullopt) != nullptr;
-    keep(std::move(asked));
-    return stops;
+bool Traffic::stops_before(sandbox::Pid thread) {
+    const std::size_t old_hits = hits.size();
+    const RequestLog::Sight sight = sight_at(next_place(true, 0));
+    const std::string words = "its next call on a shared file";
+    name_hits(old_hits, words);
+    begun_calls_.erase(thread);
+    if (sight.place) begun_calls_[thread] = *sight.place;
+    const bool waits = site_.episode.choices.is_serial && sight.place;
+    if (waits) turnstile_.add(*sight.place, words);
+    return waits || sight.is_struck;
 }
 
-const Strike* Traffic::strike(Asked& asked, bool at_reply,
-                              std::optional<std::uint64_t> connection) {
-    const auto found = std::ranges::find_if(armed, [&](const Strike& one) {
-        return one.request == asked.number && one.at_reply == at_reply &&
-               (connection || one.trouble != Trouble::LostReply);
-    });
-    if (found == armed.end()) return nullptr;
-    asked.was_struck = true;
-    constexpr std::size_t few_words = 40;
-    hits.push_back({*found, connection, "`" + shortened(asked.text, few_words) + "`"});
-    armed.erase(found);
-    return &hits.back().strike;
+bool Traffic::stops_after(const FileCall& call) {
+    history_ = hash_words(hash_bytes(std::as_bytes(std::span(call.name)), history_),
+                          static_cast<std::uint64_t>(call.error));
+    const Place place = next_place(false, 0);
+    std::optional<std::size_t> start;
+    if (const auto begun = begun_calls_.extract(call.thread)) start = begun.mapped();
+    if (start) site_.observed.places[*start].answered = place.at;
+    const std::size_t old_hits = hits.size();
+    name_hits(old_hits, log.add(call, start, sight_at(place)));
+    return turnstile_.ends_step(place) || hits.size() > old_hits;
 }
 
-bool Traffic::is_news(const Asked& asked, std::uint64_t shape) {
-    // Each request comes here twice: when it is sent, and with its reply.
-    std::set<std::uint64_t>& shapes = shapes_[outline_of(asked)];
-    const bool is_new = shapes.size() < 2 * most_shapes_of_outline && shapes.insert(shape).second;
-    if (is_new) last_news_ = around_.now();
-    return is_new;
+Duration Traffic::holds_writer(std::uint64_t connection, std::string_view bytes) {
+    log.add_write(connection, bytes);
+    if (const auto send = unanswered_.find(connection); send != unanswered_.end())
+        site_.observed.places[send->second].is_stored = true;
+    const auto overlap = overlaps_.extract(connection);
+    if (!overlap) return {};
+    hits.push_back(overlap.mapped());
+    return overlap.mapped().fault.lasts;
 }
 
-void Traffic::keep(Asked asked) {
-    asked.reply = shortened(asked.reply, longest_text);
-    around_.log(asked);
-    const std::string all = fmt::format("{}\n{}\n{}", asked.server, asked.text, asked.reply);
-    asked.signature = hash_without_numbers(all, digits_of_an_id);
-    asked.shape = hash_without_numbers(all, 1);
-    asked.is_new = is_news(asked, asked.shape);
-    if (!shapes_[outline_of(asked)].contains(asked.shape))
-        asked.signature = hash_words(outline_of(asked), hash_without_numbers(asked.reply, 1));
-    Round& round = rounds_[asked.signature];
-    if (std::exchange(round.signatures_then, rounds_.size()) == rounds_.size() &&
-        !asked.was_struck) {
-        ++kept_[round.place].repeats;
-        kept_[round.place].last_number = asked.number;
-        return;
-    }
-    round.place = kept_.size();
-    kept_.push_back(std::move(asked));
+std::optional<std::size_t> Traffic::choose(const std::vector<sandbox::NodeId>& listeners) {
+    const Choices& choices = site_.episode.choices;
+    if (!choices.spreads) return std::nullopt;
+    if (listeners.size() == 1) return 0;
+    std::vector<Route>& routes = site_.observed.routes;
+    const std::size_t usual = program_ + choices_++;
+    const std::size_t chosen =
+        (routes.size() < choices.routes.size() ? choices.routes[routes.size()] : usual) %
+        listeners.size();
+    if (routes.size() < most_places && !is_closed_)
+        routes.push_back(
+            {static_cast<std::uint8_t>(chosen), static_cast<std::uint8_t>(listeners.size())});
+    return chosen;
 }
 
-void Traffic::forget() {
-    shapes_.clear();
-    rounds_.clear();
+void Traffic::misses(sandbox::NodeId peer, std::string_view way) {
+    site_.warn_of_unseen(site_.name_of(program_),
+                         fmt::format("to {} through {}", site_.engine.name_of(peer), way), "");
 }
 
-std::vector<Asked> Traffic::finish() {
-    for (auto& [id, connection] : connections_)
-        for (Open& open : connection.open) keep(std::move(open.asked));
-    connections_.clear();
-    std::ranges::sort(kept_, {}, &Asked::number);
-    return std::move(kept_);
-}
-
-}  // namespace lockstep::adapter
+}  // namespace lockstep::verify

@@ -1,93 +1,69 @@
 #pragma once
 
 #include "tools/sandbox/world.hpp"
-#include "tools/verify/model/application.hpp"
-#include "tools/verify/model/asked.hpp"
-#include "tools/verify/wire/wire.hpp"
+#include "tools/verify/run/request_log.hpp"
+#include "tools/verify/run/site.hpp"
+#include "tools/verify/run/turnstile.hpp"
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
-#include <functional>
 #include <map>
-#include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
-namespace lockstep::adapter {
+namespace lockstep::verify {
 
-using verify::Secrets;
-using verify::shortened;
-using verify::Unreadable;
-using verify::Wire;
-
-/// Sees what one worker sends and gets. Numbers its requests, and stops the one that a strike
-/// awaits.
+/// Sees the bytes that one program sends and gets. Records them as places, and stops at those that
+/// a fault awaits. What the bytes mean plays no part in that.
 class Traffic final : public sandbox::Tap {
 public:
-    struct Surroundings {
-        std::function<Duration()> now;
-        std::function<std::string(sandbox::NodeId)> name_of;
-        std::function<void(const Asked&)> log;  ///< gets each request when it is over
-        Secrets& secrets;
-    };
-    /// A strike that has met its request. The bytes wait, unless they are lost. After a call on a
-    /// file, the worker is paused.
+    /// A fault that has met its place. The caller of Crew::act() has not run the world since.
     struct Hit {
-        Strike strike;
-        std::optional<std::uint64_t> connection;
-        std::string request;  ///< in a few words
+        RequestFault fault;
+        std::uint64_t connection = 0;  ///< zero for a file
+        std::string request{};         ///< in a few words; empty if nobody has asked for the bytes
     };
 
-    Traffic(std::size_t worker, const Surroundings& around) : worker_(worker), around_(around) {}
+    Traffic(Site& site, Turnstile& turnstile, std::size_t program);
 
     Fate see(const Bytes& bytes) override;
-    bool stops_after(std::string_view call) override;
+    bool stops_before(sandbox::Pid thread) override;
+    bool stops_after(const FileCall& call) override;
+    Duration holds_writer(std::uint64_t connection, std::string_view bytes) override;
+    std::optional<std::size_t> choose(const std::vector<sandbox::NodeId>& listeners) override;
+    void misses(sandbox::NodeId peer, std::string_view way) override;
 
-    std::vector<Strike> armed;
+    /// The program starts, so nothing that it does from now on is what it did before.
+    void on_start();
+    /// No further place is recorded, and no further fault strikes.
+    void close();
+    bool has_called(std::size_t program) const { return callees_.contains(program); }
+
     std::vector<Hit> hits;  ///< the caller takes them
-
-    std::uint32_t requests() const { return requests_; }
-    /// When the worker last did something that it had not done since forget().
-    Duration last_news() const { return last_news_; }
-    void forget();
-    /// Returns all requests in their order, also those without a reply. Call it once.
-    std::vector<Asked> finish();
+    RequestLog log;
 
 private:
-    struct Open {
-        Asked asked;
-        std::size_t missing_replies = 1;
-    };
-    struct Connection {
-        std::unique_ptr<Wire> wire;  ///< null: requests and replies are shown by their size
-        std::deque<Open> open;
-        /// While the last request may go on: when its last bytes were sent, and how many it has.
-        std::optional<Duration> sending;
-        std::size_t size = 0;
-    };
+    Place next_place(bool is_send, std::uint64_t connection);
+    std::optional<std::size_t> record(const Place& place);
+    bool strike(Moment moment, std::uint32_t number, std::uint64_t connection);
+    RequestLog::Sight sight_at(const Place& place);
+    void name_hits(std::size_t first, const std::string& words);
 
-    bool on_request(Connection& connection, const Bytes& bytes);
-    Fate on_reply(Connection& connection, const Bytes& bytes);
-    const Strike* strike(Asked& asked, bool at_reply, std::optional<std::uint64_t> connection);
-    bool is_news(const Asked& asked, std::uint64_t shape);
-    void keep(Asked asked);
-
-    const std::size_t worker_;
-    const Surroundings& around_;
-    std::map<std::uint64_t, Connection> connections_;
-    std::uint32_t requests_ = 0;
-    std::vector<Asked> kept_;
-
-    Duration last_news_;
-    std::map<std::uint64_t, std::set<std::uint64_t>> shapes_;  ///< by their outline
-    /// For each signature: its last place in `kept_`, and how many were known when it last came.
-    struct Round {
-        std::size_t place = 0;
-        std::size_t signatures_then = 0;
-    };
-    std::map<std::uint64_t, Round> rounds_;
+    Site& site_;
+    Turnstile& turnstile_;
+    const std::size_t program_;
+    bool is_closed_ = false;
+    std::uint32_t sends_ = 0;
+    std::uint32_t receives_ = 0;
+    std::uint64_t history_;
+    std::size_t choices_ = 0;  ///< of a listener
+    std::set<std::size_t> callees_;
+    /// Positions in Observed::places, by connection and by thread.
+    std::map<std::uint64_t, std::size_t> unanswered_;
+    std::map<sandbox::Pid, std::size_t> begun_calls_;
+    std::map<std::uint64_t, Hit> overlaps_;  ///< that wait for the server's write, by connection
 };
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::verify

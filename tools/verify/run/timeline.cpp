@@ -1,13 +1,13 @@
+#include "tools/repro/timeline/timeline.hpp"
+
 #include "core/base/format.hpp"
 #include "support/text/text.hpp"
 #include "tools/repro/timeline/model.hpp"
-#include "tools/repro/timeline/timeline.hpp"
-#include "tools/verify/model/application.hpp"
 #include "tools/verify/run/happenings.hpp"
 
 #include <algorithm>
 
-namespace lockstep::adapter {
+namespace lockstep::verify {
 namespace {
 
 namespace timeline = harness::timeline;
@@ -31,18 +31,20 @@ public:
         outcome.simulated = run.end;
     }
 
-    void add(const Asked& asked) {
-        const sim::ProcessId worker = process_called(worker_name(asked.worker));
-        const std::string reply = asked.reply.empty() ? "" : " -> " + asked.reply;
+    void add(const Request& request) {
+        const sim::ProcessId worker = process_called(request.who);
+        const std::string reply = (request.reply.empty() ? "" : " -> " + request.reply) +
+                                  (request.changes.empty() ? "" : "; did: " + request.changes);
         const std::string rounds =
-            asked.repeats == 0 ? "" : fmt::format(" (and {} more times)", asked.repeats);
-        note(asked.at, worker, text_of(asked, longest_note) + reply + rounds,
-             asked.is_routine ? "answered" : "note");
-        const sim::ProcessId server = process_called(asked.server);
+            request.repeats == 0 ? "" : fmt::format(" (and {} more times)", request.repeats);
+        note(request.at, worker, text_of(request, longest_note) + reply + rounds,
+             request.is_routine ? "answered" : "note");
+        const sim::ProcessId server = process_called(request.server);
         if (!server) return;
-        const Duration answered = asked.answered.value_or(asked.at + usual_latency);
-        send(worker, server, asked.text, asked.at, answered);
-        if (asked.answered) send(server, worker, asked.reply, answered, answered + usual_latency);
+        const Duration answered = request.answered.value_or(request.at + usual_latency);
+        send(worker, server, request.text, request.at, answered);
+        if (request.answered)
+            send(server, worker, request.reply, answered, answered + usual_latency);
     }
 
     void add(const Happening& one) {
@@ -65,11 +67,11 @@ public:
                  time_of(one.at), to});
     }
 
-    harness::Explanation explanation_of(const std::vector<StoryLine>& story) const {
+    harness::Explanation explanation_of(const std::vector<adapter::StoryLine>& story) const {
         harness::Explanation told;
         told.at = model.end;
-        for (const std::size_t place : lowest_ranks(story, most_steps)) {
-            const StoryLine& line = story[place];
+        for (const std::size_t place : adapter::lowest_ranks(story, most_steps)) {
+            const adapter::StoryLine& line = story[place];
             const sim::ProcessId process = process_called(line.who);
             const std::size_t words =
                 line.text.find_first_not_of(' ', process ? line.who.size() : 0);
@@ -113,10 +115,10 @@ private:
 
 }  // namespace
 
-std::string timeline_of(const TimelineOfRun& run, const std::vector<Asked>& requests,
+std::string timeline_of(const TimelineOfRun& run, const std::vector<Request>& requests,
                         const std::deque<Happening>& happenings, const Secrets& secrets) {
     Page page(run, secrets);
-    for (const Asked& asked : requests) page.add(asked);
+    for (const Request& request : requests) page.add(request);
     for (const Happening& one : happenings) page.add(one);
     std::ranges::stable_sort(page.outcome.log, {}, &harness::LoggedEvent::at);
     std::ranges::stable_sort(page.model.messages, {}, &timeline::Message::sent);
@@ -135,4 +137,4 @@ std::string timeline_of(const TimelineOfRun& run, const std::vector<Asked>& requ
     return harness::timeline_html(page.outcome, settings, options, page.model);
 }
 
-}  // namespace lockstep::adapter
+}  // namespace lockstep::verify

@@ -1,0 +1,120 @@
+"""Holds the complete search against a brute-force model, on generated programs.
+
+The model finds all ends of two workers on a store of two numbers: in each order, without a fault
+and with each single kill, lost request and lost reply. The check of a correct program accepts all
+these ends. That of a wrong one refuses the end that the fewest paths reach.
+
+LOCKSTEP_MODEL_MINUTES=45 tries further programs until they have taken so much processor time.
+"""
+import itertools
+import os
+import random
+import resource
+import shutil
+import subprocess
+import unittest
+from collections import Counter
+from functools import cache
+from pathlib import Path
+
+from verifying import Verifying
+
+GET, SET, ADD, SET_IF_ZERO, SET_FROM_REPLY = range(5)
+NEVER = -1
+
+
+def drawn_workers(seed):
+    draw = random.Random(seed)
+    return tuple((draw.choice(("exit", "retry", "ignore")),
+                  tuple((draw.randrange(5), draw.randrange(2), draw.randint(1, 3), draw.choice((NEVER,) * 4 + (0, 1, 2)))
+                        for _ in range(draw.choice((1, 2, 2, 3, 3)))))
+                 for _ in range(2))
+
+
+def ends_of(workers):
+    """Returns how many paths lead to each end."""
+    def carried_out(data, step, last):
+        operation, key, number, _ = step
+        value = {GET: data[key], SET: number, ADD: data[key] + number, SET_IF_ZERO: data[key] or number,
+                 SET_FROM_REPLY: last + number}[operation]
+        return (value, data[1]) if key == 0 else (data[0], value)
+
+    @cache
+    def ends(data, states, has_fault):
+        found = Counter()
+        for who, (place, last) in enumerate(states):
+            after_error, steps = workers[who]
+            if place == len(steps):
+                continue
+            step = steps[place]
+            changed = carried_out(data, step, last)
+
+            def after(reply):
+                return (len(steps) if reply == step[3] else place + 1, reply)
+
+            moves = [(changed, after(data[step[1]]), has_fault)]
+            if not has_fault:
+                failed = {"exit": (0, 0), "retry": (place, last), "ignore": after(0)}[after_error]
+                moves += [(changed, (0, 0), True), (data, failed, True), (changed, failed, True)]
+            for new_data, state, fault in moves:
+                found += ends(new_data, (state, states[1]) if who == 0 else (states[0], state), fault)
+        return found or Counter([data])
+
+    return ends((0, 0), ((0, 0), (0, 0)), False)
+
+
+def processor_seconds():
+    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return usage.ru_utime + usage.ru_stime
+
+
+class Model(Verifying):
+    needs_redis = False
+
+    def setUp(self):
+        super().setUp()
+        if not shutil.which("cc"):
+            self.skipTest("no C compiler is installed")
+        subprocess.run(["cc", "-O1", "-o", self.folder / "tiny", Path(__file__).with_name("tiny_store.c")], check=True)
+
+    def judge(self, workers, is_wrong, encodings):
+        """Returns the first lines of the verdicts."""
+        ends = ends_of(workers)
+        bad = min(sorted(ends), key=ends.get) if is_wrong and len(ends) > 1 else None
+        lines = []
+        for encoding in encodings:
+            command = ["--server-command", f"exec ./tiny server {encoding} {{host}} {{port}}",
+                       "--check", f"exec ./tiny check {encoding} " + " ".join(f"{x},{y}" for x, y in ends.keys() - {bad})]
+            for after_error, steps in workers:
+                words = " ".join(",".join(map(str, step)) for step in steps)
+                command += ["--worker", f"exec ./tiny worker {encoding} {after_error} {words}"]
+            with self.subTest(workers=workers, bad=bad, encoding=encoding):
+                output = self.verify(1 if bad else 0, *command, "--faults", "kill,lost-request,lost-reply", "--seeds", "0",
+                                     "--max-faults", "1", "--max-runs", "1000000", "--no-shrink")
+                self.says(output, f"the end is {bad[0]},{bad[1]}" if bad else "no failure in all")
+                lines += [line for line in output.splitlines() if line.startswith(("PASSED", "FAILED"))]
+        return lines
+
+    def test_an_end_that_needs_an_order_and_a_fault_in_the_middle_of_a_loop(self):
+        # Only a repeat of the second of three requests that look alike gives y = 7, and only if b reads x then.
+        adder = ("retry", ((ADD, 0, 1, NEVER), (ADD, 0, 3, NEVER), (SET, 0, 0, NEVER)))
+        copier = ("exit", ((GET, 0, 0, NEVER), (SET_FROM_REPLY, 1, 0, NEVER)))
+        ends = ends_of((adder, copier))
+        self.assertEqual(min(sorted(ends), key=ends.get), (0, 7))
+        self.judge((adder, copier), True, ("line", "ping"))
+
+    def test_a_correct_program_has_the_same_cases_in_each_encoding(self):
+        workers = (("ignore", ((GET, 0, 0, 2), (SET_FROM_REPLY, 0, 1, NEVER))), ("exit", ((ADD, 0, 2, NEVER),)))
+        self.assertEqual(len(set(self.judge(workers, False, ("line", "http", "ping")))), 1)
+
+    def test_generated_programs(self):
+        end = processor_seconds() + 60 * float(os.environ.get("LOCKSTEP_MODEL_MINUTES", 0))
+        for seed in itertools.count(int(os.environ.get("LOCKSTEP_MODEL_FIRST", 1))):
+            if processor_seconds() >= end:
+                break
+            lines = self.judge(drawn_workers(seed), seed % 2 == 0, ("line", "http" if seed % 4 < 2 else "ping"))
+            print(seed, *lines, sep=" | ", flush=True)
+
+
+if __name__ == "__main__":
+    unittest.main()

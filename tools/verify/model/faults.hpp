@@ -1,0 +1,119 @@
+#pragma once
+
+#include "core/base/time.hpp"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+#include <tuple>
+#include <vector>
+
+namespace lockstep::verify {
+
+enum class FaultKind : std::uint8_t {
+    Pause,
+    Kill,
+    Late,
+    LostReply,
+    Cut,
+    ClockStep,
+    Restart,
+    LostRequest,
+    KillBefore,
+    Deploy,
+    Overlap,
+};
+
+struct FaultTraits {
+    std::string_view name;   ///< in --faults, reports and repros
+    std::string_view words;  ///< as in "This run needs the pause"
+    /// Where it can strike. A kind with neither comes at a time, and only in random seeds.
+    bool at_send = false;
+    bool at_receive = false;
+    bool needs_network = false;  ///< it cannot strike a call on a file
+};
+
+/// In the order of FaultKind.
+inline constexpr std::array<FaultTraits, 11> fault_table{{
+    {"pause", "the pause", true, true},
+    {"kill", "the kill", true, true},
+    {"late", "the late request", true, false, true},
+    {"lost-reply", "the lost reply", false, true, true},
+    {"cut", "the cut"},
+    {"clock-step", "the clock-step"},
+    {"restart", "the restart"},
+    {"lost-request", "the lost request", true, false, true},
+    {"kill-before", "the kill", true, false},
+    {"deploy", "the deploy", true, true},
+    // A server may always be slow with one request. So --faults does not know this kind.
+    {"overlap", "two requests that overlap in the server", true, false, true},
+}};
+static_assert(fault_table.size() == static_cast<std::size_t>(FaultKind::Overlap) + 1);
+/// The kinds that --faults knows are the first ones.
+inline constexpr std::size_t optional_kinds = fault_table.size() - 1;
+
+inline const FaultTraits& traits_of(FaultKind kind) {
+    return fault_table.at(static_cast<std::size_t>(kind));
+}
+/// True for the kinds that let a lease expire, and that --longest-pause limits.
+inline bool is_wait(FaultKind kind) {
+    return kind == FaultKind::Pause || kind == FaultKind::Late;
+}
+
+/// What the number of a fault counts, from 1 and through all starts of its program.
+enum class Moment : std::uint8_t {
+    Send,     ///< each time that the program sends bytes, or begins a call on a shared file
+    Receive,  ///< each time that a server sends bytes to it, or that such a call has ended
+    Request,  ///< this and the next one count decoded requests. Only repros of format 3 do so
+    Reply,
+};
+
+/// A fault that strikes one program at one place.
+struct RequestFault {
+    FaultKind kind = FaultKind::Pause;
+    std::size_t program = 0;
+    Moment moment = Moment::Send;
+    std::uint32_t number = 1;
+    /// For a kill: until the new start. For a deploy: until SIGTERM.
+    Duration lasts{};
+
+    bool is_at_send() const { return moment == Moment::Send || moment == Moment::Request; }
+    bool operator==(const RequestFault&) const = default;
+};
+
+/// One send of one program, as Moment::Send counts them.
+struct Turn {
+    std::size_t program = 0;
+    std::uint32_t send = 1;
+
+    bool operator==(const Turn&) const = default;
+};
+
+/// What the search has decided for one run, besides its seed, its starts and its timed faults.
+struct Choices {
+    std::vector<RequestFault> faults{};
+    /// Requests reach the servers one at a time: those of `order`, and then the oldest first.
+    bool is_serial = false;
+    std::vector<Turn> order{};
+    Duration patience{};  ///< for so long, requests are held back to get that order
+    /// Connections to a port at which several programs listen take turns among them.
+    bool spreads = false;
+    std::vector<std::uint8_t> routes{};  ///< the listeners that get the first such connections
+    /// For control runs, which are never stored: the timed faults count from the end of the work.
+    bool has_faults_after_work = false;
+};
+
+/// See live::packed().
+inline auto members_of(RequestFault& one) {
+    return std::tie(one.kind, one.program, one.moment, one.number, one.lasts);
+}
+inline auto members_of(Turn& one) {
+    return std::tie(one.program, one.send);
+}
+inline auto members_of(Choices& one) {
+    auto& [faults, is_serial, order, patience, spreads, routes, has_faults_after_work] = one;
+    return std::tie(faults, is_serial, order, patience, spreads, routes, has_faults_after_work);
+}
+
+}  // namespace lockstep::verify

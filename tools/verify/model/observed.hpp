@@ -1,0 +1,116 @@
+#pragma once
+
+#include "core/base/time.hpp"
+#include "tools/verify/model/faults.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <tuple>
+#include <vector>
+
+/// What a run tells the search. Times count from the end of the setup.
+namespace lockstep::verify {
+
+/// One time that a program or its server has sent bytes, or the start or end of a call on a shared
+/// file. No decoder has a part in it, so the same faults can strike in every encoding.
+struct Place {
+    std::size_t program = 0;
+    bool is_send = false;
+    std::uint32_t number = 0;  ///< see Moment
+    Duration at{};
+    std::uint64_t connection = 0;  ///< zero for a file
+    /// A hash of all that the program has sent and got so far, and of its starts.
+    std::uint64_t history = 0;
+    std::uint32_t turn = 0;             ///< in a serial run: how many steps were over by then
+    std::optional<std::size_t> peer{};  ///< the other end, if that is a program, too
+
+    // Only for a send.
+    Duration left{};  ///< later than `at` if it has waited for its turn
+    /// When bytes came back, unless the program had sent more on this connection before that.
+    std::optional<Duration> answered{};
+    bool is_stored = false;  ///< the server wrote to a file before it answered
+
+    bool is_file() const { return connection == 0; }
+};
+
+/// How much a request has to do with the data that the check judges.
+enum class Relevance : std::uint8_t {
+    Checked,  ///< it names data that the run changes, and that the setup or the check names, too
+    Changed,  ///< it names data that the run changes, or it may change some
+    Other,
+    Routine,  ///< a login, for example
+};
+
+/// What a decoder takes one request for. The search orders its cases by this, and removes none.
+struct Hint {
+    /// Positions in Observed::places. Only a message that nobody has asked for has no send.
+    std::optional<std::size_t> first_send{};
+    std::optional<std::size_t> last_send{};
+    std::optional<std::size_t> first_receive{};
+    std::optional<std::size_t> last_receive{};
+
+    std::uint64_t signature = 0;  ///< this and the next one: see Request
+    std::uint64_t shape = 0;
+    std::uint64_t request = 0;  ///< like `signature`, but without the reply
+    Relevance relevance = Relevance::Routine;
+    bool changes = false;
+    bool is_new = false;       ///< see Request
+    bool is_repeat = false;    ///< a round of a loop, other than the first and the last
+    bool is_idle = false;      ///< the program has had the very same exchange twice before
+    std::uint32_t number = 0;  ///< see Moment::Request
+    /// "redis: GET balance". Empty for the later requests of a long run with faults.
+    std::string text{};
+};
+
+/// One connection to a port at which several programs listened.
+struct Route {
+    std::uint8_t chosen = 0;
+    std::uint8_t listeners = 0;
+};
+
+struct Observed {
+    std::vector<Place> places{};    ///< in order, up to the programs' last SIGTERM
+    std::uint64_t more_places = 0;  ///< that came after those, and were only counted
+    std::vector<Hint> hints{};      ///< in the order in which their requests began
+    /// Of a serial run: the positions of the sends in `places`, in the order in which they left.
+    std::vector<std::size_t> steps{};
+    bool has_followed_order = true;
+    Duration longest_hold{};  ///< of a request that has waited for its turn
+    std::vector<Route> routes{};
+    /// For each of Choices::faults: when it has struck.
+    std::vector<std::optional<Duration>> struck_at{};
+    std::vector<std::uint32_t> requests{};  ///< of each program
+
+    Duration work{};  ///< until the last worker ended, or got SIGTERM
+    Duration checked_at{};
+    Duration longest_quiet{};
+    bool has_unasked_pause = false;   ///< of all machines, to let time pass
+    bool has_recovered_late = false;  ///< it passes only with more time than --for gives
+    /// Why the run proves nothing, in one line. Verdict::details says more.
+    std::string doubt{};
+    std::vector<std::string> outputs{};  ///< see sandbox::World
+};
+
+/// See live::packed().
+inline auto members_of(Place& one) {
+    return std::tie(one.program, one.is_send, one.number, one.at, one.connection, one.history,
+                    one.turn, one.peer, one.left, one.answered, one.is_stored);
+}
+inline auto members_of(Hint& one) {
+    return std::tie(one.first_send, one.last_send, one.first_receive, one.last_receive,
+                    one.signature, one.shape, one.request, one.relevance, one.changes, one.is_new,
+                    one.is_repeat, one.is_idle, one.number, one.text);
+}
+inline auto members_of(Route& one) {
+    return std::tie(one.chosen, one.listeners);
+}
+inline auto members_of(Observed& one) {
+    return std::tie(one.places, one.more_places, one.hints, one.steps, one.has_followed_order,
+                    one.longest_hold, one.routes, one.struck_at, one.requests, one.work,
+                    one.checked_at, one.longest_quiet, one.has_unasked_pause,
+                    one.has_recovered_late, one.doubt, one.outputs);
+}
+
+}  // namespace lockstep::verify

@@ -1,0 +1,181 @@
+#include "tools/verify/run/cause.hpp"
+
+#include "core/base/format.hpp"
+#include "core/base/joined.hpp"
+#include "tools/verify/run/calm_runs.hpp"
+#include "tools/verify/run/shrinking.hpp"
+
+#include <algorithm>
+#include <map>
+
+namespace lockstep::verify {
+namespace {
+
+/// A request that a run has so often is part of a loop, whose length means little.
+constexpr std::size_t times_of_a_loop = 4;
+constexpr std::size_t most_evidence = 12;
+
+/// Returns the first request of each signature that the run has more often than the other one.
+/// Those on the data of the check come first.
+std::vector<const Hint*> surplus_of(const Observed& run, const Observed& other) {
+    std::map<std::uint64_t, std::size_t> times_in_other;
+    for (const Hint& hint : other.hints) ++times_in_other[hint.signature];
+    std::map<std::uint64_t, std::size_t> times;
+    std::vector<const Hint*> all;
+    for (const Hint& hint : run.hints)
+        if (const std::size_t nth = ++times[hint.signature];
+            nth == times_in_other[hint.signature] + 1 && nth <= times_of_a_loop &&
+            hint.relevance <= Relevance::Changed)
+            all.push_back(&hint);
+    // A read that decides a race may name other data than the check does.
+    const auto rest = all.begin() + std::min<std::ptrdiff_t>(std::ssize(all), 2);
+    std::ranges::stable_sort(rest, all.end(), {}, &Hint::relevance);
+    return all;
+}
+
+std::string words_of(const adapter::Episode& episode, std::size_t fault) {
+    if (fault >= episode.faults.size())
+        return std::string(
+            traits_of(episode.choices.faults[fault - episode.faults.size()].kind).words);
+    const sim::FaultKind kind = episode.faults[fault].kind;
+    return kind == sim::FaultKind::CrashKill ? "the restart"
+                                             : fmt::format("the {}", to_string(kind));
+}
+
+/// "2 restarts and the kill"
+std::string counted_faults(const std::vector<std::string>& words) {
+    std::vector<std::string> all;
+    for (const std::string& one : words) {
+        const auto count = std::ranges::count(words, one);
+        const std::string text =
+            count == 1 || !one.starts_with("the ") ? one : fmt::format("{} ({} times)", one, count);
+        if (std::ranges::count(all, text) == 0) all.push_back(text);
+    }
+    return listed(all);
+}
+
+class Inquiry {
+public:
+    Inquiry(const Application& application, const adapter::Episode& episode,
+            const adapter::EpisodeResult& failure, const TryEpisode& try_episode)
+        : application_(application), episode_(episode), failure_(failure), try_(try_episode) {}
+
+    Cause cause() {
+        if (episode_.has_faults())
+            ask_about_faults();
+        else
+            ask_about_order();
+        Cause cause;
+        if (nearest_ != nullptr) {
+            for (const Hint* hint : surplus_of(failure_.observed, *nearest_))
+                if (cause.evidence.size() < most_evidence)
+                    cause.evidence.push_back(hint->signature);
+            name_missing_request();
+        }
+        cause.text = joined(sentences_, " ");
+        return cause;
+    }
+
+private:
+    /// Returns nothing if that is not known.
+    std::optional<bool> passes(const adapter::Episode& episode) {
+        const adapter::EpisodeResult* const result = try_(episode);
+        if (result == nullptr) return std::nullopt;
+        if (result->verdict.outcome != adapter::Outcome::Passed) return false;
+        if (nearest_ == nullptr) nearest_ = &result->observed;
+        return true;
+    }
+
+    void ask_about_faults() {
+        std::vector<std::string> needed;
+        std::vector<std::string> unknown;
+        for (std::size_t i = faults_in(episode_); i-- > 0;) {
+            auto& list = passes(without_fault(episode_, i)) == true ? needed : unknown;
+            list.insert(list.begin(), words_of(episode_, i));
+        }
+        if (!needed.empty()) sentences_.push_back("This run needs " + counted_faults(needed) + ".");
+        if (!unknown.empty())
+            sentences_.push_back(fmt::format("No run has shown whether the failure depends on {}.",
+                                             counted_faults(unknown)));
+        if (std::ranges::any_of(episode_.choices.faults, [](const RequestFault& fault) {
+                return is_wait(fault.kind) && fault.lasts > seconds(60);
+            }))
+            sentences_.emplace_back(
+                "If your machines never stall for that long, set --longest-pause.");
+    }
+
+    void ask_about_order() {
+        const bool was_held = failure_.observed.longest_hold > longest_hiccup;
+        sentences_.emplace_back(was_held ? "It has no fault but a request that was held up."
+                                         : "It needs no fault.");
+        if (episode_.choices.is_serial && passes(together(application_)) == true) {
+            sentences_.emplace_back("The same programs pass with another order of their requests.");
+        } else if (failure_.verdict.outcome == adapter::Outcome::Stuck &&
+                   application_.stop_after == Duration()) {
+            sentences_.emplace_back("If the workers are meant to run for ever, add --for 30s.");
+        } else if (!episode_.starts.empty()) {
+            if (passes(together(application_)) == true)
+                sentences_.emplace_back("The workers pass if they start at the same time.");
+        } else if (application_.workers() > 1) {
+            keep_workers_apart();
+        }
+        if (nearest_ == nullptr && !application_.service.empty() &&
+            failure_.verdict.outcome == adapter::Outcome::CheckFailed)
+            sentences_.emplace_back("The check cannot call the service, which has ended by then.");
+    }
+
+    void keep_workers_apart() {
+        const auto in_turns = passes(in_turn(application_, 0, failure_.observed));
+        if (application_.copies > 1) {
+            adapter::Episode alone = led_by(application_, 0, {});
+            for (std::size_t worker = 0; worker < application_.workers(); ++worker)
+                if (worker % application_.copies > 0) alone.starts[worker] = Duration::max();
+            if (const auto has_passed = passes(alone))
+                sentences_.push_back(fmt::format(
+                    "{} alone {}.",
+                    application_.commands.size() == 1 ? "One worker" : "One copy of each worker",
+                    *has_passed ? "passes" : "fails, too"));
+        }
+        if (in_turns)
+            sentences_.emplace_back(
+                *in_turns ? "Workers that start one after the other pass, so the order of their "
+                            "requests is the cause."
+                          : "Workers that start one after the other fail, too.");
+    }
+
+    /// A story cannot show a request that never came, such as the one that would finish a job.
+    void name_missing_request() {
+        std::vector<const Hint*> missing = surplus_of(*nearest_, failure_.observed);
+        std::erase_if(missing, [&](const Hint* hint) {
+            return !hint->changes || hint->text.empty() ||
+                   std::ranges::count(failure_.observed.hints, hint->request, &Hint::request) >=
+                       std::ranges::count(nearest_->hints, hint->request, &Hint::request);
+        });
+        const auto first = std::ranges::min_element(missing, {}, &Hint::relevance);
+        if (first == missing.end()) return;
+        sentences_.push_back(fmt::format("The run that passes also has `{}`.", (*first)->text));
+    }
+
+    const Application& application_;
+    const adapter::Episode& episode_;
+    const adapter::EpisodeResult& failure_;
+    const TryEpisode& try_;
+    const Observed* nearest_ = nullptr;  ///< of the first run that has passed
+    std::vector<std::string> sentences_;
+};
+
+}  // namespace
+
+Cause cause_of(const Application& application, const adapter::Episode& episode,
+               const adapter::EpisodeResult& failure, const TryEpisode& try_episode) {
+    return Inquiry(application, episode, failure, try_episode).cause();
+}
+
+std::string listed(std::vector<std::string> words) {
+    if (words.size() < 2) return joined(words);
+    const std::string last = words.back();
+    words.pop_back();
+    return joined(words) + " and " + last;
+}
+
+}  // namespace lockstep::verify

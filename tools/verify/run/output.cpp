@@ -1,0 +1,69 @@
+#include "tools/verify/run/output.hpp"
+
+#include "core/base/joined.hpp"
+
+#include <algorithm>
+#include <vector>
+
+namespace lockstep::verify {
+namespace {
+
+constexpr std::size_t most_lines = 200;
+constexpr std::size_t lines_of_last_words = 3;
+constexpr std::size_t longest_last_line = 150;
+
+}  // namespace
+
+void Output::on_start() {
+    last_.clear();
+    tail_.clear();
+}
+
+/// Searches the bytes themselves, because lines are cut, and the last one may never end.
+bool Output::has_forbidden_text(const std::string& bytes) {
+    if (forbidden_ || site_.application.fail_on.empty()) return false;
+    tail_ += bytes;
+    std::size_t longest = 0;
+    for (const std::string& text : site_.application.fail_on) {
+        if (!forbidden_ && tail_.find(text) != std::string::npos) forbidden_ = text;
+        longest = std::max(longest, text.size());
+    }
+    tail_.erase(0, tail_.size() - std::min(tail_.size(), longest));
+    return forbidden_.has_value();
+}
+
+void Output::read(sandbox::Channel& channel, bool is_muted) {
+    const std::string& name = site_.name_of(program_);
+    std::string bytes = channel.receive();
+    std::optional<std::string> wanted = has_forbidden_text(bytes) ? forbidden_ : std::nullopt;
+    const bool lacks_break = bytes.empty() ? !buffer_.rest().empty() : !bytes.ends_with('\n');
+    if (lacks_break && (wanted || !channel.is_open())) bytes += '\n';
+    const auto tell_failure = [&](const std::string& line) {
+        site_.tell({Happening::Kind::Judged, {}, name, "prints: " + site_.secrets.hidden(line)});
+        wanted.reset();
+    };
+    for (const std::string& line : buffer_.add(bytes)) {
+        // The indented lines of a stack trace would fill the screen.
+        const bool is_plain = !line.empty() && line.front() != ' ' && line.front() != '\t' &&
+                              !line.starts_with("Picked up JAVA_TOOL_OPTIONS");
+        if (is_plain) last_.push_back(line);
+        if (last_.size() > lines_of_last_words) last_.pop_front();
+        if (wanted && line.find(*wanted) != std::string::npos)
+            tell_failure(line);
+        else if (is_plain && !is_muted && ++lines_ <= most_lines)
+            site_.tell({Happening::Kind::Output, {}, name, line});
+        else
+            site_.engine.transcript().add(name, line);
+    }
+    if (wanted) tell_failure("..." + *wanted);
+}
+
+std::string Output::last_words() const {
+    std::vector<std::string> lines;
+    lines.reserve(last_.size());
+    for (const std::string& line : last_)
+        lines.push_back("  " + shortened(site_.secrets.hidden(line), longest_last_line));
+    return joined(lines, "\n");
+}
+
+}  // namespace lockstep::verify

@@ -1,0 +1,42 @@
+#pragma once
+
+#include "tools/live/situations/protocol.hpp"
+#include "tools/sandbox/world.hpp"
+#include "tools/verify/run/site.hpp"
+
+#include <cstddef>
+#include <deque>
+#include <optional>
+#include <string>
+
+namespace lockstep::verify {
+
+/// Reads what one program prints: for the story, for --fail-on, and for its last words.
+class Output {
+public:
+    Output(Site& site, std::size_t program) : site_(site), program_(program) {}
+
+    /// Only the log gets the lines of a program that `is_muted`.
+    void read(sandbox::Channel& channel, bool is_muted);
+    void on_start();
+    /// The story has room for more lines.
+    void forget() { lines_ = 0; }
+
+    /// The first text of --fail-on that the program has printed.
+    const std::optional<std::string>& forbidden() const { return forbidden_; }
+    /// The last lines since its start, without those of a stack trace.
+    std::string last_words() const;
+
+private:
+    bool has_forbidden_text(const std::string& bytes);
+
+    Site& site_;
+    const std::size_t program_;
+    adapter::LineBuffer buffer_;
+    std::size_t lines_ = 0;  ///< in the story since forget()
+    std::deque<std::string> last_;
+    std::string tail_;  ///< a text of --fail-on may have begun in these bytes
+    std::optional<std::string> forbidden_;
+};
+
+}  // namespace lockstep::verify

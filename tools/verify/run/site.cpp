@@ -1,0 +1,51 @@
+#include "tools/verify/run/site.hpp"
+
+#include "core/base/format.hpp"
+#include "support/text/text.hpp"
+#include "tools/live/simulated/guest_environment.hpp"
+#include "tools/verify/run/variables.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace lockstep::verify {
+
+std::optional<std::size_t> Site::program_at(sandbox::NodeId node) const {
+    const auto found = std::ranges::find(nodes, node);
+    if (found == nodes.end()) return std::nullopt;
+    return static_cast<std::size_t>(found - nodes.begin());
+}
+
+sandbox::Started Site::start(const std::string& command, std::size_t machine) const {
+    const sandbox::NodeId node = engine.client_node(machine);
+    sandbox::Launch launch =
+        adapter::launch_of(command, name_of(machine), subject.setup, engine.server_nodes());
+    if (!application.service.empty() && machine < application.programs())
+        launch.environment = adapter::overlaid(
+            launch.environment,
+            {application.is_service(machine)
+                 ? fmt::format("PORT={}", application.service_port)
+                 : fmt::format("SERVICE_URL=http://127.0.0.1:{}", application.service_port)});
+    return engine.world().start(node, launch);
+}
+
+void Site::tell(Happening happening) {
+    happening.at = now();
+    if (happening.kind == Happening::Kind::Output)
+        engine.transcript().add(happening.who, happening.text);
+    else
+        engine.transcript().add("run", happening.who + " " + happening.text);
+    happenings.push_back(std::move(happening));
+}
+
+void Site::warn_of_unseen(const std::string& who, const std::string& which, const char* remedy) {
+    caveats.insert(
+        fmt::format("Lockstep cannot see the requests of {} {}, so they met no fault{}{}", who,
+                    which, *remedy == '\0' ? "" : ". ", remedy));
+}
+
+std::string length_text(Duration span) {
+    return span >= seconds(120) ? harness::long_span_text(span) : adapter::rough_text(span);
+}
+
+}  // namespace lockstep::verify

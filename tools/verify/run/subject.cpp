@@ -1,0 +1,140 @@
+#include "tools/verify/run/subject.hpp"
+
+#include "core/base/format.hpp"
+#include "core/base/joined.hpp"
+#include "tools/live/adapter/command.hpp"
+
+#include <algorithm>
+#include <sstream>
+#include <string_view>
+#include <utility>
+
+namespace lockstep::verify {
+namespace {
+
+using adapter::server_names;
+using adapter::Setup;
+using adapter::SubjectOptions;
+
+Result<std::vector<Setup>> servers_of(const SubjectOptions& options) {
+    std::vector<Setup> servers;
+    std::istringstream names(options.service);
+    for (std::string name; names >> name;) {
+        Setup server;
+        server.server = live::server_kind(name);
+        if (server.server == nullptr)
+            return Error{fmt::format("found the server '{}'; expected one of {}. For any other, "
+                                     "add --server-command COMMAND",
+                                     name, joined(server_names(), ", ")),
+                         {}};
+        const std::string_view program = server.server->program;
+        for (const Setup& other : servers)
+            if (other.server->program == program)
+                return Error{
+                    fmt::format(
+                        "found {} and {}; expected only one, because they have the same variables",
+                        other.server->name, name),
+                    {}};
+        const auto path = live::find_program(*server.server, servers.empty() ? options.server : "");
+        if (!path) return path.error();
+        server.server_program = path.value();
+        server.name = server.runs_on("Redis")        ? "redis"
+                      : server.runs_on("PostgreSQL") ? "postgres"
+                                                     : name.substr(0, name.find('-'));
+        servers.push_back(std::move(server));
+    }
+    if (options.server_command.empty() && !options.server_ready.empty())
+        return Error{"--server-ready needs --server-command", {}};
+    if (servers.empty() && !options.server.empty())
+        return Error{
+            "--server needs the name of its server, as in: lockstep verify redis --server PATH",
+            {}};
+    if (options.server_command.empty()) return servers;
+    if (options.server_command.find("{port}") == std::string::npos && options.server_ready.empty())
+        return Error{
+            "--server-command: found no {port}; expected a command such as 'my-server --listen "
+            "{host}:{port}'. "
+            "For a server with a fixed port, add --server-ready COMMAND",
+            {}};
+    Setup& own = servers.emplace_back();
+    own.name = "server";
+    own.server_command = options.server_command;
+    own.server_ready = options.server_ready;
+    return servers;
+}
+
+Result<std::vector<FaultKind>> kinds_named(const std::vector<std::string>& words) {
+    std::vector<std::string> names;
+    std::vector<FaultKind> kinds;
+    for (std::size_t i = 0; i < optional_kinds; ++i) {
+        names.emplace_back(fault_table.at(i).name);
+        if (words.empty() || std::ranges::count(words, names.back()) > 0)
+            kinds.push_back(static_cast<FaultKind>(i));
+    }
+    for (const std::string& word : words)
+        if (std::ranges::count(names, word) == 0 && (word != "none" || words.size() > 1))
+            return Error{fmt::format("--faults: found '{}'; expected some of {}, or only none",
+                                     word, joined(names)),
+                         {}};
+    return kinds;
+}
+
+Result<Application> application_of(const SubjectOptions& options) {
+    const auto kinds = kinds_named(options.faults);
+    if (!kinds) return kinds.error();
+    // The server of --server-command has the usual port.
+    const std::uint16_t port = options.server_command.empty() ? 8080 : 8000;
+    Application application{options.setup,   options.workers, options.web_service,
+                            options.check,   options.copies,  options.stop_after,
+                            options.fail_on, kinds.value(),   port};
+    if (options.copies == 0 || options.copies > most_programs ||
+        application.programs() > most_programs)
+        return Error{fmt::format("--copies: found {}; expected 1 or more, and at most {} workers "
+                                 "and services in all",
+                                 options.copies, most_programs),
+                     {}};
+    const auto is_blank = [](const std::string& text) {
+        return text.find_first_not_of(" \t\n") == text.npos;
+    };
+    if (is_blank(options.check) || std::ranges::any_of(options.workers, is_blank))
+        return Error{"found an empty --worker or --check; expected a command", {}};
+    for (const std::string& text : options.fail_on)
+        if (is_blank(text) || text.find('\n') != text.npos)
+            return Error{
+                "--fail-on: found an empty text, or several lines; expected a part of one line, "
+                "as in --fail-on 'ASSERTION FAILED'",
+                {}};
+    constexpr Duration longest_span = seconds(3'600) * 720;
+    if (options.longest_pause > longest_span || options.stop_after > longest_span)
+        return Error{"--for and --longest-pause: expected at most 720h", {}};
+    if (options.longest_pause != Duration()) application.calm.longest_pause = options.longest_pause;
+    return application;
+}
+
+}  // namespace
+
+Result<adapter::Subject> subject_with_application(const SubjectOptions& options) {
+    auto servers = servers_of(options);
+    if (!servers) return servers.error();
+    if (servers.value().empty())
+        return Error{
+            fmt::format("found no server; expected some of {}, or --server-command COMMAND",
+                        joined(server_names(), ", ")),
+            {}};
+    const auto application = application_of(options);
+    if (!application) return application.error();
+    adapter::Subject subject{.setup = {}, .application = application.value()};
+    Setup& setup = subject.setup;
+    setup.parts = std::move(servers).value();
+    setup.is_simulated = true;
+    const std::size_t workers = application.value().workers();
+    setup.client_names = program_names(workers, application.value().programs() - workers);
+    setup.client_names.push_back(program_names(workers + 1, 0).back());
+    // A repro has a hash of each file that this names.
+    setup.command = fmt::format("{} {} {} {}", options.setup, joined(options.workers, " "),
+                                options.check, options.server_command);
+    if (!options.web_service.empty()) setup.command += " " + options.web_service;
+    return subject;
+}
+
+}  // namespace lockstep::verify

@@ -1,0 +1,34 @@
+#pragma once
+
+#include "tools/live/explore/episode.hpp"
+
+#include <cstddef>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace lockstep::verify {
+
+/// Gathers what weakens a pass from all runs of a search, and says each thing once.
+class Remarks {
+public:
+    explicit Remarks(const Application& application);
+
+    /// `faults` are the run's, as in SeedRow::fault.
+    void add(const adapter::EpisodeResult& result, const std::string& faults);
+    void add_not_judged(const std::string& reason) { not_judged_.insert(reason); }
+    std::vector<std::string> warnings() const;
+
+private:
+    const Application& application_;
+    std::vector<bool> has_sent_;  ///< for each program
+    bool is_service_called_ = false;
+    std::vector<std::string> outputs_;
+    /// By their first line, and then by their text without digits.
+    std::map<std::string, std::map<std::string, std::string>> caveats_;
+    std::set<std::string> slow_to_recover_from_;
+    std::set<std::string> not_judged_;  ///< the reasons
+};
+
+}  // namespace lockstep::verify
