@@ -137,7 +137,7 @@ struct Guest {
 const std::vector<Guest>& guests() {
     static const std::vector<Guest> all = {
         {"fmt/", {"core/base/format.hpp"}},
-        {"boost/", {"sim/fiber"}},
+        {"boost/", {"sim/fiber", "tools/verify/wire/http_wire"}},
         {"valgrind/", {"sim/fiber", "tests/bench/"}},
         {"cxxabi.h",
          {"tools/testing/common/promise_judge", "sim/fiber", "harness/explore/crash_place"}},

@@ -1,4 +1,5 @@
-lockstep_library(verify_wire COLD FOLDERS wire LINKS lockstep::text)
+lockstep_library(verify_wire COLD FOLDERS wire APART wire/http_wire.cpp LINKS lockstep::text
+  HEADERS_OF Boost::headers)
 lockstep_library(verify_model COLD FOLDERS model LINKS lockstep::sim lockstep::text)
 lockstep_library(verify_run COLD FOLDERS run LINKS lockstep::live_explore lockstep::verify_wire)
 lockstep_library(verify_search COLD FOLDERS search LINKS lockstep::live_seeds)

@@ -2,6 +2,7 @@
 
 #include <set>
 #include <string>
+#include <string_view>
 
 namespace lockstep::verify {
 
@@ -10,6 +11,8 @@ class Secrets {
 public:
     Secrets();
 
+    /// A very short or very common password, such as `test`, is not remembered, because it would
+    /// mangle ordinary text. It is still hidden where it stands as a password, as in a URL.
     void add(const std::string& secret);
     /// Replaces known secrets, the password of a URL, and values such as that of `password=`.
     std::string hidden(std::string text) const;
@@ -19,5 +22,8 @@ public:
 private:
     std::set<std::string> known_;
 };
+
+/// True if a key, field or column of this name, such as `user:7:password`, may hold a secret.
+bool names_secret(std::string_view name);
 
 }  // namespace lockstep::verify
