@@ -35,7 +35,7 @@ from_conda() {
 stage_slow_tests() {
     LOCKSTEP_EXPECTED_SKIPS="$unavoidable_skips|optional runtime|no kube-apiserver|no kubernetes_election" \
         LOCKSTEP_LONG_TESTS=1 LOCKSTEP_SLOW_EXAMPLES=1 \
-        script/test --label quick --label long --label live --label sandbox --label kit || fail "the slow tests"
+        script/test --label quick --label long --label live --label verify --label sandbox --label kit || fail "the slow tests"
 }
 
 stage_runtimes() {

@@ -10,22 +10,22 @@ EXAMPLES = Path(__file__).resolve().parents[2] / "examples/applications"
 
 
 class Examples(Verifying):
-    def run_example(self, name, mode, code):
+    def run_example(self, name, mode, code, *more):
         if not shutil.which("psql") or not all(map(importlib.util.find_spec, ("redis", "psycopg2"))):
             self.skipTest("PostgreSQL or a Python package is not installed")
         shutil.copytree(EXAMPLES / name, self.folder, dirs_exist_ok=True)
         return self.verify(code, "redis", "postgres", "--setup", "./setup", "--worker", f"./worker {mode}",
-                           "--copies", "2", "--check", "./check")
+                           "--copies", "2", "--check", "./check", *more)
 
     def test_overdraft(self):
         output = self.run_example("overdraft", "wrong", 1)
         self.says(output, "FAULT: is paused", "postgres: select balance from account -> 100", "balance is -40")
         self.says(self.replay(1, output), "the same as in the repro")
-        self.says(self.run_example("overdraft", "repaired", 0), "met pause, kill, late and lost-reply")
+        self.says(self.run_example("overdraft", "repaired", 0, "--max-runs", "100"), "met pause, kill, late, lost-reply")
 
     def test_done_too_early(self):
         self.says(self.run_example("done-too-early", "wrong", 1), "redis: SMOVE open done", "2 of 2 orders")
-        self.run_example("done-too-early", "repaired", 0)
+        self.run_example("done-too-early", "repaired", 0, "--max-runs", "100")
 
 
 if __name__ == "__main__":

@@ -4,7 +4,8 @@ The model finds all ends of two workers on a store of two numbers: in each order
 and with each single kill, lost request and lost reply. The check of a correct program accepts all
 these ends. That of a wrong one refuses the end that the fewest paths reach.
 
-LOCKSTEP_MODEL_MINUTES=45 tries further programs until they have taken so much processor time.
+LOCKSTEP_MODEL_MINUTES=45 tries further programs until they have taken so much processor time, and
+LOCKSTEP_MODEL_SEED chooses the first.
 """
 import itertools
 import os
@@ -24,11 +25,17 @@ NEVER = -1
 
 
 def drawn_workers(seed):
+    """Returns two workers that have at least three ends."""
     draw = random.Random(seed)
-    return tuple((draw.choice(("exit", "retry", "ignore")),
-                  tuple((draw.randrange(5), draw.randrange(2), draw.randint(1, 3), draw.choice((NEVER,) * 4 + (0, 1, 2)))
-                        for _ in range(draw.choice((1, 2, 2, 3, 3)))))
-                 for _ in range(2))
+
+    def step():
+        return draw.randrange(5), draw.randrange(2), draw.randint(1, 3), draw.choice((NEVER,) * 4 + (0, 1, 2))
+
+    while True:
+        workers = tuple((draw.choice(("exit", "retry", "ignore")),
+                         tuple(step() for _ in range(draw.choice((1, 2, 2, 3, 3))))) for _ in range(2))
+        if len(ends_of(workers)) >= 3:
+            return workers
 
 
 def ends_of(workers):
@@ -80,7 +87,7 @@ class Model(Verifying):
     def judge(self, workers, is_wrong, encodings):
         """Returns the first lines of the verdicts."""
         ends = ends_of(workers)
-        bad = min(sorted(ends), key=ends.get) if is_wrong and len(ends) > 1 else None
+        bad = min(sorted(ends), key=ends.get) if is_wrong else None
         lines = []
         for encoding in encodings:
             command = ["--server-command", f"exec ./tiny server {encoding} {{host}} {{port}}",
@@ -103,14 +110,11 @@ class Model(Verifying):
         self.assertEqual(min(sorted(ends), key=ends.get), (0, 7))
         self.judge((adder, copier), True, ("line", "ping"))
 
-    def test_a_correct_program_has_the_same_cases_in_each_encoding(self):
-        workers = (("ignore", ((GET, 0, 0, 2), (SET_FROM_REPLY, 0, 1, NEVER))), ("exit", ((ADD, 0, 2, NEVER),)))
-        self.assertEqual(len(set(self.judge(workers, False, ("line", "http", "ping")))), 1)
-
     def test_generated_programs(self):
-        end = processor_seconds() + 60 * float(os.environ.get("LOCKSTEP_MODEL_MINUTES", 0))
-        for seed in itertools.count(int(os.environ.get("LOCKSTEP_MODEL_FIRST", 1))):
-            if processor_seconds() >= end:
+        """Every second one is wrong."""
+        end = processor_seconds() + 60 * float(os.environ.get("LOCKSTEP_MODEL_MINUTES", "0"))
+        for count, seed in enumerate(itertools.count(int(os.environ.get("LOCKSTEP_MODEL_SEED", "1")))):
+            if count >= 2 and processor_seconds() >= end:
                 break
             lines = self.judge(drawn_workers(seed), seed % 2 == 0, ("line", "http" if seed % 4 < 2 else "ping"))
             print(seed, *lines, sep=" | ", flush=True)

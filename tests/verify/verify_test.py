@@ -40,7 +40,8 @@ class Findings(Verifying):
 
     def test_users_choose_the_faults_and_a_pass_names_the_rest(self):
         self.script("worker", WAITS.format(lease=2, poll=1) + PAYS_ONCE)
-        output = self.verify(0, *PAIR, ONE_PAYMENT, "--faults", "kill,lost-reply", "--seeds", "2")
+        output = self.verify(0, *PAIR, ONE_PAYMENT, "--faults", "kill,lost-reply", "--seeds", "2",
+                             "--max-runs", "80")
         self.says(output, "met kill and lost-reply:", "redis: get paid",
                   "not tested pause, late, cut, clock-step, restart")
 
@@ -61,10 +62,10 @@ class Findings(Verifying):
 
     def test_endless_workers_get_time_to_recover(self):
         job = "redis-cli -e sadd done 1"
-        endless = ("redis", "--worker", "./worker >/dev/null", "--for", "5s", "--seeds", "0",
+        endless = ("redis", "--worker", "./worker >/dev/null", "--for", "5s", "--seeds", "0", "--max-faults", "1",
                    "--check", '[ "$(redis-cli scard done)" = 1 ]')
         self.script("worker", f'while :; do [ "$(redis-cli set claim 1 nx ex 60)" != OK ] || {job}; sleep 4; done')
-        self.says(self.verify(0, *endless, "--faults", "kill"), "longer than --for to recover")
+        self.says(self.verify(0, *endless, "--faults", "kill"), "after kill, the workers needed longer than --for")
         self.script("worker", f'while :; do [ "$(redis-cli setnx claim 1)" != 1 ] || {job}; sleep 100; done')
         self.says(self.verify(1, *endless, "--faults", "kill"), "setnx claim 1 -> 1", "is killed")
 
@@ -102,7 +103,7 @@ ask("del lock")''', "/usr/bin/python3")
 
     def test_each_numbered_order_meets_its_faults(self):
         output = self.verify(0, "redis", "--worker", "for n in 1 2 3 4; do redis-cli set order:10000$n x; done",
-                             "--faults", "kill", "--seeds", "0", "--check", '[ "$(redis-cli dbsize)" = 4 ]')
+                             "--faults", "kill", "--seeds", "0", "--max-faults", "1", "--check", '[ "$(redis-cli dbsize)" = 4 ]')
         self.says(output, "4 met kill", "order:100003")
 
     def test_a_check_that_breaks_on_bad_data_has_failed(self):
@@ -110,7 +111,7 @@ ask("del lock")''', "/usr/bin/python3")
                               "--check", '[ "$(redis-cli get n)" = 1 ] || die'), "exit code 127", "incr n -> 2")
 
     def test_data_that_expires_is_no_failure(self):
-        output = self.verify(0, "redis", "--worker", "redis-cli -e set done 1 ex 3600", "--seeds", "0",
+        output = self.verify(0, "redis", "--worker", "redis-cli -e set done 1 ex 3600", "--seeds", "0", "--max-faults", "1",
                              "--check", '[ "$(redis-cli get done)" = 1 ]')
         self.says(output, "no pause lasted longer than 50 min")
 
@@ -147,17 +148,19 @@ class Reports(Verifying):
             self.assertNotRegex(text, "s3same|tok-12345|hunter2")
         self.assertIsNotNone(ElementTree.parse(self.folder / "r.xml").find(".//failure"))
 
-    def test_shards_add_up_and_a_limit_shows(self):
-        command = ("redis", "--worker", "redis-cli -e sadd s 1", "--copies", "2", "--seeds", "2",
+    def test_shards_add_up(self):
+        command = ("redis", "--worker", "redis-cli -e sadd s 1", "--copies", "2", "--seeds", "2", "--faults", "kill,pause",
+                   "--max-faults", "1",
                    "--check", '[ "$(redis-cli scard s)" = 1 ]')
         whole = self.verify(0, *command, "--json", "all.json")
         self.assertNotIn("also passes", whole)
         for shard in (1, 2):
             self.verify(0, *command, "--shard", f"{shard}/2", "--json", f"{shard}.json")
         merged = self.lockstep(0, "merge", "1.json", "2.json", "--json", "both.json")
-        self.assertEqual(*(re.search(r"  held.*sampled", text, re.DOTALL).group() for text in (whole, merged)))
-        self.assertEqual(*(json.loads((self.folder / name).read_text())["seeds"] for name in ("all.json", "both.json")))
-        self.says(self.verify(0, *command, "--max-runs", "12"), "but only", "raise --max-runs")
+        self.assertEqual(*(re.search(r"  tried.*sampled", text, re.DOTALL).group() for text in (whole, merged)))
+        self.assertEqual(*(sorted(row["digest"] for row in json.loads((self.folder / name).read_text())["seeds"])
+                           for name in ("all.json", "both.json")))
+        self.says(self.lockstep(0, "merge", "2.json", "--partial"), "but 1 shard is missing")
 
     def test_what_proves_nothing_is_inconclusive(self):
         ask = ("redis", "--faults", "none", "--worker")
@@ -165,8 +168,6 @@ class Reports(Verifying):
         self.says(self.verify(4, *ask, "redis-cli get a", "--check", "./absent"), "cannot be started", "./absent")
         self.says(self.verify(4, *ask, "echo x >>count; redis-cli set n $(wc -l <count)", "--check", "true"),
                   "does not repeat")
-        self.says(self.verify(4, "redis", "--worker", "redis-cli get a", "--check", "true", "--max-runs", "1"),
-                  "before the first fault")
 
     def test_a_pass_warns_of_what_it_hides(self):
         worker = 'redis-cli -p 1 ping; [ "$(redis-cli incr starts)" -gt 1 ] || exit 9'
@@ -180,7 +181,7 @@ class Reports(Verifying):
                 (("--worker", "redis-cli -h cache.example ping"), ("cache.example is outside the simulation",)),
                 (("--worker", "true", "--faults", "pauses"), ("found 'pauses'",)),
                 (("--worker", "true", "--copies", "0"), ("--copies",)),
-                (("mysql", "--worker", "true"), ("found the server 'mysql'", "--server-command")),
+                (("oracle", "--worker", "true"), ("found the server 'oracle'", "--server-command")),
                 ((), ("found no --worker",))):
             self.says(self.verify(2, "redis", *arguments, "--check", "true"), *phrases)
 

@@ -20,10 +20,13 @@ class Verifying(unittest.TestCase):
         self.addCleanup(scratch.cleanup)
         self.folder = Path(scratch.name)
 
-    def script(self, name, text, shell="/bin/sh -e"):
+    def write(self, name, text):
         path = self.folder / name
-        path.write_text(f"#!{shell}\n{text}\n")
+        path.write_text(text + "\n")
         path.chmod(0o755)
+
+    def script(self, name, text, shell="/bin/sh -e"):
+        self.write(name, f"#!{shell}\n{text}")
 
     def lockstep(self, code, *arguments, **variables):
         done = subprocess.run([LOCKSTEP, "--no-config", *arguments], cwd=self.folder, text=True, timeout=1500,
@@ -36,6 +39,12 @@ class Verifying(unittest.TestCase):
 
     def verify(self, code, *arguments, **variables):
         return self.lockstep(code, "verify", *arguments, **variables)
+
+    def verify_program(self, code, program, mode, *more):
+        for name, text in program.files.items():
+            self.write(name, text)
+        return self.verify(code, *(word.replace("{mode}", mode) for word in program.arguments),
+                           "--check", program.check, *more)
 
     def says(self, output, *phrases):
         for phrase in phrases:

@@ -5,8 +5,10 @@
 #include <climits>
 
 #include <algorithm>
+#include <cstring>
 #include <dirent.h>
 #include <fstream>
+#include <unistd.h>
 
 namespace lockstep::sandbox {
 namespace {
@@ -57,11 +59,35 @@ Answer list_real_folder(const Call& call, DiskFile& folder) {
     return moved < 0 ? moved : size;
 }
 
+/// Lockstep writes its own folder between a run and its replay, which must list the same names.
+Answer list_without_own_folder(const Call& call) {
+    constexpr std::string_view own = ".lockstep";
+    if (const std::string path = call.guest.proc("fd/" + std::to_string(call.integer(0)));
+        ::access((path + "/" + std::string(own)).c_str(), F_OK) != 0)
+        return passes;
+    const Answer size = call.really();
+    if (size <= 0) return size;
+    std::string bytes(static_cast<std::size_t>(size), '\0');
+    call.guest.read(call.args[1], bytes.data(), bytes.size());
+    for (std::size_t at = 0; at < bytes.size();) {
+        decltype(dirent64::d_reclen) length = 0;
+        std::memcpy(&length, &bytes[at + offsetof(dirent64, d_reclen)], sizeof length);
+        if (own == &bytes[at + offsetof(dirent64, d_name)])
+            bytes.erase(at, length);
+        else
+            at += length;
+    }
+    // No entry at all would mean the end of the folder.
+    if (bytes.empty()) return restarts;
+    call.guest.write(call.args[1], bytes.data(), bytes.size());
+    return std::ssize(bytes);
+}
+
 Answer list_folder(const Call& call) {
     if (const auto real = std::dynamic_pointer_cast<DiskFile>(call.file()))
         return list_real_folder(call, *real);
     const auto folder = std::dynamic_pointer_cast<ImitatedFile>(call.file());
-    if (!folder) return passes;
+    if (!folder) return list_without_own_folder(call);
     std::vector<FolderEntry> entries;
     for (const std::string& name : folder->content.names) entries.push_back({name, 1, DT_UNKNOWN});
     return give_entries(call, entries, folder->position);

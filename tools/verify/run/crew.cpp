@@ -138,6 +138,8 @@ void Crew::start(std::size_t number) {
     if (!std::exchange(program.has_started, true)) last_change_ = site_.now();
     if (std::exchange(program.is_deployed, false)) forget();
     program.state = State::Running;
+    program.behind_shell.clear();
+    program.has_lost_shell = false;
     program.traffic.on_start();
     program.output.on_start();
     site_.engine.transcript().forget(site_.name_of(number));
@@ -148,7 +150,24 @@ void Crew::terminate(std::size_t number) {
     Program& program = programs_[number];
     if (program.state != State::Running || program.killed_at) return;
     program.killed_at = site_.now() + grace_period;
-    world().signal(program.process.id, SIGTERM);
+    const sandbox::Pid first = program.process.id;
+    if (world().command_of(first).front() == adapter::in_shell("").command.front())
+        for (const sandbox::Pid process : world().family_of(first))
+            if (world().parent_of(process) == first) program.behind_shell.push_back(process);
+    world().signal(first, SIGTERM);
+}
+
+/// Returns nothing while it runs. If SIGTERM has ended only Lockstep's shell, the user's command
+/// gets it next. That command then decides when its own children end, as in a container.
+std::optional<int> Crew::status_of(Program& program) {
+    std::optional<int> status = world().status_of(program.process.id);
+    if (status != SIGTERM) return status;
+    const bool is_news = !std::exchange(program.has_lost_shell, true);
+    for (const sandbox::Pid process : program.behind_shell) {
+        if (is_news) world().signal(process, SIGTERM);
+        if (status) status = world().status_of(process);
+    }
+    return status;
 }
 
 void Crew::supervise(std::size_t number) {
@@ -163,7 +182,7 @@ void Crew::supervise(std::size_t number) {
             site_.tell({FaultEnds, {}, site_.name_of(number), "still runs, and is killed"});
         world().kill(site_.nodes[number]);
     }
-    const std::optional<int> status = world().status_of(program.process.id);
+    const std::optional<int> status = status_of(program);
     if (!status) return;
     const std::vector<sandbox::Pid> leftovers = world().family_of(program.process.id);
     if (!program.leftovers_end) {
@@ -312,7 +331,8 @@ std::optional<Duration> Crew::next_time() const {
     for (const Program& program : programs_) {
         if (program.state == State::Down) next = std::min(next, program.starts_at);
         if (program.killed_at) next = std::min(next, *program.killed_at);
-        if (program.leftovers_end) next = std::min(next, site_.now() + milliseconds(100));
+        if (program.leftovers_end || (program.killed_at && program.has_lost_shell))
+            next = std::min(next, site_.now() + milliseconds(100));
     }
     return next == Duration::max() ? std::nullopt : std::optional(next);
 }

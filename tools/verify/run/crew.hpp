@@ -35,7 +35,10 @@ public:
         std::size_t pauses = 0;      ///< that are active
         bool is_touched = false;     ///< by any fault
         bool is_deployed = false;    ///< from the SIGTERM of a deploy until its new start
-        std::optional<Duration> killed_at{};      ///< after SIGTERM, if it still runs then
+        std::optional<Duration> killed_at{};  ///< after SIGTERM, if it still runs then
+        /// The commands that its shell ran at that SIGTERM. The shell does not pass it on.
+        std::vector<sandbox::Pid> behind_shell{};
+        bool has_lost_shell = false;
         std::optional<Duration> leftovers_end{};  ///< when its other processes are killed
     };
 
@@ -87,6 +90,7 @@ private:
     void start_workers_when_due();
     void start(std::size_t number);
     void terminate(std::size_t number);
+    std::optional<int> status_of(Program& program);
     void supervise(std::size_t number);
     void on_exit(std::size_t number, int status);
     bool is_touched(std::size_t number) const;

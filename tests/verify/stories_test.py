@@ -1,0 +1,95 @@
+"""A failure's story shows its cause, and claims only what a run has shown."""
+import re
+import shutil
+import signal
+import subprocess
+import unittest
+from pathlib import Path
+
+from programs import SHELL, equals
+from verifying import LOCKSTEP, Verifying
+
+STORED = Path(__file__).with_name("format-3")
+
+
+class Stories(Verifying):
+    def test_a_race_in_the_middle_of_a_long_run_is_shown(self):
+        self.write("worker", SHELL + '''exec >/dev/null
+for key in a b c d e f g h; do r sadd "workers:$key" "$(hostname)"; done
+task=$(r get task:nightly)
+if [ -z "$task" ]; then
+    task=$(cat /proc/sys/kernel/random/uuid)
+    r hset "task:$task" name nightly; r sadd tasks "$task"; r set task:nightly "$task"
+fi
+for step in locked started loaded summed written mailed; do r hset "task:$task" $step 1; r zadd $step 1 "$task"; done''')
+        output = self.verify(1, "redis", "--worker", "./worker", "--copies", "2", "--check", equals("redis-cli scard tasks", 1))
+        self.says(output, "One worker alone passes", "the order of their requests is the cause")
+        for story in (output, self.replay(1, output)):
+            self.assertEqual((story.count("get task:nightly -> nil"), story.count("set task:nightly")), (2, 2), story)
+
+    def test_a_worker_that_fails_alone_is_no_race(self):
+        output = self.verify(1, "redis", "--worker", "redis-cli set a 2", "--copies", "2", "--check", equals("redis-cli get a", 1))
+        self.says(output, "One worker alone fails, too")
+        self.assertNotIn("is the cause", output)
+
+    def test_a_script_is_shown_with_what_it_changed(self):
+        self.write("worker", SHELL + '''take=$(r script load "return redis.call('rpoplpush', KEYS[1], KEYS[2])")
+job=$(r evalsha $take 2 waiting active)
+[ -z "$job" ] || r eval "redis.call('lrem', KEYS[1], 0, ARGV[1]) redis.call('sadd', KEYS[2], ARGV[1])" 2 active done $job''')
+        output = self.verify(1, "redis", "--setup", "redis-cli lpush waiting one", "--worker", "./worker", "--faults", "kill",
+                             "--check", equals("redis-cli scard done", 1))
+        self.says(output.lower(), "did: rpoplpush waiting active", "is killed")
+
+    def test_a_fault_is_not_called_needed_after_an_interrupted_shrink(self):
+        self.write("worker", SHELL + '''broken=0
+for round in 1 2 3 4 5; do
+    until r blpop wake 4; do
+        [ $((broken += 1)) = 2 ] && exit 0
+        until r ping; do sleep 1; done
+    done
+done
+touch "$SHARED_DIR/done"''')
+        command = ("redis", "--worker", "./worker", "--check", '[ -e "$SHARED_DIR/done" ]', "--faults", "restart", "-j1")
+        self.says(self.verify(1, *command), "This run needs the restart (2 times).")
+        with subprocess.Popen([LOCKSTEP, "--no-config", "verify", *command], cwd=self.folder, text=True,
+                              stdout=subprocess.PIPE) as search:
+            self.says(search.stdout.readline(), "FAILED")
+            search.send_signal(signal.SIGINT)
+            self.assertNotRegex(search.stdout.read(), r"needs the restart \([3-9] times")
+
+    def test_the_folder_of_the_repro_does_not_change_the_run(self):
+        self.write("tasks.py", "class App:\n    pass")
+        self.write("worker.py", "import os, tasks\nprint([hex(id(x)) for x in (tasks.App(), [0] * 70, bytearray(600))])\n"
+                   "print(os.listdir())\nos.system('job=$(redis-cli lpop jobs); [ -z \"$job\" ] || redis-cli sadd done $job')")
+        output = self.verify(1, "redis", "--setup", "redis-cli rpush jobs one", "--worker", "/usr/bin/python3 worker.py",
+                             "--faults", "kill", "--check", equals("redis-cli scard done", 1))
+        self.assertNotIn("NOT DETERMINISTIC", output)
+        self.says(self.replay(1, output), "the same as in the repro")
+
+
+class Repros(Verifying):
+    def test_those_of_format_3_fail_in_the_same_way(self):
+        shutil.copytree(STORED, self.folder, dirs_exist_ok=True)
+        repros = sorted(self.folder.glob("*.toml"))
+        self.assertGreater(len(repros), 3)
+        for repro in repros:
+            with self.subTest(repro.name):
+                output = self.lockstep(1, "replay", repro)
+                self.says(output, "FAILS AGAIN check-failed", re.search(r"FAULT: [^`\n]*", repro.read_text()).group().strip())
+                self.assertNotIn("edited", output)
+        self.says(self.lockstep(0, "shrink", repros[-1], "--out", "new.toml"), "This run needs the kill")
+        self.says(self.lockstep(1, "replay", "new.toml"), "the same as in the repro")
+
+    def test_a_wrong_edit_is_refused_with_its_line(self):
+        output = self.verify(1, "redis", "--worker", "redis-cli incr n", "--faults", "kill", "--check", equals("redis-cli get n", 1))
+        path = self.folder / re.search(r"replay (\S+\.toml)", output).group(1)
+        text = path.read_text()
+        for right, wrong, key in (("of worker-a for", "of worker-b for", "faults"), ('"kill at receive', '"late at receive', "faults"),
+                                  ("receive 1", "receive 0", "faults"), ("spreads = true", 'order = ["worker-a"]', "order"),
+                                  ("spreads = true", 'routes = ["0"]', "routes")):
+            path.write_text(text.replace(right, wrong))
+            self.assertRegex(self.lockstep(2, "replay", path), rf"toml:\d+: episode\.{key}: found")
+
+
+if __name__ == "__main__":
+    unittest.main()
