@@ -25,6 +25,8 @@ dependencies:
   - libcurl
   - libhiredis
   - libseccomp
+  # `lockstep verify mongodb`. Version 2 has other names for its files.
+  - libbson<2
   # The server and its client.
   - openssl>=3
   - libevent

@@ -67,6 +67,12 @@ if(NOT CMAKE_CROSSCOMPILING)
   # A static build takes the static hiredis, because the shared one has another name in each Debian.
   lockstep_find_plain(hiredis hiredis/hiredis.h hiredis)
   lockstep_find_plain(seccomp seccomp.h seccomp)
+  # Without libbson, stories show only the name and the collection of a command to MongoDB.
+  if(LOCKSTEP_STATIC)
+    lockstep_find_plain(bson bson/bson.h bson-static-1.0 libbson-1.0)
+  else()
+    lockstep_find_plain(bson bson/bson.h bson-1.0 libbson-1.0)
+  endif()
 endif()
 
 find_package(Threads REQUIRED)

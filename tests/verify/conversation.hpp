@@ -4,7 +4,7 @@
 #include "tests/support/catch.hpp"
 #include "tools/verify/wire/wire.hpp"
 
-#include <algorithm>
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -84,6 +84,23 @@ inline Decoded decoded_in_any_pieces(MakeWire make, const std::vector<Turn>& tur
     }
     compare(bytewise);
     return whole;
+}
+
+/// Leaves out the first requests, which must be routine, and their replies.
+inline Decoded without_login(Decoded all, int requests) {
+    for (int i = 0; i < requests; ++i) {
+        REQUIRE((!all.requests.empty() && !all.replies.empty()));
+        CHECK(all.requests.front().is_routine);
+        all.requests.erase(all.requests.begin());
+        all.replies.erase(all.replies.begin());
+    }
+    return all;
+}
+
+inline std::string little_endian(std::uint64_t value, int size) {
+    std::string bytes;
+    for (int i = 0; i < size; ++i) bytes += static_cast<char>(value >> 8 * i);
+    return bytes;
 }
 
 /// "reads a, b" or "changes a, b".

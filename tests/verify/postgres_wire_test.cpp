@@ -43,14 +43,7 @@ Decoded postgres_session(std::vector<Turn> turns) {
                  {client("\0\0\0\x08\x04\xd2\x16\x2f"s), server("N"),
                   client("\0\0\0\x09\0\3\0\0\0"s), server(framed('R', "\0\0\0\3"s)),
                   client(framed('p', "walrus\0"s)), server(framed('R', "\0\0\0\0"s) + pg_ready())});
-    Decoded all = decoded_in_any_pieces(postgres_wire, turns);
-    REQUIRE(all.replies.size() >= 3);
-    for (int i = 0; i < 3; ++i) {
-        CHECK(all.requests.front().is_routine);
-        all.requests.erase(all.requests.begin());
-        all.replies.erase(all.replies.begin());
-    }
-    return all;
+    return without_login(decoded_in_any_pieces(postgres_wire, turns), 3);
 }
 
 std::string sql_access_text(const std::string& sql, Dialect dialect = Dialect::Postgres) {

@@ -1,4 +1,4 @@
-lockstep_library(live_servers COLD FOLDERS servers LINKS lockstep::posix)
+lockstep_library(live_servers COLD FOLDERS servers LINKS lockstep::posix lockstep::verify_wire)
 lockstep_library(live COLD FOLDERS common own HEADERS_OF nlohmann_json::nlohmann_json
   LINKS lockstep::history lockstep::live_servers lockstep::sandbox Threads::Threads)
 lockstep_library(live_situations COLD FOLDERS situations LINKS lockstep::live_servers lockstep::text)

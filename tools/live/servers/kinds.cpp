@@ -3,12 +3,15 @@
 #include "core/base/format.hpp"
 #include "support/posix/pipe.hpp"
 #include "tools/live/servers/kubernetes.hpp"
+#include "tools/live/servers/mongodb.hpp"
+#include "tools/live/servers/mysql.hpp"
+#include "tools/live/servers/variables.hpp"
 #include "tools/live/servers/versions.hpp"
+#include "tools/verify/wire/wire.hpp"
 
 #include <algorithm>
 #include <cstdlib>
 #include <fstream>
-#include <map>
 #include <optional>
 #include <string_view>
 #include <system_error>
@@ -274,6 +277,7 @@ std::string Node::write(const std::string& file, const std::string& text) const 
     return seen(file);
 }
 
+// NOLINTNEXTLINE(readability-function-size): it is a table
 const std::vector<ServerKind>& server_kinds() {
     static const std::vector<std::string> login{"PGUSER=postgres", "PGDATABASE=postgres"};
     // A client that learned the members' own addresses would go around the proxies.
@@ -283,46 +287,90 @@ const std::vector<ServerKind>& server_kinds() {
     constexpr const char* get_zookeeper = "apt-get install zookeeper";
     constexpr const char* get_lockstepd = "script/bootstrap --serve && script/build dev lockstepd";
     constexpr const char* zookeeper_jar = "/usr/share/java/zookeeper.jar";
+    constexpr Decoder resp{verify::redis_wire};
+    constexpr Decoder http{verify::http_wire};
+    constexpr Decoder none{};
+    // clang-format off
     static const std::vector<ServerKind> all{
-        {"redis", "Redis", "redis-server", get_redis, Expiry::Lease, Duration{}, redis_steps},
-        {"redlock", "Redis", "redis-server", get_redis, Expiry::Lease, Duration{}, redis_steps, 3,
-         Teamwork::Independent},
-        {"redis-failover", "Redis", "redis-server", get_redis, Expiry::Lease, seconds(15),
-         redis_failover_steps, first_sentinel + 3, Teamwork::Failover,
-         Probe{"INFO\r\n", "role:master"}},
-        {"etcd", "etcd", "etcd", get_etcd, Expiry::Lease, seconds(10), etcd_steps},
-        {"etcd-cluster", "etcd", "etcd", get_etcd, Expiry::Lease, seconds(15), etcd_steps, 3,
-         Teamwork::Consensus, Probe{http_get("/metrics"), "\netcd_server_is_leader 1"}},
-        {"zookeeper", "ZooKeeper", zookeeper_jar, get_zookeeper, Expiry::Lease, seconds(10),
-         zookeeper_steps},
-        {"zookeeper-cluster", "ZooKeeper", zookeeper_jar, get_zookeeper, Expiry::Lease, seconds(15),
-         zookeeper_steps, 3, Teamwork::Consensus, Probe{"srvr", "Mode: leader"}},
-        {"lockstepd", "lockstepd", "lockstepd", get_lockstepd, Expiry::Lease, seconds(10),
-         lockstepd_steps, 1, Teamwork::Alone, Probe{}, fixed_servers},
-        {"lockstepd-cluster", "lockstepd", "lockstepd", get_lockstepd, Expiry::Lease, seconds(15),
-         lockstepd_cluster_steps, 3, Teamwork::Consensus,
-         Probe{http_get("/metrics"), "\nlockstep_is_leader{shard=\"0\"} 1"}, fixed_servers, true},
-        // A session of 15 s lasts twice as long, and a lock delay of 15 s follows.
-        {"consul", "Consul", "consul", "micromamba install -c conda-forge consul", Expiry::Lease,
-         seconds(45), consul_steps},
-        {.name = "kubernetes",
-         .product = "Kubernetes",
-         .program = "kube-apiserver",
+        {.name = "redis", .product = "Redis", .program = "redis-server", .install = get_redis,
+         .port = 6379, .variables = redis_variables, .decoder = resp,
+         .expiry = Expiry::Lease, .slowness = {}, .steps = redis_steps,
+         .product_in = redis_product},
+        {.name = "redlock", .product = "Redis", .program = "redis-server", .install = get_redis,
+         .port = 6379, .variables = redlock_variables, .decoder = resp,
+         .expiry = Expiry::Lease, .slowness = {}, .steps = redis_steps,
+         .nodes = 3, .teamwork = Teamwork::Independent, .product_in = redis_product},
+        {.name = "redis-failover", .product = "Redis", .program = "redis-server",
+         .install = get_redis, .port = 6379, .variables = sentinel_variables, .decoder = resp,
+         .expiry = Expiry::Lease, .slowness = seconds(15), .steps = redis_failover_steps,
+         .nodes = first_sentinel + 3, .teamwork = Teamwork::Failover,
+         .leads = {"INFO\r\n", "role:master"}, .product_in = redis_product},
+        {.name = "etcd", .product = "etcd", .program = "etcd", .install = get_etcd,
+         .port = 2379, .variables = etcd_variables, .decoder = http,
+         .expiry = Expiry::Lease, .slowness = seconds(10), .steps = etcd_steps},
+        {.name = "etcd-cluster", .product = "etcd", .program = "etcd", .install = get_etcd,
+         .port = 2379, .variables = etcd_variables, .decoder = http,
+         .expiry = Expiry::Lease, .slowness = seconds(15), .steps = etcd_steps,
+         .nodes = 3, .teamwork = Teamwork::Consensus,
+         .leads = {http_get("/metrics"), "\netcd_server_is_leader 1"}},
+        {.name = "zookeeper", .product = "ZooKeeper", .program = zookeeper_jar,
+         .install = get_zookeeper, .port = 2181, .variables = zookeeper_variables, .decoder = none,
+         .expiry = Expiry::Lease, .slowness = seconds(10), .steps = zookeeper_steps},
+        {.name = "zookeeper-cluster", .product = "ZooKeeper", .program = zookeeper_jar,
+         .install = get_zookeeper, .port = 2181, .variables = zookeeper_variables, .decoder = none,
+         .expiry = Expiry::Lease, .slowness = seconds(15), .steps = zookeeper_steps,
+         .nodes = 3, .teamwork = Teamwork::Consensus, .leads = {"srvr", "Mode: leader"}},
+        {.name = "lockstepd", .product = "lockstepd", .program = "lockstepd",
+         .install = get_lockstepd, .port = 7400, .variables = lockstepd_variables, .decoder = http,
+         .expiry = Expiry::Lease, .slowness = seconds(10), .steps = lockstepd_steps,
+         .client_environment = fixed_servers},
+        {.name = "lockstepd-cluster", .product = "lockstepd", .program = "lockstepd",
+         .install = get_lockstepd, .port = 7400, .variables = lockstepd_variables, .decoder = http,
+         .expiry = Expiry::Lease, .slowness = seconds(15), .steps = lockstepd_cluster_steps,
+         .nodes = 3, .teamwork = Teamwork::Consensus,
+         .leads = {http_get("/metrics"), "\nlockstep_is_leader{shard=\"0\"} 1"},
+         .client_environment = fixed_servers, .grows_by_joining = true},
+        {.name = "consul", .product = "Consul", .program = "consul",
+         .install = "micromamba install -c conda-forge consul",
+         .port = 8500, .variables = consul_variables, .decoder = http,
+         // A session of 15 s lasts twice as long, and a lock delay of 15 s follows.
+         .expiry = Expiry::Lease, .slowness = seconds(45), .steps = consul_steps},
+        {.name = "kubernetes", .product = "Kubernetes", .program = "kube-apiserver",
          .install = "micromamba install -c conda-forge kubernetes-server",
-         .expiry = Expiry::Lease,
-         .slowness = seconds(10),
-         .steps = kubernetes_steps,
+         .port = 6443, .variables = nullptr, .decoder = none,
+         .expiry = Expiry::Lease, .slowness = seconds(10), .steps = kubernetes_steps,
          .client_settings = kubernetes_client_settings,
          // Candidates see renewals in whole seconds, which makes a lease of 2 s unsafe.
          .default_ttl = "15s"},
-        {"postgres", "PostgreSQL", "postgres", "apt-get install postgresql", Expiry::Connection,
-         Duration{}, postgres_steps, 1, Teamwork::Alone, Probe{}, login},
-        {"pgbouncer", "pgbouncer in transaction mode, PostgreSQL", "postgres",
-         "apt-get install postgresql pgbouncer", Expiry::Connection, Duration{}, pgbouncer_steps, 1,
-         Teamwork::Alone, Probe{}, login},
+        {.name = "postgres", .product = "PostgreSQL", .program = "postgres",
+         .install = "apt-get install postgresql",
+         .port = 5432, .variables = postgres_variables, .decoder = {verify::postgres_wire},
+         .expiry = Expiry::Connection, .slowness = {}, .steps = postgres_steps,
+         .client_environment = login, .other_program = newest_postgres, .reusable_files = "data"},
+        {.name = "pgbouncer", .product = "pgbouncer in transaction mode, PostgreSQL",
+         .program = "postgres", .install = "apt-get install postgresql pgbouncer",
+         .port = 6432, .variables = postgres_variables, .decoder = {verify::postgres_wire},
+         .expiry = Expiry::Connection, .slowness = {}, .steps = pgbouncer_steps,
+         .client_environment = login, .other_program = newest_postgres, .reusable_files = "data"},
+        {.name = "mysql", .product = "MySQL", .program = "mariadbd",
+         .install = "apt-get install mariadb-server",
+         .port = 3306, .variables = mysql_variables,
+         .decoder = {.make = verify::mysql_wire, .server_speaks_first = true},
+         .expiry = Expiry::Connection, .slowness = {}, .steps = mysql_steps,
+         .other_program = other_mysql_program, .reusable_files = "data",
+         .product_in = mysql_product},
+        {.name = "mongodb", .product = "MongoDB", .program = "mongod",
+         .install = "micromamba install -c conda-forge mongodb=7",
+         .port = 27017, .variables = mongodb_variables, .decoder = {verify::mongodb_wire},
+         // An index with a time to live removes documents once a minute.
+         .expiry = Expiry::Lease, .slowness = seconds(60), .steps = mongodb_steps,
+         .reusable_files = "data", .product_in = mongodb_product},
         // Locks in files need no server.
-        {"file", "files", "", "", Expiry::Connection, Duration{}, nullptr, 0},
+        {.name = "file", .product = "files", .program = "", .install = "",
+         .port = 0, .variables = nullptr, .decoder = none,
+         .expiry = Expiry::Connection, .slowness = {}, .steps = nullptr, .nodes = 0},
     };
+    // clang-format on
     return all;
 }
 
@@ -350,25 +398,20 @@ Result<std::string> find_program(const ServerKind& kind, const std::string& give
         return Error{fmt::format("--server: cannot read {}", given), {}};
     }
     auto program = posix::installed(kind.program);
-    if (!program && std::string_view(kind.program) == "postgres") program = newest_postgres();
+    if (!program && kind.other_program != nullptr) program = kind.other_program();
     if (!program) return missing(kind.program);
     return std::filesystem::absolute(*program).string();
 }
 
 std::string reusable_files(const ServerKind& kind) {
-    return kind.steps == postgres_steps || kind.steps == pgbouncer_steps ? "data" : "";
+    return kind.reusable_files;
 }
 
 std::uint16_t usual_port(const ServerKind& kind, std::size_t node) {
-    static const std::map<std::string_view, std::size_t> ports{
-        {"Redis", 6379},  {"etcd", 2379},       {"ZooKeeper", 2181}, {"lockstepd", 7400},
-        {"Consul", 8500}, {"Kubernetes", 6443}, {"PostgreSQL", 5432}};
-    constexpr std::size_t of_pgbouncer = 6432;
     constexpr std::size_t of_sentinel = 26379;
     if (kind.teamwork == Teamwork::Failover && node >= first_sentinel)
         return static_cast<std::uint16_t>(of_sentinel + node - first_sentinel);
-    return static_cast<std::uint16_t>(
-        kind.steps == pgbouncer_steps ? of_pgbouncer : ports.at(kind.product) + node);
+    return static_cast<std::uint16_t>(kind.port + node);
 }
 
 std::string node_name(const ServerKind& kind, std::size_t node) {
@@ -381,7 +424,7 @@ std::string version_in(const ServerKind& kind, const Probe& probe, const std::st
     if (!probe.version.empty()) return fmt::format("{} {}", kind.product, probe.version);
     const std::size_t at = answer.find(probe.before_version);
     if (probe.before_version.empty() || at == std::string::npos) return "";
-    if (std::string_view(kind.product) == "Redis") return redis_product(answer);
+    if (kind.product_in != nullptr) return kind.product_in(answer);
     const std::string rest = answer.substr(at + probe.before_version.size());
     return fmt::format("{} {}", kind.product,
                        rest.substr(0, rest.find_first_not_of("0123456789.")));

@@ -8,8 +8,17 @@
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
+#include <memory>
+#include <optional>
+#include <span>
 #include <string>
+#include <string_view>
 #include <vector>
+
+namespace lockstep::verify {
+class Secrets;
+class Wire;
+}  // namespace lockstep::verify
 
 /// Describes each kind of server: its program, its settings, and how to ask whether it is ready.
 /// Nothing here starts a server.
@@ -74,11 +83,24 @@ struct ServerPlace {
     const Node& node() const { return nodes[self]; }
 };
 
+/// Puts the requests to a server into words.
+struct Decoder {
+    /// Returns null unless a connection of its protocol may begin with these bytes.
+    std::unique_ptr<verify::Wire> (*make)(std::string_view first, verify::Secrets&) = nullptr;
+    bool server_speaks_first = false;
+};
+
+/// All that is known about a server. A further one needs a row in server_kinds(), and a file.
 struct ServerKind {
     const char* name;
     const char* product;
     const char* program;  ///< a name in PATH, or a path; empty if there are no nodes
     const char* install;  ///< the command that installs it
+    std::uint16_t port;   ///< at which clients expect the first node if nobody tells them
+    /// Returns the variables with which an application finds these nodes. Null: it needs none, or
+    /// those of `client_settings`.
+    std::vector<std::string> (*variables)(std::span<const Node> nodes);
+    Decoder decoder;
     Expiry expiry;
     /// How much longer than other servers it may take to pass on the lock of a dead holder.
     Duration slowness;
@@ -95,6 +117,13 @@ struct ServerKind {
     std::vector<std::string> (*client_settings)(const Node& entrance) = nullptr;
     /// Replaces the default of --ttl, if the usual clients need a longer lease.
     const char* default_ttl = nullptr;
+    /// Looks for the server's program if `program` is not there.
+    std::optional<std::string> (*other_program)() = nullptr;
+    /// The folder that the first step of a lone node makes, if that is slow and a copy will do.
+    const char* reusable_files = "";
+    /// Returns product and version from the answer to a probe, if several products may answer, or
+    /// if the version does not follow Probe::before_version at once.
+    std::string (*product_in)(const std::string& answer) = nullptr;
 };
 
 const std::vector<ServerKind>& server_kinds();
@@ -102,7 +131,7 @@ const std::vector<ServerKind>& server_kinds();
 const ServerKind* server_kind(const std::string& name);
 /// Returns the path of the server's program. `given` is the user's choice, or empty.
 Result<std::string> find_program(const ServerKind& kind, const std::string& given);
-/// Names the folder that the first step of a lone node makes, if that is slow and a copy will do.
+/// See ServerKind::reusable_files.
 std::string reusable_files(const ServerKind& kind);
 /// The port at which clients expect that node if nobody tells them.
 std::uint16_t usual_port(const ServerKind& kind, std::size_t node);

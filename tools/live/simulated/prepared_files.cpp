@@ -49,7 +49,7 @@ std::filesystem::path prepared_files(const Setup& setup, const std::filesystem::
         posix::checked(::open(store.c_str(), O_RDONLY | O_CLOEXEC), "open"));
     while (::flock(lock.get(), LOCK_EX) != 0 && errno == EINTR) {
     }
-    fs::path done = store / "done";
+    fs::path done = store / (std::string("done-") + setup.server->name);
     if (fs::exists(done)) return done;
     const fs::path folder = ChildRun::world_in(store / "run");
     fs::remove_all(folder);

@@ -4,8 +4,8 @@
 
 #include <filesystem>
 
-/// PostgreSQL's initdb costs ten times as much as the rest of a run. So it runs once, in a world of
-/// its own with a fixed seed, and each run gets a copy of its files.
+/// The first files of a database, as from PostgreSQL's initdb, cost up to ten times as much as the
+/// rest of a run. So they are made once, in a world with a fixed seed, and each run gets a copy.
 namespace lockstep::adapter {
 
 /// Returns the files of live::reusable_files() in `store`, which several processes may share. Makes

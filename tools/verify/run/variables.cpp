@@ -1,55 +1,54 @@
 #include "tools/verify/run/variables.hpp"
 
 #include "core/base/format.hpp"
-#include "core/base/joined.hpp"
 #include "tools/live/drivers/shell.hpp"
+#include "tools/live/servers/variables.hpp"
 #include "tools/live/simulated/guest_environment.hpp"
 
+#include <cstdint>
+#include <filesystem>
+#include <fstream>
+#include <set>
 #include <span>
+#include <string_view>
 
 namespace lockstep::adapter {
 namespace {
 
 using Variables = std::vector<std::string>;
 
-std::string addresses_of(std::span<const live::Node> nodes, const char* scheme = "") {
-    std::vector<std::string> all;
-    for (const live::Node& node : nodes) all.push_back(scheme + node.address());
-    return joined(all, ",");
-}
-
 Variables variables_of(const Setup& service, std::span<const live::Node> nodes) {
     const live::Node& first = nodes.front();
-    const std::string address = first.address();
-    const auto host_and_port = [&](const char* prefix) {
-        return Variables{fmt::format("{}HOST={}", prefix, first.host),
-                         fmt::format("{}PORT={}", prefix, first.ports[0])};
-    };
     if (service.server == nullptr)
-        return overlaid(host_and_port("SERVER_"), {"SERVER_URL=http://" + address});
+        return live::host_and_port("SERVER_", first, {"SERVER_URL=http://" + first.address()});
     if (service.server->client_settings != nullptr) return service.server->client_settings(first);
-    if (service.runs_on("PostgreSQL"))
-        return overlaid(
-            host_and_port("PG"),
-            {"PGUSER=postgres", "PGDATABASE=postgres", "PGSSLMODE=disable",
-             fmt::format("DATABASE_URL=postgresql://postgres@{}/postgres", address),
-             fmt::format("JDBC_DATABASE_URL=jdbc:postgresql://{}/postgres?user=postgres",
-                         address)});
-    if (service.runs_on("Redis")) {
-        Variables all = overlaid(host_and_port("REDIS_"), {"REDIS_URL=redis://" + address});
-        if (service.teamwork() == Teamwork::Independent)
-            all.push_back("REDIS_URLS=" + addresses_of(nodes, "redis://"));
-        if (service.teamwork() != Teamwork::Failover) return all;
-        return overlaid(all,
-                        {"REDIS_SENTINELS=" + addresses_of(nodes.subspan(live::first_sentinel)),
-                         fmt::format("REDIS_PRIMARY_NAME={}", live::primary_name)});
+    return service.server->variables == nullptr ? Variables() : service.server->variables(nodes);
+}
+
+/// True if the text stands in the command, in a script that it names, or in one that those name.
+bool is_in_scripts(std::string_view text, const std::string& command) {
+    constexpr std::size_t most_scripts = 32;
+    constexpr std::uintmax_t largest_script = 1 << 20;
+    constexpr const char* separators = " \t\r\n;|&()<>'\"`=,[]";
+    std::set<std::string> seen;
+    for (std::vector<std::string> left{command}; !left.empty();) {
+        const std::string script = std::move(left.back());
+        left.pop_back();
+        if (script.find(text) != script.npos) return true;
+        for (std::size_t end = 0, at = 0;
+             (at = script.find_first_not_of(separators, end)) != script.npos;) {
+            end = script.find_first_of(separators, at);
+            const std::string word = script.substr(at, end - at);
+            // For anything but a regular file, the size is the largest number.
+            std::error_code no_file;
+            if (seen.size() == most_scripts ||
+                std::filesystem::file_size(word, no_file) > largest_script ||
+                !seen.insert(word).second)
+                continue;
+            std::getline(std::ifstream(word), left.emplace_back(), '\0');
+        }
     }
-    if (service.runs_on("etcd"))
-        return {"ETCD_ENDPOINTS=" + addresses_of(nodes, "http://"),
-                "ETCDCTL_ENDPOINTS=" + addresses_of(nodes, "http://")};
-    if (service.runs_on("ZooKeeper")) return {"ZOOKEEPER_HOSTS=" + addresses_of(nodes)};
-    if (service.runs_on("Consul")) return {"CONSUL_HTTP_ADDR=" + address};
-    return {"LOCKSTEP_SERVER=" + addresses_of(nodes)};
+    return false;
 }
 
 }  // namespace
@@ -69,14 +68,21 @@ sandbox::Launch launch_of(const std::string& command, const std::string& machine
         overlaid(all, {"PYTHONUNBUFFERED=1", fmt::format("SHARED_DIR={}", sandbox::shared_folder)});
     std::string filled = command;
     std::span<const live::Node> rest = nodes;
+    std::set<std::string> given;
     for (const Setup& service : setup.parts) {
         if (service.servers() == 0) continue;
-        all = overlaid(all, variables_of(service, rest.first(service.servers())));
+        // Of two databases, the first gets DATABASE_URL.
+        for (const std::string& entry : variables_of(service, rest.first(service.servers())))
+            if (given.insert(entry.substr(0, entry.find('='))).second) all = overlaid(all, {entry});
         if (service.server == nullptr)
             filled = filled_in(command, {{"host", rest.front().host},
                                          {"port", std::to_string(rest.front().ports[0])}});
         rest = rest.subspan(service.servers());
     }
+    // etcdctl ends with an error if it gets both a flag and its variable. Source: verifyEnv in
+    // pkg/flags/flag.go of etcd 3.4 and 3.5.
+    if (given.contains("ETCDCTL_ENDPOINTS") && is_in_scripts("--endpoints", command))
+        all = overlaid(all, {"ETCDCTL_ENDPOINTS"});
     std::erase_if(all, [](const std::string& entry) { return entry.find('=') == entry.npos; });
     return {.command = in_shell(filled).command, .environment = all, .joins_errors = true};
 }

@@ -318,7 +318,10 @@ private:
 }  // namespace
 
 std::unique_ptr<Wire> redis_wire(std::string_view first, Secrets& secrets) {
-    return first.starts_with('*') ? std::make_unique<RedisWire>(secrets) : nullptr;
+    // A binary protocol that begins with a length may begin with a star, too.
+    if (!first.starts_with('*') || (first.size() > 1 && (first[1] < '0' || first[1] > '9')))
+        return nullptr;
+    return std::make_unique<RedisWire>(secrets);
 }
 
 }  // namespace lockstep::verify

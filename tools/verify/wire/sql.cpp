@@ -83,7 +83,7 @@ constexpr std::string_view harmless_before_bracket =
     " current_database current_schema current_setting current_timestamp database date date_trunc"
     " decimal distinct else except exists extract filter from greatest having if ifnull in"
     " intersect join json_agg lateral least length like limit lower max min not now nullif numeric"
-    " on or over round row row_number select some string_agg substring sum then timestamp"
+    " on or over replace round row row_number select some string_agg substring sum then timestamp"
     " to_regclass trim union unix_timestamp unnest upper using values varchar version when where ";
 
 /// A function that is not known may write or take a lock, as `pg_advisory_lock` does.
@@ -92,8 +92,8 @@ bool statement_only_reads(SqlTokens tokens) {
                            " use values with "))
         return false;
     for (std::size_t i = 0; i < tokens.size(); ++i) {
-        if (tokens[i].is(" delete global insert into merge next password persist replace share"
-                         " update "))
+        if (tokens[i].is(" delete insert into merge next share update ") ||
+            (tokens.front().is(" set ") && tokens[i].is(" global password persist ")))
             return false;
         const bool is_call =
             tokens[i].is_name() && i + 1 < tokens.size() && tokens[i + 1].is(" ( ");

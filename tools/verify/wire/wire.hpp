@@ -51,6 +51,9 @@ public:
 std::unique_ptr<Wire> redis_wire(std::string_view first, Secrets& secrets);
 std::unique_ptr<Wire> postgres_wire(std::string_view first, Secrets& secrets);
 std::unique_ptr<Wire> http_wire(std::string_view first, Secrets& secrets);
+std::unique_ptr<Wire> mongodb_wire(std::string_view first, Secrets& secrets);
+/// Returns null unless a server of MySQL, which speaks first, may begin with these bytes.
+std::unique_ptr<Wire> mysql_wire(std::string_view first, Secrets& secrets);
 
 /// Appends to the bytes that wait for the rest of their message. Throws Unreadable if they are
 /// many.
