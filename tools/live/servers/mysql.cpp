@@ -43,16 +43,16 @@ std::vector<ServerStep> mysql_steps(const ServerPlace& place) {
                                        "--innodb-use-native-aio=0",
                                        "--innodb-buffer-pool-size=16M",
                                        "--innodb-log-buffer-size=2M",
-                                       "--innodb-log-file-size=4M",
                                        "--key-buffer-size=1M",
                                        "--performance-schema=0"};
         if (::geteuid() == 0) words.emplace_back("--user=root");
         if (installer)
-            words.insert(words.end(), {"--aria-pagecache-buffer-size=1M",
-                                       "--innodb-data-file-path=ibdata1:4M:autoextend",
-                                       "--innodb-temp-data-file-path=ibtmp1:4M:autoextend"});
+            words.insert(words.end(),
+                         {"--aria-pagecache-buffer-size=1M", "--innodb-log-file-size=4M",
+                          "--innodb-data-file-path=ibdata1:4M:autoextend",
+                          "--innodb-temp-data-file-path=ibtmp1:4M:autoextend"});
         else
-            words.insert(words.end(), {"--skip-log-bin", "--innodb-redo-log-capacity=8M"});
+            words.insert(words.end(), {"--skip-log-bin", "--innodb-redo-log-capacity=32M"});
         words.insert(words.end(), more.begin(), more.end());
         return posix::Launch{words};
     };

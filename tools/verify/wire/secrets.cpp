@@ -76,7 +76,7 @@ public:
                 const std::size_t next = next_not_of(blanks, at);
                 if (char_at(next) == '=' || char_at(next) == ':')
                     at = hide_value(next_not_of(blanks, next + (char_at(next + 1) == '>' ? 2 : 1)));
-                else if (next > at && (is_command ? word_at(next) != "from" : is_no_prose(next)))
+                else if (next > at && (is_command ? !is_sql(next) : is_no_prose(next)))
                     at = hide_value(next);
             }
     }
@@ -134,6 +134,10 @@ private:
         std::size_t end = at;
         while (is_letter(char_at(end))) ++end;
         return std::string_view(lower_).substr(at, end - at);
+    }
+    /// True for the words that follow a column named `password`.
+    bool is_sql(std::size_t at) const {
+        return is_among(word_at(at), " from is text varchar ") && !is_no_prose(at);
     }
     /// After a space, a word of letters alone is more likely the rest of a sentence.
     bool is_no_prose(std::size_t at) const {
