@@ -201,6 +201,7 @@ if(NOT LOCKSTEP_SLOW_TESTS)
 endif()
 
 python_test(tests_verify.command live ${CMAKE_CURRENT_SOURCE_DIR}/verify/verify_test.py)
+python_test(tests_verify.databases long ${CMAKE_CURRENT_SOURCE_DIR}/verify/databases_test.py)
 python_test(tests_verify.examples long ${CMAKE_CURRENT_SOURCE_DIR}/verify/examples_test.py)
 python_test(tests_simulate.verdicts live ${CMAKE_CURRENT_SOURCE_DIR}/live/simulated/verdicts_test.py)
 
