@@ -255,21 +255,18 @@ private:
 
 std::unique_ptr<SimulatedEngine> make_simulated_engine(const Setup& setup,
                                                        const Simulation& simulation) try {
-    const auto services = services_of(setup);
-    const auto slow = std::ranges::find_if(services, [](const Setup& service) {
-        return service.server != nullptr && !live::reusable_files(*service.server).empty();
-    });
     const std::filesystem::path own_store = simulation.folder / "prepared";
     // Guests see these rights, and a server may run as another user.
     ::chmod(simulation.folder.c_str(), S_IRWXU | S_IXGRP | S_IXOTH);
-    const std::filesystem::path prepared =
-        slow == services.end()
-            ? ""
-            : prepared_files(*slow, setup.store.empty() ? own_store : setup.store);
+    std::map<std::filesystem::path, std::filesystem::path> prepared;  // by their place in this run
+    for (const Setup& service : services_of(setup))
+        if (service.server != nullptr && !live::reusable_files(*service.server).empty())
+            prepared[simulation.folder / server_name(service, 0) /
+                     live::reusable_files(*service.server)] =
+                prepared_files(service, setup.store.empty() ? own_store : setup.store);
     auto engine = std::make_unique<SandboxEngine>(setup, simulation);
-    if (!prepared.empty())
-        copy_prepared(prepared, simulation.folder / server_name(*slow, 0) /
-                                    live::reusable_files(*slow->server));
+    for (const auto& [place, files] : prepared)
+        if (!files.empty()) copy_prepared(files, place);
     std::filesystem::remove_all(own_store);
     return engine;
 } catch (const sandbox::Failure& failure) {
