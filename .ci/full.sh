@@ -33,7 +33,9 @@ from_conda() {
 }
 
 stage_slow_tests() {
-    LOCKSTEP_EXPECTED_SKIPS="$unavoidable_skips|optional runtime|no kube-apiserver|no kubernetes_election" \
+    from_conda mongodb mongodb=7
+    PATH=$PATH:$PWD/build/tools/mongodb/bin \
+        LOCKSTEP_EXPECTED_SKIPS="$unavoidable_skips|optional runtime|no kube-apiserver|no kubernetes_election" \
         LOCKSTEP_LONG_TESTS=1 LOCKSTEP_SLOW_EXAMPLES=1 \
         script/test --label quick --label long --label live --label sandbox --label kit || fail "the slow tests"
 }
