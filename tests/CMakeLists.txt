@@ -209,6 +209,7 @@ foreach(part IN ITEMS search stories)
 endforeach()
 python_test(tests_verify.dear-verdicts long ${CMAKE_CURRENT_SOURCE_DIR}/verify/verdicts_test.py
   LOCKSTEP_DEAR_CASES=1)
+python_test(tests_verify.databases long ${CMAKE_CURRENT_SOURCE_DIR}/verify/databases_test.py)
 python_test(tests_verify.examples long ${CMAKE_CURRENT_SOURCE_DIR}/verify/examples_test.py)
 python_test(tests_simulate.verdicts live ${CMAKE_CURRENT_SOURCE_DIR}/live/simulated/verdicts_test.py)
 
