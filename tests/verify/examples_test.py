@@ -27,6 +27,14 @@ class Examples(Verifying):
         self.says(self.run_example("done-too-early", "wrong", 1), "redis: SMOVE open done", "2 of 2 orders")
         self.run_example("done-too-early", "repaired", 0, "--max-runs", "100")
 
+    def test_shop(self):
+        if not importlib.util.find_spec("redis"):
+            self.skipTest("a Python package is not installed")
+        shutil.copytree(EXAMPLES / "shop", self.folder, dirs_exist_ok=True)
+        command = ("redis", "--setup", "./setup", "--worker", "./buy", "--copies", "2", "--check", "./check")
+        self.says(self.verify(1, *command, "--service", "./shop wrong"), "is paused", "2 tickets were sold")
+        self.verify(0, *command, "--service", "./shop repaired", "--max-runs", "150")
+
 
 if __name__ == "__main__":
     unittest.main()

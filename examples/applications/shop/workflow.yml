@@ -1,0 +1,29 @@
+# Copy this to .github/workflows/lockstep.yml, and change the last command to your own.
+name: lockstep
+on: [push, pull_request]
+jobs:
+  verify:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - name: Install the servers, and what your program needs
+        run: sudo apt-get update && sudo apt-get install -y redis-server python3-redis
+      # script/release builds this archive. Put it where your CI can fetch it, and name that place
+      # in the repository variable LOCKSTEP_ARCHIVE.
+      - name: Install Lockstep
+        run: |
+          curl -fsSL "${{ vars.LOCKSTEP_ARCHIVE }}" | tar -xz -C "$RUNNER_TEMP" --strip-components=1
+          echo "$RUNNER_TEMP" >>"$GITHUB_PATH"
+      # A limit in runs gives the same verdict on a slow machine and on a fast one.
+      - name: Try faults at each request
+        run: >
+          lockstep verify redis --setup ./setup --service './shop repaired' --worker ./buy
+          --copies 2 --check ./check --max-runs 500 --junit lockstep.xml
+      - name: Keep the repro of a failure
+        if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: repros
+          path: .lockstep/repros
+          include-hidden-files: true
