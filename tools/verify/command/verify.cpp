@@ -60,7 +60,7 @@ void search(adapter::SeedsReport& report, adapter::Runner& runner,
     StatusLine line;
     const auto show = [&](const std::string& stage, const harness::ExploreProgress& now) {
         if (stage.empty()) return progress.show(now);
-        if (line.due()) line.show(fmt::format("verify: {}, after {} runs", stage, now.done));
+        if (line.due()) line.show(fmt::format("verify: run {}: {}", now.done + 1, stage));
     };
     verify::search(report, runner,
                    {arguments.most_runs,
@@ -135,7 +135,8 @@ void add_program_options(CLI::App* command, VerifyArguments& arguments) {
     const auto add = adder_to(command, "Options");
     command
         ->add_option("servers", arguments.servers,
-                     "redis, postgres, etcd, zookeeper, consul, kubernetes, lockstepd, or any "
+                     "redis, postgres, mysql, mongodb, etcd, zookeeper, consul, kubernetes, "
+                     "lockstepd, or any "
                      "other of `live`")
         ->type_name("SERVER");
     add("--worker", subject.workers, "COMMAND", "Your program; may be repeated")

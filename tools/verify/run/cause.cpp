@@ -67,9 +67,7 @@ public:
             ask_about_order();
         Cause cause;
         if (nearest_ != nullptr) {
-            for (const Hint* hint : surplus_of(failure_.observed, *nearest_))
-                if (cause.evidence.size() < most_evidence)
-                    cause.evidence.push_back(hint->signature);
+            cause.evidence = evidence();
             name_missing_request();
         }
         cause.text = joined(sentences_, " ");
@@ -77,6 +75,26 @@ public:
     }
 
 private:
+    /// A program that starts again repeats all its preparations. Of those requests, only the ones
+    /// on the check's data, and those that get another reply, are evidence.
+    std::vector<std::uint64_t> evidence() const {
+        const bool restarts = std::ranges::any_of(episode_.choices.faults, [](const auto& fault) {
+            return fault.kind == FaultKind::Kill || fault.kind == FaultKind::KillBefore ||
+                   fault.kind == FaultKind::Deploy;
+        });
+        const std::vector<Hint>& passed = nearest_->hints;
+        std::vector<std::uint64_t> all;
+        for (const Hint* hint : surplus_of(failure_.observed, *nearest_)) {
+            const bool has_other_reply =
+                std::ranges::count(passed, hint->request, &Hint::request) > 0 &&
+                std::ranges::count(passed, hint->signature, &Hint::signature) == 0;
+            if (all.size() < most_evidence &&
+                (!restarts || has_other_reply || hint->relevance == Relevance::Checked))
+                all.push_back(hint->signature);
+        }
+        return all;
+    }
+
     /// Returns nothing if that is not known.
     std::optional<bool> passes(const adapter::Episode& episode) {
         const adapter::EpisodeResult* const result = try_(episode);

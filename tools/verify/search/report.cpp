@@ -76,7 +76,8 @@ std::string answer_of(const SeedsReport& report, const harness::Paint& paint) {
 }
 
 std::string counts_text(const Coverage& coverage, std::size_t width) {
-    if (!coverage.is_listed) return labelled("tried", counted(coverage.all().tried, "case"));
+    if (!coverage.is_listed)
+        return labelled("tried", coverage.all().tried == 0 ? "" : "only the run without a fault");
     const auto share = [](Coverage::Count count) {
         return fmt::format("{} of {}", grouped(count.tried), grouped(count.tried + count.left));
     };

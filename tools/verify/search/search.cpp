@@ -112,7 +112,7 @@ private:
 
     /// Returns nothing after Ctrl-C or an error.
     std::optional<Played> play_together() {
-        std::optional<Played> played = play_other(together(application_), "runs without a fault");
+        std::optional<Played> played = play_other(together(application_), "without a fault");
         if (!played || played->has_verdict()) return played;
         report_.error = !played->timed_out
                             ? played->result.error
@@ -200,7 +200,7 @@ private:
     void try_without_workers() {
         Episode nobody = together(application_);
         nobody.clients = 0;
-        const auto played = play_other(nobody, "a run without workers");
+        const auto played = play_other(nobody, "without workers");
         if (played && played->has_verdict() && played->result.verdict.outcome == Outcome::Passed)
             report_.warnings.emplace(
                 "the check also passes when no worker has run. Let it demand that the work was "
@@ -279,7 +279,7 @@ private:
                 "they failed the check, but so does a run without faults whose check comes as "
                 "late");
         } else {
-            stage_ = "repeating a run that has failed";
+            stage_ = "it has failed, and is repeated";
             const std::optional<Played> second = runner_.play({episode});
             if (second && !harness::StopSignals::caught()) {
                 played.repeats = is_same_run(played, *second);
