@@ -6,7 +6,7 @@ import signal
 import subprocess
 import unittest
 
-from programs import FALSE_ALARMS, ONE_IN_STOCK, ONE_SOLD, SHOP, WRONG_PASSES, equals
+from programs import FALSE_ALARMS, ONE_IN_STOCK, ONE_SOLD, PYTHON, SHOP, WRONG_PASSES, equals
 from verifying import LOCKSTEP, Verifying
 
 STEPS = ("redis", "--worker", "for step in a b c d; do redis-cli -e sadd $step 1 || exit; done", "--copies", "2",
@@ -79,6 +79,32 @@ class Faults(Verifying):
         self.verify(0, *command, "--faults", "kill")
         self.says(self.verify(1, *command, "--faults", "kill-before"), "is killed just before it sends `set mail 1`")
 
+    def test_a_kill_before_a_large_write_lets_none_of_it_through(self):
+        self.write("worker", PYTHON + '''
+server = socket.create_connection(("localhost", 6379))
+server.sendall(b"get started\\r\\n")
+if server.recv(99).startswith(b"$-1"):
+    redis("set", "started", "1")
+    server.sendall(b"set first 1\\r\\n" + (b" " * 999 + b"\\n") * 1100 + b"set second 1\\r\\n")
+    server.recv(99)''')
+        self.verify(0, "redis", "--worker", "./worker", "--faults", "kill-before", "--seeds", "0", "--max-faults", "1",
+                    "--check", '[ "$(redis-cli get first)" ] || [ -z "$(redis-cli get second)" ]')
+
+    def test_a_pause_ends_at_a_takeover_after_very_many_polls(self):
+        self.write("worker", PYTHON + '''
+import time
+server = socket.create_connection(("localhost", 6379))
+def ask(*words):
+    server.sendall(encoded(*words))
+    return server.recv(99).split()[-1]
+while ask("set", "lock", "1", "nx", "ex", "30") != b"+OK":
+    time.sleep(0.004)
+if ask("get", "paid") == b"$-1":
+    ask("incr", "paid")
+ask("del", "lock")''')
+        self.says(self.verify(1, "redis", "--worker", "./worker", "--copies", "2", "--faults", "pause", "--seeds", "0",
+                              "--longest-pause", "40s", "--no-shrink", "--check", equals("redis-cli get paid", 1)), "found 2")
+
     def test_a_deploy_starts_a_worker_again_whatever_its_exit_code(self):
         command = ("redis", "--setup", "redis-cli rpush jobs 1 2", "--worker", "./worker >/dev/null", "--faults", "deploy",
                    "--seeds", "0", "--max-faults", "1", "--check", equals("redis-cli scard done", 2))
@@ -103,11 +129,12 @@ class Controls(Verifying):
         self.says(output, "not judged", "whose check comes as late")
 
     def test_a_mark_that_expires_is_not_blamed_and_a_bug_beside_it_is(self):
-        command = ("redis", "--worker", "./worker >/dev/null", "--copies", "2", "--faults", "pause", "--seeds", "0",
+        command = ("redis", "--worker", "./worker >/dev/null", "--copies", "2", "--faults", "pause,late", "--seeds", "0",
                    "--max-faults", "1", "--max-runs", "60", "--check", equals("redis-cli get mails", 1))
         self.script("worker", "redis-cli eval \"if redis.call('set', 'sent', 1, 'nx', 'ex', 3600) then "
                     "redis.call('incr', 'mails') end\" 0")
-        self.says(self.verify(0, *command), "no pause lasted longer than 50 min")
+        self.says(self.verify(0, *command), "no pause lasted longer than 50 min", "have limited the faults")
+        self.says(self.verify(1, *command, "--longest-pause", "2h"), "found 2")
         self.script("worker", 'until [ "$(redis-cli set lock 1 nx ex 2)" ]; do sleep 1; done\n'
                     '[ "$(redis-cli get sent)" ] || { redis-cli incr mails; redis-cli set sent 1 ex 3600; }')
         self.says(self.verify(1, *command), "found 2")

@@ -112,6 +112,7 @@ void add_cases(verify::Coverage& coverage, const Json& shard) {
         coverage.parts.at(i).left += number_at(json.at("parts").at(i), "left");
     }
     coverage.not_judged += number_at(json, "not_judged");
+    coverage.is_limited = coverage.is_limited || json.at("limited").get<bool>();
     coverage.is_listed = coverage.is_listed && json.at("listed").get<bool>();
     if (coverage.go_on.empty()) coverage.go_on = text_at(json, "go_on");
 }

@@ -238,6 +238,7 @@ std::string cases_json(const verify::Coverage& coverage) {
         .number("tried", coverage.all().tried)
         .number("left", coverage.all().left)
         .number("not_judged", coverage.not_judged)
+        .raw("limited", truth_json(coverage.is_limited))
         .raw("listed", truth_json(coverage.is_listed))
         .text("go_on", printable(coverage.go_on))
         .raw("parts", "[" + joined(parts, ",") + "]")

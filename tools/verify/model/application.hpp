@@ -44,6 +44,7 @@ struct Application {
     std::vector<FaultKind> kinds{};  ///< that the user allows
     std::uint16_t service_port = 0;
     CalmPace calm{};
+    bool has_own_longest_pause = false;  ///< the user has given it
 
     std::size_t workers() const { return commands.size() * copies; }
     std::size_t programs() const { return workers() + (service.empty() ? 0 : copies); }

@@ -23,7 +23,8 @@ struct Coverage {
     std::array<Count, part_names.size()> parts{};
     /// Tried cases that prove nothing, for example because a control run has failed, too.
     std::uint64_t not_judged = 0;
-    bool is_listed = false;  ///< false: the search ended before it knew its cases
+    bool is_limited = false;  ///< control runs have shortened faults, or left some out
+    bool is_listed = false;   ///< false: the search ended before it knew its cases
     std::uint64_t missing_shards = 0;
     std::string go_on{};  ///< the command that tries more of them
 

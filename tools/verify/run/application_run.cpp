@@ -32,8 +32,10 @@ using enum Happening::Kind;
 using State = Crew::Program::State;
 
 constexpr std::size_t failures_of_a_mistake = 4;
-/// After the workers' end, a service gets SIGTERM when it has done nothing new for so long.
+/// After the workers' end, a service gets SIGTERM when it has been silent for so long.
 constexpr Duration quiet_of_service = seconds(2);
+/// A service that polls is never silent.
+constexpr Duration longest_afterwork = seconds(30);
 
 /// How a failed run is repeated, to see whether the failure is Lockstep's own haste.
 struct Patience {
@@ -124,6 +126,7 @@ private:
 
     void work(FaultPlayer& player) {
         for (;;) {
+            if (!crew_.have_workers_ended()) workers_ran_at_ = now();
             player.act();
             crew_.act();
             if (fails_by_output()) break;
@@ -170,9 +173,12 @@ private:
             return std::max(calm_since_, crew_.last_fault()) + application().stop_after +
                    patience_.recovery;
         if (!crew_.have_workers_ended() || application().service.empty()) return std::nullopt;
+        const Duration since = std::max(calm_since_, workers_ran_at_);
+        if (!crew_.is_service_ready()) return since + longest_start_of_service;
+        const std::vector<Place>& places = site_.observed.places;
+        const Duration last_request = places.empty() ? since : places.back().at;
         // After a fault, the service may still work on a request whose caller has gone.
-        return std::max(calm_since_, crew_.last_news()) +
-               (crew_.is_service_ready() ? quiet_of_service : longest_start_of_service) +
+        return std::clamp(last_request, since, since + longest_afterwork) + quiet_of_service +
                (crew_.was_struck() ? application().calm.quiet : Duration());
     }
 
@@ -239,6 +245,11 @@ private:
         return false;
     }
 
+    void tell_last_words(std::size_t program) {
+        for (const std::string& line : crew_.programs()[program].output.last_words())
+            site_.happenings.push_back({Judged, now(), site_.name_of(program), "prints: " + line});
+    }
+
     /// Programs that are meant to run for ever must still do so when their time is over.
     bool fails_at_stop() {
         const bool gets_second_try =
@@ -249,6 +260,7 @@ private:
         const std::string what =
             "fails again and again, with " + crew_.programs()[*first].last_failure;
         result_.verdict = {Outcome::Crashed, site_.name_of(*first) + " " + what};
+        tell_last_words(*first);
         site_.tell({Judged, {}, site_.name_of(*first), what});
         return true;
     }
@@ -269,6 +281,7 @@ private:
             throw Refusal(fmt::format("{} {}, without any fault\n{}{}", name, what,
                                       engine_.transcript().last_lines(name), unreached()));
         result_.verdict = {fails ? Outcome::Crashed : Outcome::Stuck, name + " " + what};
+        if (fails) tell_last_words(static_cast<std::size_t>(one - all.begin()));
         site_.tell({Judged,
                     {},
                     name,
@@ -361,6 +374,7 @@ private:
     bool was_disturbed_ = false;
     bool has_service_listened_ = false;
     Duration calm_since_;
+    Duration workers_ran_at_;  ///< for the last time
     std::optional<Duration> stopped_at_;
 };
 
@@ -415,7 +429,7 @@ EpisodeResult play_any_episode(const Subject& subject, const Episode& episode,
     result.error = why_episode_cannot_play(subject, episode);
     if (!result.error.empty()) return result;
     result = play_once(subject, episode, files, {});
-    if (result.verdict.outcome == Outcome::CheckFailed && result.observed.has_unasked_pause)
+    if (result.verdict.outcome >= Outcome::CheckFailed && result.observed.has_unasked_pause)
         result = play_once(subject, episode, files, {.pauses_only_if_allowed = true});
     const Outcome outcome = result.verdict.outcome;
     const bool was_disturbed = (episode.has_faults() && !episode.choices.has_faults_after_work) ||

@@ -171,7 +171,10 @@ private:
         });
         const auto first = std::ranges::min_element(missing, {}, &Hint::relevance);
         if (first == missing.end()) return;
-        sentences_.push_back(fmt::format("The run that passes also has `{}`.", (*first)->text));
+        const std::string last =
+            *first == missing.back() ? "" : fmt::format(", and `{}`", missing.back()->text);
+        sentences_.push_back(
+            fmt::format("The run that passes also has `{}`{}.", (*first)->text, last));
     }
 
     const Application& application_;

@@ -2,6 +2,7 @@
 
 #include "core/base/assert.hpp"
 #include "core/base/format.hpp"
+#include "core/base/joined.hpp"
 #include "tools/live/drivers/shell.hpp"
 
 #include <algorithm>
@@ -221,12 +222,12 @@ void Crew::on_exit(std::size_t number, int status) {
         return;
     }
     if (!is_touched(number) && !std::exchange(has_told_of_death_, true)) {
-        const std::string words = program.output.last_words();
+        const std::string words = joined(program.output.last_words(), "\n  ");
         site_.caveats.insert(fmt::format(
             "a {} failed with {} although no fault had touched it, and was started again. {}",
             is_service ? "service" : "worker", program.last_failure,
             words.empty() ? "It printed nothing"
-                          : "If that is a bug, add --fail-on TEXT. Its last words:\n" + words));
+                          : "If that is a bug, add --fail-on TEXT. Its last words:\n  " + words));
     }
     Duration rest = first_rest;
     for (std::size_t i = 0; i < std::min(program.failures, most_triples); ++i) rest = rest * 3;

@@ -1,7 +1,5 @@
 #include "tools/verify/run/output.hpp"
 
-#include "core/base/joined.hpp"
-
 #include <algorithm>
 #include <vector>
 
@@ -58,12 +56,12 @@ void Output::read(sandbox::Channel& channel, bool is_muted) {
     if (wanted) tell_failure("..." + *wanted);
 }
 
-std::string Output::last_words() const {
+std::vector<std::string> Output::last_words() const {
     std::vector<std::string> lines;
     lines.reserve(last_.size());
     for (const std::string& line : last_)
-        lines.push_back("  " + shortened(site_.secrets.hidden(line), longest_last_line));
-    return joined(lines, "\n");
+        lines.push_back(shortened(site_.secrets.hidden(line), longest_last_line));
+    return lines;
 }
 
 }  // namespace lockstep::verify

@@ -8,6 +8,7 @@
 #include <deque>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace lockstep::verify {
 
@@ -25,7 +26,7 @@ public:
     /// The first text of --fail-on that the program has printed.
     const std::optional<std::string>& forbidden() const { return forbidden_; }
     /// The last lines since its start, without those of a stack trace.
-    std::string last_words() const;
+    std::vector<std::string> last_words() const;
 
 private:
     bool has_forbidden_text(const std::string& bytes);

@@ -234,6 +234,7 @@ bool RequestLog::is_news(const Request& request, std::uint64_t shape) {
     std::set<std::uint64_t>& shapes = shapes_[outline_of(request)];
     const bool is_new = shapes.size() < 2 * most_shapes_of_outline && shapes.insert(shape).second;
     if (is_new) last_news_ = site_.now();
+    if (is_new && !who_.empty()) site_.last_news = last_news_;
     return is_new;
 }
 

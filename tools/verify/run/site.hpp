@@ -25,6 +25,7 @@ struct Site {
     std::deque<Happening> happenings{};
     Observed observed{};
     std::set<std::string> caveats{};       ///< what weakens a pass, each in one sentence
+    Duration last_news{};                  ///< of any program; see RequestLog
     adapter::Time began = 0;               ///< when the setup had ended
     std::vector<sandbox::NodeId> nodes{};  ///< of the programs
 

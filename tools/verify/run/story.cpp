@@ -136,25 +136,31 @@ void rank_by_evidence(std::vector<adapter::StoryLine>& story,
                       const std::vector<std::uint64_t>& evidence) {
     constexpr std::uint32_t weight_of_distance = 3;
     constexpr std::uint32_t behind_their_data = 4;
-    constexpr std::size_t most_alike = 4;
+    // Two requests make a race. Further ones that look the same add little.
+    constexpr std::uint32_t behind_a_pair = 6;
     if (evidence.empty()) return;
-    for (adapter::StoryLine& line : story)
-        if (line.rank > 1) line.rank *= weight_of_distance;
     std::map<std::uint64_t, std::uint32_t> rank_of_data;
-    std::uint32_t rank = 2;
-    for (const std::uint64_t signature : evidence) {
-        std::size_t alike = 0;
-        for (adapter::StoryLine& line : story) {
-            if (line.signature != signature || ++alike > most_alike) continue;
-            line.rank = std::min(line.rank, rank);
-            for (const std::uint64_t name : line.names) rank_of_data.try_emplace(name, rank);
+    const auto rank_of = [&](const adapter::StoryLine& line) {
+        return 2 + static_cast<std::uint32_t>(std::ranges::find(evidence, line.signature) -
+                                              evidence.begin());
+    };
+    const auto is_evidence = [&](const adapter::StoryLine& line) {
+        return rank_of(line) < 2 + evidence.size();
+    };
+    for (const adapter::StoryLine& line : story | std::views::filter(is_evidence))
+        for (const std::uint64_t name : line.names) {
+            std::uint32_t& rank = rank_of_data.try_emplace(name, UINT32_MAX).first->second;
+            rank = std::min(rank, rank_of(line) + behind_their_data);
         }
-        ++rank;
-    }
-    for (adapter::StoryLine& line : story)
+    std::map<std::uint64_t, std::uint32_t> alike;
+    for (adapter::StoryLine& line : story) {
+        if (line.rank > 1) line.rank *= weight_of_distance;
+        const std::uint32_t behind = alike[line.signature]++ / 2 * behind_a_pair;
+        if (is_evidence(line)) line.rank = std::min(line.rank, rank_of(line) + behind);
         for (const std::uint64_t name : line.names)
             if (const auto found = rank_of_data.find(name); found != rank_of_data.end())
-                line.rank = std::min(line.rank, found->second + behind_their_data);
+                line.rank = std::min(line.rank, found->second + behind);
+    }
 }
 
 }  // namespace lockstep::verify

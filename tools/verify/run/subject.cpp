@@ -107,7 +107,8 @@ Result<Application> application_of(const SubjectOptions& options) {
     constexpr Duration longest_span = seconds(3'600) * 720;
     if (options.longest_pause > longest_span || options.stop_after > longest_span)
         return Error{"--for and --longest-pause: expected at most 720h", {}};
-    if (options.longest_pause != Duration()) application.calm.longest_pause = options.longest_pause;
+    application.has_own_longest_pause = options.longest_pause != Duration();
+    if (application.has_own_longest_pause) application.calm.longest_pause = options.longest_pause;
     return application;
 }
 

@@ -13,6 +13,8 @@ namespace {
 
 /// A run that polls for hours has many more. The search counts those as cases that are left.
 constexpr std::size_t most_places = 10'000;
+/// What follows the end of such polling matters most, so it has as much room again.
+constexpr Duration after_news = seconds(1);
 
 /// What becomes of the bytes that this fault strikes.
 sandbox::Tap::Fate fate_under(const RequestFault& fault) {
@@ -32,6 +34,7 @@ Traffic::Traffic(Site& site, Turnstile& turnstile, std::size_t program)
       history_(program) {}
 
 void Traffic::on_start() {
+    is_dying_ = false;
     history_ = hash_words(history_, hash_name("start"));
 }
 
@@ -55,7 +58,9 @@ Place Traffic::next_place(bool is_send, std::uint64_t connection) {
 std::optional<std::size_t> Traffic::record(const Place& place) {
     std::vector<Place>& places = site_.observed.places;
     if (is_closed_) return std::nullopt;
-    if (places.size() == most_places) {
+    const bool is_wanted =
+        !site_.episode.choices.is_serial && place.at - site_.last_news < after_news;
+    if (places.size() >= (is_wanted ? 2 : 1) * most_places) {
         ++site_.observed.more_places;
         return std::nullopt;
     }
@@ -93,6 +98,8 @@ void Traffic::name_hits(std::size_t first, const std::string& words) {
 }
 
 sandbox::Tap::Fate Traffic::see(const Bytes& bytes) {
+    // One large write gives several sends, and the server must not get it without its beginning.
+    if (is_dying_ && bytes.is_from_opener) return Fate::Drop;
     history_ = hash_bytes(std::as_bytes(std::span(bytes.text)), history_);
     Place place = next_place(bytes.is_from_opener, bytes.connection);
     place.peer = site_.program_at(bytes.peer);
@@ -106,6 +113,7 @@ sandbox::Tap::Fate Traffic::see(const Bytes& bytes) {
         overlaps_.insert_or_assign(bytes.connection, hits.back());
         hits.pop_back();
     }
+    is_dying_ = is_dying_ || fate == Fate::Drop;
     const auto earlier = unanswered_.extract(bytes.connection);
     if (!place.is_send) {
         if (earlier) site_.observed.places[earlier.mapped()].answered = place.at;

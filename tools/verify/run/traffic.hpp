@@ -55,6 +55,7 @@ private:
     Turnstile& turnstile_;
     const std::size_t program_;
     bool is_closed_ = false;
+    bool is_dying_ = false;  ///< from the hit of a kill before a send
     std::uint32_t sends_ = 0;
     std::uint32_t receives_ = 0;
     std::uint64_t history_;

@@ -301,6 +301,8 @@ void CaseList::add_after(const Case& one, const Episode& episode, const Observed
     };
     const auto after_fault_free = [&](const FaultFree& what) {
         const Source calm = source(one.key, 0);
+        if (what.kind == FaultFree::Kind::InTurn || what.kind == FaultFree::Kind::OneCopy)
+            frontier_.add_unlisted(Lane::LookAlikes, run.more_places);
         if (what.kind == FaultFree::Kind::Serial) add_after_serial(calm);
         if (what.kind == FaultFree::Kind::InTurn) add_after_turns(calm, what.number);
         for (std::size_t i = 0; what.kind == FaultFree::Kind::OneCopy && i < run.places.size(); ++i)
@@ -387,6 +389,7 @@ void CaseList::add_early_ends(const Source& source, const Case& probe) {
         frontier_.add({std::move(what), priority,
                        hash_words(probe.key, hash_name("end"), place.program, place.number)});
     };
+    frontier_.add_unlisted(Lane::LookAlikes, run.more_places / 2);  // every second one is a send
     const auto [lane, rank] = probe.priority;
     const Priority of_rest = lane > Lane::Groups ? Priority{lane, rank + 1} : Priority{};
     // If the program has nothing left to do, the moment of its waking hardly matters.

@@ -45,9 +45,11 @@ bool Controls::bears_check_at(Duration time) {
     return bears(check_, time, control);
 }
 
-/// A paused worker may wake when the mark of another one's work has expired.
+/// A paused worker may wake when the mark of another one's work has expired. A user who gives the
+/// longest pause demands that such marks outlast it.
 bool Controls::bears_late_workers(Duration wait) {
-    return application_.workers() == 1 || application_.stop_after != Duration() ||
+    return application_.workers() == 1 || application_.has_own_longest_pause ||
+           application_.stop_after != Duration() ||
            bears(late_workers_, wait, led_by(application_, 0, wait));
 }
 
@@ -64,6 +66,12 @@ bool Controls::bears(const sim::Fault& fault) {
         known->second = !fails_check_(control);
     }
     return known->second;
+}
+
+/// True for the start of a worker that is to meet another one's long wait.
+bool Controls::is_late_start(const adapter::Episode& episode, Duration start) const {
+    return episode.has_faults() && !episode.choices.is_serial &&
+           start > rounded_work(first_) * static_cast<std::int64_t>(application_.workers());
 }
 
 void Controls::shorten_pauses(const std::function<bool(Duration)>& is_borne) {
@@ -98,17 +106,22 @@ Controls::Blame Controls::blame(Case& one, const adapter::Episode& episode,
             left_out_.emplace(fault.kind, fault.aim.name);
             return Blame::TryAgain;
         }
-    if (failure.verdict.outcome != adapter::Outcome::CheckFailed) return Blame::Program;
+    const bool has_failed_check = failure.verdict.outcome == adapter::Outcome::CheckFailed;
+    if (!has_failed_check && failure.verdict.outcome != adapter::Outcome::AssertionFailed)
+        return Blame::Program;
     const std::vector<Duration> waits = waits_in(episode);
     const Duration longest = std::ranges::max(waits);
     // Workers that start one after the other are a case of their own. If that fails, it is a bug.
-    if (longest > rounded_work(first_) && !bears_late_workers(longest)) {
+    Duration apart = longest;
+    for (const Duration start : episode.starts)
+        if (is_late_start(episode, start)) apart = std::max(apart, start);
+    if (apart > rounded_work(first_) && !bears_late_workers(apart)) {
         const Duration before = application_.calm.longest_pause;
         shorten_pauses([this](Duration pause) { return bears_late_workers(pause); });
         if (application_.calm.longest_pause < before) return Blame::TryAgain;
     }
     const Duration checked_at = failure.observed.checked_at;
-    if (bears_check_at(checked_at)) return Blame::Program;
+    if (!has_failed_check || bears_check_at(checked_at)) return Blame::Program;
     const Duration limit = std::min(longest, one.longest_wait);
     const auto* const shorter =
         std::ranges::find_if(shorter_pauses, [&](Duration pause) { return pause < limit; });
@@ -126,14 +139,10 @@ adapter::Episode Controls::within_limits(adapter::Episode episode, Duration long
         return left_out_.contains({fault.kind, fault.aim.name});
     });
     for (sim::Fault& fault : episode.faults) fault.duration = std::min(fault.duration, longest);
-    bool has_long_wait = false;
-    for (RequestFault& fault : episode.choices.faults) {
-        if (fault.kind == FaultKind::Deploy || fault.lasts <= longest) continue;
-        has_long_wait = has_long_wait || is_wait(fault.kind);
-        fault.lasts = longest;
-    }
+    for (RequestFault& fault : episode.choices.faults)
+        if (fault.kind != FaultKind::Deploy) fault.lasts = std::min(fault.lasts, longest);
     for (Duration& start : episode.starts)
-        if (has_long_wait && start > longest) start = late_start(longest, first_);
+        if (is_late_start(episode, start) && start > longest) start = late_start(longest, first_);
     episode.choices.patience =
         std::min(episode.choices.patience, std::max(longest, longest_hiccup));
     return episode;
@@ -148,6 +157,11 @@ std::vector<std::string> Controls::warnings() const {
             "as data expires. So a longer lease never expired. To test one, let the data live "
             "longer",
             length_text(longest)));
+    if (longest < wanted_pause_ && !application_.allows_waits())
+        all.push_back(
+            fmt::format("after --for, workers got at most {} to recover, because more time alone "
+                        "makes the check fail",
+                        length_text(longest)));
     if (has_shortened_a_case_)
         all.emplace_back(
             "some cases had shorter waits than planned, because that much time alone makes the "

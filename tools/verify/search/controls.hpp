@@ -23,7 +23,7 @@ public:
         TryAgain,  ///< with the limits that hold from now on
         Nobody,    ///< the case proves nothing
     };
-    /// Plays a control run, and returns true if it fails the check.
+    /// Plays a control run, and returns true if it fails the check or --fail-on.
     using FailsCheck = std::function<bool(const adapter::Episode&)>;
 
     /// It may lower the longest pause of `application`, which must be that of the runs.
@@ -52,6 +52,7 @@ private:
     bool bears_check_at(Duration time);
     bool bears_late_workers(Duration wait);
     bool bears(const sim::Fault& fault);
+    bool is_late_start(const adapter::Episode& episode, Duration start) const;
     void shorten_pauses(const std::function<bool(Duration)>& is_borne);
 
     const adapter::Setup& setup_;

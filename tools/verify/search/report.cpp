@@ -39,6 +39,7 @@ std::string rest_text(const Coverage& coverage) {
     if (const std::uint64_t left = coverage.all().left; left > 0)
         parts.push_back(are(left, "case", "left"));
     if (coverage.not_judged > 0) parts.push_back(are(coverage.not_judged, "case", "not judged"));
+    if (coverage.is_limited) parts.emplace_back("control runs have limited the faults");
     if (coverage.missing_shards > 0)
         parts.push_back(are(coverage.missing_shards, "shard", "missing"));
     return listed(parts);
@@ -172,6 +173,8 @@ std::vector<std::string> gaps_of(const SeedsReport& report) {
             idle.push_back(name);
     }
     if (!idle.empty()) gaps.push_back(fmt::format("{} (no such fault fired)", joined(idle)));
+    if (std::ranges::count(idle, traits_of(FaultKind::Late).name) > 0)
+        gaps.emplace_back("orders that need a late request");
     if (report.subject.application && report.subject.application->workers() == 1)
         gaps.emplace_back("two workers at once (--copies 2)");
     if (report.subject.application && report.subject.application->stop_after != Duration())

@@ -162,7 +162,7 @@ private:
     void try_cases() {
         Controls controls(runner_.subject.setup, application_, first_, [this](const Episode& one) {
             const auto played = play_other(one, "a control run");
-            return played && played->result.verdict.outcome == Outcome::CheckFailed;
+            return played && played->result.verdict.outcome >= Outcome::CheckFailed;
         });
         controls.limit_pauses();
         if (options_.seeds.count > 0) controls.limit_restarts();
@@ -194,6 +194,7 @@ private:
         }
         count_left();
         report_.out_of_time = is_out_of_time() && coverage().all().left > 0;
+        coverage().is_limited = !controls.warnings().empty();
         add_warnings(controls.warnings());
     }
 
