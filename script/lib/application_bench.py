@@ -22,6 +22,7 @@ class Cost:
     runs: int
     seconds: float
     own_kib: int
+    early_cases: int
 
 
 def own_memory(program: Path) -> int:
@@ -51,8 +52,9 @@ def cost_of(program: Path, example: str, arguments: list[str]) -> Cost:
             while run.poll() is None:
                 most = max(most, own_memory(program))
                 time.sleep(0.5)
-        runs = json.loads((folder / "report.json").read_text())["runs"]
-        return Cost(run.returncode, runs, processor_time() - before, most)
+        report = json.loads((folder / "report.json").read_text())
+        early = sum(part["tried"] + part["left"] for part in report["cases"]["parts"][:2])
+        return Cost(run.returncode, report["runs"], processor_time() - before, most, early)
 
 
 def row(what: str, figure: float, limit: float, is_right: bool = True) -> bool:
@@ -65,19 +67,19 @@ def row(what: str, figure: float, limit: float, is_right: bool = True) -> bool:
 def main() -> int:
     program = Path(sys.argv[1]).resolve()
     met = []
-    for example, mode, limit in (("overdraft", "repaired", 120), ("overdraft", "wrong", 30),
-                                 ("done-too-early", "wrong", 30)):
-        cost = cost_of(program, example, [*COMMANDS, "--worker", f"./worker {mode}"])
-        met.append(row(f"{example}, {mode}: processor seconds of {cost.runs} runs", cost.seconds, limit,
-                       cost.code == (1 if mode == "wrong" else 0)))
-        if mode == "repaired":
-            met.append(row("  MiB of Lockstep's own processes", cost.own_kib / 1024, 256))
-    runs = []
+    for example, most_runs in (("overdraft", 11), ("done-too-early", 19)):
+        cost = cost_of(program, example, [*COMMANDS, "--worker", "./worker wrong"])
+        met.append(row(f"{example}, wrong: runs until it fails", cost.runs, most_runs, cost.code == 1))
+        met.append(row("  processor seconds, with shrinking", cost.seconds, 30))
+    cost = cost_of(program, "overdraft", [*COMMANDS, "--worker", "./worker repaired", "--max-runs", "50"])
+    met.append(row("overdraft, repaired: processor seconds of one run", cost.seconds / cost.runs, 2, cost.code == 0))
+    met.append(row("  MiB of Lockstep's own processes", cost.own_kib / 1024, 256))
+    cases = []
     for count in (3, 30):
         worker = f"seq -f 'sadd done job-%g' {count} | redis-cli >/dev/null"
-        runs.append(cost_of(program, "overdraft", ["redis", "--worker", worker, "--copies", "2",
-                                                   "--check", "true"]).runs)
-    met.append(row(f"ten times the requests: {runs[1]} runs, divided by {runs[0]}", runs[1] / runs[0], 10))
+        cases.append(cost_of(program, "overdraft", ["redis", "--worker", worker, "--copies", "2", "--check", "true",
+                                                    "--max-runs", "4"]).early_cases)
+    met.append(row(f"ten times the requests: {cases[1]} early cases, divided by {cases[0]}", cases[1] / cases[0], 10))
     return 0 if all(met) else 1
 
 
