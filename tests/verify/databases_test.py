@@ -57,7 +57,7 @@ class Mysql(Database):
     def setUp(self):
         super().setUp()
         path = os.environ["PATH"] + ":/usr/sbin"
-        if not shutil.which("mysql") or not shutil.which("mysqld", path=path):
+        if not shutil.which("mysql") or not shutil.which("mariadbd", path=path):
             self.skipTest("MariaDB is not installed")
         self.script("shop", MYSQL_WORKER)
 

@@ -357,7 +357,7 @@ const std::vector<ServerKind>& server_kinds() {
          .port = 3306, .variables = mysql_variables,
          .decoder = {.make = verify::mysql_wire, .server_speaks_first = true},
          .expiry = Expiry::Connection, .slowness = {}, .steps = mysql_steps,
-         .other_program = other_mysql_program, .reusable_files = "data",
+         .other_program = debians_mariadb, .reusable_files = "data",
          .product_in = mysql_product},
         {.name = "mongodb", .product = "MongoDB", .program = "mongod",
          .install = "micromamba install -c conda-forge mongodb=7",

@@ -13,64 +13,52 @@ namespace {
 /// A greeting has these bytes between the first of its size and the server's version.
 constexpr std::string_view before_mysql_version("\0\0\0\n", 4);
 
-/// Returns the script that makes the first files of MariaDB. MySQL has none.
-std::optional<std::string> mariadb_installer(const std::string& program) {
-    const std::filesystem::path server = std::filesystem::canonical(program);
-    if (server.filename() != "mariadbd") return std::nullopt;
-    const std::filesystem::path prefix = server.parent_path().parent_path();
+/// Returns the script that makes the first files. An unpacked archive of MariaDB has it elsewhere.
+std::string mariadb_installer(const std::string& program) {
+    const std::filesystem::path prefix =
+        std::filesystem::canonical(program).parent_path().parent_path();
     return posix::installed(prefix / "scripts/mariadb-install-db")
         .value_or(prefix / "bin/mariadb-install-db");
 }
 
+/// Small files are quick to copy for each run. The sandbox has no asynchronous IO.
+posix::Launch mariadb_launch(const std::string& program, const Node& node,
+                             const std::vector<std::string>& more) {
+    std::vector<std::string> words{program,
+                                   "--no-defaults",
+                                   "--datadir=" + node.seen("data"),
+                                   "--skip-name-resolve",
+                                   "--character-set-server=utf8mb4",
+                                   "--innodb-use-native-aio=0",
+                                   "--innodb-buffer-pool-size=16M",
+                                   "--innodb-log-buffer-size=2M",
+                                   "--innodb-log-file-size=4M",
+                                   "--innodb-data-file-path=ibdata1:4M:autoextend",
+                                   "--innodb-temp-data-file-path=ibtmp1:4M:autoextend",
+                                   "--aria-pagecache-buffer-size=1M",
+                                   "--key-buffer-size=1M",
+                                   "--performance-schema=0"};
+    if (::geteuid() == 0) words.emplace_back("--user=root");
+    words.insert(words.end(), more.begin(), more.end());
+    return {words};
+}
+
 }  // namespace
 
-std::optional<std::string> other_mysql_program() {
-    for (const char* program : {"/usr/sbin/mariadbd", "mysqld", "/usr/sbin/mysqld"})
-        if (auto found = posix::installed(program)) return found;
-    return std::nullopt;
+std::optional<std::string> debians_mariadb() {
+    return posix::installed("/usr/sbin/mariadbd");
 }
 
 std::vector<ServerStep> mysql_steps(const ServerPlace& place) {
     const Node& node = place.node();
-    const std::optional<std::string> installer = mariadb_installer(place.program);
-    // Small files are quick to copy for each run. The sandbox has no asynchronous IO.
-    const auto command = [&](const std::string& program, const std::vector<std::string>& more) {
-        std::vector<std::string> words{program,
-                                       "--no-defaults",
-                                       "--datadir=" + node.seen("data"),
-                                       "--skip-name-resolve",
-                                       "--character-set-server=utf8mb4",
-                                       "--innodb-use-native-aio=0",
-                                       "--innodb-buffer-pool-size=16M",
-                                       "--innodb-log-buffer-size=2M",
-                                       "--key-buffer-size=1M",
-                                       "--performance-schema=0"};
-        if (::geteuid() == 0) words.emplace_back("--user=root");
-        if (installer)
-            words.insert(words.end(),
-                         {"--aria-pagecache-buffer-size=1M", "--innodb-log-file-size=4M",
-                          "--innodb-data-file-path=ibdata1:4M:autoextend",
-                          "--innodb-temp-data-file-path=ibtmp1:4M:autoextend"});
-        else
-            words.insert(words.end(), {"--skip-log-bin", "--innodb-redo-log-capacity=32M"});
-        words.insert(words.end(), more.begin(), more.end());
-        return posix::Launch{words};
-    };
     std::vector<ServerStep> steps;
-    if (!std::filesystem::exists(node.folder / "data")) {
-        constexpr const char* open_to_all =
-            "CREATE DATABASE test;\nRENAME USER root@localhost TO root@'%';\n";
-        steps.push_back({installer
-                             ? command(*installer, {"--auth-root-authentication-method=normal"})
-                             : command(place.program,
-                                       {"--initialize-insecure",
-                                        "--init-file=" + node.write("first.sql", open_to_all)})});
-    }
-    // MariaDB then accepts any user and password. With that option, MySQL would not listen at all.
-    steps.push_back({command(place.program, {installer ? "--skip-grant-tables" : "--mysqlx=0",
-                                             "--bind-address=" + node.host,
-                                             fmt::format("--port={}", node.ports[0]),
-                                             "--socket=", "--pid-file=" + node.seen("pid")}),
+    if (!std::filesystem::exists(node.folder / "data"))
+        steps.push_back({mariadb_launch(mariadb_installer(place.program), node,
+                                        {"--auth-root-authentication-method=normal"})});
+    steps.push_back({mariadb_launch(place.program, node,
+                                    {"--skip-grant-tables", "--bind-address=" + node.host,
+                                     fmt::format("--port={}", node.ports[0]),
+                                     "--socket=", "--pid-file=" + node.seen("pid")}),
                      node.ports[0],
                      {"", "_password", std::string(before_mysql_version)}});
     return steps;
@@ -92,8 +80,7 @@ std::string mysql_product(const std::string& greeting) {
     // MariaDB 10 puts this before its version, for old replicas.
     constexpr std::string_view for_replicas = "5.5.5-";
     if (version.starts_with(for_replicas)) version.erase(0, for_replicas.size());
-    return (greeting.find("MariaDB") == std::string::npos ? "MySQL " : "MariaDB ") +
-           version.substr(0, version.find_first_not_of("0123456789."));
+    return "MariaDB " + version.substr(0, version.find_first_not_of("0123456789."));
 }
 
 }  // namespace lockstep::live

@@ -7,11 +7,11 @@
 #include <string>
 #include <vector>
 
-/// MariaDB or MySQL, with the database `test`. The user `root` needs no password.
+/// The server `mysql` is MariaDB. It has the database `test`, and accepts any user and password.
 namespace lockstep::live {
 
-/// Looks for MariaDB outside PATH, and then for MySQL.
-std::optional<std::string> other_mysql_program();
+/// Debian has the server in a folder that only the PATH of root contains.
+std::optional<std::string> debians_mariadb();
 std::vector<ServerStep> mysql_steps(const ServerPlace& place);
 std::vector<std::string> mysql_variables(std::span<const Node> nodes);
 /// Returns product and version from the server's greeting, such as "MariaDB 10.11.6".
