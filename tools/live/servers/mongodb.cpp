@@ -71,14 +71,20 @@ std::vector<ServerStep> mongodb_steps(const ServerPlace& place) {
     std::vector<ServerStep> steps;
     if (!std::filesystem::exists(node.folder / "data"))
         steps.push_back({{{"/bin/sh", "-c", choose_settings, place.program, node.seen("data")}}});
-    std::vector<std::string> command{
-        place.program, "--dbpath=" + node.seen("data"), "--bind_ip=" + node.host,
-        fmt::format("--port={}", node.ports[0]), "--nounixsocket", "--quiet",
-        "--networkMessageCompressors=disabled", "--wiredTigerCacheSizeGB=0.25",
-        "--setParameter=diagnosticDataCollectionEnabled=false",
-        // Each commit reaches the journal before its reply. Otherwise a kill loses the last ones.
+    // Each commit reaches the journal before its reply. Otherwise a kill loses the last ones.
+    constexpr const char* engine =
         "--wiredTigerEngineConfigString=transaction_sync=(enabled=true,method=none),"
-        "log=(file_max=2MB,prealloc=false),eviction=(threads_min=1,threads_max=1)"};
+        "log=(file_max=2MB,prealloc=false),eviction=(threads_min=1,threads_max=1)";
+    std::vector<std::string> command{place.program,
+                                     "--dbpath=" + node.seen("data"),
+                                     "--bind_ip=" + node.host,
+                                     fmt::format("--port={}", node.ports[0]),
+                                     "--nounixsocket",
+                                     "--quiet",
+                                     "--networkMessageCompressors=disabled",
+                                     "--wiredTigerCacheSizeGB=0.25",
+                                     "--setParameter=diagnosticDataCollectionEnabled=false",
+                                     engine};
     // A client of `live` that learned the member's own address would go around the proxy.
     if (place.keeps_data) command.push_back("--config=" + node.seen("data/settings.yaml"));
     steps.push_back({{command}, node.ports[0], mongodb_probe(node)});
