@@ -55,6 +55,10 @@ Caller::Posted Caller::post(const Call& call, Text text) {
     return {server, id};
 }
 
+void Caller::post(const Call& call, std::function<void(const Answer&)> answered) {
+    awaited_.emplace(post(call).id, Awaited{call.verb, std::move(answered)});
+}
+
 void Caller::hang_up(Posted call) {
     process_.send_value(call.server, HangUp{call.id});
 }
@@ -76,6 +80,11 @@ void Caller::learn(sim::ProcessId server, const Answer& answer) {
 bool Caller::on_message(sim::Envelope& message) {
     if (!message.payload.holds<HttpResponse>()) return false;
     const auto& response = message.payload.get<HttpResponse>();
+    if (const auto awaited = awaited_.extract(response.id)) {
+        const Awaited& call = awaited.mapped();
+        call.answered(scene_.answers.read(call.verb, response.status, response.body));
+        return true;
+    }
     const auto found = pending_.find(response.id);
     if (found == pending_.end()) return false;
     Pending& pending = found->second;

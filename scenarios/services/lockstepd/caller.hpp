@@ -5,6 +5,7 @@
 #include "sim/process.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 
@@ -27,6 +28,8 @@ public:
     /// Does not wait for the answer. An acquire goes to a random server.
     Posted post(const Call& call);
     Posted post(const Call& call, Text text);
+    /// Like `post`, but `answered` gets the answer if one comes. It must not block.
+    void post(const Call& call, std::function<void(const Answer&)> answered);
     void hang_up(Posted call);
 
     /// Returns false if the message is for somebody else.
@@ -40,6 +43,11 @@ private:
         std::optional<Answer> answer{};
     };
 
+    struct Awaited {
+        Verb verb;
+        std::function<void(const Answer&)> answered;
+    };
+
     Text write(const Call& call);
     sim::ProcessId any_server();
     void learn(sim::ProcessId server, const Answer& answer);
@@ -47,6 +55,7 @@ private:
     sim::Process& process_;
     Scene& scene_;
     std::map<node::CallId, Pending> pending_;
+    std::map<node::CallId, Awaited> awaited_;
     sim::Condition answered_;
     sim::ProcessId home_;
     bool home_works_ = false;

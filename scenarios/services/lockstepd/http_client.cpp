@@ -79,11 +79,13 @@ world::Acquired HttpClient::ask(LockId lock, Duration wait) {
     Call call = new_acquire(lock);
     scene_.claims.begin(call.ask, wait);
     asking_ = lock;
+    past_[lock].open = call.ask;
     Answer answer = insist(call, process_.now() + wait);
     if (answer.unknown() && call.key.empty()) answer = look_for_grant(call, answer);
     const bool granted = answer.ok() && begin(call, answer);
     const AcquireOutcome outcome = scene_.claims.end(call, answer, granted);
     asking_ = {};
+    past_[lock].open = {};
     const FencingToken stray = std::exchange(past_[lock].stray, {});
     if (granted && !call.key.empty()) past_[lock].last = call;
     if (granted) return {outcome, answer.token};
@@ -96,12 +98,28 @@ Answer HttpClient::insist(Call& call, LocalTime until) {
     const LocalTime give_up = until + scene_.settings.slack + scene_.settings.election_max * 2;
     for (std::int64_t attempt = 1;; ++attempt) {
         call.wait = rounded_up_to_ms(until - process_.now());
-        if (hasty_ && !call.key.empty() && process_.prng().below(8) == 0) caller_.post(call);
+        if (hasty_ && !call.key.empty() && process_.prng().below(8) == 0) send_twice(call);
         Answer answer = caller_.call(call, patience_for(call, attempt == 1));
         if (!answer.failed() || (answer.unknown() && call.key.empty()) || process_.now() >= give_up)
             return answer;
         if (attempt > 1 || answer.status != 0) pause(attempt);
     }
+}
+
+/// If the second call arrives after the first one's grant was released, its key gets a new grant.
+/// Nobody wants that, and it would block all others for a lease. So the client releases it.
+void HttpClient::send_twice(const Call& call) {
+    caller_.post(call, [this, lock = call.lock, ask = call.ask](const Answer& answer) {
+        Past& past = past_[lock];
+        if (!answer.ok() || answer.token <= past.used) return;
+        if (past.open == ask) {  // the first call may yet be answered with this grant
+            past.stray = answer.token;
+            return;
+        }
+        // With the same key, a later acquire would get the grant that is being released.
+        if (past.last && past.last->ask == ask) past.last.reset();
+        give_back(lock, answer.token);
+    });
 }
 
 /// Without a key, only a renewal of the session or a read can tell of a grant whose answer was
@@ -145,6 +163,7 @@ bool HttpClient::begin(const Call& call, const Answer& answer) {
     const SessionId number = scene_.claims.number_of(call.ask, answer.token);
     held_[call.lock] = {number,   answer.token,           call.session,
                         deadline, next_renewal(deadline), scene_.claims.is_open(call.ask, number)};
+    past_[call.lock].used = answer.token;
     report(call.lock, events::DeadlineMoved{number, deadline});
     process_.watch_deadline(number.value, deadline);
     report(call.lock, events::GrantTold{call.lock, number, only_seq, answer.token, deadline});

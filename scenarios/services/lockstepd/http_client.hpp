@@ -47,13 +47,16 @@ private:
     struct Past {
         std::uint64_t keys = 0;      ///< how many it has used
         std::optional<Call> last{};  ///< the last acquire, if its key may be used again
-        FencingToken stray{};        ///< a renewal of the session listed it during an acquire
+        FencingToken stray{};        ///< a renewal or a second call named it during an acquire
+        FencingToken used{};         ///< the last grant that the application got
+        AskId open{};                ///< the acquire that is under way
     };
 
     // http_client.cpp
     world::Acquired ask(LockId lock, Duration wait);
     Call new_acquire(LockId lock);
     Answer insist(Call& call, LocalTime until);
+    void send_twice(const Call& call);
     Answer look_for_grant(const Call& call, const Answer& lost);
     Duration patience_for(const Call& call, bool first);
     bool begin(const Call& call, const Answer& answer);
