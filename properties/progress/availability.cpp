@@ -85,6 +85,21 @@ void Availability::works_off_backlog(const Stamp& stamp, sim::SimTime appended) 
     });
 }
 
+/// The time for a copy does not excuse the calls that have already waited for its original.
+void Availability::entry_answers(const Stamp& stamp, const Backlog::Answer& answer) {
+    const auto copy = stamp.process == leader_ ? backlog_.answered(stamp.at, answer) : std::nullopt;
+    if (!copy) return;
+    clients_.for_each_item([&](sim::ProcessId id, Client& client) {
+        for (Operation& operation : client.open) {
+            if (operation.queued_until != stamp.at) continue;
+            const sim::SimTime began = outage_began(id, operation, owed_to(id));
+            if (copy->original < began) continue;
+            if (std::exchange(operation.copies_since, began) != began) operation.behind_copies = {};
+            operation.behind_copies += copy->took;
+        }
+    });
+}
+
 /// The service turned the client away because of a limit. The client will try again later.
 void Availability::on(const Stamp& stamp, const events::LimitMet& e) {
     dropped(stamp, e.client, [&](const Operation& o) {
@@ -173,6 +188,7 @@ void Availability::on(const Stamp& stamp, const events::Cancelled& e) {
 /// If the acquire already had its final answer, the cancel changes nothing. No Cancelled event is
 /// reported then, only the answer.
 void Availability::on(const Stamp& stamp, const events::Answered& e) {
+    if (backlog_.exists()) entry_answers(stamp, {e.session, e.seq, e.operation, e.status});
     if (e.operation != events::Operation::Cancel) return;
     finished(stamp, e.client, [&](const Operation& o) {
         return o.kind == Kind::Cancel && o.session == e.session && o.number == e.seq.value;
@@ -251,7 +267,7 @@ sim::SimTime Availability::outage_began(sim::ProcessId client, const Operation& 
     sim::SimTime steady = owed ? owed->steady : sim::SimTime::never();
     if (term_ && makes_way_ && servers_sound_)
         steady = std::min(steady, majority_.unbroken_since(client, led_until_));
-    return std::max({steady, operation.called, operation.queued_until});
+    return std::max(steady, operation.called);
 }
 
 /// On a network that withholds messages nearly all the time, no answer could ever be late.
@@ -289,8 +305,10 @@ void Availability::judge(const Stamp& stamp, sim::ProcessId id, Client& client,
     if (setup.longest_outage.ns == 0) return;
     const sim::SimTime began = outage_began(id, operation, owed);
     if (began >= stamp.at) return;
-    const sim::SimTime due = context_.due("AVAIL-1 outage", began,
-                                          setup.longest_outage + setup.slack, stamp.at, on_its_way);
+    const Duration wasted = operation.copies_since == began ? operation.behind_copies : Duration();
+    const sim::SimTime due =
+        context_.due("AVAIL-1 outage", std::max(began, operation.queued_until - wasted),
+                     setup.longest_outage + setup.slack, stamp.at, on_its_way);
     if (stamp.at > due) late(stamp, id, operation, began, due);
 }
 

@@ -4,6 +4,7 @@
 #include "core/events/lock_events.hpp"
 #include "core/events/raft_events.hpp"
 #include "properties/facts/context.hpp"
+#include "properties/progress/backlog.hpp"
 
 #include <optional>
 #include <vector>
@@ -21,6 +22,11 @@ namespace lockstep::properties {
 ///
 /// Some services also promise a longest outage. That limit needs only an unbroken majority, so
 /// nothing that happens to the other servers moves it, unless one of them leads.
+///
+/// A call may have to wait for the entries that were in the log before it. The limit of `slack`
+/// starts again with each of their commits, so it finds only a standstill. The longest outage
+/// grows by the time that these entries take, but each request counts once. So a service that is
+/// busy with copies of requests is late.
 ///
 /// Openings, renewals, releases, attempts and cancels are judged. Acquires that wait are not,
 /// because they wait for the holder. If a server outside of the majority is still connected to it,
@@ -58,7 +64,15 @@ public:
     void on(const Stamp& stamp, const events::CommitAdvanced& e) {
         if (!e.as_leader || stamp.process != leader_) return;
         const sim::SimTime appended = context_.leadership.appended_at(e.index);
-        if (stamp.at - appended > context_.setup.slack) works_off_backlog(stamp, appended);
+        backlog_.committed(stamp.at, e.index, stamp.at - appended > context_.setup.slack);
+        if (backlog_.exists()) works_off_backlog(stamp, appended);
+    }
+    void on(const Stamp& stamp, const events::Applied&) {
+        if (backlog_.exists() && stamp.process == leader_) backlog_.applied(stamp.at);
+    }
+    void on(const Stamp& stamp, const events::RenewalAnswered& e) {
+        if (backlog_.exists())
+            entry_answers(stamp, {e.session, {}, events::Operation::KeepAlive, {}});
     }
 
     void on(const Stamp&, const events::OpenSent&);
@@ -87,6 +101,8 @@ private:
         sim::SimTime called;
         bool late = false;            ///< a violation was reported
         sim::SimTime queued_until{};  ///< when an entry that was ahead of it was last committed
+        Duration behind_copies{};     ///< how much of that wait went into copies of requests
+        sim::SimTime copies_since{};  ///< the start of the wait to which `behind_copies` belongs
     };
     struct Client {
         std::vector<Operation> open;
@@ -118,6 +134,7 @@ private:
     bool has_lost_entries() const;
     bool limits_can_end(const Stamp&);
     void works_off_backlog(const Stamp&, sim::SimTime appended);
+    void entry_answers(const Stamp&, const Backlog::Answer&);
     /// Returns SimTime::never() if the operation cannot count as an outage now.
     sim::SimTime outage_began(sim::ProcessId client, const Operation&,
                               const std::optional<Owed>& owed);
@@ -130,6 +147,7 @@ private:
     Context& context_;
     Majority& majority_;
     NodeMap<sim::ProcessId, Client> clients_;
+    Backlog backlog_;
     Term term_;  ///< the highest term that had a leader
     sim::ProcessId leader_;
     sim::SimTime leads_since_;

@@ -37,11 +37,13 @@ void SteadyMajority::on(const Stamp& stamp, const events::VoteCast& e) {
 }
 
 void SteadyMajority::on(const Stamp& stamp, const sim::LinkTroubled& e) {
+    pieces_.on(e);
     if (!context_.majority.is_server(e.peer) || !context_.majority.is_server(stamp.process)) return;
     changes(stamp, !e.on);
 }
 
 void SteadyMajority::on(const Stamp& stamp, const events::BecameLeader& e) {
+    pieces_.on(stamp, 0, e);
     if (e.term < term_) return;
     office_ends(stamp, Office::Deposed);
     term_ = e.term;
@@ -220,7 +222,8 @@ void SteadyMajority::on(const Stamp& stamp, const events::LogDurable& e) {
     progress.pieces = 0;
 }
 
-void SteadyMajority::on(const Stamp& stamp, const events::SnapshotPieceTaken&) {
+void SteadyMajority::on(const Stamp& stamp, const events::SnapshotPieceTaken& e) {
+    if (pieces_.on(stamp, 0, e) == 0) return;
     progress_[stamp.process].stored_at = stamp.at;
     ++progress_[stamp.process].pieces;
 }
@@ -231,6 +234,7 @@ void SteadyMajority::on(const Stamp& stamp, const events::Truncated& e) {
 }
 
 void SteadyMajority::on(const Stamp& stamp, const events::SnapshotInstalled& e) {
+    pieces_.on(stamp, 0, e);
     luck_.log_ends(stamp.process, e.term, e.index);
     if (leads_majority()) judge_follower(stamp, stamp.process);
     progress_[stamp.process].stored_at = stamp.at;

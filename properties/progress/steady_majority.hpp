@@ -2,6 +2,7 @@
 
 #include "core/events/raft_events.hpp"
 #include "properties/facts/context.hpp"
+#include "properties/facts/fresh_pieces.hpp"
 #include "properties/progress/election_luck.hpp"
 
 #include <cstdint>
@@ -30,10 +31,11 @@ public:
     void on(const Stamp&, const events::SnapshotInstalled&);
     void on(const Stamp&, const events::Recovered&);
     void on(const Stamp& stamp, const events::SnapshotPieceTaken&);
+    void on(const Stamp&, const sim::LinkHiccup& e) { pieces_.on(e); }
 
     // These events may change the majority.
     void on(const Stamp&, const sim::ProcessStopped&);
-    void on(const Stamp& stamp, const sim::ProcessStarted&) { changes(stamp, true); }
+    void on(const Stamp& stamp, const sim::ProcessStarted& e) { disturbed(stamp, e, true); }
     void on(const Stamp& stamp, const events::StorageRefused&) { changes(stamp, false); }
     void on(const Stamp& stamp, const events::LogMissing&) { changes(stamp, false); }
     void on(const Stamp& stamp, const Regrouped&) { changes(stamp, true); }
@@ -42,10 +44,10 @@ public:
         transferred_in_ = std::max(transferred_in_, e.term);
     }
     void on(const Stamp& stamp, const sim::Paused&) { changes(stamp, false); }
-    void on(const Stamp& stamp, const sim::Resumed&) { changes(stamp, true); }
-    void on(const Stamp& stamp, const sim::DiskTroubled& e) { changes(stamp, !e.on); }
+    void on(const Stamp& stamp, const sim::Resumed& e) { disturbed(stamp, e, true); }
+    void on(const Stamp& stamp, const sim::DiskTroubled& e) { disturbed(stamp, e, !e.on); }
     void on(const Stamp& stamp, const sim::FaultStarted&) { changes(stamp, false); }
-    void on(const Stamp& stamp, const sim::FaultEnded&) { changes(stamp, true); }
+    void on(const Stamp& stamp, const sim::FaultEnded& e) { disturbed(stamp, e, true); }
     void on(const Stamp& stamp, const sim::LinkTroubled& e);
     void finish(const Stamp& stamp) { before_change(stamp); }
     const ElectionLuck& luck() const { return luck_; }
@@ -55,6 +57,10 @@ private:
         if (!context_.majority.is_server(stamp.process)) return;
         before_change(stamp);
         if (returns) last_return_ = stamp.at;
+    }
+    void disturbed(const Stamp& stamp, const sim::WorldEvent& event, bool returns) {
+        changes(stamp, returns);
+        pieces_.on(event);
     }
     /// Judges everything that was due until now, with the majority from before the change.
     void before_change(const Stamp&);
@@ -95,9 +101,11 @@ private:
         LogIndex durable;           ///< the end of the server's log on its disk
         sim::SimTime stored_at;     ///< when it last stored entries
         std::uint64_t backlog = 0;  ///< the most entries that it has lacked since it last had all
-        std::int64_t pieces = 0;  ///< of snapshots, that it has taken since it last had all entries
+        std::int64_t pieces =
+            0;  ///< the fresh ones that it has taken since it last had all entries
     };
     NodeMap<sim::ProcessId, Progress> progress_;
+    FreshPieces pieces_;                       ///< of this group alone, so it calls the group 0
     NodeMap<sim::ProcessId, Term> forgot_in_;  ///< the last term in which each server lost entries
     int elections_ = 0;
     Term transferred_in_;  ///< its leader has asked another server to take over, perhaps much later

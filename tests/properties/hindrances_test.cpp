@@ -84,6 +84,32 @@ TEST_CASE("hindrances: a call waits for a backlog, but only while it shrinks") {
     CHECK(verdict(60) == Verdict::Violated);
 }
 
+TEST_CASE("hindrances: the requests ahead of a call excuse its wait, but their copies do not") {
+    // One entry commits in each second, and all were in the log before the call.
+    const auto verdict = [](std::uint64_t requests) {
+        Outage outage;
+        for (std::uint64_t index = 1; index <= 60; ++index)
+            outage.story.by(n1, entry(index, 1, index));
+        for (std::uint64_t index = 1; index <= 60; ++index)
+            outage.story.at(seconds(100 + static_cast<std::int64_t>(index)))
+                .by(n1, commits(index, 1, index))
+                .by(n1, applies(index, index))
+                .by(n1, events::Answered{SessionId(9),
+                                         RequestSeq(1 + index % requests),
+                                         {},
+                                         LogIndex(index),
+                                         lock,
+                                         bob,
+                                         events::Operation::Release,
+                                         events::AnswerStatus::Ok});
+        return outage.until(seconds(160));
+    };
+    CHECK(verdict(60) != Verdict::Violated);
+    CHECK(verdict(45) != Verdict::Violated);  // copies take 15 s of the 20 s
+    CHECK(verdict(35) == Verdict::Violated);
+    CHECK(verdict(1) == Verdict::Violated);
+}
+
 TEST_CASE("hindrances: frequent retransmissions hide no outage") {
     Outage outage;
     for (int at = 100; at < 130; ++at) {

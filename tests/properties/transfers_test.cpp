@@ -81,6 +81,19 @@ TEST_CASE("transfers: a snapshot that begins again and again gains no time") {
     }));
 }
 
+TEST_CASE("transfers: a piece earns a round trip and a sync only once") {
+    const bool repeats = GENERATE(false, true);
+    Setup setup = cast();
+    setup.vote_time = milliseconds(600);
+    Story story(setup);
+    all_up(story);
+    story.at(seconds(60)).by(n1, entry(1, 1, 1)).by(n3, events::LogDurable{LogIndex(1), Term(1)});
+    for (std::uint64_t n = 1; n <= 120; ++n)
+        story.at(seconds(60) + milliseconds(500) * static_cast<std::int64_t>(n))
+            .by(n2, events::SnapshotPieceTaken{LogIndex(1), (repeats ? 1 + n % 4 : n) * kib});
+    CHECK((story.end(PropertyId::Avail4).verdict == Verdict::Violated) == repeats);
+}
+
 TEST_CASE("transfers: the next snapshot counts after an install, an election or trouble") {
     Lag lag;
     lag.piece(1, 9 * kib);
