@@ -129,6 +129,8 @@ private:
     }
 
     void add_lengths(const std::vector<RangeSeries>& all, const std::string& name, Sink& sink) {
+        if (const std::string why = table::why_no_length(name, measure_); !why.empty())
+            return sink.refuse(why);
         const std::int64_t unit = unit_of(all, name, sink);
         if (unit == 0) return;
         sink.note("each new value counts as one event; a query for an average hides the longest");

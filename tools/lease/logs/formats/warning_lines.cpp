@@ -3,6 +3,7 @@
 #include "support/input/words.hpp"
 #include "tools/lease/logs/series/line_search.hpp"
 #include "tools/lease/logs/series/stems.hpp"
+#include "tools/lease/logs/series/table_lengths.hpp"
 
 #include <optional>
 #include <string>
@@ -35,6 +36,18 @@ Warning warning_of(Warns kind, std::optional<Duration> length) {
 std::uint64_t count_after(std::string_view text, std::string_view mark) {
     std::string_view rest = after(text, mark).value_or("");
     return whole(take_decimal(rest, false).value_or(Decimal{})).value_or(0);
+}
+
+/// Returns the unit of a failure detector's pause in nanoseconds, or zero if it is not certain.
+/// `rest` follows the number.
+std::int64_t unit_of_local_pause(std::string_view rest) {
+    if (rest.starts_with("ns")) return 1;
+    if (const auto unit = after(rest, " ("))
+        return table::unit_of_word(unit->substr(0, unit->find(')')));
+    // Cassandra sets its limit in milliseconds, and prints it in nanoseconds. A smaller number has
+    // another unit, which may have been cut off.
+    constexpr std::uint64_t millisecond = 1'000'000;
+    return count_after(rest, "> ") >= millisecond ? 1 : 0;
 }
 
 /// `text` ends with the name of a collector. ZGC, Shenandoah and Azul's collector report whole
@@ -83,10 +96,13 @@ Warning pause_monitor_warning(std::string_view line) {
 
 Warning cassandra_warning(std::string_view line) {
     // The failure detector: "local pause of 9500000000 > 5000000000", later with "ns".
+    // Scylla: "local pause of 21400 > 5000 (milliseconds)".
     if (auto rest = after(line, "due to local pause of ")) {
         const auto number = take_decimal(*rest, false);
         if (!number || !starts_with_any(*rest, {" >", "ns"})) return {Warns::Damaged};
-        return {Warns::Overslept, scaled(*number, 1)};
+        const std::int64_t unit = unit_of_local_pause(*rest);
+        if (unit == 0) return {Warns::Damaged};
+        return {Warns::Overslept, scaled(*number, unit)};
     }
     // Since 2.1: "G1 Young Generation GC in 264ms.  G1 Eden Space: 9 -> 0"
     if (const std::size_t at = line.find("GC in "); at < line.size()) {

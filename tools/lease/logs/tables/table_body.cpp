@@ -42,7 +42,26 @@ Body::Body(const Layout& layout, Columns columns, Selection selection, const Rea
             units_.push_back(unit_under(header_[column], options, columns_.notes));
 }
 
+/// A table names its metric in the header, or in each row.
+std::string Body::why_no_lengths(const Layout& layout) const {
+    for (const std::size_t column : columns_.lengths)
+        if (std::string why = why_no_length(header_[column], measure_); !why.empty()) return why;
+    if (columns_.lengths.empty()) return "";
+    for (std::size_t column = 0; column < width_; ++column) {
+        if (!is_one_of(folded(header_[column]),
+                       "metric series query stat statistic __name__ _field"))
+            continue;
+        for (const Row& row : layout.rows)
+            if (selection_.selects(row))
+                if (std::string why = why_no_length(row[column], measure_); !why.empty())
+                    return why;
+    }
+    return "";
+}
+
 void Body::check_sample(const Layout& layout, Sink& sink) {
+    if (const std::string why = why_no_lengths(layout); !why.empty())
+        return sink.refuse_at(why, header_.line != 0 ? header_.line : layout.rows.front().line);
     Sink unused(false);
     for (const Row& row : layout.rows) {
         if (ends_at(row)) break;

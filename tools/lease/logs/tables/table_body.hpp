@@ -41,6 +41,7 @@ private:
         bool selected = true;  ///< false: only the time of the row counts
     };
 
+    std::string why_no_lengths(const Layout& layout) const;
     bool skips(const Row& row, Sink& sink) const;
     bool has_value(const Row& row) const;
     bool fits(const Row& row, Sink& sink) const;

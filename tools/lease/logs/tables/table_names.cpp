@@ -2,6 +2,8 @@
 
 #include "core/base/format.hpp"
 #include "support/input/words.hpp"
+#include "support/text/text.hpp"
+#include "tools/lease/logs/series/line_search.hpp"
 #include "tools/lease/logs/series/table_lengths.hpp"
 #include "tools/lease/logs/series/table_rows.hpp"
 
@@ -42,6 +44,46 @@ std::int64_t unit_within(const std::vector<std::string>& words) {
             (i == 0 || (is_one_of(words[i + 1], "to total sum") && !is_digit(words[i - 1].back()))))
             return unit_of_word(words[i]);
     return 0;
+}
+
+/// Removes what stands in braces: a label may have any value.
+std::string without_labels(std::string_view name) {
+    std::string rest;
+    int depth = 0;
+    for (const char c : name) {
+        if (c == '{') ++depth;
+        if (depth == 0) rest += c;
+        if (c == '}' && depth > 0) --depth;
+    }
+    return rest;
+}
+
+bool has_any(const std::vector<std::string>& words, std::string_view list) {
+    return std::ranges::any_of(words, [list](const auto& word) { return is_one_of(word, list); });
+}
+
+/// "avg_over_time(...)", "Mean pause (ms)", or a metric's sum divided by its count.
+bool names_average(const std::string& query, const std::vector<std::string>& words) {
+    // "Greenwich Mean Time" is none.
+    return (has_any(words, "avg mean average averages durchschnitt mittelwert") &&
+            !has_any(words, "greenwich")) ||
+           (mentions(query, "/") && mentions(query, "_sum") && mentions(query, "_count"));
+}
+
+/// "rate(...)", "job:gc_seconds:rate5m", "% time in GC", "gc_ms_per_second".
+bool names_share(const std::string& query, const std::vector<std::string>& words) {
+    // A quantile of a histogram is a length, although its query has a rate.
+    if (mentions(query, "histogram_quantile")) return false;
+    std::string tight = folded(query);
+    std::erase(tight, ' ');
+    const std::size_t percent = tight.find('%');
+    const bool is_percentile =
+        percent != std::string::npos && percent > 0 && is_digit(tight[percent - 1]);
+    return (percent != std::string::npos && !is_percentile) ||
+           mentions_any(tight, {"rate(", "deriv(", ":rate", ":irate", "ms/s", "persec", "per_sec",
+                                "derivative("}) ||
+           has_any(words, "percent percentage pct ratio fraction") ||
+           (!words.empty() && is_one_of(words.back(), "rate share"));
 }
 
 }  // namespace
@@ -91,6 +133,8 @@ std::string metric_topics(std::string_view name) {
 Name understand_name(std::string_view name) {
     const std::size_t labels = name.find('{');
     name = trimmed(name.substr(0, labels));
+    // In "max_over_time(gc_pause_seconds_max[1h])", the brackets hold the step, and no unit.
+    if (mentions(name, "max_over_time(")) name = name.substr(0, name.find('['));
     const auto words = words_of_name(name);
     const auto has = [&words](std::string_view list) {
         return std::ranges::any_of(words, [list](const auto& w) { return is_one_of(w, list); });
@@ -135,6 +179,23 @@ std::int64_t unit_under(std::string_view name, const ReadOptions& options,
             : fmt::format("'{}' names another unit, but its numbers are read as {}, as you asked",
                           name, options.unit));
     return options.unit_is_shared ? own : given;
+}
+
+std::string why_no_length(std::string_view name, Measure measure) {
+    if (measure == Measure::RoundTrip) return "";  // the usual answer matters, not the slowest
+    const std::string query = without_labels(name);
+    const auto words = words_of_name(query);
+    const bool is_average = names_average(query, words);
+    if (!is_average && !names_share(query, words)) return "";
+    return fmt::format(
+        "'{}' is {}, and no length of {}; export the longest of each step, {}",
+        harness::printable(name.substr(0, 100)), is_average ? "an average" : "a share of time",
+        measure == Measure::Pause      ? "a pause"
+        : measure == Measure::DiskSync ? "a sync"
+                                       : "an outage",
+        measure == Measure::Pause
+            ? "with a query such as max_over_time(jvm_gc_pause_seconds_max[1h]), or give the GC log"
+            : "with max_over_time() of a gauge, or give a table of the single events");
 }
 
 bool is_state_metric(std::string_view name) {
