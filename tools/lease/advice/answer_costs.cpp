@@ -84,6 +84,21 @@ std::string objection_to(const SettingResult& row, const Chooser& chooser, const
     return chooser.allows(row) ? "" : "too little margin";
 }
 
+std::string renewals_text(const Setting& setting) {
+    return number_text(60 / in_seconds(setting.renew_every)) + "/min";
+}
+
+/// True if the user's settings reach as far as this lease, but renew it less often.
+bool only_renews_more(const Setting& better, const Sweep& sweep) {
+    const auto is_shorter = [&](const SettingResult& one) {
+        return one.setting.lease <= better.lease;
+    };
+    const auto longer = std::ranges::find_if(
+        sweep.results, [&](const SettingResult& one) { return one.setting.lease >= better.lease; });
+    return !sweep.is_list && std::ranges::any_of(sweep.results, is_shorter) &&
+           longer != sweep.results.end() && longer->setting.renew_every > better.renew_every;
+}
+
 std::size_t widest_line(std::string_view text) {
     std::size_t widest = 0;
     for (std::size_t end = 0; (end = text.find('\n')) != text.npos; text.remove_prefix(end + 1))
@@ -127,8 +142,7 @@ std::string comparison_table(const std::vector<const SettingResult*>& rows,
             {number_text(one.losses) + (open_ended_input(sweep) != nullptr ? "+" : "")},
             {number_text(one.unseen)},
             {cost_text(lost_time(*row, sweep, conclusions.answer.prices))}};
-        if (sweep.is_list)
-            cells.push_back({number_text(60 / in_seconds(row->setting.renew_every)) + "/min"});
+        if (sweep.is_list) cells.push_back({renewals_text(row->setting)});
         cells.push_back({remark});
         table.row(cells);
     }
@@ -202,11 +216,12 @@ std::vector<AnswerLine> unlisted_lines(const Sweep& sweep, const Conclusions& co
     if (better != nullptr) {
         const Prices& prices = conclusions.answer.prices;
         const char* why = conclusions.wants.empty() ? "Possible" : "Meets all targets";
-        text =
-            fmt::format("{}, outside your list: {} (a month: {} losses, {} lost).",
-                        listed != nullptr ? "Better" : why, setting_label(better->setting, sweep),
-                        number_text(better->figures.losses.value),
-                        cost_text(lost_time(*better, sweep, prices)));
+        text = fmt::format(
+            "{}, {}: {} (a month: {} losses, {} lost).", listed != nullptr ? "Better" : why,
+            only_renews_more(better->setting, sweep) ? "if it renews more often"
+                                                     : "outside your list",
+            setting_label(better->setting, sweep), number_text(better->figures.losses.value),
+            cost_text(lost_time(*better, sweep, prices)));
         text += " Omit --lease.";
     } else if (listed != nullptr && conclusions.wants.empty()) {
         const auto is_longer = [listed](const SettingResult& other) {
@@ -236,11 +251,49 @@ std::vector<AnswerLine> comparison_lines(const SettingResult* recommended, const
     std::string text = comparison_table(rows, recommended, chooser, sweep, conclusions, true);
     if (widest_line(text) > screen_columns)
         text = comparison_table(rows, recommended, chooser, sweep, conclusions, false);
+    if (!sweep.searched && rows.size() < sweep.results.size())
+        text += fmt::format(
+            "  This table has {} of {} settings. --html FILE draws all, and --verbose lists "
+            "them.\n",
+            std::ranges::count_if(rows,
+                                  [&](const SettingResult* row) { return !is_now(*row, sweep); }),
+            sweep.results.size());
     text.pop_back();
     // A long list needs more than one screen.
     const auto rank = sweep.is_list && rows.size() > 4 ? AnswerLine::Rank::Essential
                                                        : AnswerLine::Rank::Comparison;
     return {{AnswerLine::Kind::Verbatim, text, {}, false, rank}};
+}
+
+std::vector<AnswerLine> lines_without_inputs(const Sweep& sweep) {
+    using Kind = AnswerLine::Kind;
+    using enum harness::Table::Align;
+    harness::Table table({Left, Right, Right, Right, Right, Left});
+    table.row(
+        {{"lease/deadline/renewal"}, {"pause"}, {"outage"}, {"takeover"}, {"renewals"}, {""}});
+    for (const SettingResult* row : listed_rows(sweep))
+        table.row({{row_name(row->setting, sweep)},
+                   {survived_text(pause_survived(*row))},
+                   {survived_text(outage_survived(*row))},
+                   {seconds_text(row->figures.crash_mean)},
+                   {renewals_text(row->setting)},
+                   {is_now(*row, sweep) ? "<- now" : ""}});
+    std::string rows = table.text({});
+    rows.pop_back();
+    return {{Kind::Headline, "No pauses or outages are known, so nothing is recommended.",
+             harness::Tone::Warn},
+            {Kind::Plain,
+             "Each row has the longest pause and outage that a lease survives, and the takeover "
+             "after a crash."},
+            {Kind::Verbatim, ""},
+            {Kind::Verbatim, rows},
+            {Kind::Verbatim, ""},
+            {Kind::Plain,
+             "For advice, add --pauses, --outages, --partitions or --failovers.",
+             {},
+             false,
+             AnswerLine::Rank::Essential,
+             "next"}};
 }
 
 std::vector<AnswerLine> weighing_lines(const SettingResult& recommended, const Sweep& sweep,

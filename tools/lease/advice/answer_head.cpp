@@ -4,6 +4,7 @@
 #include "tools/lease/advice/answer_parts.hpp"
 #include "tools/lease/advice/costs.hpp"
 #include "tools/lease/advice/grid.hpp"
+#include "tools/lease/advice/upper_bounds.hpp"
 #include "tools/lease/model/own_clients.hpp"
 #include "tools/lease/model/statistics.hpp"
 #include "tools/lease/model/system_rules.hpp"
@@ -126,6 +127,9 @@ std::string expected_losses_text(const SettingResult& result, const Sweep& sweep
     const bool short_log = sweep.observed.ns > 0 && sweep.observed < telling_log;
     if (losses.value == 0 && (open || short_log))
         return "No stop of known length costs this lease.";
+    if (!open && is_upper_bound(result))
+        return fmt::format("Expect at most {} from your inputs. This is an upper bound.",
+                           monthly_losses_text(result.figures));
     std::string text = fmt::format("Expect {}{} from your inputs", open ? "at least " : "",
                                    monthly_losses_text(result.figures));
     if (!open && !short_log && most > losses.value)
@@ -159,7 +163,7 @@ std::vector<AnswerLine> head_lines(const SettingResult& of, const Sweep& sweep,
         lines.push_back({Kind::Plain, std::move(change), harness::Tone::Warn});
     lines.push_back(
         {Kind::Plain,
-         fmt::format("It survives a pause of {} and an outage of {}. A longer pause needs fencing.",
+         fmt::format("It survives a pause of {} and an outage of {}. Any lease needs fencing.",
                      survived_text(pause_survived(of)), survived_text(outage_survived(of)))});
     for (AnswerLine& line : limit_lines(of, sweep, conclusions.wants))
         lines.push_back(std::move(line));

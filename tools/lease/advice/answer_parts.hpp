@@ -45,6 +45,8 @@ std::vector<AnswerLine> unlisted_lines(const Sweep& sweep, const Conclusions& co
 /// setting is among them.
 std::vector<AnswerLine> comparison_lines(const SettingResult* recommended, const Sweep& sweep,
                                          const Conclusions& conclusions);
+/// The answer without pauses and outages: a table of the figures that need none, and no advice.
+std::vector<AnswerLine> lines_without_inputs(const Sweep& sweep);
 /// For --verbose: the costs of a lost lease at which another setting wins.
 std::vector<AnswerLine> weighing_lines(const SettingResult& recommended, const Sweep& sweep,
                                        const Conclusions& conclusions);

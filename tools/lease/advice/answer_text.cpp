@@ -4,7 +4,9 @@
 #include "tools/lease/advice/costs.hpp"
 #include "tools/lease/advice/report.hpp"
 #include "tools/lease/advice/system_notes.hpp"
+#include "tools/lease/advice/upper_bounds.hpp"
 #include "tools/lease/model/account.hpp"
+#include "tools/lease/model/excerpts.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -42,7 +44,11 @@ public:
         const SettingResult* recommended = recommended_setting(sweep_, conclusions_);
         const bool advises = tell_verdict(recommended);
         if (conclusions_.checked && conclusions_.checked->consistent)
-            line(observed_text() + ": consistent.", Kind::Checked, Tone::Good);
+            line(observed_text() + (static_cast<double>(conclusions_.observed->losses) <
+                                            conclusions_.checked->least
+                                        ? ": consistent, because the model gives an upper bound."
+                                        : ": consistent."),
+                 Kind::Checked, Tone::Good);
         space();
         if (advises) tell_warnings(recommended);
         add(basis_lines(sweep_, conclusions_, recommended != nullptr));
@@ -92,10 +98,10 @@ private:
             add(unlisted_lines(sweep_, conclusions_));
             return false;
         }
-        if (!has_trouble(sweep_, conclusions_.wants))
-            return refuse(
-                "No pauses or outages are known, so there is nothing to compare. Add --pauses, "
-                "--outages, --partitions or --failovers.");
+        if (!has_trouble(sweep_, conclusions_.wants)) {
+            add(lines_without_inputs(sweep_));
+            return false;
+        }
         if (const Prices& prices = conclusions_.answer.prices;
             lacks_rate(sweep_, conclusions_.wants, prices)) {
             add(incident_lines(*input_without_rate(sweep_, conclusions_.wants, prices), sweep_));
@@ -157,11 +163,6 @@ private:
             line(
                 "The logs contain more pauses or outages than the holder had. They may come from "
                 "another machine, from a worse time, or from another process.");
-        if (static_cast<double>(conclusions_.observed->losses) < checked.least &&
-            sweep_.now->setting.deadline_grace.ns > 0)
-            line(
-                "This library also survives a pause beyond its deadline, until the lease ends. The "
-                "model counts a loss.");
         tell_harms(*sweep_.now, "cost the lease, according to your logs");
     }
 
@@ -193,14 +194,20 @@ private:
 
     void tell_recommended(const SettingResult& of) {
         const Support support = support_of(sweep_, conclusions_);
+        // Advice from an excerpt is hardly better than a guess, so the reader learns that first.
+        const bool doubts_first = support.short_log && covers_an_excerpt(sweep_.observed);
+        if (doubts_first) add(support_lines(support, sweep_));
         add(head_lines(of, sweep_, conclusions_));
         if (conclusions_.wants.empty() && support.open_ended == nullptr)
             line(lost_time_text(of, sweep_, conclusions_.answer.prices));
-        add(support_lines(support, sweep_));
+        if (!doubts_first) add(support_lines(support, sweep_));
         add(unlisted_lines(sweep_, conclusions_));
         for (const Want& want : conclusions_.wants)
             line(verdict(want, judge(want, of.figures, sweep_.observed)), Kind::Want);
         tell_comparison(&of);
+        if (std::string why = upper_bound_text(sweep_); !why.empty())
+            out_.push_back(
+                {Kind::Warning, std::move(why), Tone::Warn, false, Rank::Caveat, "note"});
         add(weighing_lines(of, sweep_, conclusions_));
         if (conclusions_.answer.binds && !conclusions_.answer.keep_now)
             tell_what_binds();

@@ -56,7 +56,7 @@ bool has_trouble(const Sweep& sweep, const std::vector<Want>& wants) {
         return want.metric->rare || want.metric->figure == &Figures::double_belief;
     };
     if (std::ranges::any_of(wants, is_about_losses)) return false;
-    return !wants.empty() || sweep.is_list ||
+    return !wants.empty() ||
            (sweep.now && (!sweep.crashes_by_default || !sweep.deploys_by_default));
 }
 

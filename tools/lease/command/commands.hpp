@@ -71,6 +71,8 @@ struct LeaseArguments {
     std::string cumulative = {};
     bool release_on_cancel = false;  ///< a Kubernetes leader releases its lease before it exits
     bool without_allowance = false;  ///< take the inputs for the whole truth
+    std::string job =
+        {};  ///< lengths of jobs under a lock that is not renewed, perhaps with a rate
 };
 ExitCode lease(const LeaseArguments& arguments);
 

@@ -8,11 +8,13 @@
 #include "tools/lease/advice/answer_parts.hpp"
 #include "tools/lease/advice/costs.hpp"
 #include "tools/lease/advice/report.hpp"
+#include "tools/lease/advice/upper_bounds.hpp"
 #include "tools/lease/command/commands.hpp"
 #include "tools/lease/command/lease_emit.hpp"
 #include "tools/lease/command/lease_input.hpp"
 #include "tools/lease/command/lease_notes.hpp"
 #include "tools/lease/command/lease_tables.hpp"
+#include "tools/lease/command/lease_unrenewed.hpp"
 #include "tools/lease/known/comparison.hpp"
 #include "tools/lease/model/account.hpp"
 #include "tools/lease/model/excerpts.hpp"
@@ -325,8 +327,13 @@ std::optional<Error> answer(lease::Sweep& sweep, Asked& asked) {
     if (conclusions.observed && !sweep.now)
         return Error{"--observed: add --now with the setting under which you counted these losses",
                      "", 0, 0};
-    if (conclusions.observed)
-        conclusions.checked = lease::check_observed(*conclusions.observed, sweep.now->figures);
+    if (conclusions.observed) {
+        lease::Checked checked = lease::check_observed(*conclusions.observed, sweep.now->figures);
+        if (const auto seen = static_cast<double>(conclusions.observed->losses);
+            seen < checked.least)
+            checked.consistent = lease::may_lose_only(sweep, seen, conclusions.observed->in);
+        conclusions.checked = checked;
+    }
     lease::Prices prices = lease::prices_for(sweep, asked.loss_cost_s);
     prices.allowance = asked.allowance;
     conclusions.answer = lease::answer(sweep, conclusions.wants, prices);
@@ -395,7 +402,7 @@ ExitCode advise(const LeaseArguments& arguments) {
 
 ExitCode lease(const LeaseArguments& arguments) {
     try {
-        return advise(arguments);
+        return is_unrenewed(arguments) ? advise_unrenewed(arguments) : advise(arguments);
     } catch (const std::bad_alloc&) {
         std::fputs(
             "lease: out of memory. It keeps each event of your logs, and each thread keeps the "

@@ -95,51 +95,6 @@ std::optional<Error> refuse_half_used(const std::string& option, const lease::So
     return std::nullopt;
 }
 
-std::optional<Error> read_sources(const LeaseArguments& arguments, lease::Conditions& world) {
-    using data::Measure;
-    struct Wanted {
-        const char* option;
-        const std::string& text;
-        Measure measure;
-        Duration otherwise;
-        lease::Source& source;
-    };
-    const std::string deploys =
-        arguments.deploys.empty() && arguments.fidelity == "lease" ? "2/day" : arguments.deploys;
-    const Wanted all[] = {
-        {"--pauses", arguments.pauses, Measure::Pause, {}, world.pauses},
-        {"--rtt", arguments.rtt, Measure::RoundTrip, {}, world.round_trip},
-        {"--disk", arguments.disk, Measure::DiskSync, {}, world.disk},
-        {"--outages", arguments.outages, Measure::Outage, lease::usual_outage, world.outages},
-        {"--partitions", arguments.partitions, Measure::Outage, lease::usual_outage,
-         world.partitions},
-        {"--failovers", arguments.failovers, Measure::Outage, lease::usual_failover,
-         world.failovers},
-        {"--crashes", arguments.crashes, Measure::Outage, lease::usual_outage, world.crashes},
-        {"--deploys", deploys, Measure::Outage, lease::usual_outage, world.deploys},
-    };
-    lease::Source unanswered;
-    for (const Wanted& wanted : all) {
-        auto source =
-            lease_source(wanted.option, wanted.text, wanted.measure, wanted.otherwise, arguments);
-        if (!source) return source.error();
-        wanted.source = std::move(source.value().source);
-        if (auto error = refuse_half_used(wanted.option, wanted.source)) return error;
-        if (wanted.measure == Measure::RoundTrip) unanswered = std::move(source.value().unanswered);
-    }
-    if (auto error = add_unanswered(world, std::move(unanswered), arguments.fidelity == "lease"))
-        return error;
-    // Measure the length of failovers in a simulated cluster.
-    lease::Source& failovers = world.failovers;
-    if (failovers.per_day > 0 && arguments.failovers.find('x') == std::string::npos) {
-        failovers.series = lease::measure_failovers(arguments.seed, 100);
-        failovers.series.observed = {std::llround(
-            static_cast<double>(failovers.series.points.size()) / failovers.per_day * 86'400e9)};
-        failovers.rate_assumed = true;
-    }
-    return std::nullopt;
-}
-
 /// Without --preset, starts from the settings of the system that --emit names.
 Result<lease::Setting> base_setting(const LeaseArguments& arguments) {
     const std::string& name = arguments.preset.empty() ? arguments.emit : arguments.preset;
@@ -314,10 +269,55 @@ std::optional<Error> read_shard(const LeaseArguments& arguments, lease::SweepPla
 
 }  // namespace
 
+std::optional<Error> read_lease_sources(const LeaseArguments& arguments, lease::Conditions& world) {
+    using data::Measure;
+    struct Wanted {
+        const char* option;
+        const std::string& text;
+        Measure measure;
+        Duration otherwise;
+        lease::Source& source;
+    };
+    const std::string deploys =
+        arguments.deploys.empty() && arguments.fidelity == "lease" ? "2/day" : arguments.deploys;
+    const Wanted all[] = {
+        {"--pauses", arguments.pauses, Measure::Pause, {}, world.pauses},
+        {"--rtt", arguments.rtt, Measure::RoundTrip, {}, world.round_trip},
+        {"--disk", arguments.disk, Measure::DiskSync, {}, world.disk},
+        {"--outages", arguments.outages, Measure::Outage, lease::usual_outage, world.outages},
+        {"--partitions", arguments.partitions, Measure::Outage, lease::usual_outage,
+         world.partitions},
+        {"--failovers", arguments.failovers, Measure::Outage, lease::usual_failover,
+         world.failovers},
+        {"--crashes", arguments.crashes, Measure::Outage, lease::usual_outage, world.crashes},
+        {"--deploys", deploys, Measure::Outage, lease::usual_outage, world.deploys},
+    };
+    lease::Source unanswered;
+    for (const Wanted& wanted : all) {
+        auto source =
+            lease_source(wanted.option, wanted.text, wanted.measure, wanted.otherwise, arguments);
+        if (!source) return source.error();
+        wanted.source = std::move(source.value().source);
+        if (auto error = refuse_half_used(wanted.option, wanted.source)) return error;
+        if (wanted.measure == Measure::RoundTrip) unanswered = std::move(source.value().unanswered);
+    }
+    if (auto error = add_unanswered(world, std::move(unanswered), arguments.fidelity == "lease"))
+        return error;
+    // Measure the length of failovers in a simulated cluster.
+    lease::Source& failovers = world.failovers;
+    if (failovers.per_day > 0 && arguments.failovers.find('x') == std::string::npos) {
+        failovers.series = lease::measure_failovers(arguments.seed, 100);
+        failovers.series.observed = {std::llround(
+            static_cast<double>(failovers.series.points.size()) / failovers.per_day * 86'400e9)};
+        failovers.rate_assumed = true;
+    }
+    return std::nullopt;
+}
+
 Result<lease::SweepPlan> lease_plan(const LeaseArguments& arguments,
                                     const std::vector<lease::Want>& wants) {
     lease::SweepPlan plan;
-    if (const auto error = read_sources(arguments, plan.world)) return *error;
+    if (const auto error = read_lease_sources(arguments, plan.world)) return *error;
     const auto needs_failovers = [](const lease::Want& want) {
         return want.metric->figure == &lease::Figures::failover_adds;
     };

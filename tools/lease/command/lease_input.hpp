@@ -15,6 +15,9 @@ namespace lockstep::cli {
 Result<lease::SweepPlan> lease_plan(const LeaseArguments& arguments,
                                     const std::vector<lease::Want>& wants);
 
+/// Reads the pauses, outages and other inputs.
+std::optional<Error> read_lease_sources(const LeaseArguments& arguments, lease::Conditions& world);
+
 /// Returns the command that reproduces the sweep. Contains only options that affect the result.
 std::string lease_command(const LeaseArguments& arguments);
 

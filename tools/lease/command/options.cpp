@@ -1,5 +1,6 @@
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
+#include "support/text/text.hpp"
 #include "tools/cli/command_line.hpp"
 #include "tools/cli/option_checks.hpp"
 #include "tools/lease/command/commands.hpp"
@@ -185,7 +186,10 @@ private:
         group_ = "Settings to try (at most two ranges)";
         text("--lease", arguments_.lease, "Length of the lease: 15s, 15s,20s,26s or 2s..120s",
              "SPAN");
-        text("--renew", arguments_.renew, "Renewal interval: 5s, a range, or lease/3", "SPAN");
+        text("--renew", arguments_.renew, "Renewal interval: 5s, a range, lease/3, or never",
+             "SPAN");
+        text("--job", arguments_.job, "With --renew never, the jobs: 2m..10m, 24/day x 10m",
+             "SPAN");
         text("--deadline", arguments_.deadline, "When the holder stops working: 10s, lease-30s",
              "SPAN");
         text("--lock-delay", arguments_.lock_delay,
@@ -242,7 +246,7 @@ private:
              "SETTING");
         of_the_sweep_ = false;
         text("--emit", arguments_.emit, "Prints the recommendation as settings of that system",
-             "kubernetes|etcd")
+             "SYSTEM")
             ->check(CLI::IsMember(lease::emit_names()).description(""));
         list("--observed", arguments_.observed, "Losses that you saw: '3 losses in 90d', or a log",
              "COUNT");
@@ -297,12 +301,18 @@ void add_lease(CommandLine& line) {
     added.completions = {
         .file_options = {"--pauses", "--rtt", "--disk", "--outages", "--partitions", "--observed"}};
     LeaseOptions(*command, arguments).add();
+    std::vector<std::string_view> presets;
+    for (const lease::Preset& known : lease::presets()) presets.push_back(known.name);
     command->footer(
         "Simulates months of one lock for each setting, with the same pauses and outages.\n"
         "Recommends the setting that loses the least time: lost leases, and waits after\n"
         "crashes and deploys. Without --lease, it searches lease, deadline and renewal.\n"
-        "It allows for longer stops than yours. Each --want must be met. If a log does\n"
-        "not say its column, unit or length: 'stops.csv column pause unit ms in 7d'.\n"
+        "The column `unseen` has the losses by stops that are longer than yours; they count,\n"
+        "unless you add --without-allowance. Each --want must be met. If a log does not\n"
+        "say its column, unit or length: 'stops.csv column pause unit ms in 7d'.\n" +
+        harness::wrapped("--preset: " + joined(presets), 0, 80) +
+        "\n--emit: " + joined(lease::emit_names()) +
+        "\n"
         "Exit codes: 0 done, 2 bad input, 3 no setting meets the targets, a value cannot\n"
         "be read, or --observed contradicts the model.\n"
         "\n"
@@ -310,6 +320,7 @@ void add_lease(CommandLine& line) {
         "  lockstep lease --pauses '1/day x 14s'\n"
         "  lockstep lease --pauses gc.log --outages '2/month x 5s..90s' --html lease.html\n"
         "  lockstep lease --pauses gc.log --preset kubernetes --now 15s/10s/2s\n"
+        "  lockstep lease --renew never --job 2m..10m --pauses '1/day x 14s'\n"
         "  lockstep lease --pauses gc.log --want 'crash takeover p99 < 20s'");
 }
 

@@ -264,13 +264,23 @@ private:
             // A holder that waits for a long lease to expire renews all that time.
             const bool is_far = is_searched && setting.lease > seconds(round_leases_s.back());
             const auto of_a_month = static_cast<std::uint64_t>(seconds(30 * 86'400).ns / bin_.ns);
-            return is_far ? std::min(bins_, of_a_month) : bins_;
+            return std::min(is_far ? of_a_month : bins_, bins_for_pauses());
         }
         constexpr std::uint64_t fewest = 40'000;
         const std::uint64_t shared = 2'000'000 / sweep_.total;
         const auto renewals = static_cast<double>(is_searched ? fewest : std::max(shared, fewest));
         const double bins = renewals * in_seconds(setting.renew_every) / in_seconds(bin_);
         return static_cast<std::uint64_t>(std::clamp(bins, 1.0, static_cast<double>(bins_)));
+    }
+
+    /// A short log is replayed again and again. After many of its pauses, more rounds add nothing.
+    std::uint64_t bins_for_pauses() const {
+        const Source& pauses = plan_.world.pauses;
+        if (!pauses.from_series() || !covers_an_excerpt(pauses.series.observed)) return bins_;
+        constexpr double enough = 100'000;
+        const double days = std::max(30 * enough / a_month(pauses), 1.0);
+        const double bins = days * 86'400 / in_seconds(bin_);
+        return static_cast<std::uint64_t>(std::min(bins, static_cast<double>(bins_)));
     }
 
     RawResult raw_result(const Setting& setting, std::uint64_t bins, bool is_searched) {

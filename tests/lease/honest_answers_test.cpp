@@ -1,0 +1,106 @@
+// The answer says no more than its inputs and its model can show.
+#include "core/base/format.hpp"
+#include "tests/lease/lease_program.hpp"
+#include "tests/lease/logs/meaning.hpp"
+#include "tests/support/catch.hpp"
+
+#include <string>
+
+namespace lockstep::test::honest_answers {
+namespace {
+
+using lease_program::Advice;
+using lease_program::Cases;
+
+std::string column_reads_as(const std::string& name, const std::string& separator = ",") {
+    data::ReadOptions options;
+    options.unit = "s";
+    const std::string text =
+        fmt::format("\"Time\"{0}\"{1}\"\n@{0}3\n@{0}1\n@{0}2\n", separator, name);
+    return meaning::outcome_of(data::read_text("log", meaning::with_times(text), options));
+}
+
+}  // namespace
+
+TEST_CASE("honest-answers: a share of time or an average is no length of a pause") {
+    for (const char* name :
+         {"rate(jvm_gc_collection_seconds_sum[1h])", "max by (pod) (irate(gc_seconds_total[5m]))",
+          "gc_seconds_sum / gc_seconds_count", "avg_over_time(gc_pause_seconds_max[1h])",
+          "Average pause", "pause_mean", "% Time in GC", "GC time (%)", "job:gc_seconds:rate5m",
+          "gc_share"})
+        for (const char* separator : {",", ";", "\t"}) {
+            INFO(name);
+            CHECK_THAT(column_reads_as(name, separator), Catch::Contains("max_over_time("));
+        }
+    for (const char* name :
+         {"histogram_quantile(0.99, rate(gc_pause_seconds_bucket[5m]))", "99% pause",
+          "pause{pod=avg-1}", "rate-limiter pause", "percentile pause"}) {
+        INFO(name);
+        CHECK_THAT(column_reads_as(name), Catch::StartsWith("3 1 2 "));
+    }
+    meaning::expect_outcomes(
+        {{"Series,Time,Value\nrate(gc_seconds[1h]),@,0.1\nrate(gc_seconds[1h]),@,0.2\n",
+          "1: 'rate("}});
+    const Cases cases;
+    CHECK(cases.lease("--pauses gc-share.csv --outages 0 --now 60s --emit lockstep").code == 2);
+    cases.write("longest.csv",
+                meaning::with_times(
+                    "Time,max_over_time(jvm_gc_pause_seconds_max[1h])\n@,0.2\n@,40\n@,0.1\n"));
+    CHECK(program::says(cases.lockstep_says("data longest.csv"), " 40 s"));
+}
+
+TEST_CASE("honest-answers: a failure detector's pause has the unit that its line names") {
+    const Cases cases;
+    CHECK(program::says(cases.lockstep_says("data scylla.log"), "21.4 s"));
+    std::string cut = cases.read("scylla.log");
+    cases.write("cut.log", cut.erase(cut.find(" (milli"), 15));
+    CHECK_FALSE(program::says(cases.lockstep_says("data cut.log"), "21.4 us"));
+}
+
+TEST_CASE("honest-answers: without inputs, there are rows and no advice") {
+    for (const char* arguments : {"--lease 5s,60s", "--now 30s --lease 10s", "--lease 15s", ""}) {
+        const Advice advice = Cases().lease(arguments);
+        CHECK(advice.code == 0);
+        CHECK(advice.says("nothing is recommended"));
+        CHECK(advice.says("pause outage takeover renewals"));
+        CHECK(advice.says("/min"));
+        CHECK(advice.report.at("chosen").is_null());
+    }
+}
+
+TEST_CASE("honest-answers: losses that the real client avoids are called an upper bound") {
+    const Cases cases;
+    const std::string pauses = "--preset kubernetes --pauses '1/day x 12s' ";
+    CHECK(cases.lease(pauses + "--lease 15s").says("This is an upper bound"));
+    CHECK(cases.lease("--preset redisson --lease 30s --outages '1/day x 15s'")
+              .says("This is an upper bound"));
+    CHECK_FALSE(cases.lease("--lease 15s --pauses '1/day x 14s'").says("upper bound"));
+    const std::string none_seen = "--now 15s/10s/2s --observed '0 losses in 30d'";
+    CHECK(cases.lease(pauses + none_seen).code == 0);
+    // No client survives these.
+    CHECK(cases.lease("--preset kubernetes --pauses '1/day x 40s' " + none_seen).code == 3);
+}
+
+TEST_CASE("honest-answers: a range points to its other rows, and to more frequent renewals") {
+    const Advice advice = Cases().lease("--lease 2s..120s --pauses '1/day x 2s..20s'");
+    CHECK(advice.says("3 of 20 settings. --html"));
+    CHECK(advice.says("Better, if it renews more often: 35/"));
+}
+
+TEST_CASE("honest-answers: the doubt about a short log comes first") {
+    const Advice advice = Cases().lease("--pauses two-seconds.log --now 60s --outages 0");
+    CHECK(advice.screen.starts_with("Too little data"));
+}
+
+TEST_CASE("honest-answers: a short log is not replayed for the whole span") {
+    const Advice advice = Cases().lease("--pauses two-seconds.log --lease 15s");
+    CHECK(advice.report.at("settings").at(0).at("simulated_s") < 3 * 86'400);
+}
+
+TEST_CASE("honest-answers: the help lists the presets and systems, and explains `unseen`") {
+    const std::string help = lease_program::words_of(program::lockstep_says("lease --help").out);
+    for (const char* word : {"redisson", "patroni", "embedded", "etcd, lockstep", "`unseen`"})
+        CHECK_THAT(help, Catch::Contains(word));
+}
+
+}  // namespace lockstep::test::honest_answers
