@@ -7,6 +7,7 @@
 #include "harness/missing_setting.hpp"
 #include "harness/own_worker.hpp"
 #include "harness/services.hpp"
+#include "harness/unused_settings.hpp"
 #include "harness/variants.hpp"
 #include "harness/worker_scenario.hpp"
 #include "scenarios/run_length.hpp"
@@ -333,6 +334,8 @@ Result<scenario::Scenario> load_scenario(const std::string& name_or_path,
                            ? scenario::apply_sets
                            : scenario::apply_sets_with_room;
     if (auto error = apply(scenario, sets)) return *std::move(error);
+    const auto is_in_file = [&](std::string_view key) { return is_set_by_user(key, source, {}); };
+    if (auto error = adopt_common_keys(scenario, sets, is_in_file)) return *std::move(error);
     keep_former_defaults(scenario);
     fit_servers(scenario, source, sets);
     audit_lockstepd(scenario, source, sets);

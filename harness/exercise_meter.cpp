@@ -65,6 +65,12 @@ void WorkMeter::on(const world::Stamp& stamp, const events::Event& event) {
         follow_rude_holds(stamp, event);
     } else if (std::holds_alternative<events::GrantTold>(event)) {
         granted_ = true;
+    } else if (std::holds_alternative<events::BecameLeader>(event)) {
+        // A new leader starts all leases again, also that of a grant whose answer was lost. A
+        // service that a fault has just robbed of its leader was not healthy.
+        if (std::ranges::any_of(std::span(faults_).subspan(1, settings_.servers.size()),
+                                [](auto count) { return count > 0; }))
+            end_gap(stamp.at);
     } else if (std::holds_alternative<events::WriteAccepted>(event) ||
                std::holds_alternative<events::CallAccepted>(event)) {
         worked_ = true;
@@ -177,8 +183,9 @@ void ContentionMeter::on(const world::Stamp& stamp, const events::Event& event) 
 
 void ContentionMeter::report(Exercise& exercise) const {
     if (settings_.clients.empty()) return;
-    // One worker alone can wait too long.
-    if (!contended_ && !settings_.workload.served_within) exercise.weakness = Weakness::NoRival;
+    // One worker alone can wait too long, or lose its lock.
+    if (!contended_ && !settings_.workload.served_within && !settings_.workload.must_survive)
+        exercise.weakness = Weakness::NoRival;
     if (settings_.resource == scenario::ResourceKind::Endpoint)
         exercise.weakness = Weakness::HarmlessRepeats;
 }

@@ -102,6 +102,7 @@ std::string failure_name(PropertyId id) {
 }
 
 std::string failure_name(PropertyId id, std::string_view kind) {
+    if (kind == "healthy-holder-lost") return "a needless loss of the lock";
     return kind == call_applied_twice ? "a job that ran twice" : failure_name(id);
 }
 

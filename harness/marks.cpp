@@ -134,6 +134,7 @@ constexpr std::array<Text, mark_count> texts{{
     {"http-large-answer", "a renewal or read listed many long names"},
     {"http-bystander-served", "a call succeeded while one lock or session crowded its server"},
     {"http-watch-woken", "a watch that was waiting told of a lock's next holder"},
+    {"healthy-holder-lost", "a holder lost its lock, although its process was not paused"},
 }};
 
 }  // namespace
@@ -164,10 +165,19 @@ bool Marks::ignores_kind(std::size_t kind) const {
     }(events::Event());
 }
 
+template <class E>
+void Marks::follow_holders(const world::Stamp& stamp, const E& e) {
+    const properties::Stamp own{stamp.at, stamp.process, stamp.ordinal};
+    if constexpr (requires { holders_.on(own, e); }) holders_.on(own, e);
+    if constexpr (requires { holders_.lost(own, e); })
+        counts_[static_cast<std::size_t>(Mark::HealthyHolderLost)] += holders_.lost(own, e).size();
+}
+
 void Marks::on_event(const world::Stamp& stamp, const events::Event& event) {
     std::visit(
         [&](const auto& e) {
             if constexpr (counts<decltype(e)>) on(stamp, e);
+            follow_holders(stamp, e);
         },
         event);
 }
@@ -176,6 +186,7 @@ void Marks::on_world_event(const world::Stamp& stamp, const sim::WorldEvent& eve
     std::visit(
         [&](const auto& e) {
             if constexpr (counts<decltype(e)>) on(stamp, e);
+            follow_holders(stamp, e);
         },
         event);
 }

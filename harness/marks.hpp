@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/base/flat_map.hpp"
+#include "properties/facts/healthy_holders.hpp"
 #include "scenarios/world/recorder.hpp"
 
 #include <array>
@@ -115,8 +116,9 @@ enum class Mark : std::uint8_t {
     HttpLargeAnswer,
     HttpBystanderServed,
     HttpWatchWoken,
+    HealthyHolderLost,
 };
-inline constexpr std::size_t mark_count = static_cast<std::size_t>(Mark::HttpWatchWoken) + 1;
+inline constexpr std::size_t mark_count = static_cast<std::size_t>(Mark::HealthyHolderLost) + 1;
 
 /// Returns the mark's name in scenarios and output (`stale-write-refused`), and a one-line
 /// explanation.
@@ -136,8 +138,8 @@ class Marks final : public world::Observer {
 public:
     /// Processes 1 to `servers` are the servers. `probe` is the client that acquires every lock at
     /// the end of the run.
-    explicit Marks(std::size_t servers, sim::ProcessId probe = {})
-        : servers_(servers), probe_(probe) {}
+    explicit Marks(std::size_t servers, sim::ProcessId probe = {}, Duration lease = {})
+        : servers_(servers), probe_(probe), holders_(lease) {}
 
     void on_event(const world::Stamp& stamp, const events::Event& event) override;
     void on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) override;
@@ -263,12 +265,15 @@ private:
     void on(const world::Stamp& stamp, const sim::DeadlinePassed& e);
     void on(const world::Stamp& stamp, const sim::LinkWasReset& e);
     void on(const world::Stamp& stamp, const sim::AssumptionBroken& e);
+    template <class E>
+    void follow_holders(const world::Stamp& stamp, const E& e);
     /// True if this kind of event can reach a mark.
     template <class E, class Self = Marks>
     static constexpr bool counts = requires(Self& marks, E e) { marks.on({}, e); };
 
     const std::size_t servers_;
     const sim::ProcessId probe_;
+    properties::HealthyHolders holders_;
     std::size_t servers_up_ = 0;
     FlatMap<SessionId, bool> inherited_;
     /// The latest answered requests, to detect repeated answers.

@@ -7,6 +7,7 @@
 #include "harness/built_in.hpp"
 #include "harness/node_properties.hpp"
 #include "harness/server_names.hpp"
+#include "harness/unused_settings.hpp"
 #include "harness/worker_run.hpp"
 #include "harness/worker_scenario.hpp"
 #include "properties/facts/property_traits.hpp"
@@ -52,6 +53,7 @@ ServiceEntry raft() {
     add(scenario::client_replies, Way::ToClients);
     entry.face.roles.assign(scenario::role_names.begin(), scenario::role_names.end());
     entry.face.settings = {services::pre_vote};
+    entry.face.keys = {"lease", "raft", "limits"};
     entry.face.reports_leaders = true;
     entry.face.reports_grants = true;
     return entry;
@@ -527,6 +529,10 @@ scenario::Resolved resolve(const scenario::Scenario& scenario, std::uint64_t see
         resolved.client_link.mode = sim::LinkMode::Ordered;
         resolved.client_link.half_open = true;
     }
+    // The limits and warnings of a run must not count on a timer that the service does not have.
+    if (!uses_key(entry->face, "lease.lock_delay")) resolved.lock_delay = {};
+    if (!uses_key(entry->face, "lease.hold_max")) resolved.hold_max = {};
+    if (!uses_key(entry->face, "lease.checkpoint_every")) resolved.checkpoint_every.reset();
     use_renewal_of_library(resolved, scenario, *entry);
     if (entry->face.recovery != nullptr) {
         resolved.recovery = entry->face.recovery(resolved);

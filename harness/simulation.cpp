@@ -201,7 +201,7 @@ Simulation::Simulation(scenario::Resolved settings, const RunOptions& options)
       stacks_(sim::StackPool::usual_size,
               settings_.workload.worker.empty() ? 1 : sim::StackPool::wide_guard),
       world_(settings_.seed, stacks_, recorder_, limits_of(options)),
-      marks_(settings_.servers.size(), probe_of(settings_)) {
+      marks_(settings_.servers.size(), probe_of(settings_), settings_.ttl) {
     recorder_.attach(world_);
     for (const Reseed& reseed : options_.reseeds) world_.reseed_from(reseed.when, reseed.salt);
     const bool codec = options_.wire_codec < 0 ? settings_.wire_codec : options_.wire_codec > 0;
@@ -341,6 +341,7 @@ properties::Setup Simulation::setup() const {
     setup.lock_delay = settings_.lock_delay;
     setup.recovery = settings_.recovery;
     setup.hold_max = settings_.hold_max;
+    setup.must_survive = settings_.workload.must_survive;
     setup.served_within = settings_.workload.served_within.value_or(Duration::max());
     setup.checkpoint_every = settings_.checkpoint_every.value_or(Duration{});
     setup.probe = probe_of(settings_);

@@ -22,6 +22,7 @@
 #include "properties/progress/service_timers.hpp"
 #include "properties/progress/snapshot_costs.hpp"
 #include "properties/progress/steady_majority.hpp"
+#include "properties/progress/survival.hpp"
 #include "properties/raft/lone_leaders.hpp"
 #include "properties/raft/member_changes.hpp"
 #include "properties/raft/quorum.hpp"
@@ -44,7 +45,7 @@ struct Suite::Checkers {
           all(context, context, context, context, context, context, context, context, context,
               context, context, context, context, context, context, context, context, context,
               context, context, context, context, context, context, context, context, context,
-              context, context) {}
+              context, context, context) {}
 
     template <class E>
     void feed(const Stamp& stamp, const E& event) {
@@ -78,7 +79,7 @@ struct Suite::Checkers {
     Context context;
     std::tuple<RaftLog, RaftElections, MemberChanges, Storage, StateMachine, LockTable, Retries,
                Wakes, Expiry, Orphans, Grants, Refusals, Endings, Fencing, Updates, Beliefs, Quorum,
-               SteadyMajority, Availability, LeaderReturns, WaitersServed, Probe, Served,
+               SteadyMajority, Availability, LeaderReturns, WaitersServed, Probe, Served, Survival,
                ServiceTimers, LoneLeaders, Effort, Promptness, SnapshotCosts, Linearizable>
         all;
     std::uint64_t last_ordinal = 0;

@@ -188,6 +188,7 @@ struct Workload {
     /// The name of a user's worker, which runs in place of `kind`. Empty: none.
     std::string worker{};
     std::uint32_t locks_at_once = 0;  ///< many_locks: locks of one turn; 0: one or two
+    bool must_survive = false;        ///< a healthy holder that loses its lock violates LIVE-5
     bool operator==(const Workload&) const = default;
 };
 
@@ -271,6 +272,11 @@ struct ReproNote {
     /// Hash of the program that computed the digest. Sixteen hex digits.
     std::string build;
     std::string version;  ///< version of the program that wrote the table
+    /// The run that was shrunk: the name or path of its scenario, its --set and its seed. The
+    /// first is empty if that is unknown.
+    std::string original{};
+    std::string original_sets{};  ///< one KEY=VALUE on each line
+    std::uint64_t original_seed = 0;
     bool operator==(const ReproNote&) const = default;
 };
 

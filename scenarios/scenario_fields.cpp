@@ -88,6 +88,8 @@ void visit_scenario(S& s, F&& f) {
     if (!std::is_const_v<S> || !s.workload.worker.empty()) f("workload.worker", s.workload.worker);
     if (!std::is_const_v<S> || s.workload.locks_at_once > 0)
         f("workload.locks_at_once", s.workload.locks_at_once);
+    if (!std::is_const_v<S> || s.workload.must_survive)
+        f("workload.must_survive", s.workload.must_survive);
     if (!std::is_const_v<S> || s.run.exact_times) f("run.exact_times", s.run.exact_times);
     f("run.faults_for", s.run.faults_for);
     f("run.quiet", OrAuto{s.run.quiet});
@@ -127,6 +129,12 @@ void visit_repro(S& s, F&& f) {
     f("repro.digest", s.digest);
     f("repro.content", s.content);
     f("repro.build", s.build);
+    if (!std::is_const_v<S> || !s.original.empty()) {
+        f("repro.original", s.original);
+        if (!std::is_const_v<S> || !s.original_sets.empty())
+            f("repro.original_sets", s.original_sets);
+        f("repro.original_seed", s.original_seed);
+    }
     f("repro.version", s.version);
 }
 

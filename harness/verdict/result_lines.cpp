@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
+#include "harness/marks.hpp"
 #include "harness/services.hpp"
 #include "harness/verdict/promises.hpp"
 #include "properties/facts/named_promises.hpp"
@@ -349,6 +350,22 @@ ResultLine excused_line(std::span<const Tally> tallies) {
     if (parts.empty()) return {};
     return {"excused",
             fmt::format("{}, but only after {}", joined(parts), in_a_sentence(reasons, "or")),
+            Tone::Warn};
+}
+
+ResultLine losses_line(std::span<const Tally> tallies) {
+    std::uint64_t runs = 0;
+    std::uint64_t with_losses = 0;
+    for (const Tally& tally : tallies) {
+        runs += tally.runs();
+        const auto mark = tally.marks().find(std::string(to_string(Mark::HealthyHolderLost)));
+        if (mark != tally.marks().end()) with_losses += mark->second.runs;
+    }
+    if (with_losses == 0) return {};
+    return {"losses",
+            fmt::format("a healthy holder lost its lock in {} of {}. That is safe, and a failure "
+                        "only with workload.must_survive = true",
+                        grouped(with_losses), count_of(runs, "run", "runs")),
             Tone::Warn};
 }
 

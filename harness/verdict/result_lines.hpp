@@ -35,6 +35,9 @@ std::vector<ResultLine> held_lines(std::span<const Tally> tallies);
 /// empty if there are none.
 ResultLine excused_line(std::span<const Tally> tallies);
 
+/// Counts the runs in which a healthy holder lost its lock. The text is empty if there are none.
+ResultLine losses_line(std::span<const Tally> tallies);
+
 /// Names the scenarios that violated a property on purpose. The text is empty if there are none.
 ResultLine intended_line(std::span<const Tally> tallies);
 

@@ -208,6 +208,11 @@ std::string verdict_text(const Outcome& outcome, const Demands& demands, const P
 
 std::string verdict_text(const Outcome& outcome, const Demands& demands, const Printing& how,
                          const std::string& subject) {
+    return verdict_text(outcome, demands, how, subject, true);
+}
+
+std::string verdict_text(const Outcome& outcome, const Demands& demands, const Printing& how,
+                         const std::string& subject, bool with_figures) {
     std::string out;
     if (outcome.end != End::Finished)
         out += "  " +
@@ -234,7 +239,7 @@ std::string verdict_text(const Outcome& outcome, const Demands& demands, const P
     out += not_reached_text(outcome, demands, how);
     const bool violated =
         std::ranges::count(outcome.reports, Verdict::Violated, &Report::verdict) > 0;
-    if (how.verbose || !violated)
+    if (how.verbose || (with_figures && !violated))
         for (const auto& [label, text] : figure_lines(outcome.figures, outcome.downtime))
             out += labelled(label, text, how);
     if (how.verbose) out += counts_text(outcome, how);

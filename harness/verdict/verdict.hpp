@@ -32,6 +32,9 @@ std::string verdict_text(const Outcome& outcome, const Demands& demands, const P
 /// Also names what was tested; see subject_text().
 std::string verdict_text(const Outcome& outcome, const Demands& demands, const Printing& how,
                          const std::string& subject);
+/// Without figures, leaves out the counts of grants and the waits, unless it is verbose.
+std::string verdict_text(const Outcome& outcome, const Demands& demands, const Printing& how,
+                         const std::string& subject, bool with_figures);
 /// For programs of release d62095c. The template keeps a call with `{}` unambiguous.
 template <std::same_as<Paint> P>
 std::string verdict_text(const Outcome& outcome, const Demands& demands, const P& paint) {

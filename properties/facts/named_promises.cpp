@@ -27,7 +27,7 @@ constexpr std::array rows{
     NamedPromise{PromiseId::NoLostGrant, "no lost grant",
                  "The service never forgets a holder, and takes no lock away before its lease has "
                  "expired.",
-                 all_of<Grant1, Lock3>, Grant1},
+                 all_of<Grant1, Lock3>, Grant1, all_of<Lin1>},
     NamedPromise{PromiseId::NoLostUpdate, "no lost update",
                  "No write overwrites an update that it has not seen, and no call takes effect "
                  "twice.",

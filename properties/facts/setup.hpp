@@ -111,6 +111,7 @@ struct Setup {
     Duration longest_outage{};
     /// Its owner must pass it the events of all groups. Null if links and disks have no `per_kib`.
     const Transfers* transfers = nullptr;
+    bool must_survive = false;  ///< a healthy holder may not lose its lock
 
     /// How long after healing there must be a leader again.
     Duration live1_bound() const { return election_timeout_max * 10; }

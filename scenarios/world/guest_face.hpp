@@ -5,6 +5,7 @@
 #include "sim/envelope.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -36,6 +37,19 @@ template <class T>
 MessageKind between_servers() {
     return message_kind_of<T>(MessageKind::Way::BetweenServers);
 }
+
+/// A key of scenarios that has an effect only beside another setting.
+struct KeyCondition {
+    std::string key;    ///< such as "lease.margin" or "service_settings.health_check"
+    std::string needs;  ///< such as "service_settings.careful_client = true"
+    bool (*holds)(const scenario::Resolved& settings);
+};
+
+/// A key of [lease] for which the service has a setting of its own. The key then sets that setting.
+struct KeyAlias {
+    std::string key;      ///< such as "lease.lock_delay"
+    std::string setting;  ///< such as "lock_delay"
+};
 
 /// What Lockstep must know about a service before a run. This is needed to check scenarios and to
 /// draw plans. It also shows whether a property found no violation or had nothing to check.
@@ -75,6 +89,12 @@ struct ServiceFace {
     /// True if a lock belongs to a TCP connection. The links of clients are then always ordered,
     /// and can be half-open (sim::LinkModel::half_open).
     bool locks_by_connection = false;
+    /// The keys of [lease], [raft] and [limits] that the service uses, such as "lease.ttl". The
+    /// name of a table stands for all its keys. Commands warn if a scenario sets another of these
+    /// keys. Without a list, they assume that the service uses all.
+    std::optional<std::vector<std::string>> keys = {};
+    std::vector<KeyCondition> conditions = {};  ///< for `keys` and `settings`
+    std::vector<KeyAlias> aliases = {};
 };
 
 }  // namespace lockstep::world

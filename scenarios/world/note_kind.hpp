@@ -18,6 +18,9 @@ enum class NoteKind : std::uint8_t {
     Objection,   ///< a check in this process has failed, but any process may be the cause
     Lag,         ///< a server reads a message an election timeout after it arrived, or later
     Standstill,  ///< the state of a server at the end of a run that got stuck
+    Eviction,    ///< why the session in the next event ends, if its lease has not expired
+    Snapshot,    ///< a server takes or installs one
+    Restart,     ///< a fault after which a server builds its state from its disk
 };
 
 constexpr bool is_objection(NoteKind kind) {

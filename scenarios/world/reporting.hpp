@@ -37,6 +37,12 @@ public:
         recorder_.note(process, format, std::forward<Args>(args)...);
     }
 
+    /// Call this just before expired() if the session ends for another reason than its lease. The
+    /// story then gives this reason, such as "its agent failed the health check".
+    void evicts(sim::ProcessId server, std::string_view reason) {
+        recorder_.note_as(NoteKind::Eviction, server, "{}", reason);
+    }
+
     /// Checks a promise of your own, such as "applied-is-committed". If it does not hold, the run
     /// violates OWN-1 and goes on. The name is a part of the failure's fingerprint, so keep it
     /// stable. The evidence is formatted only for a violation. Returns `holds`.

@@ -1,8 +1,11 @@
 // Each claim of docs/claims.md has one command, whose default output shows it.
+#include "core/base/format.hpp"
+#include "scenarios/scenario_toml.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/places.hpp"
 
+#include <algorithm>
 #include <array>
 #include <fstream>
 #include <iterator>
@@ -19,8 +22,8 @@ struct ShownClaim {
     std::vector<const char*> lines;  ///< each must match a line, in this order
 };
 
-const std::array<ShownClaim, 16>& shown_claims() {
-    static const std::array<ShownClaim, 16> all{{
+const std::array<ShownClaim, 19>& shown_claims() {
+    static const std::array<ShownClaim, 19> all{{
         {"holder-crashes",
          {"kill of worker", "lease expired [5-9]\\.\\d+ s after its crash; job is free",
           "grants job", "a lease of 30 s +2\\d(\\.\\d)? s"}},
@@ -34,7 +37,8 @@ const std::array<ShownClaim, 16>& shown_claims() {
          {"late release, which frees worker-.'s job", "a plain DEL +lost update",
           "compare, then delete +safe"}},
         {"redis-grants-twice",
-         {"both believe that they hold job", "a grant lost in failover", "Raft +safe .*survived"}},
+         {"both believe that they hold job", "WAIT for a replica +no harm in this run",
+          "Raft +safe .*survived"}},
         {"redlock-limits",
          {"power loss of redis-1", "learns that it holds job", "a server is lost +safe",
           "the holder is paused +lost update", "clock jumps +lost update"}},
@@ -51,7 +55,8 @@ const std::array<ShownClaim, 16>& shown_claims() {
          {"a lease of 5 s +[34]\\.\\d s +1 +[4-7]\\d ",
           "a lease of 60 s +[45]\\d\\.\\d s +0 +\\d "}},
         {"no-lock-needed",
-         {"row +refuses worker-.'s write", "a single consumer +safe", "neither +lost update"}},
+         {"row +refuses worker-.'s write", "a single consumer +safe .*its crash",
+          "a single consumer, paused +lost update", "neither +lost update"}},
         {"servers-and-shards",
          {"3 servers +[67]\\d\\d +1(\\.\\d)? s", "5 servers +[67]\\d\\d +none",
           "7 servers +[67]\\d\\d +none", "4 shards of 3 servers +2,\\d\\d\\d "}},
@@ -69,6 +74,10 @@ const std::array<ShownClaim, 16>& shown_claims() {
          {"n. and n. lose power", "is elected leader", "has survived the failover",
           "two zones: 4 of 5 servers +30"}},
         {"fleet-cron", {"with the lock +5 +83 +\\d(\\.\\d)? ms +safe", "without a lock +5,000 "}},
+        {"hot-lock", {"one lock +1\\d ", "64 locks +[12]\\d\\d "}},
+        {"consensus-latency", {"Raft, 3 servers +6 ms", "Raft, 5 servers +6 ms", "Redis +2 ms"}},
+        {"dynamodb-version",
+         {"refuses worker-.'s write", "writes name a version +safe", "plain writes +lost update"}},
     }};
     return all;
 }
@@ -80,7 +89,11 @@ TEST_CASE("claims: each command shows its deciding lines, on one screen") {
         const Answer answer = lockstep_says(std::string("run ") + claim.scenario);
         INFO(answer.out);
         CHECK(answer.code == 0);
-        CHECK(lines_in(answer.out) <= 36);
+        CHECK(lines_in(answer.out) <= 48);
+        const std::size_t table = answer.out.find("\n  contrast ");
+        CHECK((table != std::string::npos && answer.out.find("\n\n", table) == std::string::npos));
+        CHECK(answer.out.find("  reproduce ") < table);
+        CHECK_FALSE(std::regex_search(answer.out, std::regex("[^\\n]{101}")));
         CHECK_FALSE(says(answer, "warning"));
         std::istringstream lines(answer.out);
         for (const char* wanted : claim.lines) {
@@ -92,6 +105,58 @@ TEST_CASE("claims: each command shows its deciding lines, on one screen") {
             CHECK(found);
         }
     }
+}
+
+TEST_CASE("claims: each row that is called safe passes its gate", "[long]") {
+    const Folder folder;
+    for (const ShownClaim& claim : shown_claims()) {
+        const std::string path =
+            fmt::format("{}/scenarios/claims/{}.toml", places::source_dir, claim.scenario);
+        const auto keys = scenario::load_settings(path).value();
+        const auto words_of = [&keys](const std::string& name) {
+            const auto key =
+                std::ranges::find(keys, name, [](const auto& one) { return one.field.key; });
+            return key == keys.end() ? std::vector<std::string>() : key->words;
+        };
+        for (const std::string& label : words_of("claim.safe")) {
+            std::string scenario = claim.scenario;
+            std::string sets;
+            for (const std::string& word : words_of("claim.contrast." + label))
+                if (word.find('=') == std::string::npos)
+                    scenario = word;
+                else
+                    sets += " --set '" + word + "'";
+            const Answer answer =
+                folder.lockstep_says(fmt::format("gate -j1 --no-shrink {}{}", scenario, sets));
+            INFO(claim.scenario << ": " << label << "\n" << answer.out);
+            CHECK(answer.code == 0);
+            CHECK_FALSE(says(answer, "that the scenario intends"));
+        }
+    }
+}
+
+TEST_CASE("claims: a row of a user's file is safe only if many seeds pass") {
+    const Folder folder;
+    folder.write("mine.toml",
+                 "resource = { fencing = 'none' }\n"
+                 "fault = [{ kind = 'pause', aim = 'holder', at = '5s', for = '30s' }]\n"
+                 "[claim]\nlabel = 'lucky'\nsafe = ['lucky', 'fenced']\n"
+                 "contrast.fenced = ['resource.fencing=fenced']\ncontrast.unlisted = "
+                 "['resource.kind=row']\n");
+    int seed = 1;
+    while (folder.lockstep_says(fmt::format("run mine.toml --until 1h --seed {}", seed)).code != 0)
+        REQUIRE(++seed < 20);
+    const Answer answer = folder.lockstep_says(fmt::format("run mine.toml --seed {}", seed));
+    INFO(answer.out);
+    CHECK(std::regex_search(answer.out,
+                            std::regex("lucky +no harm[^]*fenced +safe[^]*unlisted +no harm")));
+    refuses(
+        "run " + folder.write("a.toml", "[claim]\nsafe = ['y']\ncontrast.x = ['lease.ttl=9s']\n"),
+        "claim.safe");
+}
+
+TEST_CASE("claims: a lock that another worker has freed is a lost grant") {
+    CHECK_FALSE(says(lockstep_says("run redis-blind-release"), "no lost grant"));
 }
 
 TEST_CASE("claims: a plain list begins with them, and the manual has each") {

@@ -67,7 +67,7 @@ TEST_CASE("verdict: the first sentence counts only runs that could have broken i
     REQUIRE(told.size() == 5);
     CHECK(told[0] == std::string("In 2 runs of Lockstep's own lock service") + both_promises);
     CHECK(told[1].starts_with("But 1 run of Lockstep's own lock service FAILED"));
-    CHECK(told[2].starts_with("2 more runs within its assumptions broke no promise either"));
+    CHECK(told[2].starts_with("2 more runs broke no promise either"));
     CHECK(told[3].starts_with(
         "2 more runs broke its assumptions on purpose (disks that lie or rot, no fencing)"));
     CHECK(told[4].starts_with("1 run of a model of redis went as expected"));

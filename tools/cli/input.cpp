@@ -3,6 +3,7 @@
 #include "core/base/format.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/services.hpp"
+#include "harness/unused_settings.hpp"
 #include "scenarios/scenario_values.hpp"
 #include "support/input/document.hpp"
 #include "support/text/lengths.hpp"
@@ -78,6 +79,15 @@ Result<std::vector<scenario::Scenario>> load_scenarios(const Selection& selectio
         scenarios.push_back(std::move(scenario).value());
     }
     return scenarios;
+}
+
+void warn_of_unused(std::span<const scenario::Scenario> scenarios,
+                    const std::vector<std::string>& sets, std::FILE* to) {
+    const harness::Paint paint = harness::paint_for(fileno(to));
+    for (const std::string& warning : harness::unused_warnings(scenarios, sets))
+        fmt::print(to, "{}{}\n", paint(harness::Tone::Warn, "warning  "),
+                   harness::wrapped(warning, 9, harness::width_for(fileno(to))));
+    std::fflush(to);  // child processes would print it again
 }
 
 std::uint64_t seed_for(const scenario::Scenario& scenario, std::uint64_t seed, bool given) {

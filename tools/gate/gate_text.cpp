@@ -73,6 +73,8 @@ std::string result_lines(const GateReport& report, const Printing& how) {
     if (code != ExitCode::Violated && ran > 0) {
         lines.push_back(faults_line(tallies));
         if (code == ExitCode::AsExpected) lines.push_back({"also held", also_held_text(report)});
+        // In the built-in catalogue, most faults are meant to cost a lock.
+        if (how.verbose || !report.all.whole_catalogue) lines.push_back(losses_line(tallies));
         if (how.verbose || tallies.size() == 1)
             add_permitted_violations(report, how.verbose, lines);
     }

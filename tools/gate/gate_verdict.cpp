@@ -13,6 +13,9 @@ namespace {
 
 using Exclusion = KeptPromises::Exclusion;
 
+constexpr std::string_view fencing_and_its_needs =
+    "fencing, which needs two workers that want the same lock, and a store that checks all tokens";
+
 std::string kept_clause(const KeptPromises& kept) {
     std::vector<std::string_view> parts;
     if (kept.exclusion == Exclusion::UnderFencing)
@@ -24,12 +27,12 @@ std::string kept_clause(const KeptPromises& kept) {
 }
 
 /// Names the main promises that are missing from `kept`.
-std::string untested_sentence(const KeptPromises& kept) {
+std::string untested_sentence(const KeptPromises& kept, const RunCounts& counts) {
     std::string text;
     if (kept.exclusion != Exclusion::UnderFencing)
-        text =
-            " None of them tested fencing, which needs two workers that want the same lock, and a "
-            "store that checks tokens.";
+        text = counts.held.contains(properties::PropertyId::Fence1)
+                   ? " The store checks only the tokens of writes, so an update can still be lost."
+                   : fmt::format(" None of them tested {}.", fencing_and_its_needs);
     if (!kept.no_lost_grant) text += " None of them could have shown a lost grant.";
     return text;
 }
@@ -60,6 +63,35 @@ void add_failed_sentence(const RunCounts& counts, std::vector<std::string>& all)
                     runs_text(counts.failed), counts.subject));
 }
 
+/// Counts the runs that broke nothing, but show less than the best ones.
+void add_weaker_runs(const RunCounts& counts, std::uint64_t& counted,
+                     std::vector<std::string>& all) {
+    if (counts.sound.empty()) return;
+    const KeptPromises& best = counts.sound.rbegin()->first;
+    std::uint64_t less_exclusion = 0;
+    std::uint64_t no_grants = 0;
+    for (const auto& [kept, runs] : counts.sound)
+        if (kept != best) (kept.exclusion < best.exclusion ? less_exclusion : no_grants) += runs;
+    if (less_exclusion > 0)
+        all.push_back(
+            fmt::format("{} broke no promise either, but did not test {}.",
+                        further_runs(less_exclusion, counted),
+                        best.exclusion == Exclusion::UnderFencing
+                            ? fencing_and_its_needs
+                            : "exclusion, which needs two workers that want the same lock"));
+    if (no_grants > 0)
+        all.push_back(
+            fmt::format("{} broke no promise either, but could not have shown a lost grant.",
+                        further_runs(no_grants, counted)));
+}
+
+std::string sum_sentence(const GateReport& report) {
+    const std::uint64_t all = all_stages(report).runs;
+    const std::uint64_t fixed = totals(report.corpus).runs;
+    return fmt::format("That makes {}: {} with new seeds, and {} with the fixed seeds of --corpus.",
+                       runs_text(all), grouped(all - fixed), grouped(fixed));
+}
+
 void add_sentences(const RunCounts& counts, std::vector<std::string>& all) {
     const char* assumptions = counts.code == TestedCode::Worker || counts.code == TestedCode::Models
                                   ? "the assumptions of a lock"
@@ -70,23 +102,11 @@ void add_sentences(const RunCounts& counts, std::vector<std::string>& all) {
     } else {
         const auto& [kept, runs] = *counts.sound.rbegin();
         all.push_back(fmt::format("In {} of {} within {}, {}.{}", runs_text(runs), counts.subject,
-                                  assumptions, kept_clause(kept), untested_sentence(kept)));
+                                  assumptions, kept_clause(kept), untested_sentence(kept, counts)));
         counted = runs;
     }
     add_failed_sentence(counts, all);
-    if (const std::uint64_t rest = counts.sound_runs() - counted; rest > 0) {
-        const KeptPromises& best = counts.sound.rbegin()->first;
-        // The adversary has no store, so its runs are never those that tested fencing.
-        const bool names_adversary =
-            counts.of_adversary > 0 && best.exclusion == Exclusion::UnderFencing;
-        all.push_back(
-            fmt::format("{} within {} broke no promise either, but did not test {}{}.",
-                        further_runs(rest, counted), assumptions,
-                        best.exclusion != Exclusion::NotTested && best.no_lost_grant
-                            ? "exclusion and lost grants together"
-                            : "this",
-                        names_adversary ? ": the adversary, for example, has no store" : ""));
-    }
+    add_weaker_runs(counts, counted, all);
     if (counts.beyond_assumptions > 0)
         all.push_back(fmt::format(
             "{} broke {} on purpose ({}), and kept every promise that does not rest on them.",
@@ -121,6 +141,7 @@ std::vector<std::string> verdict_sentences(const GateReport& report) {
             add_models_sentence(counts, report.run_counts.front(), all);
         else
             add_sentences(counts, all);
+    if (all.size() > 1) all.push_back(sum_sentence(report));
     return all;
 }
 

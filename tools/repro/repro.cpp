@@ -1,6 +1,7 @@
 #include "tools/repro/repro.hpp"
 
 #include "core/base/format.hpp"
+#include "core/base/joined.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/explore/crash_log.hpp"
 #include "harness/explore/explore_store.hpp"
@@ -12,6 +13,8 @@
 #include "scenarios/scenario_fields.hpp"
 #include "scenarios/scenario_toml.hpp"
 #include "support/input/document.hpp"
+#include "support/text/paths.hpp"
+#include "support/text/program_word.hpp"
 #include "support/text/text.hpp"
 #include "tools/repro/cause_finder.hpp"
 #include "tools/repro/checksum.hpp"
@@ -157,6 +160,23 @@ bool all_started(const Outcome& outcome) {
 
 }  // namespace
 
+std::optional<OriginalRun> original_of(const scenario::ReproNote& note) {
+    if (note.original.empty()) return std::nullopt;
+    OriginalRun run{note.original, {}, note.original_seed};
+    std::istringstream lines(note.original_sets);
+    for (std::string set; std::getline(lines, set);) run.sets.push_back(set);
+    return run;
+}
+
+std::string original_command(const OriginalRun& run, const std::string& verb,
+                             const std::vector<std::string>& sets) {
+    std::string command =
+        fmt::format("{} {} {}", program_word(program_name()), verb, shell_path(run.scenario));
+    for (const auto* list : {&run.sets, &sets})
+        for (const std::string& set : *list) command += " --set " + shell_word(set);
+    return printable(command);
+}
+
 std::string own_version() {
     return LOCKSTEP_VERSION;
 }
@@ -197,6 +217,11 @@ std::string to_toml(const Repro& repro) {
                                          fmt::format("{:016x}", checksum),
                                          repro.build,
                                          repro.version};
+    if (repro.original) {
+        scenario.repro->original = repro.original->scenario;
+        scenario.repro->original_sets = joined(repro.original->sets, "\n");
+        scenario.repro->original_seed = repro.original->seed;
+    }
     return in_layout_of(repro.version, scenario);
 }
 
@@ -235,6 +260,7 @@ Result<Repro> load_repro(const std::string& name) {
     repro.digest = of_hex(note.digest);
     repro.build = note.build;
     repro.version = note.version;
+    repro.original = original_of(note);
     repro.digest_seed = repro.seed;
     repro.content =
         is_intact(repro, path, of_hex(note.content)) ? repro_content(repro.scenario) : 0;

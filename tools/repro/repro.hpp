@@ -13,6 +13,17 @@
 
 namespace lockstep::harness {
 
+/// The run that was shrunk to a repro.
+struct OriginalRun {
+    std::string scenario;  ///< its name or path, as the user typed it
+    std::vector<std::string> sets;
+    std::uint64_t seed = 1;
+};
+std::optional<OriginalRun> original_of(const scenario::ReproNote& note);
+/// Returns a command such as "lockstep gate mine.toml --set a=1", with `sets` after the run's own.
+std::string original_command(const OriginalRun& run, const std::string& verb,
+                             const std::vector<std::string>& sets);
+
 /// A failure that can be reproduced. It has a scenario with its fault plan written out (see
 /// scenario::pinned), and the table [repro], which has the seed, the kind of failure and the digest
 /// (docs/repro.md). Users may edit the file by hand. Then only the digest no longer applies.
@@ -29,6 +40,7 @@ struct Repro {
     std::optional<std::uint64_t> digest_seed = std::nullopt;
     /// A run in which no client gets a lock does not count as held. Such a repair is none.
     bool needs_grant = false;
+    std::optional<OriginalRun> original = std::nullopt;  ///< versions up to 0.6.0 did not store it
 };
 
 /// Returns a hash of all values that influence a run. Name, story and [repro] do not.

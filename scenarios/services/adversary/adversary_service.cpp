@@ -70,6 +70,28 @@ std::optional<std::string> objection_to_moves(std::string_view text) {
     return moves ? std::nullopt : std::optional(moves.error().message);
 }
 
+template <scenario::Layer... layers>
+bool plays(const scenario::Resolved& settings) {
+    return ((layer.in(settings) == layers) || ...);
+}
+
+std::vector<world::KeyCondition> layer_conditions() {
+    using enum scenario::Layer;
+    std::vector<world::KeyCondition> all{
+        {"lease.hold_max", "the layer server", plays<Server>},
+        {"service_settings.table_bytes", "the layer node", plays<Node>},
+        {"service_settings.shards", "the layer node or client", plays<Node, Client>},
+        {"service_settings.asks_releases", "the layer node or client", plays<Node, Client>},
+        {"service_settings.one_address", "the layer client", plays<Client>},
+        {"service_settings.renewals_in_lease", "the layer client", plays<Client>}};
+    for (const char* key :
+         {"lease.checkpoint_every", "lease.lock_delay", "service_settings.colliding_names",
+          "service_settings.long_name", "service_settings.first_index",
+          "service_settings.expiries_at_once", "service_settings.lowers_lease_max"})
+        all.push_back({key, "the layer server, node or client", plays<Server, Node, Client>});
+    return all;
+}
+
 }  // namespace
 }  // namespace adversary
 
@@ -100,6 +122,10 @@ world::ServiceFace adversary_face() {
                      {scenario::moves_setting, scenario::drawn_moves,
                       "the moves to play, as in a repro", adversary::objection_to_moves}};
     face.roles.clear();
+    face.keys = {
+        "lease.ttl", "lease.checkpoint_every", "lease.lock_delay", "lease.hold_max", "raft",
+        "limits"};
+    face.conditions = adversary::layer_conditions();
     return face;
 }
 

@@ -216,7 +216,7 @@ void Cluster::finish_sync(Host& host, std::uint32_t group, std::size_t which) {
         failing_ &= ~only(host.id);
         stage.tell(NoteKind::Fault, host.id, "FAULT: a sync fails{}", stage.in_shard(group));
         if (!disk.fail_sync(which)) {
-            stage.tell(host.id, "stops, and starts again");
+            stage.tell(NoteKind::Restart, host.id, "FAULT: stops, and starts again");
             return restart(host);
         }
     } else {

@@ -69,7 +69,7 @@ void Cluster::disturb(Move::Kind kind, Host& host, Choices& choices) {
         stage.tell({}, "{} ms pass", span.ns / million);
         run_for(span, [] { return false; });
     } else if (kind == PowerLoss || kind == Kill) {
-        stage.tell(NoteKind::Fault, host.id, "FAULT: {}, and starts again",
+        stage.tell(NoteKind::Restart, host.id, "FAULT: {}, and starts again",
                    kind == Kill ? "is killed" : "loses power");
         for (LogDisk& disk : host.disks) disk.kill();
         if (kind == PowerLoss)

@@ -95,7 +95,6 @@ void Replicas::act(Move::Kind kind, Host& host, Choices& choices) {
         const LogIndex applied = programs_[host.id.value - 1].applied;
         const LogIndex index(applied.value - std::min(applied.value, choices.below(4) / 2));
         if (index < own.first_index()) return;
-        stage.tell(host.id, "replaces its log up to entry {} by a snapshot", index.value);
         const Blob state = drawn_bytes(step, 150 + choices.below(2));
         snapshots_.emplace(index, state);
         own.compact(index, 0, state, host.clock, effects_);
@@ -108,7 +107,6 @@ void Replicas::collect(Host& host) {
         for (const events::Event& event : effects_.events) tell_decision(stage, host.id, 0, event);
     stepped(host, 0, effects_.persist);
     if (effects_.install.index) {
-        stage.tell(host.id, "installs a snapshot up to entry {}", effects_.install.index.value);
         restore(host, effects_.install);
     }
     LogIndex& applied = programs_[host.id.value - 1].applied;

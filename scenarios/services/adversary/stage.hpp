@@ -7,6 +7,7 @@
 #include "properties/facts/property.hpp"
 #include "scenarios/resolve.hpp"
 #include "scenarios/services/adversary/scheduler.hpp"
+#include "scenarios/world/long_names.hpp"
 #include "scenarios/world/recorder.hpp"
 
 #include <array>
@@ -24,7 +25,7 @@ using world::NoteKind;
 /// Ends a run at its first broken promise.
 struct Broken : std::runtime_error {
     Broken(properties::PropertyId property, const char* its_kind, const std::string& evidence)
-        : std::runtime_error(evidence), id(property), kind(its_kind) {}
+        : std::runtime_error(world::with_short_names(evidence)), id(property), kind(its_kind) {}
 
     properties::PropertyId id;
     const char* kind;  ///< a literal. Users store it in fingerprints, so it never changes

@@ -40,6 +40,8 @@ world::ServiceFace chubby_face() {
     world::ServiceFace face;
     face.about = "Google's Chubby: sessions with a grace period, and sequencers";
     face.settings = {grace, lock_delay, kv::renewal_thread};
+    face.keys = kv::client_keys();
+    face.aliases = {{"lease.lock_delay", lock_delay.name}};
     kv::add_consensus(face);
     face.reports_grants = true;
     face.has_sessions = true;

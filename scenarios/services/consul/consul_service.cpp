@@ -71,6 +71,12 @@ world::ServiceFace consul_face() {
                      expiry_lag,
                      kv::careful_client,
                      kv::renewal_thread};
+    face.keys = kv::client_keys();
+    face.aliases = {{"lease.lock_delay", lock_delay.name}};
+    face.conditions = {
+        kv::if_careful("lease.margin"),
+        {"service_settings.health_check", "service_settings.agent_fails_too = true",
+         [](const scenario::Resolved& settings) { return agent_fails_too.in(settings); }}};
     kv::add_consensus(face);
     face.reports_grants = true;
     face.has_sessions = true;

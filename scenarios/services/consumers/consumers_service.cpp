@@ -71,6 +71,10 @@ world::ServiceFace consumers_face() {
     world::ServiceFace face;
     face.about = "one consumer for each partition, as in Kafka, in place of a lock";
     face.settings = {stops_in_time, kv::renewal_thread, max_poll_interval};
+    face.keys = kv::client_keys();
+    face.conditions = {
+        {"lease.margin", "service_settings.stops_in_time = true",
+         [](const scenario::Resolved& settings) { return stops_in_time.in(settings); }}};
     kv::add_consensus(face);
     face.reports_grants = true;
     return face;

@@ -163,6 +163,12 @@ world::ServiceFace dynamodb_face() {
                      timeout,           timeout_is_unavailable, release_waits,   kv::careful_client,
                      kv::renewal_thread};
     face.gives_tokens = false;
+    face.keys = kv::client_keys();
+    face.conditions = {
+        {"lease.margin", "service_settings.session_monitor = true",
+         [](const scenario::Resolved& settings) { return session_monitor.in(settings); }},
+        {"service_settings.timeout_is_unavailable", "service_settings.hold_on_unavailable = true",
+         [](const scenario::Resolved& settings) { return hold_on_unavailable.in(settings); }}};
     kv::add_consensus(face);
     face.recovery = [](const scenario::Resolved& settings) {
         return refresh_period.in(settings) * 2;  // a waiter sees each change up to this much later

@@ -113,6 +113,12 @@ world::ServiceFace etcd_face() {
     face.about = "etcd's lock: a queue of keys that belong to leases";
     face.settings = {checks_own_key,     old_leader_revokes, release_compares,    keeps_session,
                      kv::careful_client, kv::renewal_thread, leaves_silent_server};
+    face.keys = kv::client_keys();
+    face.conditions = {kv::if_careful("lease.margin"),
+                       {"service_settings.leaves_silent_server", "ordered network.client_links",
+                        [](const scenario::Resolved& settings) {
+                            return settings.client_link.mode == sim::LinkMode::Ordered;
+                        }}};
     kv::add_consensus(face);
     face.reports_grants = true;
     face.has_sessions = true;

@@ -76,8 +76,10 @@ protected:
     }
 
     bool give_up(LockId lock, SessionId session, const Grant&, Duration patience) override {
-        return release_on_cancel.in(settings_) &&
-               lead_of(lock).elector.release(session, after(patience));
+        if (release_on_cancel.in(settings_))
+            return lead_of(lock).elector.release(session, after(patience));
+        note("frees no lease, because release_on_cancel is false; the others wait for its end");
+        return false;
     }
     void abandon(LockId lock, SessionId session, const Grant&) override {
         if (release_on_cancel.in(settings_)) lead_of(lock).elector.release_without_answer(session);
@@ -176,6 +178,11 @@ world::ServiceFace kubernetes_face() {
                      kv::renewal_thread, whole_seconds,     renewal_compares, release_compares};
     for (const world::SettingFace& one : election_time_settings()) face.settings.push_back(one);
     face.gives_tokens = false;
+    face.keys = {"lease.ttl", "lease.drift_bound"};
+    face.aliases = {{"lease.renew_every", "retry_period"}};
+    face.conditions = {
+        {"service_settings.release_compares", "service_settings.release_on_cancel = true",
+         [](const scenario::Resolved& settings) { return release_on_cancel.in(settings); }}};
     kv::add_consensus(face);
     face.recovery = [](const scenario::Resolved& settings) {
         // A candidate sees the last renewal late, and looks again late when the lease is over.

@@ -42,6 +42,10 @@ void add_consensus(world::ServiceFace& face) {
             {name, world::message_kind(name), world::MessageKind::Way::BetweenServers});
     face.roles.emplace_back("leader");
     face.reports_leaders = true;
+    if (face.keys)
+        face.keys->insert(face.keys->end(),
+                          {"raft.election_timeout_min", "raft.election_timeout_max",
+                           "raft.heartbeat", "raft.snapshot_every", "raft.append_entries"});
 }
 
 }  // namespace lockstep::kv

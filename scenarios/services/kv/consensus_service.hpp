@@ -26,7 +26,8 @@ private:
     ConsensusReports reports_;
 };
 
-/// The messages and roles of such a service, for its face.
+/// The messages and roles of such a service, for its face. If the face has a list of keys, this
+/// adds those of [raft].
 void add_consensus(world::ServiceFace& face);
 
 }  // namespace lockstep::kv

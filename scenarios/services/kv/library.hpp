@@ -1,9 +1,12 @@
 #pragma once
 
 #include "scenarios/world/guest_client.hpp"
+#include "scenarios/world/guest_face.hpp"
 #include "scenarios/world/guest_settings.hpp"
 
 #include <algorithm>
+#include <string>
+#include <vector>
 
 /// Settings that the models of several client libraries share.
 namespace lockstep::kv {
@@ -14,6 +17,17 @@ inline constexpr world::Setting<bool> careful_client{
     "as soon as a server reports the loss. It sends no release after that"};
 inline constexpr world::Setting<bool> renewal_thread{
     "renewal_thread", false, "renewals are still sent while strand 0 is stalled"};
+
+/// The condition of a key that only a careful client uses.
+inline world::KeyCondition if_careful(const char* key) {
+    return {key, "service_settings.careful_client = true",
+            [](const scenario::Resolved& settings) { return careful_client.in(settings); }};
+}
+
+/// The keys of [lease] that a client with renewals and a deadline uses.
+inline std::vector<std::string> client_keys() {
+    return {"lease.ttl", "lease.renew_every", "lease.drift_bound", "lease.margin"};
+}
 
 /// For models without the setting `careful_client`.
 inline world::GuestClient::Habits thread_habits(const scenario::Resolved& settings) {

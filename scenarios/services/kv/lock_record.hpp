@@ -2,6 +2,7 @@
 
 #include "scenarios/services/kv/server.hpp"
 #include "scenarios/services/kv/table.hpp"
+#include "scenarios/world/guest_face.hpp"
 #include "scenarios/world/guest_settings.hpp"
 #include "scenarios/world/reporting.hpp"
 
@@ -52,6 +53,11 @@ inline constexpr world::Choice appendonly{
     "appendonly", false,
     "a server logs its changes. Otherwise a restart loses all locks, whatever appendfsync says",
     std::array{"no", "yes"}};
+
+inline world::KeyCondition appendfsync_condition() {
+    return {"service_settings.appendfsync", "service_settings.appendonly = \"yes\"",
+            [](const scenario::Resolved& settings) { return appendonly.in(settings); }};
+}
 
 inline Persistence redis_persistence(const scenario::Resolved& settings) {
     return appendonly.in(settings) ? appendfsync.in(settings) : Persistence::Never;

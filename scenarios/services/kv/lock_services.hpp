@@ -3,6 +3,7 @@
 #include "scenarios/services/kv/consensus_service.hpp"
 #include "scenarios/services/kv/lock_queue.hpp"
 #include "scenarios/services/kv/lock_record.hpp"
+#include "scenarios/services/kv/session_client.hpp"
 
 /// The base classes for services on a group with consensus, by the form of their locks. They report
 /// who gets and who releases which lock.
@@ -15,8 +16,15 @@ public:
 
 private:
     void on_change(sim::ProcessId server, const Change& change) final {
+        if (change.how == Change::How::Expired &&
+            change.item.key.starts_with(SessionClient::node_prefix))
+            failed_check_ = change.revision;
+        else if (change.revision == failed_check_ && change.removes() && lock_of(change.item.key))
+            reporter().evicts(server, "its agent failed the health check");
         report_lock(reporter(), server, change);
     }
+
+    std::uint64_t failed_check_ = 0;  ///< the revision in which the record of a node last expired
 };
 
 /// A lock is a queue of records. Its clients are QueueClients.

@@ -44,6 +44,9 @@ public:
         static Settings of_library(const scenario::Resolved& settings, Duration retry_every);
     };
 
+    /// The record of a client's machine has a key that begins so; see Settings::health_check.
+    static constexpr const char* node_prefix = "node/";
+
     SessionClient(sim::Process& process, world::Reporter& reporter, world::ClientSlot slot,
                   Settings settings, std::vector<sim::ProcessId> servers);
 
@@ -80,7 +83,7 @@ private:
     void watch_silence();
     void answer_health_checks();
     Transaction opening(const std::string& key) const;
-    std::string node() const { return "node/" + name_; }
+    std::string node() const { return node_prefix + name_; }
     bool refresh_session();
     bool end_if_overdue();
     LocalTime deadline_of(LocalTime sent) const;

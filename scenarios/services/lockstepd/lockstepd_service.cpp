@@ -110,6 +110,34 @@ world::ServiceFace lockstepd_face() {
         {lockstepd::revokes, lockstepd::crowds, lockstepd::connections, lockstepd::moves,
          lockstepd::send_queue, lockstepd::address_length, lockstepd::lost_at,
          lockstepd::name_bytes, lockstepd::at_least, lockstepd::watches});
+    face.keys = {"lease.ttl",
+                 "lease.renew_every",
+                 "lease.drift_bound",
+                 "lease.margin",
+                 "lease.checkpoint_every",
+                 "lease.lock_delay",
+                 "raft",
+                 "limits"};
+    face.conditions = {{"service_settings.at_least", "service_settings.client = \"wrapper\"",
+                        [](const scenario::Resolved& settings) {
+                            return lockstepd::style.in(settings) == lockstepd::Style::Wrapper;
+                        }}};
+    for (const char* key : {"service_settings.moves", "service_settings.send_queue",
+                            "service_settings.address_length"})
+        face.conditions.push_back(
+            {key, "service_settings.connections = true", [](const scenario::Resolved& settings) {
+                 return lockstepd::connections.in(settings);
+             }});
+    for (const char* key : {"service_settings.revokes", "service_settings.crowds"})
+        face.conditions.push_back(
+            {key, "cluster.rude_clients above 0",
+             [](const scenario::Resolved& settings) { return !settings.rude_clients.empty(); }});
+    face.conditions.push_back(
+        {"service_settings.watches", "rude clients, or service_settings.client = \"library\"",
+         [](const scenario::Resolved& settings) {
+             return !settings.rude_clients.empty() ||
+                    lockstepd::style.in(settings) == lockstepd::Style::Library;
+         }});
     face.roles.assign(scenario::role_names.begin(), scenario::role_names.end());
     face.reports_leaders = true;
     face.reports_grants = true;

@@ -48,6 +48,7 @@ world::ServiceFace no_lock_face() {
     face.about = "no lock: everybody works at the same time, and the resource must sort it out";
     face.gives_tokens = false;
     face.excludes = false;
+    face.keys = {"lease.drift_bound"};
     return face;
 }
 

@@ -159,6 +159,8 @@ world::ServiceFace postgres_face() {
     face.about = "an advisory lock in PostgreSQL, which lasts as long as its connection";
     face.messages = {world::request<postgres::Query>(), world::answer<postgres::Row>()};
     face.settings = {keepalive, retry, kv::careful_client};
+    face.keys = kv::client_keys();
+    face.conditions = {kv::if_careful("lease.renew_every"), kv::if_careful("lease.margin")};
     face.gives_tokens = false;
     face.most_servers = 1;
     face.server_names = {"postgres"};
@@ -180,6 +182,9 @@ world::ServiceFace postgres_pooled_face() {
     world::ServiceFace face = postgres_face();
     face.about = "an advisory lock in PostgreSQL, through a transaction pooler such as PgBouncer";
     face.settings.insert(face.settings.end(), {scope, pool_size});
+    face.conditions.push_back(
+        {"service_settings.pool_size", "service_settings.lock = \"session\"",
+         [](const scenario::Resolved& settings) { return scope.in(settings) == Scope::Session; }});
     return face;
 }
 

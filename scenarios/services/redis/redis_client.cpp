@@ -52,6 +52,16 @@ std::vector<world::SettingFace> redis_client_settings(bool with_replicas) {
     return all;
 }
 
+std::vector<world::KeyCondition> redis_client_conditions() {
+    const auto renews = [](const scenario::Resolved& settings) {
+        return renewal.in(settings) != Renewal::None;
+    };
+    const char* needs = "a service_settings.renewal other than \"none\"";
+    return {kv::if_careful("lease.margin"),
+            {"lease.renew_every", needs, renews},
+            {"service_settings.renewal_thread", needs, renews}};
+}
+
 std::pair<LockId, SessionId> redis_holder(const kv::Item& item) {
     return {LockId(static_cast<std::uint32_t>(std::stoul(item.key.substr(5)))),
             SessionId(std::stoull(item.record.value))};

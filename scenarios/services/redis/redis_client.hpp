@@ -2,6 +2,7 @@
 
 #include "scenarios/services/kv/client.hpp"
 #include "scenarios/world/guest_client.hpp"
+#include "scenarios/world/guest_face.hpp"
 #include "scenarios/world/guest_settings.hpp"
 
 #include <vector>
@@ -10,6 +11,7 @@ namespace lockstep::services {
 
 /// The settings of the client, for the service's face.
 std::vector<world::SettingFace> redis_client_settings(bool with_replicas);
+std::vector<world::KeyCondition> redis_client_conditions();
 
 /// Returns the lock and the session that a record stands for.
 std::pair<LockId, SessionId> redis_holder(const kv::Item& item);

@@ -1,6 +1,7 @@
 #include "scenarios/services/redis/redis_service.hpp"
 
 #include "scenarios/services/kv/group.hpp"
+#include "scenarios/services/kv/library.hpp"
 #include "scenarios/services/kv/lock_record.hpp"
 #include "scenarios/services/redis/redis_client.hpp"
 #include "scenarios/world/guest_service.hpp"
@@ -102,6 +103,9 @@ world::ServiceFace face(std::string about, std::vector<world::SettingFace> setti
                      world::answer<kv::Reply>(), world::answer<kv::Notice>()};
     face.settings = redis_client_settings(with_replicas);
     face.settings.insert(face.settings.begin(), settings.begin(), settings.end());
+    face.keys = kv::client_keys();
+    face.conditions = redis_client_conditions();
+    face.conditions.push_back(kv::appendfsync_condition());
     face.gives_tokens = false;
     face.server_names = {"redis"};
     return face;

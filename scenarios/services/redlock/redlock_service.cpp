@@ -241,6 +241,8 @@ world::ServiceFace redlock_face() {
     face.settings = {kv::appendonly, kv::appendfsync,    second_look,       new_start,
                      frees_minority, monotonic_expiry,   delayed_restart,   retry,
                      timeout,        kv::careful_client, kv::renewal_thread};
+    face.keys = kv::client_keys();
+    face.conditions = {kv::if_careful("lease.renew_every"), kv::appendfsync_condition()};
     face.gives_tokens = false;
     face.least_servers = 3;
     face.server_names = {"redis"};

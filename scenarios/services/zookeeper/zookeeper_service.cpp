@@ -126,6 +126,7 @@ world::ServiceFace zookeeper_face() {
     face.about = "ZooKeeper's lock recipe: a queue of ephemeral nodes";
     face.settings = {watches,      stops_when,         finds_own_node,
                      checks_owner, kv::careful_client, kv::renewal_thread};
+    face.keys = {"lease.ttl", "lease.renew_every", "lease.drift_bound"};
     kv::add_consensus(face);
     face.reports_grants = true;
     face.has_sessions = true;

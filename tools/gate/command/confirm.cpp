@@ -131,6 +131,7 @@ ExitCode confirm(const ConfirmArguments& arguments) {
     const auto loaded = harness::load_repro(arguments.repro, arguments.sets);
     if (!loaded) return bad_input(loaded.error());
     const harness::Repro& repro = loaded.value();
+    warn_of_unused({&repro.scenario, 1}, arguments.sets);
     const auto jobs = jobs_of(arguments.jobs);
     // Do not count the repro's own seed: it was chosen because it fails, so it would distort the
     // rate.
@@ -146,6 +147,11 @@ ExitCode confirm(const ConfirmArguments& arguments) {
             "seeds.\n");
         return ExitCode::Violated;
     }
+    if (!arguments.sets.empty())
+        fmt::print("These runs have only the repro's faults. Also try the original scenario{}\n",
+                   repro.original
+                       ? ": " + harness::original_command(*repro.original, "gate", arguments.sets)
+                       : ".");
     const bool telling = others.runs > others.missed;
     return own.unfinished || others.unfinished || !telling ? ExitCode::Undecided
                                                            : ExitCode::AsExpected;

@@ -151,6 +151,8 @@ ExitCode explore(const ExploreArguments& arguments) {
                      file});
     auto files = BatchFiles::open(arguments.json, arguments.junit, arguments.rates);
     if (!files) return bad_input(files.error());
+    const bool is_quiet = arguments.json == "-" || arguments.junit == "-" || arguments.rates == "-";
+    warn_of_unused(scenarios, arguments.sets, is_quiet ? stderr : stdout);
     auto opened = open_store(arguments, scenarios, batch);
     if (!opened) return bad_input(opened.error());
     plan.store = opened.value().store.get();

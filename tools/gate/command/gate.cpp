@@ -335,6 +335,9 @@ ExitCode gate(const GateArguments& arguments) {
     const Inputs& in = read.value();
     auto files = GateFiles::open(arguments);
     if (!files) return bad_input(files.error());
+    const bool is_quiet =
+        arguments.json == "-" || arguments.junit == "-" || arguments.summary == "-";
+    warn_of_unused(in.plan.scenarios, arguments.sets, is_quiet ? stderr : stdout);
     const harness::StopSignals signals;
     // The report says this, too. But a job that CI kills has no report.
     const std::string seeds =

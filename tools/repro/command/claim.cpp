@@ -30,9 +30,14 @@ Contrast contrast_from(const scenario::Setting& key) {
 std::optional<std::string> set_in_claim(Claim& claim, const scenario::Setting& key) {
     const auto& [name, shape, value] = key.field;
     if (name == "claim.number") return scenario::parse(value, claim.number);
-    if (name == "claim.label") {
-        claim.label = value;
+    if (name == "claim.label" || name == "claim.note") {
+        (name == "claim.label" ? claim.label : claim.note) = value;
         return std::nullopt;
+    }
+    if (name == "claim.safe") {
+        claim.safe = key.words;
+        if (shape == scenario::Shape::List) return std::nullopt;
+        return "an array with labels of rows";
     }
     if (name == "claim.figures") {
         claim.figures = key.words;
@@ -44,7 +49,8 @@ std::optional<std::string> set_in_claim(Claim& claim, const scenario::Setting& k
             return std::nullopt;
         return "an array of " + joined(known);
     }
-    if (!name.starts_with(contrast_prefix)) return "the keys number, label, figures and contrast";
+    if (!name.starts_with(contrast_prefix))
+        return "the keys number, label, note, figures, safe and contrast";
     if (key.words.empty()) return R"(an array such as ["resource.fencing=none"])";
     claim.contrasts.push_back(contrast_from(key));
     return std::nullopt;

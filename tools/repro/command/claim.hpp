@@ -21,6 +21,8 @@ struct Claim {
     std::string label;                 ///< of the scenario's own run
     std::vector<std::string> figures;  ///< the columns in which the runs are compared
     std::vector<Contrast> contrasts;
+    std::string note;               ///< stands above the table
+    std::vector<std::string> safe;  ///< the labels of the rows that are meant to pass a gate
 };
 
 /// Returns an empty claim if the scenario has no such table.

@@ -33,11 +33,29 @@ const properties::Violation* worst_violation(const Outcome& outcome) {
     return worst;
 }
 
-Table::Cell result_cell(const Outcome& outcome) {
+bool holds_with_seeds_of_a_gate(const scenario::Scenario& scenario,
+                                const std::function<bool()>& stop) {
+    constexpr std::uint64_t seeds = 70;
+    harness::RunOptions options;
+    options.stop = stop;
+    for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+        const Outcome outcome = harness::run(scenario, seed, options);
+        if (outcome.end != harness::End::Finished || worst_violation(outcome) != nullptr)
+            return false;
+    }
+    return true;
+}
+
+Table::Cell result_cell(const ContrastRun& run, const Outcome& outcome,
+                        const std::function<bool()>& stop) {
     if (const properties::Violation* violation = worst_violation(outcome))
         return {harness::failure_name(violation->id, violation->kind), Tone::Bad};
     if (outcome.end != harness::End::Finished) return {"did not finish", Tone::Warn};
-    return {"safe", Tone::Good};
+    using enum ContrastRun::Safety;
+    if (run.safety == Tested ||
+        (run.safety == Claimed && holds_with_seeds_of_a_gate(run.scenario, stop)))
+        return {"safe", Tone::Good};
+    return {"no harm in this run"};
 }
 
 std::vector<Table::Cell> row_of_figures(const Claim& claim, const ContrastRun& run,
@@ -49,7 +67,7 @@ std::vector<Table::Cell> row_of_figures(const Claim& claim, const ContrastRun& r
     std::vector<Table::Cell> row{{harness::printable(run.label)}};
     for (const std::string& figure : claim.figures)
         row.push_back({contrast_figure(figure, outcome, meter.counts())});
-    row.push_back(result_cell(outcome));
+    row.push_back(result_cell(run, outcome, options.stop));
     return row;
 }
 
@@ -67,7 +85,9 @@ std::vector<Table::Cell> row_with_point(const ContrastRun& run, std::uint64_t se
         (void)writer.finish();
         point = writer.point();
     }
-    return {{harness::printable(run.label)}, result_cell(outcome), {harness::printable(point)}};
+    return {{harness::printable(run.label)},
+            result_cell(run, outcome, options.stop),
+            {harness::printable(point)}};
 }
 
 }  // namespace
@@ -87,11 +107,21 @@ Result<std::vector<ContrastRun>> load_contrasts(const Claim& claim,
                          own_scenario};
         runs.push_back({one.label, std::move(loaded).value()});
     }
+    for (const std::string& label : claim.safe) {
+        const auto row = std::ranges::find(runs, label, &ContrastRun::label);
+        if (row == runs.end())
+            return Error{
+                fmt::format("claim.safe: found \"{}\"; expected the label of a row", label),
+                own_scenario};
+        row->safety = harness::is_scenario_path(own_scenario) ? ContrastRun::Safety::Claimed
+                                                              : ContrastRun::Safety::Tested;
+    }
     return runs;
 }
 
 std::string contrast_text(const Claim& claim, const std::vector<ContrastRun>& runs,
-                          std::uint64_t seed, const std::function<bool()>& stop) {
+                          std::uint64_t seed, const std::function<bool()>& stop,
+                          std::size_t width) {
     if (runs.empty()) return "";
     std::vector<Table::Align> columns{Table::Align::Left};
     std::vector<Table::Cell> headings{{"contrast", Tone::Strong}};
@@ -109,8 +139,11 @@ std::string contrast_text(const Claim& claim, const std::vector<ContrastRun>& ru
     for (const ContrastRun& run : runs)
         table.row(claim.figures.empty() ? row_with_point(run, seed, options)
                                         : row_of_figures(claim, run, seed, options));
-    return table.text(harness::paint_for(STDOUT_FILENO), "  ", harness::width_for(STDOUT_FILENO)) +
-           "\n";
+    const std::string note =
+        claim.note.empty()
+            ? ""
+            : "  " + harness::wrapped(harness::printable(claim.note), 2, width) + "\n\n";
+    return "\n" + note + table.text(harness::paint_for(STDOUT_FILENO), "  ", width);
 }
 
 }  // namespace lockstep::cli

@@ -14,6 +14,9 @@ namespace lockstep::cli {
 struct ContrastRun {
     std::string label;
     scenario::Scenario scenario;
+    /// One run shows no safety. The tests run the gates of the built-in claims' rows. Those of a
+    /// user's file need more seeds now.
+    enum class Safety : std::uint8_t { NotClaimed, Claimed, Tested } safety = Safety::NotClaimed;
 };
 /// Returns nothing if the claim has no contrast.
 Result<std::vector<ContrastRun>> load_contrasts(const Claim& claim,
@@ -22,6 +25,6 @@ Result<std::vector<ContrastRun>> load_contrasts(const Claim& claim,
 /// Runs each with this seed. Returns a table of the claim's figures or, if it names none, the point
 /// of each run.
 std::string contrast_text(const Claim& claim, const std::vector<ContrastRun>& runs,
-                          std::uint64_t seed, const std::function<bool()>& stop);
+                          std::uint64_t seed, const std::function<bool()>& stop, std::size_t width);
 
 }  // namespace lockstep::cli

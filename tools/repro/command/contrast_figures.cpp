@@ -61,6 +61,10 @@ constexpr std::array contrast_columns{
                    [](const Outcome& o, const ContrastCounts&) {
                        return span_or_none(o.figures.acquires.percentile(100).value_or(Duration{}));
                    }},
+    ContrastColumn{"median", "median wait for a grant",
+                   [](const Outcome& o, const ContrastCounts&) {
+                       return span_or_none(o.figures.acquires.percentile(50).value_or(Duration{}));
+                   }},
     ContrastColumn{"jobs", "jobs run",
                    [](const Outcome&, const ContrastCounts& c) { return grouped(c.calls); }},
 };

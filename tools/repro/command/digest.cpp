@@ -146,6 +146,7 @@ ExitCode digest(const DigestArguments& arguments) {
     const auto loaded = load_scenarios(
         {arguments.scenarios, arguments.sets, arguments.scenarios_from, arguments.sets_from});
     if (!loaded) return bad_input(loaded.error());
+    warn_of_unused(loaded.value(), arguments.sets, stderr);
     const harness::StopSignals signals;
     return Digests(arguments, loaded.value()).print();
 }

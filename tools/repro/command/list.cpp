@@ -115,10 +115,20 @@ Result<std::string> promises_text(const Paint& paint) {
     return table.text(paint, "  ", harness::width_for(STDOUT_FILENO));
 }
 
+std::string keys_text(const world::ServiceFace& face) {
+    std::vector<std::string> keys;
+    for (const std::string& key : face.keys.value_or(std::vector<std::string>()))
+        keys.push_back(key.find('.') == std::string::npos ? "all of [" + key + "]" : key);
+    for (const world::KeyAlias& alias : face.aliases)
+        keys.push_back(fmt::format("{} (as {})", alias.key, alias.setting));
+    return joined(keys);
+}
+
 Result<std::string> services_text(const Paint& paint) {
     Table table({Align::Left, Align::Left});
     for (const auto& service : harness::services()) {
         table.row({{service.name}, {service.face.about}});
+        if (service.face.keys) table.row({{""}, {"uses " + keys_text(service.face), Tone::Faint}});
         for (const auto& setting : service.face.settings)
             table.row(
                 {{""},

@@ -79,6 +79,8 @@ ExitCode pinpoint(const PinpointArguments& arguments) {
 
     auto html = OutputFile::open("--html", arguments.html);
     if (!html) return bad_input(html.error());
+    warn_of_unused({&scenario, 1}, arguments.sets,
+                   html.value().is_standard_output() ? stderr : stdout);
     const harness::StopSignals signals;
     harness::RunOptions options;
     options.keep_log = true;

@@ -4,6 +4,7 @@
 #include "harness/explore/stop_signals.hpp"
 #include "harness/report/export_json.hpp"
 #include "harness/services.hpp"
+#include "harness/unused_settings.hpp"
 #include "scenarios/fault_file.hpp"
 #include "support/text/paths.hpp"
 #include "support/text/program_word.hpp"
@@ -13,10 +14,12 @@
 #include "tools/repro/explain/every_fault.hpp"
 #include "tools/repro/explain/failure_report.hpp"
 #include "tools/repro/never_passes.hpp"
+#include "tools/repro/original_trial.hpp"
 #include "tools/repro/repro.hpp"
 #include "tools/repro/shrink/shrunk_failure.hpp"
 #include "tools/repro/story/story.hpp"
 
+#include <algorithm>
 #include <cstdio>
 #include <unistd.h>
 
@@ -143,41 +146,78 @@ void print_digest(const Repro& repro, const Replay& replay, const Paint& paint) 
                                                         : "another build wrote it");
 }
 
-/// The repro has held with `arguments.sets`. Says whether it fails without them. Returns false if
-/// only a run fails that was not tried with them.
-bool print_control(const ReplayArguments& arguments, const Repro& original, const Replay& replay) {
+/// The settings have ended the failure of the repro. Says what they do to the original scenario.
+ExitCode print_original(const ReplayArguments& arguments, const Repro& repro) {
+    using enum harness::OriginalTrial::Result;
+    const std::string sets = sets_text(arguments.sets);
+    const auto trial = harness::try_original(repro, arguments.sets, harness::StopSignals::caught);
+    if (!repro.original || trial.result == NotTried) {
+        fmt::print(
+            "  with {0}, this repro holds; without that, it fails again\n"
+            "  this says nothing about the original scenario: {1}\n"
+            "  try more seeds: {2} confirm {3} {0}\n",
+            sets, harness::printable(trial.text), harness::program_word(harness::program_name()),
+            harness::shell_path(arguments.file));
+        return harness::StopSignals::caught() ? ExitCode::Undecided : ExitCode::AsExpected;
+    }
+    if (trial.result == Fails) {
+        fmt::print(
+            "{}  with {}, only this repro holds; the original scenario has this failure: {}\n"
+            "  see it: {} --seed {}\n",
+            harness::paint_for(STDOUT_FILENO)(Tone::Bad, "STILL FAILS"), sets, trial.text,
+            harness::original_command(*repro.original, "run", arguments.sets), trial.seed);
+        return ExitCode::Violated;
+    }
+    fmt::print(
+        "  {} prevents it here and in {} run{} of the original scenario; without that, both fail\n"
+        "  try more seeds: {}\n",
+        sets, trial.runs, trial.runs == 1 ? "" : "s",
+        harness::original_command(*repro.original, "explore", arguments.sets));
+    return ExitCode::AsExpected;
+}
+
+/// The repro has held with `arguments.sets`. Says whether it fails without them. The result is
+/// undecided if only a run fails that was not tried with them.
+ExitCode print_control(const ReplayArguments& arguments, const Repro& stored,
+                       const Replay& replay) {
     const std::string sets = sets_text(arguments.sets);
     harness::RunOptions options;
     options.stop = harness::StopSignals::caught;
-    const Replay before = harness::replay_any_seed(original, options);
-    if (before.outcome.end == harness::End::OutOfTime) return true;
+    const Replay before = harness::replay_any_seed(stored, options);
+    if (before.outcome.end == harness::End::OutOfTime) return ExitCode::AsExpected;
     if (before.result != Replay::Result::FailsAgain) {
         fmt::print("  it does not occur without {} either\n", sets);
-        return true;
+        return ExitCode::AsExpected;
     }
-    if (!is_own_run(original, before) && replay.other_seeds == 0) {
-        const bool can_be_kept = harness::why_it_never_passes(original, before.outcome).empty();
+    if (!is_own_run(stored, before) && replay.other_seeds == 0) {
+        const bool can_be_kept = harness::why_it_never_passes(stored, before.outcome).empty();
         fmt::print(
             "  this very run does not fail without {} either, but a nearby one does; `{} {}\n",
             sets, harness::program_name(),
             can_be_kept ? "accept` the repro, and try again" : "confirm` tries more seeds");
-        return false;
+        return ExitCode::Undecided;
     }
-    fmt::print(
-        "  {0} prevents it under these faults; without that, it fails again\n"
-        "  try more seeds: {1} confirm {2} {0}\n",
-        sets, harness::program_word(harness::program_name()), harness::shell_path(arguments.file));
-    return true;
+    return print_original(arguments, stored);
 }
 
-/// Says what --set achieved. Returns false if the run proves nothing about that.
-bool print_repair(const ReplayArguments& arguments, const Repro& tried, const Replay& replay) {
+bool sets_unused_key(const Repro& repro, const std::vector<std::string>& sets) {
+    for (const harness::UnusedSetting& unused : harness::unused_settings(repro.scenario, sets))
+        for (const std::string& set : sets)
+            if (set.starts_with(unused.key + "=")) return true;
+    return false;
+}
+
+/// Says what --set achieved. Returns an exit code that counts before that of the repro's run,
+/// unless it is AsExpected.
+ExitCode print_repair(const ReplayArguments& arguments, const Repro& tried, const Replay& replay) {
     using enum Replay::Result;
     const std::string sets = sets_text(arguments.sets);
-    const auto original = harness::load_repro(arguments.file);
-    if (!original) return true;
-    if (original.value().scenario == tried.scenario)
+    const auto stored = harness::load_repro(arguments.file);
+    if (!stored) return ExitCode::AsExpected;
+    if (stored.value().scenario == tried.scenario)
         fmt::print("  {} changes nothing: the repro already has these values\n", sets);
+    else if (replay.result != Held && sets_unused_key(tried, arguments.sets))
+        fmt::print("  this run does not show whether {} is a repair; see the warning\n", sets);
     else if (replay.result == FailsAgain)
         fmt::print("  {} does not prevent it\n", sets);
     else if (replay.result == FailsOtherwise)
@@ -185,8 +225,8 @@ bool print_repair(const ReplayArguments& arguments, const Repro& tried, const Re
     else if (replay.result == NoLongerExercises)
         fmt::print("  so this run does not show whether {} is a repair\n", sets);
     else
-        return print_control(arguments, original.value(), replay);
-    return true;
+        return print_control(arguments, stored.value(), replay);
+    return ExitCode::AsExpected;
 }
 
 void print_next_step(const ReplayArguments& arguments, const Replay& replay) {
@@ -230,6 +270,8 @@ ExitCode replay(const ReplayArguments& arguments) {
             {"--events: this file is also an input; write to another one", arguments.events});
     auto events = OutputFile::open("--events", arguments.events);
     if (!events) return bad_input(events.error());
+    warn_of_unused({&repro.scenario, 1}, arguments.sets,
+                   events.value().is_standard_output() ? stderr : stdout);
     const harness::StopSignals signals;
     harness::RunOptions options;
     options.keep_log = true;
@@ -261,7 +303,8 @@ ExitCode replay(const ReplayArguments& arguments) {
     if (replay.outcome.end == harness::End::Crashed)
         print_story(scenario_of(repro, replay), replay.outcome, paint);
     print_result(repro, replay, paint, arguments.verbose);
-    const bool is_decided = arguments.sets.empty() || print_repair(arguments, repro, replay);
+    const ExitCode of_repair =
+        arguments.sets.empty() ? ExitCode::AsExpected : print_repair(arguments, repro, replay);
     print_seeds(repro, replay, !arguments.sets.empty());
     if (wants_events && !is_own_run(repro, replay))
         fmt::print("  the events are those of the repro's own seed, {}\n", repro.seed);
@@ -272,7 +315,7 @@ ExitCode replay(const ReplayArguments& arguments) {
     if (const auto compared = compare(arguments, repro, own); !compared)
         return bad_input(compared.error());
     if (replay.untrustworthy) return ExitCode::Inconclusive;
-    if (!is_decided) return ExitCode::Undecided;
+    if (of_repair != ExitCode::AsExpected) return of_repair;
     if (replay.result == Replay::Result::Held) return ExitCode::AsExpected;
     return replay.result == Replay::Result::NoLongerExercises ? ExitCode::Undecided
                                                               : ExitCode::Violated;

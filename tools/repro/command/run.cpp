@@ -23,6 +23,7 @@
 #include "tools/repro/command/run_exports.hpp"
 #include "tools/repro/command/run_story.hpp"
 #include "tools/repro/command/strike_lines.hpp"
+#include "tools/repro/explain/chronicle.hpp"
 #include "tools/repro/explain/every_fault.hpp"
 #include "tools/repro/explain/failure_report.hpp"
 #include "tools/repro/explain/last_steps.hpp"
@@ -49,14 +50,17 @@ using harness::End;
 using harness::Outcome;
 using harness::Tone;
 
+constexpr std::size_t claim_columns = 100;
+
 /// Returns the first paragraph of the scenario's story.
-std::string first_paragraph(std::string_view story) {
+std::string first_paragraph(std::string_view story, std::size_t width) {
     const auto end = story.find("\n\n");
     std::string out;
     std::string_view rest = story.substr(0, end);
     while (!rest.empty()) {
         const auto cut = rest.find('\n');
-        out += fmt::format("  {}\n", harness::printable(rest.substr(0, cut)));
+        out += fmt::format("  {}\n",
+                           harness::wrapped(harness::printable(rest.substr(0, cut)), 2, width));
         if (cut == std::string_view::npos) break;
         rest.remove_prefix(cut + 1);
     }
@@ -192,6 +196,23 @@ const properties::Violation* violation_to_explain(const scenario::Scenario& scen
     return first_violation(outcome);
 }
 
+/// A service that evicts a session means to end its lease early. What a reader must see then is
+/// the harm: two holders.
+harness::Explanation explain_harm(const scenario::Scenario& scenario, const Outcome& logged,
+                                  const properties::Violation& first,
+                                  const std::function<bool()>& stop) {
+    using enum properties::PropertyId;
+    const properties::Violation* shown = &first;
+    if (first.id == Lock3 && !scenario.repro) {
+        const harness::Chronicle log(logged);
+        const auto beliefs = std::ranges::find(logged.reports, Belief1, &properties::Report::id);
+        if (!log.eviction(log.of_ordinal(first.ordinal)).empty() &&
+            beliefs != logged.reports.end() && beliefs->first)
+            shown = &*beliefs->first;
+    }
+    return harness::explain_with_faults(scenario, logged, *shown, stop);
+}
+
 /// Returns the cause of the first violation, or std::nullopt if the run has none.
 std::optional<harness::Explanation> why_violated(const scenario::Scenario& scenario,
                                                  const Outcome& outcome,
@@ -199,8 +220,7 @@ std::optional<harness::Explanation> why_violated(const scenario::Scenario& scena
     const properties::Violation* violation = violation_to_explain(scenario, outcome);
     if (violation == nullptr || harness::StopSignals::caught()) return std::nullopt;
     const auto settings = harness::resolve(scenario, outcome.seed);
-    if (options.keep_messages)
-        return harness::explain_with_faults(scenario, outcome, *violation, options.stop);
+    if (options.keep_messages) return explain_harm(scenario, outcome, *violation, options.stop);
     harness::RunOptions with_messages = options;
     with_messages.keep_messages = true;
     if (outcome.log.empty()) {
@@ -210,11 +230,12 @@ std::optional<harness::Explanation> why_violated(const scenario::Scenario& scena
                                        violation->at + settings.longest_wait());
     }
     const Outcome full = harness::run(scenario, outcome.seed, with_messages);
-    return harness::explain_with_faults(scenario, full, *violation, options.stop);
+    return explain_harm(scenario, full, *violation, options.stop);
 }
 
 std::string why_text(const std::optional<harness::Explanation>& why, const Outcome& outcome,
-                     const harness::Paint& paint) {
+                     const harness::Printing& how) {
+    const harness::Paint& paint = how.paint;
     if (const auto* violation = first_violation(outcome);
         !why && violation != nullptr && violation->ordinal > events_explained)
         return fmt::format(
@@ -224,8 +245,7 @@ std::string why_text(const std::optional<harness::Explanation>& why, const Outco
     if (!why) return "";
     return fmt::format(
         "{}\n{}\n", paint(Tone::Strong, fmt::format("why {}", properties::code_of(why->property))),
-        harness::explanation_text(*why, outcome.process_names, paint,
-                                  harness::width_for(STDOUT_FILENO)));
+        harness::explanation_text(*why, outcome.process_names, paint, how.width));
 }
 
 /// Returns the line with the command that a reader most likely needs next, or "".
@@ -296,12 +316,17 @@ ExitCode run(const RunArguments& given) {
     if (!opened) return bad_input(opened.error());
     Exports exports = std::move(opened).value();
     const bool quiet = exports.take_standard_output();
-    const auto paint = harness::paint_for(STDOUT_FILENO);
+    harness::Printing how = harness::printing_for(STDOUT_FILENO, arguments.verbose);
+    const harness::Paint& paint = how.paint;
+    // The output of a claim is often pasted into a document.
+    const bool is_claim = !contrasts.value().empty();
+    if (is_claim && how.width == 0) how.width = claim_columns;
 
+    warn_of_unused({&scenario, 1}, arguments.sets, quiet ? stderr : stdout);
     if (!quiet)
         fmt::print("{}  seed {}{}\n{}", paint(Tone::Strong, scenario.name), arguments.seed,
                    arguments.verbose ? fmt::format(", plan epoch {}", scenario::plan_epoch) : "",
-                   paint(Tone::Faint, first_paragraph(scenario.story)));
+                   paint(Tone::Faint, first_paragraph(scenario.story, is_claim ? how.width : 0)));
     options.keep_log = true;
     options.keep_messages = arguments.verbose || exports[Export::Html] || exports[Export::Perfetto];
     options.checkpoints = true;
@@ -309,7 +334,7 @@ ExitCode run(const RunArguments& given) {
     story.verbose = arguments.verbose;
     story.is_short = !arguments.verbose && !arguments.story;
     story.paint = paint;
-    story.width = harness::width_for(STDOUT_FILENO);
+    story.width = how.width;
     LogNeed need = LogNeed::None;
     if (options.keep_messages || exports[Export::Events] || exports[Export::History])
         need = arguments.budget.empty() ? LogNeed::Whole : LogNeed::WithinBudget;
@@ -333,9 +358,10 @@ ExitCode run(const RunArguments& given) {
     if ((!quiet || exports[Export::Html]) &&
         (!crash || (options.keep_messages && !outcome.log.empty())))
         why = why_violated(scenario, outcome, options);
-    const std::string contrast = quiet || crash ? ""
-                                                : contrast_text(claim.value(), contrasts.value(),
-                                                                arguments.seed, options.stop);
+    const std::string contrast = quiet || crash
+                                     ? ""
+                                     : contrast_text(claim.value(), contrasts.value(),
+                                                     arguments.seed, options.stop, how.width);
     ExitCode code = exit_code_of(demands, outcome);
     std::string difference;
     if (crash)
@@ -374,22 +400,22 @@ ExitCode run(const RunArguments& given) {
                        drawn == 1 ? "value (--verbose shows it)"
                                   : "values and faults (--verbose lists them)");
         const std::string cause =
-            why_text(why, outcome, paint) +
+            why_text(why, outcome, how) +
             last_steps_text(outcome, resolved, crash ? crash->callers : std::vector<std::string>(),
                             paint);
         // The explanation is a better short story.
         const std::string& events = told.value().story;
         fmt::print("\n{}{}{}{}  reproduce  {}\n{}  {}\n",
-                   events.empty() || (story.is_short && why) ? "" : events + "\n", cause + contrast,
-                   harness::verdict_text(outcome, demands,
-                                         harness::printing_for(STDOUT_FILENO, arguments.verbose),
-                                         harness::subject_text({&scenario, 1})),
+                   events.empty() || (story.is_short && why) ? "" : events + "\n", cause,
+                   harness::verdict_text(outcome, demands, how,
+                                         harness::subject_text({&scenario, 1}), !is_claim),
                    pin_lines(outcome, resolved), harness::repeat_command(repeat, arguments.seed),
                    arguments.html.empty() ? next_step(scenario, outcome, code, repeat) : "",
                    last_line(code, demands, outcome, difference, paint));
     }
     if (!quiet && whole && !arguments.html.empty())
         fmt::print("  timeline   {}\n", harness::printable(arguments.html));
+    fmt::print("{}", contrast);
     return code == ExitCode::AsExpected && !whole ? ExitCode::Undecided : code;
 }
 

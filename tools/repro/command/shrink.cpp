@@ -79,6 +79,7 @@ ExitCode shrink(const ShrinkArguments& arguments) {
         return bad_input(
             {"--out: this file already exists; remove it, or name another", arguments.out});
 
+    warn_of_unused({&scenario, 1}, arguments.sets);
     const harness::StopSignals signals;
     harness::RunOptions bare;
     const auto hangs_at = std::chrono::steady_clock::now() + span.value() + first_run_grace;

@@ -75,6 +75,12 @@ const HoldTale* Chronicle::hold(FencingToken token, Place before, LockId lock) c
     return last;
 }
 
+std::string Chronicle::eviction(Place ended) const {
+    if (ended == 0 || event<events::SessionEnded>(ended) == nullptr) return "";
+    const auto* note = std::get_if<MessageLine>(&at(ended - 1).what);
+    return note != nullptr && note->note == world::NoteKind::Eviction ? note->text : "";
+}
+
 sim::ProcessId Chronicle::client_of(SessionId id) const {
     const SessionTale* tale = session(id);
     return tale != nullptr ? tale->client : sim::ProcessId();

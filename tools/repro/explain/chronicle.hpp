@@ -138,6 +138,9 @@ public:
     /// Returns the last grant with that token up to the place, or null. `lock` limits the search to
     /// one lock.
     const HoldTale* hold(FencingToken token, Place before, LockId lock = {}) const;
+    /// Returns why a server ended a session at this place, if that was not its lease. Otherwise
+    /// returns "".
+    std::string eviction(Place ended) const;
     /// Returns the client of a session. Returns an empty id if no event names the client.
     sim::ProcessId client_of(SessionId session) const;
     /// Returns the leader with the highest term at that place, or null if no server leads.

@@ -18,21 +18,31 @@ namespace {
 /// Only a repro that was not shrunk has more faults. They would bury the story.
 constexpr std::size_t most_added_faults = 30;
 
-/// True if a step tells the fault, or the pause or crash that is all of the fault's effect.
-bool story_shows(const Explanation& told, const Chronicle& log, const SpanTale& fault,
-                 sim::FaultKind kind) {
+/// Returns the step that tells the fault, or the pause or crash that is all of the fault's effect.
+/// Returns null if there is none.
+ExplainedStep* step_of_fault(Explanation& told, const Chronicle& log, const SpanTale& fault,
+                             sim::FaultKind kind) {
     const sim::FaultFields has = sim::fields_of(kind);
     const bool pauses = sim::effect_of(kind) == sim::FaultEffect::Pause;
     // The step of a crash does not tell that it repeats, or at which sync it came.
     const bool crashes =
         sim::effect_of(kind) == sim::FaultEffect::Crash && !has.period && !has.count;
-    return std::ranges::any_of(told.story, [&](const ExplainedStep& step) {
+    const auto found = std::ranges::find_if(told.story, [&](const ExplainedStep& step) {
         // The step for a missed time limit has the position of another record, and no process.
         if (step.process != fault.process || step.at != log.time(fault.from)) return false;
         if (step.position == fault.from) return step.is_trouble;
         return (pauses && log.world_event<sim::Paused>(step.position) != nullptr) ||
                (crashes && log.world_event<sim::ProcessStopped>(step.position) != nullptr);
     });
+    return found == told.story.end() ? nullptr : &*found;
+}
+
+/// Until the last needed fault has begun, the violation can still be avoided.
+void decide_no_earlier(Explanation& told, ExplainedStep* last_fault) {
+    const auto marked = std::ranges::find(told.story, true, &ExplainedStep::decisive);
+    if (last_fault == nullptr || marked == told.story.end() || &*marked >= last_fault) return;
+    marked->decisive = false;
+    last_fault->decisive = true;
 }
 
 void insert_step(Explanation& told, ExplainedStep step) {
@@ -78,18 +88,22 @@ ToldFaults tell_faults(Explanation& told, const Chronicle& log, const scenario::
     const Place end = told.story.back().position;
     std::vector<ExplainedStep> untold;
     std::vector<std::string> names;
+    const SpanTale* last = nullptr;
     ToldFaults result{std::vector<bool>(settings.plan.size())};
     for (const SpanTale& fault : log.faults()) {
         if (fault.from > end || fault.fault >= settings.plan.size() || !is_needed(fault.fault))
             continue;
         result.struck[fault.fault] = true;
         names.push_back(words.fault(fault.fault, fault.process));
-        if (!story_shows(told, log, fault, settings.plan[fault.fault].kind))
+        if (last == nullptr || fault.from >= last->from) last = &fault;
+        if (step_of_fault(told, log, fault, settings.plan[fault.fault].kind) == nullptr)
             untold.push_back({log.time(fault.from), fault.process,
                               "FAULT: " + words.strike(fault.from), false, fault.from, true});
     }
     result.left_out = untold.size() - std::min(untold.size(), most_added_faults);
     for (std::size_t i = result.left_out; i < untold.size(); ++i) insert_step(told, untold[i]);
+    if (last != nullptr)
+        decide_no_earlier(told, step_of_fault(told, log, *last, settings.plan[last->fault].kind));
     told.begins = told.story.front().at;
     // The adversary's faults are in no plan.
     if (!is_of_adversary(log.outcome())) name_in_cause(told, names);

@@ -1,6 +1,7 @@
 #include "tools/repro/explain/failure_report.hpp"
 
 #include "core/base/format.hpp"
+#include "core/base/joined.hpp"
 
 #include <algorithm>
 #include <string_view>
@@ -62,6 +63,15 @@ std::string command(std::string_view label, const std::string& text, const Paint
     return labelled(label, text, paint, 0);
 }
 
+std::string changes_text(const FailureFacts& facts) {
+    constexpr std::size_t most_named = 6;
+    std::vector<std::string> named = facts.changed;
+    if (facts.lists_all_changes || named.size() <= most_named + 1) return joined(named);
+    named.resize(most_named);
+    return fmt::format("{}, and {} more, which `shrink --verbose` lists", joined(named),
+                       facts.changed.size() - most_named);
+}
+
 }  // namespace
 
 void tell_whole_story(Explanation& explanation) {
@@ -71,6 +81,7 @@ void tell_whole_story(Explanation& explanation) {
 void tell_whole_story(FailureFacts& facts) {
     tell_whole_story(facts.explanation);
     tell_whole_story(facts.before_end);
+    facts.lists_all_changes = true;
 }
 
 std::string baseline_text(Baseline baseline, const std::string& name) {
@@ -116,6 +127,8 @@ std::string failure_report(const FailureFacts& facts, const Paint& paint, std::s
     else if (!facts.before_end.story.empty())
         out += explanation_text(facts.before_end, facts.process_names, paint, width);
     out += labelled("shrunk", facts.reduction, paint, width);
+    out += labelled("changed", changes_text(facts), paint, width);
+    out += labelled("dropped", facts.dropped, paint, width, Tone::Warn);
     out += labelled("baseline", baseline_text(facts.baseline, facts.baseline_name), paint, width,
                     facts.baseline == Baseline::Held ? Tone::Bad : Tone::Plain);
     // The first command needs no file that this program has written, so it works on any machine.

@@ -46,6 +46,10 @@ struct FailureFacts {
     std::string story_again = {};
     /// Why the repro is no regression; see why_it_never_passes(). The report then omits `keep`.
     std::string never_passes = {};
+    /// The settings that shrinking has changed, and the violations that it has lost.
+    std::vector<std::string> changed = {};
+    std::string dropped = {};
+    bool lists_all_changes = false;  ///< otherwise the report counts the less important ones
 };
 
 /// Replaces a shortened story by the whole one, for --verbose.

@@ -299,6 +299,11 @@ private:
     void undisturbed() {
         if (session_.ended == nowhere || session_.reason != events::EndReason::Expired) return;
         const std::string why = hindrance();
+        if (const std::string reason = log_.eviction(session_.ended); !reason.empty()) {
+            account_.pivot = fmt::format("The service ended {}'s session at {}, because {}.",
+                                         client(), when(session_.ended), reason);
+            return;
+        }
         if (session_.opened == nowhere) {
             account_.pivot =
                 fmt::format("{}The service ended {}'s session at {} as expired.",

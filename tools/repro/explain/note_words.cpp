@@ -1,5 +1,7 @@
 #include "tools/repro/explain/note_words.hpp"
 
+#include "scenarios/world/long_names.hpp"
+
 #include <algorithm>
 #include <array>
 #include <cctype>
@@ -85,7 +87,7 @@ std::string shortened_note(std::string_view note) {
     constexpr std::string_view long_key = " with the Idempotency-Key ";
     constexpr std::string_view gap = " ... ";
     constexpr std::size_t kept_end = 30;
-    std::string text(note);
+    std::string text = world::with_short_names(note);
     if (const std::size_t key = text.find(long_key); key != std::string::npos)
         text.replace(key, long_key.size(), " key=");
     text = with_plain_members(text);

@@ -101,7 +101,9 @@ public:
                            words_.lock(e.lock), events::to_string(e.effect));
     }
     std::string operator()(const events::SessionEnded& e) const {
-        const char* why = e.reason == events::EndReason::Expired ? "its lease expired" : "closed";
+        std::string why = log_.eviction(place_);
+        if (why.empty())
+            why = e.reason == events::EndReason::Expired ? "its lease expired" : "closed";
         std::vector<std::string> freed;
         for (const HoldTale& hold : log_.holds())
             if (hold.freed == place_) freed.push_back(words_.lock(hold.lock));

@@ -275,6 +275,7 @@ void tell_early_end(Telling& t) {
     // If the service does not report openings, nothing more is known than the evidence says.
     if (session == nullptr || session->opened == nowhere) {
         tell_evidence(t);
+        if (session != nullptr && blame_eviction(t, *session)) return;
         const Place jump = session != nullptr ? server_clock_jump(t, session->told, t.at) : nowhere;
         if (jump == nowhere) return;
         t.pivot =

@@ -29,12 +29,13 @@ struct WeighedNote {
 };
 
 int weight_of(NoteKind kind) {
-    constexpr std::array<std::pair<NoteKind, int>, 6> weights{{{NoteKind::Detail, 0},
+    constexpr std::array<std::pair<NoteKind, int>, 7> weights{{{NoteKind::Detail, 0},
                                                                {NoteKind::Answer, 25},
                                                                {NoteKind::Call, 40},
                                                                {NoteKind::Leadership, 55},
                                                                {NoteKind::Decision, 70},
-                                                               {NoteKind::Fault, 75}}};
+                                                               {NoteKind::Fault, 75},
+                                                               {NoteKind::Restart, 75}}};
     constexpr int of_others = 10;
     const auto* found = std::ranges::find(weights, kind, &std::pair<NoteKind, int>::first);
     return found == weights.end() ? of_others : found->second;
@@ -45,6 +46,7 @@ constexpr int if_named_by_evidence = 65;
 constexpr int if_named_by_such_a_note = 35;
 constexpr int if_about_its_lock = 15;
 constexpr int if_among_the_last = 100;
+constexpr int if_last_change_of_state = 200;
 constexpr std::size_t last_notes = 2;
 /// Each later note that begins with the same words takes this much off. So a hundred faults or
 /// renewals leave room for the one decision among them.
@@ -64,10 +66,10 @@ std::vector<WeighedNote> notes_of(const Outcome& outcome) {
         const auto* line = std::get_if<MessageLine>(&logged.what);
         if (line == nullptr) continue;
         const NoteKind kind = kind_of_note(outcome, logged.process, line->note);
-        notes.push_back(
-            {{logged.at, logged.process, line->text, false, place, kind == NoteKind::Fault},
-             kind,
-             numbered_names(line->text)});
+        notes.push_back({{logged.at, logged.process, line->text, false, place,
+                          kind == NoteKind::Fault || kind == NoteKind::Restart},
+                         kind,
+                         numbered_names(line->text)});
     }
     return notes;
 }
@@ -75,6 +77,27 @@ std::vector<WeighedNote> notes_of(const Outcome& outcome) {
 bool share_a_name(const std::set<std::string>& some, const std::set<std::string>& others) {
     return std::ranges::any_of(some,
                                [&](const std::string& name) { return others.contains(name); });
+}
+
+/// A server's state is wrong since the last time that it was replaced, or since the snapshot that
+/// it was built from. So the story needs the last restart and snapshots of the blamed server.
+void weigh_changes_of_state(std::vector<WeighedNote>& notes, const Outcome& outcome,
+                            const std::string& ending) {
+    // The evidence begins with the server that it blames.
+    const std::vector<sim::ProcessId> blamed =
+        processes_in(outcome, ending.substr(0, ending.find(' ')));
+    if (blamed.empty()) return;
+    std::set<std::string> told;
+    std::set<std::string> installed;
+    for (auto note = notes.rbegin(); note != notes.rend(); ++note) {
+        if (note->kind != NoteKind::Snapshot && note->kind != NoteKind::Restart) continue;
+        const bool is_own = note->step.process == blamed.front();
+        if (!is_own && !share_a_name(installed, note->names)) continue;
+        const std::string verb = note->step.text.substr(0, note->step.text.find(' '));
+        if (!told.insert(is_own ? verb : "another " + verb).second) continue;
+        note->weight += if_last_change_of_state;
+        if (is_own) installed.insert(note->names.begin(), note->names.end());
+    }
 }
 
 void weigh(std::vector<WeighedNote>& notes, const Outcome& outcome, const std::string& ending) {
@@ -111,6 +134,7 @@ Explanation tell_moves(const Outcome& outcome, sim::SimTime at, const std::strin
     if (notes.empty()) return out;
     for (const WeighedNote& note : notes) out.whole_story.push_back(note.step);
     weigh(notes, outcome, ending);
+    weigh_changes_of_state(notes, outcome, ending);
     std::ranges::sort(notes, std::greater(), [](const WeighedNote& note) {
         return std::pair(note.weight, note.step.position);
     });

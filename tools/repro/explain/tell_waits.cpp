@@ -30,6 +30,27 @@ Place known_end(const Telling& t, const HoldTale& hold) {
     return hold.freed;
 }
 
+/// Looks for a holder whose work is stalled, while its library keeps the lease alive.
+void blame_hung_work(Telling& t, const HoldTale& hold) {
+    const auto stall = std::ranges::find_if(t.log.pauses(), [&](const PauseTale& pause) {
+        return pause.process == hold.client && pause.strand > 0 && pause.from <= t.at &&
+               pause.to > t.at;
+    });
+    const SessionTale* session = t.log.session(hold.session);
+    if (stall == t.log.pauses().end() || session == nullptr) return;
+    Place renewed = nowhere;
+    for (const RenewalTale& renewal : session->renewals)
+        if (stall->from < renewal.sent && renewal.sent <= t.at) renewed = renewal.sent;
+    if (renewed == nowhere) return;
+    t.pivot += fmt::format(
+        " Its work has been stalled since {}, but its renewals went on, the last at {}. So its "
+        "lease did not expire.",
+        t.words.when(stall->from), t.words.when(renewed));
+    t.looks_like = "a holder whose work hangs while its library renews the lease";
+    t.step(renewed, Rank::Needed);
+    t.decide(stall->from);
+}
+
 void blame_last_hold(Telling& t, const HoldTale& hold) {
     const std::string holder = t.name(hold.client);
     const std::string lock = t.words.lock(hold.lock);
@@ -49,6 +70,7 @@ void blame_last_hold(Telling& t, const HoldTale& hold) {
         t.pivot = fmt::format("{} has held {} since {}.", holder, lock, t.words.when(began));
         t.looks_like = "a holder that keeps the lock for longer than others may wait";
         t.decide(began);
+        blame_hung_work(t, hold);
     } else {
         const bool crashed = t.log.world_event<sim::ProcessStopped>(hold.belief_end) != nullptr;
         t.pivot = fmt::format("{} {} at {}, and the service confirmed no release of {}.", holder,

@@ -411,6 +411,37 @@ LateWrites late_writes(const Telling& t, const HoldTale& hold, sim::ProcessId re
     return late;
 }
 
+/// Looks for a worker that woke for its tick only after another had done the job and released.
+void blame_late_tick(Telling& t, Place first_call, FencingToken first_token,
+                     FencingToken second_token) {
+    const HoldTale* first = t.log.hold(first_token, first_call);
+    const HoldTale* second = t.log.hold(second_token, t.at);
+    if (first == nullptr || second == nullptr || first == second) return;
+    t.about(*first);
+    t.about(*second);
+    for (const Place place : {first->told, first->belief_end, second->told})
+        t.step(place, Rank::Needed);
+    const auto asked = [&t](const HoldTale& hold) {
+        return t.last<events::AcquireCalled>(hold.told, [&](const auto& call, Place place) {
+            return call.lock == hold.lock && t.log.process(place) == hold.client;
+        });
+    };
+    if (t.settings.workload.kind != scenario::WorkloadKind::Cron || first->told > t.at ||
+        second->told > t.at || t.log.event<events::ReleaseCalled>(first->belief_end) == nullptr ||
+        first->belief_end > second->told || asked(*first) == nowhere || asked(*second) == nowhere ||
+        asked(*second) < asked(*first))
+        return;
+    t.step(asked(*second), Rank::Needed);
+    t.pivot = fmt::format(
+        "{} asked for the lock {} after {}, which released it after only {}. Each worker wakes by "
+        "its "
+        "own wall clock, and these start up to 100 ms off. A lock does not remember that a job is "
+        "done.",
+        t.name(second->client), t.words.between(asked(*first), asked(*second)),
+        t.name(first->client), t.words.between(first->told, first->belief_end));
+    t.looks_like = "a lock that is released before all workers have tried it (workload.hold)";
+}
+
 /// Explains a call that took effect twice at a mailer. Returns false for other violations.
 bool tell_repeated_call(Telling& t) {
     const auto* second = t.log.event<events::CallAccepted>(t.at);
@@ -425,6 +456,7 @@ bool tell_repeated_call(Telling& t) {
                         t.words.who(t.at), t.words.when(place), t.words.when(t.at));
         t.pivot = "The caller did not know that the job was done. A lock does not remember that.";
         t.looks_like = "a job without an idempotency key";
+        blame_late_tick(t, place, first->token, second->token);
         return true;
     }
     return false;

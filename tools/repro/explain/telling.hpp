@@ -118,6 +118,8 @@ void blame_false_grant(Telling& telling);
 /// Explains why `hold` lost its lock to `next` without noticing. Returns false if the reason is
 /// none of these: an old grant, another client's release, a server's restart or clock, no deadline.
 bool blame_unnoticed_loss(Telling& telling, const HoldTale& hold, const HoldTale& next);
+/// Returns false unless a server ended the session for another reason than its lease.
+bool blame_eviction(Telling& telling, const SessionTale& session);
 /// Explains what happened to the lock while a client waited for it.
 void blame_wait(Telling& telling);
 

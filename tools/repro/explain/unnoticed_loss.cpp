@@ -326,6 +326,17 @@ std::string last_note(Telling& t, sim::ProcessId client, Place from, Place to) {
     return "";
 }
 
+bool blame_eviction(Telling& t, const SessionTale& session) {
+    const std::string why = session.ended <= t.at ? t.log.eviction(session.ended) : "";
+    if (why.empty()) return false;
+    t.pivot = fmt::format("The service ended {}'s session at {}, because {}.",
+                          t.name(session.client), t.words.when(session.ended), why);
+    t.looks_like = "a service that takes the lock away while its holder still relies on the lease";
+    t.troubles({session.client}, session.told, session.ended, Rank::Needed);
+    t.decide(session.ended);
+    return true;
+}
+
 bool blame_old_grant(Telling& t, const HoldTale& hold) {
     const SessionTale* own = t.log.session(hold.session);
     if (hold.granted != nowhere || own == nullptr || own->opened != nowhere) return false;
@@ -375,10 +386,10 @@ bool blame_unnoticed_loss(Telling& t, const HoldTale& hold, const HoldTale& next
     if (hold.told > by || hold.belief_end < by) return false;
     if (blame_old_grant(t, hold) || blame_old_grant(t, next)) return true;
     if (next.freed < by) return false;  // the next holder is the one who is wrong
-    return blame_late_release(t, hold, by) || blame_erased_lease(t, hold, by) ||
-           blame_clock_jump(t, hold, by) || blame_restart(t, hold, by) ||
-           blame_early_expiry(t, hold, *session, by) || blame_failover(t, hold, by) ||
-           blame_missing_deadline(t, hold, by);
+    return blame_eviction(t, *session) || blame_late_release(t, hold, by) ||
+           blame_erased_lease(t, hold, by) || blame_clock_jump(t, hold, by) ||
+           blame_restart(t, hold, by) || blame_early_expiry(t, hold, *session, by) ||
+           blame_failover(t, hold, by) || blame_missing_deadline(t, hold, by);
 }
 
 }  // namespace lockstep::harness

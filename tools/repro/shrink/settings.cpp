@@ -96,6 +96,8 @@ constexpr Plain plain_settings[] = {
      }},
     {"waits of any length",
      [](Scenario& s, const Scenario& d) { s.workload.served_within = d.workload.served_within; }},
+    {"holders may lose their locks",
+     [](Scenario& s, const Scenario&) { s.workload.must_survive = false; }},
     {"no audits", [](Scenario& s, const Scenario&) { s.run.audits = false; }},
     {"no wire codec", [](Scenario& s, const Scenario& d) { s.run.wire_codec = d.run.wire_codec; }},
     {"no required marks",

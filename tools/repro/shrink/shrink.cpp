@@ -262,6 +262,10 @@ Shrunk Shrinker::shrink(const Scenario& scenario, std::uint64_t seed) {
         current_.expect.push_back({code, {}, {}});
     seed_ = seed;
     Outcome outcome = run(true);
+    result.original = current_;
+    for (const properties::Report& report : outcome.reports)
+        if (report.verdict == Verdict::Violated && report.first)
+            result.original_violations.push_back(*report.first);
     hangs_after_ = elapsed() * most_slower + free_time;
     before_bad_end_ = why_.property && (outcome.end == End::Crashed || outcome.end == End::Stuck);
     fatal_ = !why_.property && is_fatal(outcome.end_detail);
@@ -307,7 +311,7 @@ std::string shrinking_remark(const Shrunk& shrunk) {
     const bool nothing = same_faults && before.servers == after.servers &&
                          before.clients == after.clients && before.locks == after.locks;
     if (shrunk.minimal) {
-        if (nothing) return "nothing was removed: the failure needs each of them";
+        if (nothing) return "the failure needs each of them";
         return same_faults && after.faults > 1 ? "no fault was removed: the failure needs each one"
                                                : "";
     }

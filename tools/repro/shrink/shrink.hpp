@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <vector>
 
 namespace lockstep::harness {
 
@@ -55,6 +56,9 @@ struct Shrunk {
     bool minimal = false;
     /// False if the run did not fail with its fault plan written out. Then nothing was tried.
     bool failed_again = true;
+    /// The run before shrinking: its scenario with all draws written out, and its violations.
+    scenario::Scenario original = {};
+    std::vector<properties::Violation> original_violations = {};
 };
 
 /// Finds the smallest scenario that still fails for the same reason (the fingerprint). The failing

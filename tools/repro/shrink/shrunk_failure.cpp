@@ -11,6 +11,7 @@
 #include "tools/repro/explain/every_fault.hpp"
 #include "tools/repro/explain/last_steps.hpp"
 #include "tools/repro/never_passes.hpp"
+#include "tools/repro/shrink/changes.hpp"
 
 #include <filesystem>
 #include <fstream>
@@ -83,6 +84,14 @@ std::string shrink_command(const FailureToTell& failure) {
     return failure.repeat.without_config ? out + " --no-config" : out;
 }
 
+/// A repro that is shrunk again still stands for the run that came first.
+std::optional<OriginalRun> original_run(const FailureToTell& failure) {
+    const Repeat& repeat = failure.repeat;
+    if (repeat.scenario.empty()) return std::nullopt;
+    if (!failure.scenario->repro) return OriginalRun{repeat.scenario, repeat.sets, failure.seed};
+    return repeat.sets.empty() ? original_of(*failure.scenario->repro) : std::nullopt;
+}
+
 }  // namespace
 
 std::string reduction_text(const Shrunk& shrunk) {
@@ -130,12 +139,19 @@ ShrunkFailure shrink_and_explain(const FailureToTell& failure, const ShrinkOptio
     facts.again = repeat_command(failure.repeat, failure.seed);
     facts.story_of =
         fmt::format("of the shrunk run (seed {}), not of the original", told.shrunk.seed);
+    if (const Duration was = told.shrunk.original.lease.ttl.max,
+        is = told.shrunk.scenario.lease.ttl.max;
+        was != is)
+        facts.story_of += fmt::format("; its lease is {}, not {}", span_text(is), span_text(was));
+    facts.changed = changed_settings(told.shrunk);
+    facts.dropped = dropped_violations(told.shrunk);
     scenario::Scenario pinned = told.shrunk.scenario;
     add_story(told.outcome, pinned, told.shrunk.seed, failure.why, true, facts);
     pinned.story = violation_of(told.outcome, failure.why) != nullptr
                        ? facts.explanation.harm + "\n\n" + facts.explanation.cause
                        : told.outcome.end_detail;
     told.repro = make_repro(pinned, told.outcome, failure.why);
+    told.repro.original = original_run(failure);
     facts.never_passes = why_it_never_passes(told.repro, told.outcome);
     if (told.outcome.end != End::OutOfTime) facts.doubt = replay_doubt(told.repro, options.stop);
     return told;
@@ -156,6 +172,8 @@ void tell_without_repro(const FailureToTell& failure, ShrunkFailure& told) {
     add_story(with_log(scenario, failure.seed, first), scenario, failure.seed, failure.why,
               scenario.repro.has_value(), facts);
     facts.story_of.clear();
+    facts.changed.clear();
+    facts.dropped.clear();
     if (!facts.reduction.empty()) facts.reduction += "; the story is of the original run";
 }
 

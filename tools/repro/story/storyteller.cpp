@@ -47,6 +47,10 @@ void Storyteller::hear(const LoggedEvent& logged, bool raw_too) {
 }
 
 void Storyteller::note(const MessageLine& line) {
+    if (line.note == world::NoteKind::Eviction) {
+        eviction_ = line.text;
+        return;
+    }
     if (line.note != world::NoteKind::Milestone) return ordinary("notes", line.text);
     important(line.text);
     lines_.back().point = StoryPoint::Milestone;
@@ -245,6 +249,9 @@ void Storyteller::tell(const events::SessionEnded& e) {
     if (!awaited.empty()) free += "; it leaves the queue for " + joined(awaited);
     if (e.reason == events::EndReason::Closed)
         ordinary("sessions closed", fmt::format("{} closes its session{}", who, free));
+    else if (!eviction_.empty())
+        important(fmt::format("ends {}'s session, because {}{}", who, std::exchange(eviction_, ""),
+                              free));
     else
         important(fmt::format("{}'s lease expired{}{}", who, after_what(e.session), free));
     if (e.reason != events::EndReason::Closed) {

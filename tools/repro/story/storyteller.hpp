@@ -244,6 +244,7 @@ private:
     bool timeout_told_ = false;
     bool shard_told_ = false;
     Highlight next_grant_ = Highlight::None;
+    std::string eviction_;  ///< why the session of the next event ends; empty: by its lease
 };
 
 }  // namespace lockstep::harness

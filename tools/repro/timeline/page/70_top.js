@@ -58,8 +58,9 @@ function drawVerdict() {
                                 (violation.times > 1 ? ", the first of " + violation.times.toLocaleString("en") + " times" : "") +
                                 (violation.expected ? "; reproduced, as this scenario intends" : "")));
   box.append(head);
-  box.append(html("p", { class: "harm" }, (run.explanation && run.explanation.harm) || violation.text));
-  if (run.explanation && run.explanation.harm && violation.text) box.append(html("p", { class: "evidence" }, violation.text));
+  const harm = (run.explanation && run.explanation.harm) || violation.text;
+  box.append(html("p", { class: "harm" }, harm));
+  if (violation.text && violation.text !== harm) box.append(html("p", { class: "evidence" }, violation.text));
   const others = run.violations.filter((each) => each !== violation)
       .sort((a, b) => (a.excused ? 1 : 0) - (b.excused ? 1 : 0) || a.at - b.at);
   if (!others.length) return;

@@ -1,0 +1,65 @@
+#include "properties/facts/healthy_holders.hpp"
+
+namespace lockstep::properties {
+
+std::vector<HealthyHolders::Hold> HealthyHolders::end(sim::SimTime now, SessionId session,
+                                                      LockId lock) {
+    std::vector<Hold> healthy;
+    std::erase_if(holds_, [&](const Hold& hold) {
+        if (hold.session != session || (lock && hold.lock != lock)) return false;
+        const Client& client = clients_[hold.client];
+        if (client.pauses == 0 && !client.clock_broken && now >= client.healthy_from)
+            healthy.push_back(hold);
+        return true;
+    });
+    return healthy;
+}
+
+std::vector<HealthyHolders::Hold> HealthyHolders::lost(const Stamp& stamp,
+                                                       const events::LossTold& e) {
+    std::vector<Hold> healthy = end(stamp.at, e.session, e.lock);
+    if (e.reason == events::LossReason::HoldEnded) healthy.clear();  // lease.hold_max asks for it
+    return healthy;
+}
+
+std::vector<HealthyHolders::Hold> HealthyHolders::lost(const Stamp& stamp,
+                                                       const events::SessionEnded& e) {
+    if (e.reason != events::EndReason::Expired) return {};
+    return end(stamp.at, e.session, {});
+}
+
+void HealthyHolders::on(const Stamp& stamp, const events::GrantTold& e) {
+    holds_.push_back({stamp.process, e.session, e.lock, stamp.at});
+}
+
+void HealthyHolders::on(const Stamp& /*stamp*/, const events::ReleaseCalled& e) {
+    std::erase_if(holds_,
+                  [&e](const Hold& h) { return h.session == e.session && h.lock == e.lock; });
+}
+
+void HealthyHolders::on(const Stamp& /*stamp*/, const events::CloseCalled& e) {
+    std::erase_if(holds_, [&e](const Hold& hold) { return hold.session == e.session; });
+}
+
+void HealthyHolders::on(const Stamp& stamp, const sim::ProcessStopped& /*e*/) {
+    std::erase_if(holds_, [&stamp](const Hold& hold) { return hold.client == stamp.process; });
+    Client& client = clients_[stamp.process];
+    client.pauses = 0;
+    client.healthy_from = {};
+}
+
+void HealthyHolders::on(const Stamp& stamp, const sim::Paused& /*e*/) {
+    ++clients_[stamp.process].pauses;
+}
+
+void HealthyHolders::on(const Stamp& stamp, const sim::Resumed& /*e*/) {
+    Client& client = clients_[stamp.process];
+    if (client.pauses > 0) --client.pauses;
+    client.healthy_from = stamp.at + after_pause_;
+}
+
+void HealthyHolders::on(const Stamp& stamp, const sim::AssumptionBroken& /*e*/) {
+    clients_[stamp.process].clock_broken = true;
+}
+
+}  // namespace lockstep::properties

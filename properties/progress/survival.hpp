@@ -1,0 +1,44 @@
+#pragma once
+
+#include "properties/facts/context.hpp"
+#include "properties/facts/healthy_holders.hpp"
+
+namespace lockstep::properties {
+
+/// The part of LIVE-5 that workload.must_survive asks for: a healthy holder keeps its lock,
+/// whatever happens to the service and the network.
+class Survival {
+public:
+    explicit Survival(Context& context) : context_(context), holders_(context.setup.ttl) {}
+
+    template <class E>
+        requires requires(HealthyHolders& holders, E e) { holders.on({}, e); }
+    void on(const Stamp& stamp, const E& event) {
+        if (context_.setup.must_survive) holders_.on(stamp, event);
+    }
+    void on(const Stamp& stamp, const events::GrantTold& e) {
+        if (!context_.setup.must_survive) return;
+        context_.ledger.checked(PropertyId::Live5);
+        holders_.on(stamp, e);
+    }
+    void on(const Stamp& stamp, const events::LossTold& e) { judge(stamp, e); }
+    void on(const Stamp& stamp, const events::SessionEnded& e) { judge(stamp, e); }
+
+private:
+    template <class E>
+    void judge(const Stamp& stamp, const E& event) {
+        for (const HealthyHolders::Hold& hold : holders_.lost(stamp, event))
+            context_.ledger.object(PropertyId::Live5, "healthy-holder-lost", stamp, [&] {
+                return fmt::format(
+                    "client {} lost lock {} at {}, although its own process was healthy; it had "
+                    "held the lock since {}",
+                    context_.name(hold.client), context_.name(hold.lock), say(stamp.at),
+                    say(hold.since));
+            });
+    }
+
+    Context& context_;
+    HealthyHolders holders_;
+};
+
+}  // namespace lockstep::properties
