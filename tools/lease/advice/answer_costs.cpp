@@ -10,6 +10,7 @@
 #include "tools/lease/model/system_rules.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 
 namespace lockstep::lease {
@@ -271,7 +272,15 @@ std::vector<AnswerLine> lines_without_inputs(const Sweep& sweep) {
     harness::Table table({Left, Right, Right, Right, Right, Left});
     table.row(
         {{"lease/deadline/renewal"}, {"pause"}, {"outage"}, {"takeover"}, {"renewals"}, {""}});
-    for (const SettingResult* row : listed_rows(sweep))
+    std::vector<const SettingResult*> shown = listed_rows(sweep);
+    // A search has dozens of settings. If the user has named none, a few usual leases are enough.
+    if (sweep.searched)
+        std::erase_if(shown, [&sweep](const SettingResult* row) {
+            constexpr std::array usual{seconds(10), seconds(15), seconds(30), seconds(60),
+                                       seconds(300)};
+            return !is_now(*row, sweep) && std::ranges::count(usual, row->setting.lease) == 0;
+        });
+    for (const SettingResult* row : shown)
         table.row({{row_name(row->setting, sweep)},
                    {survived_text(pause_survived(*row))},
                    {survived_text(outage_survived(*row))},
