@@ -124,7 +124,7 @@ TEST_CASE("lease-questions: a longer lease keeps the renewal, and leaves a margi
 
     const Advice paused = cases.lease("--preset embedded --pauses '1/day x 14s'");
     CHECK(
-        paused.says("It survives a pause of 17.8 s and an outage of 17.4 s. A longer pause needs "
+        paused.says("It survives a pause of 17.8 s and an outage of 17.4 s. Any lease needs "
                     "fencing."));
     CHECK_FALSE(paused.says("wins"));
     const std::string same = "--lease 20s --deadline 19.9s --renew 2s --pauses ";
