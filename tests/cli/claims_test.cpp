@@ -95,7 +95,8 @@ TEST_CASE("claims: each command shows its deciding lines, on one screen") {
         CHECK(answer.out.find("  reproduce ") < table);
         CHECK_FALSE(std::regex_search(answer.out, std::regex("[^\\n]{101}")));
         CHECK_FALSE(says(answer, "warning"));
-        std::istringstream lines(answer.out);
+        // A line that is wrapped counts as one.
+        std::istringstream lines(std::regex_replace(answer.out, std::regex("\n {11,}"), " "));
         for (const char* wanted : claim.lines) {
             const std::regex pattern(wanted);
             bool found = false;

@@ -88,7 +88,8 @@ TEST_CASE("repair: replay says whether a setting prevents the failure") {
         return folder.lockstep_says("replay r.toml " + sets);
     };
     answers(replay(sync_always), 0,
-            {"HELD", "prevents it", "confirm r.toml --set service_settings.appendfsync=always"});
+            {"HELD", "this repro holds", "says nothing about the original scenario",
+             "confirm r.toml --set service_settings.appendfsync=always"});
     answers(replay("--set run.slack=2s"), 1, {"FAILS AGAIN", "does not prevent it"});
     answers(replay("--set lease.ttl=3s"), 1, {"changes nothing"});
     // A lock that nobody gets never has two holders.

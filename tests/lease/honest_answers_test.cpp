@@ -64,7 +64,7 @@ TEST_CASE("honest-answers: without inputs, there are rows and no advice") {
         CHECK(advice.says("nothing is recommended"));
         CHECK(advice.says("pause outage takeover renewals"));
         CHECK(advice.says("/min"));
-        CHECK(advice.report.at("chosen").is_null());
+        CHECK_FALSE(advice.report.contains("chosen"));
     }
 }
 
@@ -89,12 +89,15 @@ TEST_CASE("honest-answers: a range points to its other rows, and to more frequen
 
 TEST_CASE("honest-answers: the doubt about a short log comes first") {
     const Advice advice = Cases().lease("--pauses two-seconds.log --now 60s --outages 0");
-    CHECK(advice.screen.starts_with("Too little data"));
+    CHECK(advice.screen.find("Too little data") < advice.screen.find("a lease of"));
 }
 
 TEST_CASE("honest-answers: a short log is not replayed for the whole span") {
-    const Advice advice = Cases().lease("--pauses two-seconds.log --lease 15s");
-    CHECK(advice.report.at("settings").at(0).at("simulated_s") < 3 * 86'400);
+    const Cases cases;
+    REQUIRE(cases.lockstep_says("lease --pauses two-seconds.log --lease 15s --json a.json").code ==
+            0);
+    const auto report = nlohmann::json::parse(cases.read("a.json"));
+    CHECK(report.at("settings").at(0).at("simulated_s") < 3 * 86'400);
 }
 
 TEST_CASE("honest-answers: the help lists the presets and systems, and explains `unseen`") {

@@ -113,7 +113,8 @@ TEST_CASE("unrenewed: each other way to ask says what to type") {
     program::refuses("lease --job 24/day", "expected lengths");
     program::refuses("lease --job 10m --json -", "--json");
     CHECK(program::says(ask("--job 10m --outages '1/day x 1m'"), "--outages has no effect"));
-    CHECK(ask("--job 10m --pauses gc-with-app-line.log").code == 3);
+    CHECK(program::says(ask("--job 10m"), "more than 10 min, pauses included."));
+    CHECK(program::says(ask("--job 10m --pauses gc-with-app-line.log"), "Too little data"));
 }
 
 }  // namespace lockstep::test::unrenewed

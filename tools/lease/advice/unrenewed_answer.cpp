@@ -137,9 +137,10 @@ private:
         const double waits_s = question_.prices.crashes_a_month * chosen.wait_s;
         const double cost_s = question_.prices.loss_cost_s;
         return {{Kind::Headline,
-                 fmt::format("{} a TTL of {} without renewals, {} no job takes more than {}.", verb,
-                             ttl_text(chosen.ttl_s), only_describes() ? "where" : "if",
-                             ttl_text(longest_job_s_)),
+                 fmt::format("{} a TTL of {} without renewals, {} no job takes more than {}{}.",
+                             verb, ttl_text(chosen.ttl_s), only_describes() ? "where" : "if",
+                             ttl_text(longest_job_s_),
+                             question_.pauses.said.empty() ? ", pauses included" : ""),
                  spare_s < 0 ? harness::Tone::Warn : harness::Tone::Good},
                 {Kind::Plain,
                  (spare_s < 0 ? std::string("Your longest jobs outlast it, even without a pause.")

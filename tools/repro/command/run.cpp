@@ -409,7 +409,8 @@ ExitCode run(const RunArguments& given) {
                    events.empty() || (story.is_short && why) ? "" : events + "\n", cause,
                    harness::verdict_text(outcome, demands, how,
                                          harness::subject_text({&scenario, 1}), !is_claim),
-                   pin_lines(outcome, resolved), harness::repeat_command(repeat, arguments.seed),
+                   pin_lines(outcome, resolved, how.width),
+                   harness::repeat_command(repeat, arguments.seed),
                    arguments.html.empty() ? next_step(scenario, outcome, code, repeat) : "",
                    last_line(code, demands, outcome, difference, paint));
     }

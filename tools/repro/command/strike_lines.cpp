@@ -20,7 +20,8 @@ std::optional<sim::SimTime> time_of_strike(const harness::Outcome& outcome, std:
 
 }  // namespace
 
-std::string pin_lines(const harness::Outcome& outcome, const scenario::Resolved& settings) {
+std::string pin_lines(const harness::Outcome& outcome, const scenario::Resolved& settings,
+                      std::size_t width) {
     constexpr std::size_t most_lines = 2;
     std::string lines;
     std::size_t count = 0;
@@ -35,10 +36,12 @@ std::string pin_lines(const harness::Outcome& outcome, const scenario::Resolved&
                                    sim::to_string(fault.trigger->where.value_or(fault.aim)))
                      : fmt::format(R"(at = "{}" and run.exact_times = true)",
                                    sim::to_string(*struck - sim::SimTime{}));
-        lines += fmt::format(
-            "  pin        each seed chooses where fault[{}] strikes; to keep this place, write "
-            "{}\n",
-            listed + 1, pin);
+        const std::string advice = fmt::format(
+            "  pin        each seed chooses where fault[{}] strikes; to keep this place, write",
+            listed + 1);
+        // The text to copy stays on one line.
+        const bool fits = width == 0 || advice.size() + pin.size() < width;
+        lines += fmt::format("{}{}{}\n", advice, fits ? " " : "\n             ", pin);
     }
     return lines;
 }

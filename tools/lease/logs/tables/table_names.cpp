@@ -80,8 +80,8 @@ bool names_share(const std::string& query, const std::vector<std::string>& words
     const bool is_percentile =
         percent != std::string::npos && percent > 0 && is_digit(tight[percent - 1]);
     return (percent != std::string::npos && !is_percentile) ||
-           mentions_any(tight, {"rate(", "deriv(", ":rate", ":irate", "ms/s", "persec", "per_sec",
-                                "derivative("}) ||
+           mentions_any(tight, {"rate(", "rate（", "deriv(", ":rate", ":irate", "ms/s", "persec",
+                                "per_sec", "derivative("}) ||
            has_any(words, "percent percentage pct ratio fraction") ||
            (!words.empty() && is_one_of(words.back(), "rate share"));
 }
