@@ -64,7 +64,7 @@ TEST_CASE("verdict: the first sentence counts only runs that could have broken i
     runs.add(held_outcome(1)).add(with_rivals(), "lock-delay");
     runs.add(lying_disk).add(lost_update, "fencing-none").add(lost_update);
     const std::vector<std::string> told = runs.sentences();
-    REQUIRE(told.size() == 5);
+    REQUIRE(told.size() == 6);
     CHECK(told[0] == std::string("In 2 runs of Lockstep's own lock service") + both_promises);
     CHECK(told[1].starts_with("But 1 run of Lockstep's own lock service FAILED"));
     CHECK(told[2].starts_with("2 more runs broke no promise either"));
@@ -76,7 +76,7 @@ TEST_CASE("verdict: the first sentence counts only runs that could have broken i
 TEST_CASE("verdict: a user's worker comes first, and no run is credited to other code") {
     const std::vector<std::string> told =
         CountedRuns().add(with_rivals()).add(held_outcome(1), "calm", "orders").sentences();
-    REQUIRE(told.size() == 2);
+    REQUIRE(told.size() == 3);
     CHECK(told[0].starts_with(
         "In 1 run of your worker orders within the assumptions of a lock, no grant was lost. None "
         "of them tested fencing"));
@@ -93,6 +93,7 @@ TEST_CASE("verdict: a green gate begins with it in each format, and its counts a
         std::string("In 2 runs of Lockstep's own lock service") + both_promises;
     CHECK(gate.out.starts_with(first + "\n"));
     CHECK_FALSE(says(gate, "excused"));
+    CHECK(says(gate, "That makes 10 runs: 0 with new seeds, and 10 with the fixed seeds"));
     CHECK(folder.read("g.md").starts_with("## Lockstep gate: passed\n\nIn 2 runs of "));
     const auto summary = nlohmann::json::parse(folder.read("g.json"))["summary"];
     CHECK(summary["verdict"][0] == first);
