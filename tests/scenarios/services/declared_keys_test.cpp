@@ -6,6 +6,7 @@
 #include "harness/unused_settings.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/own_services.hpp"
 #include "tests/support/scenario_text.hpp"
 
 #include <algorithm>
@@ -52,12 +53,13 @@ const std::map<std::string, std::string>& companions() {
         {"kubernetes:release_compares", "release_on_cancel=true"},
         {"at_least", "client=wrapper workload.wait_max=1s"},
         {"lockstepd:moves", "connections=true"},
-        {"send_queue", "connections=true"},
+        {"send_queue", "connections=true network.per_kib=20ms"},
         {"address_length", "connections=true network.per_kib=1ms"},
         {"revokes", "cluster.rude_clients=2"},
         {"crowds", "cluster.rude_clients=2"},
         {"lockstepd:watches", "cluster.rude_clients=2"},
         {"adversary:lease.hold_max", "layer=server"},
+        {"length_of_record", "other_length=25s"},
         {"table_bytes", "layer=node"},
         {"colliding_names", "cluster.locks=3"}};
     return all;
@@ -66,7 +68,9 @@ const std::map<std::string, std::string>& companions() {
 /// The keys that change no event in these runs, and why.
 const std::map<std::string, std::string>& exceptions() {
     static const std::map<std::string, std::string> all{
-        {"adversary:moves", "it holds the moves of a repro; the tests of repros play them"}};
+        {"adversary:moves", "it holds the moves of a repro; the tests of repros play them"},
+        {"kubernetes:renewal_compares",
+         "it needs a leader that renews after it has seen its successor, which these runs lack"}};
     return all;
 }
 
@@ -123,7 +127,7 @@ bool changes_a_run(const scenario::Scenario& world, const Sets& others, const Se
 
 Sets other_values(const world::SettingFace& setting) {
     Sets values = setting.choices;
-    if (values.empty()) values = {"true", "false", "2", "200", "3s", "20ms"};
+    if (values.empty()) values = {"true", "false", "2", "5", "200", "600", "3s", "20ms"};
     Sets sets;
     for (const std::string& value : values)
         if (value != setting.by_default && !setting.objection(value))
@@ -137,6 +141,7 @@ bool declares(const world::ServiceFace& face, const std::string& key) {
 }
 
 std::vector<harness::ServiceEntry> built_in_services() {
+    add_own_services();
     std::vector<harness::ServiceEntry> all = harness::services();
     std::erase_if(all, [](const harness::ServiceEntry& one) { return one.built_in_as.empty(); });
     return all;
@@ -205,6 +210,7 @@ TEST_CASE("keys: a key whose condition is not met gets a warning") {
 }
 
 TEST_CASE("keys: no built-in scenario has a setting without effect") {
+    add_own_services();
     std::vector<harness::CatalogueFile> files = harness::embedded_files();
     std::ranges::copy(harness::catalogue_files(), std::back_inserter(files));
     for (const harness::CatalogueFile& file : files) {
