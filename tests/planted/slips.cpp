@@ -45,6 +45,12 @@ TEST_CASE("guard") {
 TEST_CASE("call in an assertion") {
     with([](Worker& me, Lock& lock) { REQUIRE(me.store().read("balance", lock.token()) != -1); });
 }
+TEST_CASE("not judged") {
+    with([](Worker& me, Lock& lock) {
+        if (!me.store().overwrite("owner", 1, lock.token())) return;
+        for (int mail = 0; mail < 2; ++mail) me.call("mail " + me.new_id());
+    });
+}
 TEST_CASE("check") {
     with([](Worker&, Lock& lock) {
         CHECK(lock.held());

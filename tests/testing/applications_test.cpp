@@ -89,7 +89,8 @@ TEST_CASE("applications: a remote function must not refer to the worker's variab
         me.remote<Counter>(
             "add", [rows, id = me.new_id()](Counter& c) { c.count += rows.empty() ? 0 : 1; });
     });
-    for (const CheckResult& result : both(by_value)) expect(result, NotExercised, {"s.remote<"});
+    for (const CheckResult& result : both(by_value))
+        expect(result, Held, {"Not judged", "s.remote<"});
     const auto counts = [](const State& s) { return s.remote<Counter>().count >= 0; };
     expect_kind(both(by_value.always("counts", counts)), Held);
     struct Derived : Counter {
@@ -102,7 +103,7 @@ TEST_CASE("applications: a remote function must not refer to the worker's variab
             me.remote<Counter>(
                 "set", [count, other = Derived()](Counter& c) { c.count = *count + other.more; });
     });
-    expect_kind(both(with_reply, MutualExclusion()), NotExercised);
+    expect(both(with_reply, MutualExclusion())[0], NotExercised, {"could not fail"});
     expect_kind(both(with_reply, Holds("unrelated")), Held);
 }
 

@@ -281,13 +281,14 @@ inline Test recovery(bool repaired) {
         "all is paid", [](const State& s) { return s.value("ended") <= std::ssize(s.effects()); });
 }
 
-/// A leader never looks at its lease, and its work is calls.
+/// A leader never looks at its lease, and its work is calls. With keys, only a check shows that.
 inline Test two_leaders(bool repaired, bool with_keys) {
     return Test().workers(3, [=](Worker& me) {
         auto lead = me.locks().campaign("controller", me.name());
         while (lead && !me.stopping() && (!repaired || lead->held())) {
             const std::string id = me.new_id();
             if (repaired && !with_keys && !me.store().overwrite("step", id, lead->token())) return;
+            if (with_keys) me.check("only the leader scales", lead->held());
             me.call("scale up " + id, with_keys ? id : "");
             me.sleep(500ms);
         }
@@ -394,7 +395,7 @@ inline std::vector<Case> all() {
         {"recovery", recovery, both, "all is paid"},
         {"two leaders", [](bool ok) { return two_leaders(ok, false); }, both, "later holder"},
         {"two leaders with keys", [](bool ok) { return two_leaders(ok, true); }, both,
-         "round after round"},
+         "only the leader scales"},
         {"fail open", fail_open, MutualExclusion(), "had not got export"},
         {"hang", [](bool ok) { return hang(ok, false); }, MutualExclusion(), "never ends its turn"},
         {"watchful hang", [](bool ok) { return hang(ok, true); }, MutualExclusion(),

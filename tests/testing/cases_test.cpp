@@ -14,9 +14,7 @@ TEST_CASE("cases: verify fails each wrong worker, and tells why") {
 TEST_CASE("cases: a short verify passes each repair") {
     for (const cases::Case& one : cases::all()) {
         INFO(one.name);
-        // A random run of `ids` has thousands of rounds.
-        const std::uint64_t random_runs = one.test == cases::ids ? 3 : 300;
-        const Bounds few{.turns = 2, .faults = 1, .rounds = 1, .random_runs = random_runs};
+        const Bounds few{.turns = 2, .faults = 1, .rounds = 1, .random_runs = 300};
         expect(one.test(true).verify(few).check(one.promise), Held, {});
     }
 }
@@ -45,14 +43,14 @@ TEST_CASE("cases: explore fits its faults to long jobs, and judges calls and han
     expect(hurried.explore(5).check(MutualExclusion()), NotExercised, {"met a lost lock"});
 }
 
-TEST_CASE("cases: neither a claim nor a private key excuses a second leader") {
+TEST_CASE("cases: a check finds a second leader that has a claim or private keys") {
     using Round = std::function<void(Worker&, const Lock&, int)>;
     const auto leader = [](const Round& round, bool minds_lock) {
         return Test().workers(2, [=](Worker& me) {
             auto lock = me.locks().acquire("controller");
             if (!lock || !me.store().overwrite("leader", 1, lock->token())) return;
             for (int count = 0; count < 20 && (!minds_lock || lock->held()); ++count)
-                round(me, *lock, count), me.sleep(2s);
+                me.check("leads", lock->held()), round(me, *lock, count), me.sleep(2s);
         });
     };
     const Round claimed = [](Worker& me, const Lock&, int) { me.call("scale " + me.new_id()); };
@@ -62,7 +60,7 @@ TEST_CASE("cases: neither a claim nor a private key excuses a second leader") {
     };
     for (const Round& round : {claimed, by_token}) {
         expect(leader(round, false).verify().check(MutualExclusion()), Violated,
-               {"round after round"});
+               {"breaks the promise \"leads\""});
         CHECK_THAT(leader(round, true).verify({.turns = 2, .faults = 1, .random_runs = 500}),
                    MutualExclusion());
     }
@@ -72,11 +70,12 @@ TEST_CASE("cases: a job runs without its lock, or a late write undoes the next o
     const auto fails_open = [](Worker& me) {
         auto lock = me.locks().acquire("backup", 1s);
         if (lock && !me.store().overwrite("claim", 1, lock->token())) return;
+        me.check("holds the lock", lock.has_value());
         me.call("back up " + me.new_id());
         me.sleep(5s);
     };
     expect(Test().workers(2, fails_open).verify().check(MutualExclusion()), Violated,
-           {"no fault", "had not got backup"});
+           {"no fault", "does not get backup"});
     for (const int second : {1, 2}) {
         const auto writes_again = [=](Worker& me) {
             auto lock = me.locks().acquire("count");

@@ -20,7 +20,7 @@ enum class Work : std::uint8_t {
     Report,   ///< the slip: its call has no idempotency key
     Invoice,  ///< the slip: each turn makes the same call without a key
     Switch,   ///< the slip: it does not claim the work of its call
-    Mails,    ///< the slip: a leader that never asks held() sends keys of its own
+    Mails,    ///< the slip: a leader that has lost its lock sends keys of its own
     Rebuild,  ///< the slip: without the lock it does the work, and does not just report that
 };
 
@@ -78,8 +78,12 @@ inline void do_job(Worker& me, const Job& job, const std::string& prefix) {
 inline void take_turn(Worker& me, const Design& design) {
     const std::string& prefix = design.prefix;
     auto lock = me.locks().acquire(prefix + "lock");
-    const auto send = [&](const char* what) { me.call(prefix + what + me.new_id()); };
-    if (!lock && design.work == Work::Rebuild) send(design.is_right ? "busy" : "rebuild");
+    const auto rebuild = [&] {
+        me.check("only the holder rebuilds", lock.has_value());
+        me.call(prefix + "rebuild" + me.new_id());
+    };
+    if (!lock && design.work == Work::Rebuild)
+        design.is_right ? void(me.call(prefix + "busy" + me.new_id())) : rebuild();
     if (!lock) return;
     const Token token = lock->token();
     const auto count = me.store().read(prefix + "count", token);
@@ -109,12 +113,13 @@ inline void take_turn(Worker& me, const Design& design) {
                 me.call(prefix + me.new_id());
             return;
         case Work::Rebuild:
-            if (me.store().write(prefix + "count", *count + 1, token)) send("rebuild");
+            if (me.store().write(prefix + "count", *count + 1, token)) rebuild();
             return;
         case Work::Mails:
             for (int mail = 0; design.is_right ? mail < 4 : !me.stopping(); ++mail) {
                 const std::string key =
                     prefix + (design.is_right ? std::to_string(mail) : me.new_id());
+                if (!design.is_right) me.check("only the holder sends new mails", lock->held());
                 me.call("mail " + key, key);
                 me.sleep(2s);
             }

@@ -140,10 +140,13 @@ TEST_CASE("no guess: keys are private if no other holder sends them, whatever th
     const auto from_hash = [](Worker& me) {
         return std::to_string(std::hash<std::string>()(me.new_id()));
     };
-    expect(verdict(deaf_leader(from_clock), MutualExclusion()), Violated, {"round after round"});
-    expect(verdict(deaf_leader(from_hash), MutualExclusion()), Violated, {"common_keys()"});
-    expect(verdict(deaf_leader(from_hash).common_keys(), MutualExclusion(), quickly), Held,
-           {"Declared: all holders choose the same idempotency keys"});
+    const Bounds few{.turns = 2, .faults = 1, .rounds = 1, .random_runs = 20};
+    for (const Test& test : {deaf_leader(from_clock), deaf_leader(from_hash)})
+        expect(verdict(test, MutualExclusion(), few), Held, {"no other worker sent"});
+    const CheckResult declared =
+        verdict(deaf_leader(from_hash).common_keys(), MutualExclusion(), few);
+    expect(declared, Held, {"Declared: all holders choose the same idempotency keys"});
+    CHECK(declared.text().find("Not judged") == std::string::npos);
 
     const auto greet = [](Worker& me) {
         auto lock = me.locks().acquire("greeter");
@@ -159,11 +162,12 @@ TEST_CASE("no guess: a job before an endless loop hides no second leader") {
         for (int step = 0; lock && step < 20; ++step, me.sleep(30s)) me.store().read("plan");
         for (; lock && !me.stopping(); me.sleep(2s)) {
             const std::string key = me.new_id();
+            me.check("leads", lock->held());
             me.call("rent " + key, key);
         }
     };
     expect(verdict(Test().workers(2, lead), MutualExclusion(), {.random_runs = 0}), Violated,
-           {"round after round"});
+           {"breaks the promise \"leads\""});
 }
 
 TEST_CASE("no guess: tokens outgrow 32 bits") {

@@ -31,6 +31,14 @@ class Slips(unittest.TestCase):
                 self.assertEqual(code, 0, output)
                 self.assertIn("in 3 test cases", output)
 
+    def test_catch2_shows_what_a_pass_has_not_judged(self):
+        for code, output, _, _ in self.outputs("slips_catch", "not judged"):
+            self.assertEqual(code, 0, output)
+            self.assertIn("Not judged: further late calls after a claim", output)
+            self.assertIn('me.check("only the holder calls", lock && lock->held());', output)
+        for _, output, _, _ in self.outputs("slips_catch", "right"):
+            self.assertNotIn("Not judged", output)
+
     def test_a_failed_assertion_is_reported_once_with_a_story_and_repeats(self):
         for program, test, report in (("slips_catch", "check", "CHECK( lock.held() )"),
                                       ("slips_catch", "require", "REQUIRE( lock.held() )"),

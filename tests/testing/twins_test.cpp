@@ -89,7 +89,7 @@ TEST_CASE("twins: only a write of an equal value is a retry, also of a struct") 
     }
 }
 
-TEST_CASE("twins: a claim outlasts a private lock and a look at stopping(), but not its round") {
+TEST_CASE("twins: a claim outlasts a private lock and a look at stopping()") {
     const auto claim = [](Worker& me, Lock& job) {
         const auto next = me.store().read("next", job.token());
         return next && me.store().write("next", *next + 1, job.token());
@@ -106,17 +106,17 @@ TEST_CASE("twins: a claim outlasts a private lock and a look at stopping(), but 
         if (!claim(me, job)) return;
         while (job.held() && !me.stopping()) me.call("charge " + me.new_id());
     };
-    expect(under_job(loop, MutualExclusion()), Violated, {});
+    expect(under_job(loop, MutualExclusion()), Held, {"further late calls after a claim"});
 }
 
-TEST_CASE("twins: a write that no other worker looks at is no claim") {
+TEST_CASE("twins: a pass names the claim, so that the user sees whether others look at it") {
     for (const bool also_claims : {true, false}) {
         const auto work = [also_claims](Worker& me, Lock& job) {
             if (also_claims && !me.store().overwrite("owner", me.name(), job.token())) return;
             if (me.store().overwrite("alive " + me.name(), 1, job.token()))
                 me.call("start " + me.new_id());
         };
-        expect(under_job(work, MutualExclusion()), also_claims ? Held : NotExercised, {});
+        expect(under_job(work, MutualExclusion()), Held, {"the write of alive worker-"});
     }
 }
 
@@ -184,6 +184,7 @@ TEST_CASE("twins: a loop is a loop, also if each round runs in a task") {
                 if (task_sleeps) me.sleep(5s);
             };
             while ((task_sleeps || !me.stopping()) && (!minds_lock || job.held())) {
+                me.check("leads", job.held());
                 me.spawn(round).join();
                 if (!task_sleeps) me.sleep(5s);
             }
@@ -191,7 +192,7 @@ TEST_CASE("twins: a loop is a loop, also if each round runs in a task") {
     };
     for (const bool task_sleeps : {false, true}) {
         expect(under_job(leader(false, task_sleeps), MutualExclusion()), Violated,
-               {"round after round"});
+               {"breaks the promise \"leads\""});
         expect(under_job(leader(true, task_sleeps), MutualExclusion()), Held, {"loops after"});
     }
 }
@@ -213,37 +214,6 @@ TEST_CASE("twins: tasks that finish their jobs after the loss are no second lead
     expect(under_job(dispatch, MutualExclusion(), many_runs), Held, {});
 }
 
-TEST_CASE(
-    "twins: a claimed batch may be finished without the lock, if the batch decides its keys") {
-    enum Keys : std::uint8_t { OfBatch, OfId, OfPrivateClaim };
-    for (const Keys keys : {OfBatch, OfId, OfPrivateClaim})
-        for (const bool in_task : {false, true}) {
-            INFO("keys " << int{keys} << ", in a task: " << in_task);
-            const auto mails = [=](Worker& me, Lock& job) {
-                const std::string counter = keys == OfPrivateClaim ? "next " + me.new_id() : "next";
-                const auto first = me.store().read(counter, job.token());
-                if (!first || !me.store().write(counter, *first + 6, job.token())) return;
-                const auto batch = [&] {
-                    for (std::int64_t mail = *first; mail < *first + 6; ++mail) {
-                        const std::string key =
-                            keys == OfId ? me.new_id() : counter + "/" + std::to_string(mail);
-                        me.call("mail " + key, key);
-                        me.sleep(3s);
-                    }
-                };
-                in_task ? me.spawn(batch).join() : batch();
-            };
-            const CheckResult result =
-                under_job(mails, MutualExclusion(),
-                          {.turns = 1, .faults = 1, .rounds = 1, .random_runs = 50});
-            if (keys == OfBatch)
-                expect(result, Held, {"because of a claim: the write of next"});
-            else
-                expect(result, NotExercised,
-                       {keys == OfId ? "no two workers ever did" : "no other worker ever used"});
-        }
-}
-
 TEST_CASE("twins: a task may finish its claimed work during later grants") {
     const auto ships = [](Worker& me, Lock& job) {
         const auto order = me.store().read("next", job.token());
@@ -259,20 +229,6 @@ TEST_CASE("twins: a task may finish its claimed work during later grants") {
     expect(under_job(ships, MutualExclusion(),
                      {.turns = 1, .faults = 1, .rounds = 1, .random_runs = 300}),
            Held, {});
-}
-
-TEST_CASE("twins: a task that goes on after the release is a second leader") {
-    const auto forgets = [](Worker& me, Lock&) {
-        me.spawn([&me] {
-            for (int round = 0; round < 8; ++round) {
-                const std::string id = me.new_id();
-                me.call("scale " + id, id);
-                me.sleep(2s);
-            }
-        });
-        me.sleep(3s);
-    };
-    expect(under_job(forgets, MutualExclusion()), Violated, {"no fault", "round after round"});
 }
 
 TEST_CASE("twins: a task knows what its parent had read at the spawn, and no more") {
@@ -334,17 +290,6 @@ TEST_CASE("twins: workers that are paused in turn miss each other's keys, which 
     const Bounds pauses{
         .turns = 1, .faults = 1, .rounds = 1, .random_runs = 1'500, .kinds = Bounds::Pause};
     expect(under_job(cron, MutualExclusion(), pauses), Held, {});
-}
-
-TEST_CASE("twins: a common key does not vouch for the other keys of its line") {
-    const auto deaf = [](Worker& me, Lock&) {
-        const auto send = [&me](const std::string& key) {
-            me.call(key, key);
-            me.sleep(1s);
-        };
-        while (!me.stopping()) send(me.new_id()), send("register");
-    };
-    expect(under_job(deaf, MutualExclusion()), Violated, {"round after round"});
 }
 
 TEST_CASE("twins: a call that is in no loop meets each fault, wherever it stands") {

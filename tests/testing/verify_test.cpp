@@ -150,6 +150,27 @@ TEST_CASE("verify: a rare call in an endless loop does not lengthen the story of
     CHECK(report.find("12000") == std::string::npos);
 }
 
+TEST_CASE("verify: a rare call in an endless loop does not multiply the work of each random run") {
+    // The rare call is either a refill, like the first one, or comes from a line of its own.
+    for (const std::int64_t first_at : {0, 2'000}) {
+        const auto rounds_of = [first_at](std::uint64_t random_runs) {
+            std::uint64_t rounds = 0;
+            const auto lead = [first_at, &rounds](Worker& me) {
+                auto lock = me.locks().acquire("ids");
+                for (std::int64_t id = 0; lock && lock->held() && !me.stopping(); ++id, ++rounds) {
+                    if (id % 4'000 == first_at) me.store().overwrite("ceiling", id, lock->token());
+                    me.store().overwrite("last", id, lock->token());
+                    me.sleep(500ms);
+                }
+            };
+            const Bounds calm{.turns = 1, .faults = 0, .rounds = 1, .random_runs = random_runs};
+            CHECK_THAT(Test().workers(2, lead).verify(calm), NoViolation());
+            return rounds;
+        };
+        CHECK(rounds_of(300) - rounds_of(0) < 300 * 500);
+    }
+}
+
 TEST_CASE("verify: a matcher fails only for its own rule") {
     const auto unfenced = [](Worker& me) { me.store().overwrite("owner", 1), me.call("a", "a"); };
     const Runs runs = holding(unfenced).verify(one_fault);

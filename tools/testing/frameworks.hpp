@@ -23,6 +23,8 @@ bool name_tests_by(Framework framework, std::string (*current_test)()) noexcept;
 /// a function.
 bool count_failures_by(std::uint64_t (*count)(),
                        void (*watch)(const std::function<void()>&) = nullptr) noexcept;
+/// `warn` adds a text to the output of the current test, and does not fail it.
+void warn_by(void (*warn)(const std::string&)) noexcept;
 
 #if defined(CATCH_TEST_MACROS_HPP_INCLUDED) || \
     defined(TWOBLUECUBES_SINGLE_INCLUDE_CATCH_HPP_INCLUDED)
@@ -30,6 +32,14 @@ bool count_failures_by(std::uint64_t (*count)(),
 inline std::uint64_t& failed_checks() {
     static std::uint64_t count = 0;
     return count;
+}
+
+inline void warn_in_catch(const std::string& text) {
+    // WARN has another name in some configurations, and logging libraries define it, too.
+    Catch::AssertionHandler warning("WARN", CATCH_INTERNAL_LINEINFO, Catch::StringRef(),
+                                    Catch::ResultDisposition::ContinueOnFailure);
+    warning.handleMessage(Catch::ResultWas::Warning, std::string(text));
+    warning.complete();
 }
 
 #ifdef CATCH_TEST_MACROS_HPP_INCLUDED
@@ -132,9 +142,10 @@ inline void connect_to_catch() {
 #endif
 
 // NOLINTNEXTLINE(cert-err58-cpp): Catch2 registers its own tests in this way
-inline const bool named_by_catch = (connect_to_catch(), name_tests_by(Framework::Catch, [] {
-                                        return ::Catch::getResultCapture().getCurrentTestName();
-                                    }));
+inline const bool named_by_catch =
+    (connect_to_catch(), warn_by(warn_in_catch), name_tests_by(Framework::Catch, [] {
+         return ::Catch::getResultCapture().getCurrentTestName();
+     }));
 
 #elif defined(GTEST_TEST)
 

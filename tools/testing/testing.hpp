@@ -170,8 +170,8 @@ public:
     /// Must be true at some moment of some run.
     Test sometimes(std::string_view name, Condition condition) const;
 
-    /// Declares that each holder would choose the same idempotency key for the same work. Runs show
-    /// that by themselves, unless no two workers ever send one key.
+    /// Declares that each holder would choose the same idempotency key for the same work. This
+    /// changes no verdict. A pass then does not list late calls with keys that nobody else sent.
     Test common_keys() const;
 
     /// Tries all orders of the workers' calls with all placements of a few faults, and then long

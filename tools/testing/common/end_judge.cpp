@@ -122,7 +122,7 @@ bool EndJudge::awaits_turn(Duration begun_by) const {
             (seen_.finishers & (1U << one->life->worker())) != 0)
             return false;
         if (!one->is_blocked)
-            return (turn.rounds == 0 && !turn.watches_lock) ||
+            return (!turn.minds_stop && !turn.watches_lock) ||
                    turn.calls < calls_of_an_endless_turn;
         // It may wait for a task of its own.
         return std::ranges::any_of(strands_, [one](const Strand* task) {

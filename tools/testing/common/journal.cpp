@@ -2,7 +2,6 @@
 
 #include "core/base/assert.hpp"
 
-#include <algorithm>
 #include <utility>
 
 namespace lockstep::own {
@@ -27,13 +26,6 @@ Note Journal::note(Actor actor, Weight weight, Text text, const std::string* key
 
 Note Journal::note(Actor actor, Weight weight, std::string text) {
     return note(actor, weight, Text([kept = std::move(text)] { return kept; }));
-}
-
-Note Journal::last_fault() const {
-    const auto last = std::find_if(lines_.rbegin(), lines_.rend(), [](const Line& line) {
-        return line.weight == Weight::Fault || line.tells_loss;
-    });
-    return static_cast<Note>(lines_.rend() - last);
 }
 
 void Journal::object(Objection objection) {

@@ -77,8 +77,6 @@ public:
     }
     const Line& line(Note note) const { return lines_.at(static_cast<std::size_t>(note) - 1); }
     const std::vector<Line>& lines() const { return lines_; }
-    /// The last line that tells of a fault, or of a lock that a fault has taken.
-    Note last_fault() const;
 
     /// False if the test does not ask about the rule, or if the run has broken it before.
     bool would_hear(Rule rule) const { return (wanted_ & only(rule)) != 0; }

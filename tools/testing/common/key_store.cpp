@@ -63,8 +63,7 @@ void KeyStore::run_function(Request& request, std::any& service) {
     }
     const Fingerprint before = request.fingerprint(service);
     request.value = request.function(service);
-    request.shows_change = request.fingerprint(service).hash != before.hash;
-    if (request.shows_change)
+    if (request.fingerprint(service).hash != before.hash)
         changing_functions_.insert(use);
     else
         request.change = before.is_whole ? Request::Change::None : Request::Change::Unknown;

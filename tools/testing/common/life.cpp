@@ -13,15 +13,6 @@ constexpr std::uint64_t most_polls = 100'000;
 constexpr std::uint64_t first_id = 1'001;  // unlike the counters of a worker
 constexpr Duration longest_sleep = seconds(std::int64_t{365} * 24 * 3'600);
 
-std::uint32_t round_for_task(Strand& parent, bool is_stale) {
-    Strand::Turn& turn = parent.turn;
-    if (is_stale && turn.round_of_stale_spawn)
-        return std::max(parent.round() - *turn.round_of_stale_spawn, turn.round_of_tasks);
-    turn.round_of_stale_spawn = is_stale ? std::optional(parent.round()) : std::nullopt;
-    turn.round_of_tasks = 0;
-    return 0;
-}
-
 }  // namespace
 
 Life::Life(Run& run, Actor worker)
@@ -72,7 +63,7 @@ bool Life::run_as(Strand& strand, const std::function<void()>& body) {
     sim::Fiber::running()->host_users_code();
     strand.runs_on = sim::Fiber::running();
     strand.is_busy = true;
-    if (!strand.is_task) strand.turn = {}, strand.piece = {};
+    if (!strand.is_task) strand.turn = {};
     strand.turn.began = run_.now();
     run_.end.on_begin(strand);
     polls_ = 0;
@@ -127,12 +118,7 @@ Task Life::start_task(const std::function<void()>& body) {
     if (Strand* parent = current()) {
         task.parent = parent;
         task.known_of_parent = parent->known_to_tasks = parent->known.size();
-        task.piece = parent->piece.next(0);
         task.turn.failed_acquire = parent->turn.failed_acquire;
-        task.turn.acquires = parent->turn.acquires;
-        task.turn.path = spread(parent->turn.path);
-        task.first_round =
-            round_for_task(*parent, std::ranges::count(holds_, true, &Hold::lost) > 0);
     }
     launch(task, [this, &task, body] {
         run_as(task, body);
@@ -192,7 +178,7 @@ void Life::count_poll() const {
 
 void Life::sleep(std::chrono::nanoseconds time) {
     const Duration span = std::clamp(Duration{time.count()}, {}, longest_sleep);
-    blocking([&](Strand& strand) { ++strand.turn.sleeps, pass_time(strand, span); });
+    blocking([&](Strand& strand) { pass_time(strand, span); });
 }
 
 std::chrono::steady_clock::time_point Life::now() const {
@@ -222,12 +208,14 @@ std::string Life::new_id() {
 
 bool Life::stopping() const {
     count_poll();
-    if (Strand* strand = current()) ++strand->turn.rounds;
+    if (Strand* strand = current()) strand->turn.minds_stop = true;
     return is_over_ || is_told_to_stop();
 }
 
 void Life::check(std::string_view promise, bool holds) {
-    if (!is_over_) run_.promises.on_check(worker_, promise, holds);
+    if (is_over_) return;
+    if (Strand* strand = current()) strand->turn.has_checked = true;
+    run_.promises.on_check(worker_, promise, holds);
 }
 
 void Life::note(std::string_view text) {

@@ -113,6 +113,7 @@ private:
         const auto all = [&] {
             send_releases(*strand);
             work(*strand);
+            strand->turn.has_checked = false;
             on_return(*strand);
         };
         if (std::uncaught_exceptions() == 0) return all();

@@ -152,15 +152,11 @@ std::optional<Lock> Life::ask(std::string_view name, std::string_view value,
         }
         strand.is_blocked = false;
         if (order != no_token) granted = grant(strand, lock, order, value);
-        const bool has_failed = !granted || cancel.stop_requested();
-        const Acquires before = strand.turn.acquires;
-        strand.turn.acquires.add(has_failed);
-        strand.turn.path = has_failed ? 1 : 2;
-        if (!has_failed) return;
+        if (granted && !cancel.stop_requested()) return;
         granted.reset();
         const Note note = run_.note(worker_, Journal::Weight::Trouble,
                                     [&lock] { return "does not get " + lock.name; });
-        strand.turn.failed_acquire = {&lock, note, before, &strand};
+        strand.turn.failed_acquire = {&lock, note, &strand};
     });
     return granted;
 }
@@ -204,8 +200,8 @@ bool Life::await_own_grant(Strand& strand, const NamedLock& lock, Duration& limi
 }
 
 Lock Life::grant(Strand& strand, const NamedLock& lock, Token order, std::string_view value) {
-    auto hold = std::make_shared<Hold>(Hold{&lock, order, std::string(value), this, &strand,
-                                            worker_, run_.now(), run_.requests.size()});
+    auto hold = std::make_shared<Hold>(
+        Hold{&lock, order, std::string(value), this, &strand, worker_, run_.now()});
     run_.holds.push_back(hold);
     holds_.push_back(hold.get());
     run_.evidence.add(Evidence::Granted);

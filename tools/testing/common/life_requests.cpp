@@ -53,28 +53,24 @@ bool has_lock_of(const Hold& hold, const std::vector<const Hold*>& holds) {
     return std::ranges::count(holds, hold.lock, &Hold::lock) > 0;
 }
 
-/// A claim covers one round of a loop. So it ends when a line calls again, in a later round.
-void find_claim(Strand& strand, Request& call) {
-    Strand::Turn& turn = strand.turn;
-    auto last = std::ranges::find(turn.last_calls, call.site, &Strand::Turn::LastCall::site);
-    if (last == turn.last_calls.end())
-        last = turn.last_calls.insert(last, {call.site, turn.rounds});
-    if (last->round != turn.rounds) turn.claims_since = std::max(turn.claims_since, last->number);
-    *last = {call.site, turn.rounds, call.number};
-    if (turn.claim != nullptr && turn.claim->number <= turn.claims_since) turn.claim = nullptr;
-    if (strand.piece.claim != nullptr && strand.piece.claim->number <= turn.claims_since)
-        strand.piece = {};
-    call.claim = turn.claim;
-    call.claims_since = turn.claims_since;
+/// A turn may well call after its release, but a task should have been stopped.
+std::vector<const Hold*> grants_of(const Request& request) {
+    if (request.of_task && request.former_hold != nullptr) return {request.former_hold};
+    return request.holds;
 }
 
-Piece piece_of(const Request& claim) {
-    const std::string result = claim.kind == Kind::Remote ? text_of(claim.value) : "";
-    if (claim.basis == nullptr && result.empty()) return {};
-    return {&claim,
-            hash_words(claim.key != nullptr ? claim.key->hash : claim.site, claim.print.hash,
-                       hash_of(result)),
-            true};
+/// Call this when the worker has got the confirmation of the request.
+void note_claim(const Request& request) {
+    const bool is_fenced_write = request.kind == Kind::Write && request.token != no_token;
+    const bool may_change = request.kind == Kind::Remote && request.change != Request::Change::None;
+    if (!is_fenced_write && !may_change) return;
+    for (const Hold* hold : grants_of(request)) {
+        if (request.change == Request::Change::Some)
+            hold->claim = {&request};
+        else
+            hold->claim.is_possible = true;
+    }
+    for (const Hold* hold : request.other_holds) hold->claim.is_possible = true;
 }
 
 bool points_into(const RemoteCall& call, const sim::Fiber& fiber) {
@@ -107,14 +103,10 @@ Request& Life::begin(Strand& strand, Kind kind, std::string_view name, Token tok
     request.name = name;
     request.token = token;
     request.site = site;
-    request.path = strand.turn.path = hash_words(strand.turn.path, site);
     request.of_task = strand.is_task;
-    request.round = strand.round();
     if (kind == Kind::Read || kind == Kind::Write) request.key = &run_.store.key_named(name);
     if (kind != Kind::Read) strand.waits_for = nullptr, strand.turn.has_worked = true;
     find_holds(strand, request);
-    request.after_loss =
-        request.former_hold != nullptr || std::ranges::count(request.holds, true, &Hold::lost) > 0;
     return request;
 }
 
@@ -164,7 +156,6 @@ Answer Life::finish(Strand& strand, Request& request) {
             return fmt::format("gets no answer about {} in time", request.name);
         });
         on_trouble(strand);
-        strand.piece.is_exact = false;
         return {.timed_out = true};
     }
     if (request.accepted != true) {
@@ -172,21 +163,11 @@ Answer Life::finish(Strand& strand, Request& request) {
             return fmt::format("hears that its request about {} is refused", request.name);
         });
         on_trouble(strand);
-        strand.piece.is_exact = false;
         return {.refused = true};
     }
     if (request.kind == Kind::Read || request.basis != nullptr || request.overwrites)
         known_of(strand, *request.key).from = &request;
-    using enum Request::Change;
-    const bool claims = request.kind == Kind::Remote
-                            ? request.change != None
-                            : request.kind == Kind::Write && request.token != no_token;
-    if (!claims) return {};
-    request.claim = std::exchange(strand.turn.claim, &request);
-    // A request that may only have read does not end the work of a certain claim.
-    const Request* before = strand.piece.claim;
-    if (request.change != Unknown || before == nullptr || before->change == Unknown)
-        strand.piece = piece_of(request);
+    note_claim(request);
     return {};
 }
 
@@ -237,7 +218,6 @@ const std::any* Life::get(std::string_view key, Token token) {
 
 void Life::learn_from(Strand& strand, const Strand& task) {
     if (&strand == &task) return;
-    strand.turn.round_of_tasks = std::max(strand.turn.round_of_tasks, task.round());
     for (const Strand::Known& known : task.known) {
         const Request*& own = known_of(strand, *known.key).from;
         if (known.from != nullptr && (own == nullptr || known.from->version > own->version))
@@ -298,8 +278,11 @@ Answer Life::call(std::string_view effect, std::string_view idempotency_key) {
         Request& request =
             begin(strand, Kind::Call, effect, no_token, site, !idempotency_key.empty());
         request.idempotency_key = idempotency_key;
-        find_claim(strand, request);
-        request.piece = strand.piece.next(site);
+        request.follows_check = strand.turn.has_checked;
+        for (const Hold* hold : grants_of(request)) {
+            request.claims.emplace_back(hold, hold->claim);
+            hold->claim.is_used = true;
+        }
         request.at_worker = note_sending(run_, request);
         answer = finish(strand, request);
         after_write(strand);

@@ -1,13 +1,11 @@
 #pragma once
 
 #include "core/base/hash.hpp"
-#include "tools/testing/common/evidence.hpp"
 #include "tools/testing/common/journal.hpp"
 #include "tools/testing/fingerprint.hpp"
 #include "tools/testing/worker.hpp"
 
 #include <any>
-#include <compare>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -15,12 +13,14 @@
 #include <stop_token>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 /// What the judges know about grants and requests.
 namespace lockstep::own {
 
 class Life;
+struct Request;
 struct Strand;
 
 /// The same on each platform, and without a library.
@@ -37,6 +37,16 @@ struct NamedLock {
     std::uint64_t hash = 0;
 };
 
+/// What the worker has claimed under one grant, so far.
+struct Claim {
+    /// The last confirmed write with the grant's token, or remote call that changed its service.
+    const Request* request = nullptr;
+    bool is_used = false;  ///< a call has followed it
+    /// Some request may have been a claim: a write with the token of another lock, or a remote
+    /// call whose changes cannot be seen.
+    bool is_possible = false;
+};
+
 /// One grant, as its worker knows it.
 struct Hold {
     const NamedLock* lock = nullptr;
@@ -46,7 +56,6 @@ struct Hold {
     const Strand* taker = nullptr;
     Actor worker = 0;
     Duration granted_at{};
-    std::size_t requests_before = 0;  ///< of all workers, at the grant
     Duration lost_at{};
     bool released = false;  ///< by the user's code
     bool lost = false;      ///< or released
@@ -54,6 +63,7 @@ struct Hold {
     Note grant{};
     Note loss{};
     std::stop_source stop{std::nostopstate};  ///< is made when the worker asks for its token
+    mutable Claim claim{};  ///< requests change this, and nothing else of their grants
 };
 
 /// One key of the store.
@@ -67,46 +77,11 @@ struct Key {
     Token fence = no_token;
 };
 
-/// How the first three acquires of a turn have ended. Workers that differ in this may be at
-/// different places in their code.
-struct Acquires {
-    static constexpr std::uint8_t most = 3;
-    std::uint8_t count = 0;
-    std::uint8_t failed = 0;  ///< a bit for each
-
-    void add(bool has_failed) {
-        if (count == most) return;
-        if (has_failed) failed |= static_cast<std::uint8_t>(1U << count);
-        ++count;
-    }
-    bool has_failed(std::uint8_t number) const { return (failed & (1U << number)) != 0; }
-    auto operator<=>(const Acquires&) const = default;
-};
-
 /// The last acquire of a turn that returned nothing, unless the turn has got that lock since.
 struct FailedAcquire {
     const NamedLock* lock = nullptr;  ///< null: there is none
     Note note{};
-    Acquires before{};
     const Strand* asker = nullptr;  ///< a task inherits the failed acquire of its parent
-};
-
-struct Request;
-
-/// How far a worker has come in a job that it has claimed, such as the third mail of batch 7. If
-/// two runs send different idempotency keys from the same place, the job does not decide these
-/// keys.
-struct Piece {
-    const Request* claim = nullptr;  ///< a write after a read, or a remote call with a result
-    /// A hash of the claimed value, and of the lines of all calls since the claim.
-    std::uint64_t place = 0;
-    bool is_exact = false;  ///< no request has failed since, so no call was repeated or left out
-
-    /// Goes one call further. Returns the place of that call, from which a task can go on.
-    Piece next(std::uint64_t site) {
-        place = hash_words(place, site);
-        return {claim, spread(place), is_exact};
-    }
 };
 
 /// One request to the store or to a service.
@@ -128,8 +103,6 @@ struct Request {
     /// Of a remote call: whether its function has changed the service, now or in an earlier request
     /// of this worker. A retry changes nothing.
     enum class Change : std::uint8_t { Some, None, Unknown } change = Change::Some;
-    bool shows_change = false;  ///< this very request was seen to change it
-    bool took_effect = false;
 
     std::optional<bool> accepted;  ///< absent until the first copy arrives
     bool turned_away = false;      ///< refused by a fault
@@ -150,25 +123,16 @@ struct Request {
     const Hold* former_hold = nullptr;  ///< without `holds`: the last one of this turn
     bool of_task = false;
     FailedAcquire failed_acquire{};
-    bool released_early = false;     ///< its worker released the lock without awaiting the answer
-    bool has_old_token = false;      ///< its worker holds a later grant of that token's lock
-    const Request* claim = nullptr;  ///< the last confirmed change that may protect it
-    std::size_t claims_since = 0;    ///< claims up to this number were for earlier rounds
-    Piece piece{};
-    std::uint64_t site = 0;   ///< stands for its line in the user's code; zero: unknown
-    std::uint64_t path = 0;   ///< stands for the lines of all requests since the last acquire
-    bool after_loss = false;  ///< its worker could have known that it had lost a lock
-    std::uint32_t round = 0;  ///< how often its strand has slept, or asked stopping()
+    bool released_early = false;  ///< its worker released the lock without awaiting the answer
+    bool has_old_token = false;   ///< its worker holds a later grant of that token's lock
+    /// Of a call: each grant under which it is judged, with what was claimed when it was sent.
+    std::vector<std::pair<const Hold*, Claim>> claims;
+    bool follows_check = false;  ///< the user judges this call with Worker::check
+    std::uint64_t site = 0;      ///< stands for its line in the user's code; zero: unknown
     Note at_worker{};
     Note at_store{};
     Note unanswered{};  ///< how the worker went on without the answer, if it did
 };
-
-/// Of a remote call that has been carried out.
-inline Evidence::Function function_of(const Request& request) {
-    const bool* answer = std::any_cast<bool>(&request.value);
-    return {*request.function_type, answer != nullptr ? std::optional(*answer) : std::nullopt};
-}
 
 /// Returns "" for a value that is neither a number nor a text.
 std::string text_of(const std::any& value);

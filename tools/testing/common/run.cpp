@@ -25,8 +25,7 @@ std::string decision_text(const Request& request, bool took_effect) {
 
 }  // namespace
 
-Run::Run(const Plan& test, const Pace& calm, Setting world, Rules wanted, Evidence& seen,
-         Experiments* experiments)
+Run::Run(const Plan& test, const Pace& calm, Setting world, Rules wanted, Evidence& seen)
     : Journal(wanted),
       plan(test),
       pace(calm),
@@ -36,7 +35,7 @@ Run::Run(const Plan& test, const Pace& calm, Setting world, Rules wanted, Eviden
       promises(plan, store, *this, evidence),
       end(*this),
       updates_(setting, *this, evidence, memory),
-      calls_(*this, evidence, memory, requests, experiments, plan.has_common_keys) {}
+      calls_(*this, evidence, memory) {}
 
 const NamedLock& Run::lock_named(std::string_view name) {
     if (const auto known = locks.find(name); known != locks.end()) return known->second;
@@ -64,7 +63,6 @@ void Run::decide(Request& request) {
         promises.on_exception(request.worker);
     }
     forbids_waits = false;
-    request.took_effect = took_effect;
     if (request.kind != Request::Kind::Read || request.accepted != true)
         request.at_store = note(
             request.key != nullptr ? the_store : a_service, Weight::Work,
@@ -85,9 +83,8 @@ void Run::count(const Request& request) {
     const bool only_looks = request.change == Request::Change::None && request.value.has_value();
     if (request.kind == Request::Kind::Read || only_looks) return;
     if (request.kind == Request::Kind::Remote) {
-        if (!request.took_effect) return;
+        if (request.accepted != true) return;
         evidence.called_services.try_emplace(*request.service, request.name);
-        if (request.shows_change) evidence.changing_functions.insert(function_of(request));
     }
     evidence.add(Evidence::Wrote);
     for (const Hold* hold : request.holds) {

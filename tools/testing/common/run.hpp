@@ -19,8 +19,7 @@ namespace lockstep::own {
 class Run : public Journal {
 public:
     /// All references must outlive the run.
-    Run(const Plan& test, const Pace& calm, Setting world, Rules wanted, Evidence& seen,
-        Experiments* experiments);
+    Run(const Plan& test, const Pace& calm, Setting world, Rules wanted, Evidence& seen);
 
     const NamedLock& lock_named(std::string_view name);
     Request& new_request();

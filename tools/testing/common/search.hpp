@@ -35,12 +35,11 @@ Rules rules_behind(const std::vector<std::string>& names);
 
 /// Each returns why runs with this evidence prove too little, or "".
 std::string doubt_about_promises(const Plan& plan, const Evidence& evidence);
-/// `name` is one of `names`, and is that of a matcher or of one of the user's promises.
-std::string doubt_about(const Plan& plan, const Evidence& evidence, const std::string& name,
-                        const std::vector<std::string>& names);
+/// `name` is that of a matcher or of one of the user's promises.
+std::string doubt_about(const Plan& plan, const Evidence& evidence, const std::string& name);
 
 CheckResult saying(CheckResult::Kind kind, const std::string& text);
-/// `how` follows the list of what has held.
+/// `how` follows the list of what has held. Also shows what was not judged in the test framework.
 CheckResult held(const Plan& plan, const Evidence& evidence, std::vector<std::string> names,
                  const std::string& how = "");
 

@@ -5,7 +5,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <optional>
 #include <vector>
 
 namespace lockstep::own {
@@ -44,34 +43,15 @@ struct Strand {
         std::uint64_t calls = 0;
         std::uint64_t calls_of_worker_before = 0;
         std::uint64_t calls_of_other_kinds_before = 0;
-        std::uint32_t rounds = 0;  ///< calls of stopping()
-        std::uint32_t sleeps = 0;
-        /// Its round when it first spawned a task under a lost lock.
-        std::optional<std::uint32_t> round_of_stale_spawn{};
-        std::uint32_t round_of_tasks = 0;  ///< the highest round of a task joined since then
+        bool minds_stop = false;  ///< it has asked stopping()
         bool has_worked = false;
         bool had_lock = false;
         bool had_trouble = false;
         bool watches_lock = false;  ///< it has asked held(), or for a stop token
-        /// Its last confirmed write with a token, or remote call that may have changed something.
-        const Request* claim = nullptr;
-        std::size_t claims_since = 0;  ///< see Request::claims_since
-        struct LastCall {
-            std::uint64_t site = 0;
-            std::uint32_t round = 0;
-            std::size_t number = 0;
-        };
-        std::vector<LastCall> last_calls{};   ///< of each line
+        bool has_checked = false;   ///< it has called check() since its last call that waits
         std::vector<const Hold*> given_up{};  ///< at most one of each lock; the latest comes last
         FailedAcquire failed_acquire{};
-        Acquires acquires{};
-        std::uint64_t path = 0;  ///< see Request::path
     } turn;
-    Piece piece{};
-    /// Tasks that are spawned under a lost lock carry on their parent's rounds. Earlier ones only
-    /// finish their work.
-    std::uint32_t first_round = 0;
-    std::uint32_t round() const { return first_round + turn.rounds + turn.sleeps; }
 
     // For the judge of the end.
     /// It has asked for this lock in vain while it held another, and done no work since.

@@ -4,6 +4,7 @@
 #include "tools/testing/frameworks.hpp"
 
 #include <cerrno>
+#include <cstdio>
 #include <cstdlib>
 #include <stdexcept>
 #include <string_view>
@@ -16,6 +17,7 @@ struct Connection {
     std::string (*current)() = nullptr;
     std::uint64_t (*count_failures)() = nullptr;
     void (*watch)(const std::function<void()>&) = nullptr;
+    void (*warn)(const std::string&) = nullptr;
 };
 
 Connection& connection() noexcept {
@@ -46,6 +48,23 @@ bool count_failures_by(std::uint64_t (*count)(),
     connection().count_failures = count;
     connection().watch = watch;
     return true;
+}
+
+void warn_by(void (*warn)(const std::string&)) noexcept {
+    connection().warn = warn;
+}
+
+bool has_framework() {
+    return connection().current != nullptr;
+}
+
+void show_despite_pass(const std::string& text) {
+    try {
+        if (connection().warn != nullptr) return connection().warn(text);
+    } catch (const std::logic_error&) {
+        return;  // Catch2 runs no test at the moment
+    }
+    if (has_framework()) static_cast<void>(std::fputs((text + "\n").c_str(), stderr));
 }
 
 std::uint64_t failed_assertions() {

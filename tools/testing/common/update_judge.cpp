@@ -44,10 +44,7 @@ UpdateJudge::Use& UpdateJudge::History::under(const NamedLock* lock) {
 void UpdateJudge::on_decided(const Request& request, bool took_effect) {
     if (keys_.size() <= request.key->number) keys_.resize(request.key->number + 1);
     History& history = keys_[request.key->number];
-    const std::uint32_t users = history.users;
     add_worker(history.users, request, 0);
-    if (std::has_single_bit(users) && history.users != users)
-        Evidence::keep(evidence_.shared_keys, request.key->hash);
     if (request.accepted != true) return judge_refusal(request, history);
     if (took_effect || request.token != no_token) add_worker(history.owners, request, 1);
     judge_holder(request, history);

@@ -106,8 +106,7 @@ Setting setting_of(const scenario::Resolved& settings) {
 Application::Application(std::shared_ptr<Job> job, const scenario::Resolved& resolved,
                          sim::World& simulated, world::Recorder& recorder)
     : Run(*job->plan, job->pace, setting_of(resolved),
-          job->demands.empty() ? all_rules : rules_behind(job->demands), seen,
-          job->experiments.get()),
+          job->demands.empty() ? all_rules : rules_behind(job->demands), seen),
       settings(resolved),
       world(simulated),
       job_(std::move(job)),

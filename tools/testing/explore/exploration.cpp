@@ -61,7 +61,7 @@ private:
     void count(const harness::Outcome& outcome);
     void require_repeat(std::uint64_t seed, std::uint64_t digest);
     std::string doubt(const std::vector<std::string>& names) const;
-    std::string doubt(const std::string& name, const std::vector<std::string>& names) const;
+    std::string doubt(const std::string& name) const;
     std::string doubt_about_faults(const std::vector<std::string>& names) const;
     const std::string& report_of(Failure& failure);
     std::string tell(const Failure& failure) const;
@@ -203,9 +203,6 @@ CheckResult Exploration::check(std::vector<std::string> names) {
     if (failure != nullptr)
         return {Violated,
                 [this, alive = shared_from_this(), failure] { return report_of(*failure); }};
-    if (job_->experiments)
-        with_last_words([] { return "\nlockstep: a run with a lost request was cut short\n"; },
-                        [this] { job_->experiments->try_claims(evidence_); });
     if (const std::string why = doubt(names); !why.empty())
         return saying(NotExercised, "NOT EXERCISED: " + why);
     return held(plan_, evidence_, names);
@@ -223,16 +220,15 @@ std::string Exploration::doubt(const std::vector<std::string>& names) const {
         if (runs_ > 1 && !marks_.contains(mark))
             return fmt::format("no run reached the scenario's mark '{}'; try more seeds", mark);
     for (const std::string& name : names)
-        if (std::string why = doubt(name, names); !why.empty()) return why;
+        if (std::string why = doubt(name); !why.empty()) return why;
     return doubt_about_faults(names);
 }
 
-std::string Exploration::doubt(const std::string& name,
-                               const std::vector<std::string>& names) const {
+std::string Exploration::doubt(const std::string& name) const {
     const std::vector<PropertyId> ids = properties_behind(name);
     if (ids.empty() && marks_.contains(mark_of_promise(name))) return "";
     if (ids.empty() || name == mutual_exclusion || ids.front() == PropertyId::Fence2) {
-        std::string why = doubt_about(plan_, evidence_, name, names);
+        std::string why = doubt_about(plan_, evidence_, name);
         if (!why.empty() || name != mutual_exclusion) return why;
         if (judged_.contains(PropertyId::Fence1)) return "";
     }

@@ -14,7 +14,6 @@
 #include "tools/testing/common/search.hpp"
 #include "tools/testing/explore/application.hpp"
 #include "tools/testing/explore/stretch.hpp"
-#include "tools/testing/verify/ideal_experiments.hpp"
 #include "tools/testing/verify/runner.hpp"
 
 #include <algorithm>
@@ -168,7 +167,6 @@ Result<scenario::Scenario> KnownPlan::load(const std::string& last_words) const 
     if (!loaded || plan.turns.empty()) return loaded;
     const Setting setting = setting_of(harness::resolve(loaded.value(), 1));
     job_->pace = pace_of(plan, setting, last_words);
-    job_->experiments = ideal_experiments(plan, setting);
     for (const bool slows_service : {true, false}) {
         const auto sets = stretched(loaded.value(), plan, job_->pace, slows_service);
         if (sets.empty()) break;

@@ -4,7 +4,6 @@
 #include "harness/run.hpp"
 #include "scenarios/scenario.hpp"
 #include "tools/testing/common/evidence.hpp"
-#include "tools/testing/common/experiments.hpp"
 #include "tools/testing/common/plan.hpp"
 
 #include <memory>
@@ -20,7 +19,6 @@ struct Job {
     /// The names of the matchers. Without any, runs report all violations.
     std::vector<std::string> demands{};
     Pace pace{};
-    std::shared_ptr<Experiments> experiments{};
     Evidence evidence{};
     /// A second run would make the test framework report the assertion again.
     std::string story_of_assertion{};

@@ -29,7 +29,9 @@ bool CallCounter::add(std::uint64_t call, std::uint64_t rounds) {
     }
     if (known == nullptr) known = &counted_.emplace_back(Counted{call, 0, false});
     place_ = hash_words(call, ++known->times);
-    return known->times > rounds || known->began_in_loop;
+    const bool in_loop = known->times > rounds || known->began_in_loop;
+    has_looped_ = has_looped_ || in_loop;
+    return in_loop;
 }
 
 bool CallCounter::count(Named kind, std::string_view name, std::uint32_t rounds,
@@ -44,6 +46,7 @@ bool CallCounter::count(Named kind, std::string_view name, std::uint32_t rounds,
         add(last_named_, rounds * (has_new_name_ ? more_rounds_for_new_names : 1)) && !is_new_site;
     if (has_new_name_ && counted_.size() < most_different_calls)
         counted_.push_back({call, 1, in_loop});
+    recurs_ = has_looped_ && !has_new_name_ && !is_new_site;
     place_ = fold(place_, site);
     const std::uint64_t line = site + static_cast<std::uint64_t>(kind);
     path_ = hash_words(std::exchange(line_, line), line);
@@ -62,7 +65,7 @@ void CallCounter::clear() {
     counted_.clear();
     sites_.clear();
     last_named_ = last_name_ = place_ = line_ = path_ = 0;
-    has_new_name_ = false;
+    has_new_name_ = recurs_ = has_looped_ = false;
 }
 
 }  // namespace lockstep::own

@@ -25,6 +25,9 @@ public:
     /// Gives a task its own places for each spawn of its parent.
     void begin_after(const CallCounter& parent) { origin_ = parent.place(); }
 
+    /// True if the last named call has come before from its line, and a loop has begun since the
+    /// start of the turn.
+    bool recurs() const { return recurs_; }
     /// Stands for the last named call, in any round.
     std::uint64_t last_named() const { return last_named_; }
     /// Stands for the kind and the name of that call.
@@ -49,6 +52,8 @@ private:
     std::uint64_t last_named_ = 0;
     std::uint64_t last_name_ = 0;
     bool has_new_name_ = false;  ///< that call had
+    bool recurs_ = false;
+    bool has_looped_ = false;
     std::uint64_t place_ = 0;
     std::uint64_t origin_ = 0;
     std::uint64_t line_ = 0;

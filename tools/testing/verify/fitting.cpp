@@ -3,7 +3,6 @@
 #include "core/base/format.hpp"
 #include "support/text/lengths.hpp"
 #include "tools/testing/common/search.hpp"
-#include "tools/testing/verify/ideal_experiments.hpp"
 
 #include <algorithm>
 #include <array>
@@ -86,7 +85,6 @@ std::string fit_to_plan(Ground& ground) {
                            setting.substr(std::min(equals + 1, setting.size())), has_timeout);
         if (!objection.empty()) return objection;
     }
-    ground.experiments = ideal_experiments(plan, ground.setting);
     return "";
 }
 

@@ -29,14 +29,6 @@ std::uint64_t hash_of_value(const std::any& value) {
     return text != nullptr ? hash_of(*text) : 0;
 }
 
-enum class Rival : std::uint8_t { None, Loses, Wins };
-
-Rival rival_of(const std::optional<IdealWorld::Contest>& contest, Actor worker, Acquires so_far) {
-    if (!contest || contest->worker != worker) return Rival::None;
-    if (so_far == contest->before) return contest->is_lost ? Rival::Wins : Rival::Loses;
-    return contest->before.has_failed(so_far.count) ? Rival::Wins : Rival::None;
-}
-
 }  // namespace
 
 IdealLife::IdealLife(IdealWorld& world, Actor worker) : Life(world, worker), world_(world) {
@@ -172,7 +164,8 @@ void IdealLife::count(IdealStrand& strand, Named kind, std::string_view name, st
         if (is_new_site) sites_of_tasks_.push_back(site);
         strand.in_loop |= strand.is_task_of_loop && !is_new_site;
     }
-    if (world_.is_measuring && !strand.in_loop && is_in_turn())
+    // A call that comes again every few thousand rounds of an endless loop is nothing new.
+    if (world_.is_measuring && !strand.in_loop && !strand.calls.recurs() && is_in_turn())
         world_.end.on_new_call(*strands().front());
     world_.trace(strand.calls.place());
 }
@@ -252,10 +245,7 @@ Token IdealLife::take(Strand& strand, const NamedLock& lock, Duration limit,
     if (world_.holder_of(lock) != nullptr) world_.evidence.add(Evidence::Contended);
     one.lock = &lock;
     one.cancel = &cancel;
-    const Rival rival = rival_of(world_.contest, worker(), strand.turn.acquires);
-    wait(one, Call::Acquire,
-         rival == Rival::None ? Duration() : std::min(limit, world_.setting.lease), limit);
-    if (rival == Rival::Wins) return no_token;
+    wait(one, Call::Acquire, {}, limit);
     if (one.fault == Fault::Lost)
         return fail(one, "the lock service does not answer its acquire"), no_token;
     const bool gets = world_.holder_of(lock) == nullptr && !cancel.stop_requested();
@@ -348,9 +338,7 @@ void IdealLife::before_request(Strand& strand, Request::Kind kind, std::string_v
     IdealStrand& one = ideal(strand);
     constexpr std::array kinds{Named::Read, Named::Write, Named::Call, Named::Remote};
     count(one, kinds.at(static_cast<std::size_t>(kind)), name, site);
-    one.calls_outside = kind == Request::Kind::Call;
     wait(one, kind == Request::Kind::Read ? Call::Read : Call::Change);
-    one.calls_outside = false;
 }
 
 void IdealLife::identify(Request& request) {

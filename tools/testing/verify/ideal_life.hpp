@@ -24,7 +24,6 @@ struct IdealStrand final : Strand {
     std::optional<Duration> ready_at;  ///< once the call could end before its deadline
     std::uint64_t ticket = 0;          ///< the order in which the calls were made
     const NamedLock* lock = nullptr;
-    bool calls_outside = false;  ///< it waits to send a call()
     Token seen = no_token;
     const std::stop_token* cancel = nullptr;
     const std::function<bool()>* is_done = nullptr;

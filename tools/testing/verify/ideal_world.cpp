@@ -27,8 +27,7 @@ Journal::Text saying_only(const char* text) {
 }  // namespace
 
 IdealWorld::IdealWorld(Ground& common, Dice& dice, std::uint64_t turns)
-    : Run(common.plan, common.pace, common.setting, common.wanted, common.evidence,
-          common.experiments.get()),
+    : Run(common.plan, common.pace, common.setting, common.wanted, common.evidence),
       cast(common.cast),
       ground(common),
       dice_(dice),
@@ -205,10 +204,6 @@ void IdealWorld::play(const Move& move) {
             if (move.fault != Fault::None)
                 ++faults_, ground.struck[place_of(move)] |= only(move.fault);
             if (move.fault != Fault::None && move.fault <= Fault::LostLease) return strike(move);
-            // The call is judged on the worker's fiber, where no experiment can run.
-            if (move.strand->turn.failed_acquire.lock != nullptr && move.strand->calls_outside &&
-                ground.experiments && would_hear(Rule::Exclusion))
-                ground.experiments->prepare(move.worker, move.strand->turn.failed_acquire.before);
             move.life->step(*move.strand, move);
             return rest_if_idle(move.worker);
         case What::Expire:
@@ -406,12 +401,11 @@ Duration IdealWorld::lead_of_clock(Actor worker) {
     return lead.emplace(is_ahead ? ground.skew : Duration());
 }
 
-/// A step that reads the clock moves it on by 1 us, so no two steps read the same time. Experiments
-/// leave that out: their two runs must see equal times, even if one reads the clock more often.
+/// A step that reads the clock moves it on by 1 us, so no two steps read the same time.
 Duration IdealWorld::read_clock() {
     ground.habits.read_clocks = true;
-    if (!std::exchange(clock_was_read_, true) && !contest) now_ += microseconds(1);
-    return now_ + clocks_ahead;
+    if (!std::exchange(clock_was_read_, true)) now_ += microseconds(1);
+    return now_;
 }
 
 std::uint64_t IdealWorld::pick(Actor worker, std::uint64_t count, bool in_loop,

@@ -63,16 +63,6 @@ public:
     std::uint64_t calls_in_vain = 0;
     Workers cast;               ///< the workers that may begin a turn
     bool is_measuring = false;  ///< this run gives the Pace
-    /// An experiment makes one acquire in each turn of `worker` wait as if for a rival, and then
-    /// win or lose. It is the acquire that follows `before`. Acquires that failed in `before` fail
-    /// again.
-    struct Contest {
-        Actor worker = 0;
-        Acquires before{};
-        bool is_lost = false;
-    };
-    std::optional<Contest> contest;
-    Duration clocks_ahead{};
     /// May give a fault to a step after the workers were told to stop.
     std::function<void(Move& step)> after_stop;
     /// Is called before each move and at each objection.

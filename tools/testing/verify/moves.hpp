@@ -2,14 +2,12 @@
 
 #include "sim/fiber.hpp"
 #include "tools/testing/common/evidence.hpp"
-#include "tools/testing/common/experiments.hpp"
 #include "tools/testing/common/plan.hpp"
 #include "tools/testing/common/records.hpp"
 #include "tools/testing/common/update_judge.hpp"
 
 #include <array>
 #include <cstdint>
-#include <memory>
 #include <unordered_map>
 
 /// The terms in which a search steers the ideal world (docs/adr/0016-time-in-verify.md).
@@ -111,7 +109,6 @@ struct Ground {
     Pace pace{};
     std::uint64_t longest_calm = 0;  ///< the most calls without a fault that a goal has needed
     Evidence evidence{};
-    std::shared_ptr<Experiments> experiments{};  ///< null: none are made
     Habits habits{};
     Duration longest_timer{};  ///< of the sleeps and limited waits that any run has seen
     sim::StackPool stacks{sim::StackPool::usual_size, sim::StackPool::wide_guard};

@@ -1,5 +1,6 @@
 #include "tools/testing/verify/random_run.hpp"
 
+#include "tools/testing/verify/all_orders.hpp"
 #include "tools/testing/verify/groups.hpp"
 
 #include <algorithm>
@@ -16,6 +17,7 @@ constexpr std::uint64_t steps_of_shrinking = 400'000;
 constexpr std::uint64_t runs_of_shrinking = 60;
 /// The sweep of single faults may only sample a job with more calls.
 constexpr std::uint64_t calls_of_a_long_job = 100;
+constexpr std::uint64_t calls_of_a_short_turn = 20;
 /// With more faults than this, leaving them out one by one takes too long.
 constexpr std::size_t few_faults = 16;
 
@@ -24,18 +26,29 @@ T one_of(Prng& prng, const std::array<T, N>& values) {
     return values.at(prng.below(N));
 }
 
+/// An endless turn may first reach a line after thousands of calls. Only some runs go that far, so
+/// that the number of runs, and not that distance, decides how long they take.
+std::uint64_t calls_to_cover(const Ground& ground, std::uint64_t number) {
+    const std::uint64_t calls = calls_of_a_turn(ground);
+    // Odd, because runs with even numbers strike long jobs in another way.
+    const std::uint64_t one_in = (calls / calls_of_a_short_turn) | 1U;
+    if (!has_late_calls(ground) || number % one_in == 2) return calls;
+    return std::min(calls, std::max(ground.pace.most_calls, calls_of_a_short_turn));
+}
+
 }  // namespace
 
 RandomRun::RandomRun(Ground& ground, std::uint64_t number, std::uint32_t faults)
     : ground_(ground), number_(number), ends_grants_early_(faults >= faults_of_an_early_loss) {
     Prng prng(hash_words(number, 1));
-    const std::uint64_t few_turns = std::max<std::uint64_t>(24, 4 * (calls_of_a_turn(ground) + 1));
+    const std::uint64_t calls = calls_to_cover(ground, number);
+    const std::uint64_t few_turns = std::max<std::uint64_t>(24, 4 * (calls + 1));
     length_ = few_turns * one_of(prng, std::array<std::uint64_t, 6>{1, 2, 3, 4, 6, 12});
     rarity_ = std::uint64_t{4} << prng.below(5);
     kinds_ = prng.below(2) == 0 ? UINT64_MAX : prng.next();
     rarity_in_loops_ = std::max(rarity_, length_ / 8);
     // Work that goes on where it broke off lets one run strike a good part of its rounds.
-    if (const std::uint64_t job = std::max(calls_of_a_turn(ground), ground.pace.calls_to_goals);
+    if (const std::uint64_t job = std::max(calls, ground.pace.calls_to_goals);
         job > calls_of_a_long_job && number % 2 == 0) {
         length_ = 4 * job;
         rarity_ = rarity_in_loops_ = 4;

@@ -134,7 +134,6 @@ void Attempt::search() {
         limits_ = wanted;
         search_cast(calm);
     }
-    if (!is_decided()) ground_.experiments->try_claims(ground_.evidence);
 }
 
 void Attempt::search_cast(std::unique_ptr<IdealWorld>& failed_calmly) {
@@ -445,7 +444,7 @@ CheckResult Attempt::verdict(const std::vector<std::string>& names) const {
                 counted(ordered_runs_, "run"), std::max<std::uint64_t>(ordered_runs_, 1) * 10));
     std::string doubt = doubt_about_promises(plan, evidence);
     for (const std::string& name : names) {
-        if (doubt.empty()) doubt = doubt_about(plan, evidence, name, names);
+        if (doubt.empty()) doubt = doubt_about(plan, evidence, name);
         if (doubt.empty() && (name == mutual_exclusion || name == "FENCE-1") &&
             !evidence.has(Evidence::JudgedExclusion))
             doubt =

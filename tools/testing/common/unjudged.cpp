@@ -1,0 +1,102 @@
+#include "tools/testing/common/unjudged.hpp"
+
+#include "core/base/format.hpp"
+#include "core/base/joined.hpp"
+#include "support/text/text.hpp"
+#include "tools/testing/common/search.hpp"
+
+#include <algorithm>
+#include <set>
+
+namespace lockstep::own {
+namespace {
+
+std::string unjudged_entry(const std::string& text) {
+    return harness::wrapped(std::string(not_judged) + harness::printable(text), 0, report_width) +
+           "\n";
+}
+
+/// Sorted by name, because the order of sites and of types depends on the build.
+std::string quoted_examples(const std::set<std::string>& names) {
+    return '"' + joined(names, "\", \"") + '"';
+}
+
+const char* words_for(Evidence::UnjudgedCalls what) {
+    using enum Evidence::UnjudgedCalls;
+    switch (what) {
+        case WithoutLock:
+            return "calls after a failed acquire";
+        case AfterUsedClaim:
+            return "further late calls after a claim";
+        case AfterPossibleClaim:
+            return "late calls after a request that may be no claim (a write with another lock's "
+                   "token, or a remote call whose changes Lockstep cannot see)";
+        case OfTaskAfterRelease:
+            return "the first late call of a task after the release";
+        case WithOwnKeys:
+            return "late calls with idempotency keys that no other worker sent";
+    }
+    return "";
+}
+
+std::string unjudged_calls(const Plan& plan, const Evidence& evidence) {
+    std::string text;
+    for (const auto& [what, calls] : evidence.unjudged_calls) {
+        std::set<std::string> names;
+        for (const auto& [site, name] : calls)
+            if (what != Evidence::UnjudgedCalls::WithOwnKeys ||
+                (!plan.has_common_keys && !evidence.sites_with_common_keys.contains(site)))
+                names.insert(name);
+        if (!names.empty())
+            text += unjudged_entry(
+                fmt::format("{}, such as {}.", words_for(what), quoted_examples(names)));
+    }
+    if (text.empty()) return "";
+    return text +
+           "If only the holder may make such a call, put this line right before it:\n"
+           "    me.check(\"only the holder calls\", lock && lock->held());\n"
+           "If the call is only a log line, use me.note().\n";
+}
+
+std::string unjudged_services(const Evidence& evidence, const std::vector<std::string>& names) {
+    // A check may judge what a service answers. The user says so by asking for that check.
+    const auto asks_for_check = [&evidence](const std::string& name) {
+        return name == no_violation ? !evidence.checks.empty() : evidence.checks.contains(name);
+    };
+    std::set<std::string> calls;
+    for (const auto& [service, call] : evidence.called_services)
+        if (!evidence.judged_services.contains(service)) calls.insert(call);
+    if (calls.empty() || std::ranges::any_of(names, asks_for_check)) return "";
+    return unjudged_entry(fmt::format(
+               "what the remote call {} does, because no promise reads its service. Add a promise "
+               "that reads s.remote<YourService>(). Or match Holds(\"the reply is right\"), and "
+               "put this line after the call:",
+               quoted_examples(calls))) +
+           "    me.check(\"the reply is right\", !reply || *reply == expected);\n"
+           "If the service only logs or counts, use me.note().\n";
+}
+
+}  // namespace
+
+std::string unjudged_text(const Plan& plan, const Evidence& evidence,
+                          const std::vector<std::string>& names) {
+    using enum Evidence::Unjudged;
+    const bool judges_exclusion = (rules_behind(names) & only(Rule::Exclusion)) != 0;
+    const bool judges_updates = (rules_behind(names) & only(Rule::Update)) != 0;
+    std::string text;
+    for (const auto& [what, key] : evidence.unjudged) {
+        if (what == WritesWithoutLock && judges_exclusion)
+            text += unjudged_entry(fmt::format("writes of {} outside of any lock.", key));
+        if (what == WritesUnderTwoLocks && judges_exclusion)
+            text += unjudged_entry(fmt::format("writes of {} under different locks.", key));
+        if (what == EqualValues && judges_updates)
+            text += unjudged_entry(
+                fmt::format("whether a repeated write of {} has the same value.", key));
+    }
+    if (judges_exclusion) text += unjudged_calls(plan, evidence);
+    if (judges_exclusion || judges_updates) text += unjudged_services(evidence, names);
+    if (!text.empty()) text.pop_back();
+    return text;
+}
+
+}  // namespace lockstep::own
