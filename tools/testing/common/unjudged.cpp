@@ -69,8 +69,8 @@ std::string unjudged_services(const Evidence& evidence, const std::vector<std::s
     if (calls.empty() || std::ranges::any_of(names, asks_for_check)) return "";
     return unjudged_entry(fmt::format(
                "what the remote call {} does, because no promise reads its service. Add a promise "
-               "that reads s.remote<YourService>(). Or match Holds(\"the reply is right\"), and "
-               "put this line after the call:",
+               "that reads s.remote<YourService>(). Or, if the call returns a value, match "
+               "Holds(\"the reply is right\") and put this line after the call:",
                quoted_examples(calls))) +
            "    me.check(\"the reply is right\", !reply || *reply == expected);\n"
            "If the service only logs or counts, use me.note().\n";
