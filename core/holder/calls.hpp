@@ -95,6 +95,10 @@ struct Knowledge {
     std::vector<std::string> members{};
 };
 
+/// A client never changes its cluster, because a rehearsal of a restore looks like a restore. It
+/// gives up after this time, so that a supervisor can restart its program.
+inline constexpr Duration other_cluster_patience = seconds(30);
+
 /// Why a request has failed, or a lock is lost.
 enum class Setback : std::uint8_t {
     None,
@@ -106,6 +110,7 @@ enum class Setback : std::uint8_t {
     Interrupted,
     RenewalRefused,
     RenewalTimedOut,
+    ClusterChanged,  ///< all addresses have led to another cluster for `other_cluster_patience`
 };
 
 enum class Notice : std::uint8_t {

@@ -20,6 +20,10 @@ constexpr std::size_t most_slow_on_line = 3;
 constexpr std::size_t most_slow = 32;
 /// Certificate, key and authority are files that somebody replaces one after the other.
 constexpr Duration replacing_certificates = seconds(60);
+/// Another cluster closes each connection that it refuses, so each call costs it a TLS handshake.
+constexpr Duration longest_stranger_pause = milliseconds(2'500);
+/// Shorter than the usual overtime of a call, so that a call without a wait gets its error, too.
+constexpr Duration pause_after_change = milliseconds(1'250);
 
 void end_call(CallId id, Effects& effects) {
     const auto is_it = [id](const Call& call) { return call.id == id; };
@@ -41,14 +45,54 @@ void Failover::hear_of(const Knowledge& other) {
 }
 
 LocalTime Failover::room_at() const {
-    if (started_.size() < burst) return at_once;
-    return started_.front().second + (servers_.are_failing() ? burst_time_in_trouble : burst_time);
+    if (started_.size() < burst) return resumes_at();
+    const Duration span = servers_.are_failing() ? burst_time_in_trouble : burst_time;
+    return std::max(started_.front().second + span, resumes_at());
+}
+
+LocalTime Failover::resumes_at() const {
+    return strangers_.first_answer && servers_.has_only_strangers() ? strangers_.next_call
+                                                                    : at_once;
+}
+
+/// The addresses of other clusters take turns, and the pauses grow. Until a pause is over, calls
+/// go to the remaining addresses.
+void Failover::spare_strangers(LocalTime now) {
+    if (!strangers_.first_answer || !servers_.is_stranger(servers_.current())) return;
+    if (now < strangers_.next_call) {
+        for (std::size_t left = 2 * servers_.count();
+             left > 0 && servers_.is_stranger(servers_.current()); --left)
+            servers_.on_failure(servers_.current());
+        return;
+    }
+    servers_.use_oldest_stranger();
+    const Duration pause = std::min((now - *strangers_.first_answer) / 4, longest_stranger_pause);
+    strangers_.next_call = now + (strangers_.have_replaced_ours ? pause_after_change : pause);
+}
+
+/// Call this for each failure.
+bool Failover::has_cluster_changed(std::size_t server, const Answer& answer, LocalTime now) {
+    servers_.note_stranger(server, answer.is_of_other_cluster ? std::optional(now) : std::nullopt);
+    if (answer.is_of_other_cluster && !strangers_.first_answer) strangers_.first_answer = now;
+    const std::optional<LocalTime> oldest = servers_.all_strangers_at();
+    if (!oldest) {
+        strangers_.everywhere_since.reset();
+        return strangers_.have_replaced_ours = false;
+    }
+    if (!strangers_.everywhere_since) strangers_.everywhere_since = now;
+    const LocalTime end = *strangers_.everywhere_since + other_cluster_patience;
+    if (now < end || !answer.is_of_other_cluster) return false;
+    // Our cluster may have returned to an address during the pauses. So ask each once more, at
+    // once.
+    if (*oldest < end) strangers_.next_call = now;
+    return strangers_.have_replaced_ours = *oldest >= end;
 }
 
 /// The first round looks for a server that answers quickly. Later rounds allow for slow ones.
 void Failover::send(Line& line, Call call, LocalTime now, Effects& effects) {
     LOCKSTEP_ASSERT(!line.open, "call={}", line.call.id.value);
     call.id = last_call_ = last_call_.next();
+    spare_strangers(now);
     call.server = servers_.current();
     call.address = servers_.learned_address(call.server);
     call.cluster = cluster_;
@@ -128,6 +172,7 @@ void Failover::on_decision(Line& line, const Answer& answer, LocalTime now, Effe
     if (line.call.wait.ns == 0) answer_time_ = now - line.sent;
     std::erase_if(started_, [&](const auto& call) { return call.first == line.call.id; });
     servers_.on_answer(line.call.server);
+    strangers_ = {};
     if (answer.cluster.empty()) return;
     cluster_ = answer.cluster;
     servers_.learn(answer.members);
@@ -165,6 +210,7 @@ std::optional<Setback> Failover::take(Line& line, const Answer& answer, LocalTim
     servers_.on_failure(line.call.server);
     if (line.failures == 0) line.trying_since = std::min(line.sent + wait, now);
     if (++line.failures % servers_.count() == 0) line.next = line.sent + between_rounds;
+    if (has_cluster_changed(line.call.server, answer, now)) return Setback::ClusterChanged;
     // In the client's network, a learned address may belong to another program.
     const bool is_server = servers_.is_trusted(line.call.server);
     // Another server may know more about the members.

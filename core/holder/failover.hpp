@@ -61,6 +61,8 @@ public:
     /// Before this time, only calls that keep the session should start. Hundreds of new connections
     /// at once would delay a renewal, at both ends.
     LocalTime room_at() const;
+    /// Before this time, no call should start, because only another cluster would get it.
+    LocalTime resumes_at() const;
 
     /// Shortens the call's wait to the servers' limit. If the call has a patience, the next attempt
     /// begins after that.
@@ -82,6 +84,8 @@ public:
 private:
     void on_decision(Line& line, const Answer& answer, LocalTime now, Effects& effects);
     bool is_certificate_hopeless(const Answer& answer, LocalTime now);
+    void spare_strangers(LocalTime now);
+    bool has_cluster_changed(std::size_t server, const Answer& answer, LocalTime now);
 
     Terms terms_;
     Servers servers_;
@@ -94,6 +98,13 @@ private:
     std::uint64_t failures_ = 0;
     std::size_t bad_certificates_ = 0;  ///< in a row
     LocalTime bad_certificates_since_;
+    /// What other clusters have done since the last decision.
+    struct Strangers {
+        std::optional<LocalTime> first_answer{};
+        std::optional<LocalTime> everywhere_since{};  ///< at all addresses
+        LocalTime next_call = at_once;
+        bool have_replaced_ours = false;
+    } strangers_;
     bool has_reached_ = false;
     bool has_met_other_cluster_ = false;
     bool has_warned_ = false;  ///< about the current outage

@@ -52,7 +52,33 @@ std::vector<std::string> Servers::members() const {
 void Servers::on_answer(std::size_t server) {
     entries_[server].is_trusted = true;
     failures_ = detour_ = 0;
-    for (Entry& entry : entries_) entry.has_failed = false;
+    for (Entry& entry : entries_) entry.has_failed = false, entry.stranger_at.reset();
+}
+
+void Servers::note_stranger(std::size_t server, std::optional<LocalTime> now) {
+    entries_[server].stranger_at = now;
+}
+
+bool Servers::has_only_strangers() const {
+    for (std::size_t server = 0; server < entries_.size(); ++server)
+        if (rank_of(server) < Rank::Former && !is_stranger(server)) return false;
+    return all_strangers_at().has_value();
+}
+
+std::optional<LocalTime> Servers::all_strangers_at() const {
+    std::optional<LocalTime> oldest;
+    for (std::size_t server = 0; server < entries_.size(); ++server) {
+        const std::optional<LocalTime>& at = entries_[server].stranger_at;
+        if (!at && rank_of(server) == Rank::Trusted) return std::nullopt;
+        if (at && (!oldest || *at < *oldest)) oldest = at;
+    }
+    return oldest;
+}
+
+void Servers::use_oldest_stranger() {
+    for (std::size_t server = 0; server < entries_.size(); ++server)
+        if (is_stranger(server) && entries_[server].stranger_at < entries_[current_].stranger_at)
+            current_ = server;
 }
 
 void Servers::on_failure(std::size_t server) {

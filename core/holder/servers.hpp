@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -38,6 +39,18 @@ public:
     /// Adds addresses from a listing that may be old.
     void hear_of(const std::vector<std::string>& members);
 
+    /// Notes the time at which another cluster has answered at this address. Without a time, the
+    /// address has failed in another way. An answer of our cluster ends all such notes.
+    void note_stranger(std::size_t server, std::optional<LocalTime> now);
+    bool is_stranger(std::size_t server) const { return entries_[server].stranger_at.has_value(); }
+    /// True if each address that may belong to a member leads to another cluster.
+    bool has_only_strangers() const;
+    /// If all trusted addresses lead to another cluster, returns the oldest of their notes. An
+    /// address that has never answered does not count, because it may be out of our reach for ever.
+    std::optional<LocalTime> all_strangers_at() const;
+    /// Moves to the address with the oldest note.
+    void use_oldest_stranger();
+
 private:
     struct Entry {
         std::string address;  ///< empty if the client does not learn, or the place is free
@@ -45,6 +58,7 @@ private:
         bool is_listed = false;
         std::uint64_t left = 0;   ///< unless zero, the listing that no longer named it
         bool has_failed = false;  ///< in this round
+        std::optional<LocalTime> stranger_at{};
     };
     enum class Rank : std::uint8_t { Trusted, Untried, Former, Unused };
 

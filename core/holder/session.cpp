@@ -81,7 +81,7 @@ void Session::tick(LocalTime now, Effects& effects) {
     if (is_usable() && !has_requests() && (has_doubts_ || now >= own_call_due()))
         begin_closing(now, effects);
     make_slot_calls(now, effects);
-    if (now >= own_call_due()) make_own_call(now, effects);
+    if (now >= own_call_allowed()) make_own_call(now, effects);
 }
 
 /// If many calls are due, those whose callers wait without a limit come last.
@@ -98,7 +98,7 @@ void Session::make_slot_calls(LocalTime now, Effects& effects) {
 }
 
 LocalTime Session::wake_at() const {
-    LocalTime first = std::min(own_call_due(), line_.timeout());
+    LocalTime first = std::min(own_call_allowed(), line_.timeout());
     const std::size_t giving_back = calls_giving_back();
     for (const auto& [lock, slot] : slots_) {
         first = std::min({first, time_due(slot), slot.line.timeout()});
@@ -136,6 +136,11 @@ LocalTime Session::own_call_due() const {
     return std::max(due, line_.next);
 }
 
+/// A caller of close() is waiting, and has its own limit.
+LocalTime Session::own_call_allowed() const {
+    return close_until_ ? own_call_due() : std::max(own_call_due(), failover_.resumes_at());
+}
+
 void Session::make_own_call(LocalTime now, Effects& effects) {
     Call call{.verb = Call::Verb::RenewSession, .session = id_};
     if (id_.empty()) {
@@ -161,7 +166,7 @@ void Session::make_own_call(LocalTime now, Effects& effects) {
 void Session::on_own_answer(const Answer& answer, LocalTime now, Effects& effects) {
     const std::optional<Setback> setback = failover_.take(line_, answer, now, effects);
     if (setback) refuse_all(*setback, effects);
-    if (closing_) return on_closing(answer, now, effects);
+    if (closing_) return on_closing(answer, setback, now, effects);
     if (!id_.empty()) return on_renewal(answer, now, effects);
     if (answer.kind == Answer::Kind::No) refuse_all(Setback::Rejected, effects);
     if (answer.kind != Answer::Kind::Yes) return;
@@ -215,10 +220,12 @@ void Session::begin_closing(LocalTime now, Effects& effects) {
     }
 }
 
-void Session::on_closing(const Answer& answer, LocalTime now, Effects& effects) {
+void Session::on_closing(const Answer& answer, std::optional<Setback> setback, LocalTime now,
+                         Effects& effects) {
     // An empty session harms nobody, and ends by itself.
     const bool gives_up =
-        close_until_ && (!may_leave_lock_ || (is_failing() && now >= *close_until_));
+        setback == Setback::ClusterChanged ||
+        (close_until_ && (!may_leave_lock_ || (is_failing() && now >= *close_until_)));
     // 409 is the answer to a repeat, too.
     if (!answer.decides() && !gives_up) return;
     may_leave_lock_ = may_leave_lock_ && !answer.decides();
@@ -230,8 +237,14 @@ void Session::on_closing(const Answer& answer, LocalTime now, Effects& effects) 
 
 /// Grants stay until their deadlines.
 void Session::refuse_all(Setback setback, Effects& effects) {
-    for (auto& [lock, slot] : slots_)
+    for (auto& [lock, slot] : slots_) {
         while (slot.state < State::Held && !slot.requests.empty()) refuse(slot, setback, effects);
+        // Those who wait for a holder of this client would meet the other cluster, too.
+        while (setback == Setback::ClusterChanged && slot.requests.size() > 1) {
+            news_.push_back({News::Kind::Refused, slot.requests.back().ticket, setback});
+            slot.requests.pop_back();
+        }
+    }
 }
 
 }  // namespace lockstep::holder

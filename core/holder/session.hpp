@@ -118,11 +118,13 @@ private:
     bool any_is(State state) const;
     void make_slot_calls(LocalTime now, Effects& effects);
     LocalTime own_call_due() const;
+    LocalTime own_call_allowed() const;
     void make_own_call(LocalTime now, Effects& effects);
     void on_own_answer(const Answer& answer, LocalTime now, Effects& effects);
     void on_renewal(const Answer& answer, LocalTime now, Effects& effects);
     void on_failed_renewal(const Answer& answer, LocalTime now, Effects& effects);
-    void on_closing(const Answer& answer, LocalTime now, Effects& effects);
+    void on_closing(const Answer& answer, std::optional<Setback> setback, LocalTime now,
+                    Effects& effects);
     void begin_closing(LocalTime now, Effects& effects);
     void refuse_all(Setback setback, Effects& effects);
 

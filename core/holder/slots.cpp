@@ -139,6 +139,7 @@ void Session::on_slot_answer(Slot& slot, const Answer& answer, LocalTime now, Ef
         slot.token = {};
         slot.since = now;
     }
+    if (setback == Setback::ClusterChanged) refuse_all(*setback, effects);
 }
 
 void Session::on_grant(Slot& slot, const Answer& answer, LocalTime now, Effects& effects) {

@@ -58,11 +58,17 @@ void Watcher::on_answer(CallId id, const Answer& given, LocalTime now, Effects& 
 void Watcher::take(Watch& watch, const Answer& answer, LocalTime now, Effects& effects) {
     const std::optional<Setback> setback = failover_.take(watch.line, answer, now, effects);
     const bool has_news = answer.token != watch.seen || now >= watch.until;
-    if (setback || (answer.kind == Answer::Kind::Yes && has_news)) {
-        failover_.hang_up(watch.line, effects);
-        watch.goes_on = false;
-        watch.setback = setback.value_or(Setback::None);
-        watch.result = answer;
+    const auto end = [&](Watch& ended) {
+        failover_.hang_up(ended.line, effects);
+        ended.goes_on = false;
+        ended.setback = setback.value_or(Setback::None);
+        ended.result = answer;
+    };
+    if (setback == Setback::ClusterChanged) {
+        for (auto& [ticket, each] : watches_)
+            if (each.goes_on) end(each);
+    } else if (setback || (answer.kind == Answer::Kind::Yes && has_news)) {
+        end(watch);
     } else if (answer.decides()) {
         watch.line.next = std::min(watch.line.sent + between_rounds, watch.until);
     }

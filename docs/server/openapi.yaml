@@ -487,6 +487,7 @@ paths:
                 properties:
                   certificateExpiresAt: *certificateExpiry
                   warnings: {type: array, items: {type: string}, description: "Only with TLS: about the certificates."}
+                  bindsHolders: {type: boolean, description: "Only with TLS: this server runs with --bind-holders."}
                   cluster: {$ref: "#/components/schemas/ClusterId"}
                   member: {$ref: "#/components/schemas/MemberId"}
                   shards: {$ref: "#/components/schemas/Shards"}

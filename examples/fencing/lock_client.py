@@ -13,6 +13,7 @@ All times are in seconds. Long outages, and threads that wait for their own lock
 
 from __future__ import annotations
 
+import _signal  # type: ignore[import-not-found]
 import atexit
 import http.client
 import json
@@ -23,6 +24,7 @@ import queue
 import re
 import resource
 import select
+import signal
 import socket
 import ssl
 import sys
@@ -42,6 +44,7 @@ RELEASE_TIME = 2.0  # a release that takes longer goes on in the background
 PROBE = 3.0  # how often a waiter or observer makes sure that its server still works
 PAUSE = 0.2  # between rounds of attempts
 CERTIFICATE_TIME = 60.0  # how long the replacement of a certificate may take
+OTHER_CLUSTER_TIME = 30.0  # if all addresses lead to another cluster for so long, calls raise ClusterChanged
 MAX_ATTEMPTS = 6  # open at once, for each call
 MAX_CONNECTING = 4  # new connections at once; more TLS handshakes would delay the renewals
 MAX_IDLE = 2  # connections that are kept for each server; a session has as many of its own
@@ -73,6 +76,13 @@ class LockError(Exception):
 
 class Unavailable(LockError):
     """No server has decided in time. A later call may succeed."""
+
+
+class ClusterChanged(LockError):
+    """All addresses have led to another cluster for 30 s, as after a restore. A client never changes its cluster.
+
+    Let the program end, so that its supervisor restarts it.
+    """
 
 
 class Leader(NamedTuple):
@@ -127,7 +137,8 @@ class Client:
     For TLS, name the three files, or set LOCKSTEP_TLS_CERT, LOCKSTEP_TLS_KEY and LOCKSTEP_TLS_CA. They are read again
     for each new connection. A context in `tls` takes their place, and is used as it is.
 
-    The client releases its locks when it is closed, or when the program exits.
+    The client releases its locks when it is closed. It also does so when the program exits, unless a child process or
+    a daemon thread may still be working. Then the locks expire with their lease.
 
     Several threads may use a client, also for the same lock. Locks are not re-entrant. A process may have half as
     many calls at once as it may have open files (`ulimit -n`). Further calls raise LockError.
@@ -172,7 +183,7 @@ class Client:
     def acquire(self, name: str, wait: float = math.inf, cancel: threading.Event | None = None) -> Grant | None:
         """Returns None if the lock is still held after `wait`, `cancel` is set, or the client is closed.
 
-        Raises Unavailable if no server has answered a few seconds after `wait`.
+        Raises Unavailable if no server has answered a few seconds after `wait`, and ClusterChanged after a restore.
         """
         return self.campaign(name, "", wait, cancel)
 
@@ -230,6 +241,11 @@ class Client:
                 session.grants.clear()
             self._changed.notify_all()
 
+    def _begin_to_exit(self, has_work_ended: bool) -> None:
+        with self._changed:
+            self._servers.is_mute = not has_work_ended and any(session.holders() for session in self._sessions)
+            self._begin_to_close()
+
     def _is_inherited(self) -> bool:
         """Ask this before you take a mutex. In the child of a fork, the thread that has locked it is gone."""
         return os.getpid() != self._pid
@@ -239,9 +255,12 @@ class Client:
     def _stop_for(self, end: float, cancel: threading.Event | None) -> Callable[[], bool]:
         if self._is_inherited():
             raise LockError(f"this client belongs to process {self._pid}; after a fork, make a new client")
+        began = now()
 
         def stop() -> bool:
             cancelled = self._closed_at < math.inf or (cancel is not None and cancel.is_set())
+            if not cancelled:
+                self._servers.strangers.raise_if_changed(began)
             if not cancelled and now() >= end + self._servers.overtime():
                 raise Unavailable(self._servers.trouble or "no server has answered in time")
             return cancelled
@@ -562,6 +581,56 @@ class _Server:
         self.has_left = False  # it was listed as a member, and no longer is
 
 
+class _OtherCluster(ValueError):
+    pass
+
+
+class _Strangers:
+    """The addresses at which another cluster has answered since the last decision."""
+
+    def __init__(self) -> None:
+        self._mutex = _Condition()  # guards the following
+        self._answered: dict[_Server, float] = {}  # when it last did so
+        self._since = self._everywhere_since = math.inf
+        self._next_call = self._changed_at = -math.inf
+
+    def forget(self) -> None:
+        with self._mutex:
+            self._answered, self._since, self._everywhere_since = {}, math.inf, math.inf
+
+    def admits(self, server: _Server) -> bool:
+        """Each refusal costs a TLS handshake. So such addresses take turns, and the pauses grow."""
+        with self._mutex:
+            if server not in self._answered:
+                return True
+            if now() < self._next_call or self._answered[server] > min(self._answered.values()):
+                return False
+            has_changed = self._changed_at > self._everywhere_since  # then a new call should get its error soon
+            self._next_call = now() + min((now() - self._since) / 4, 1.25 if has_changed else 2.5)
+            return True
+
+    def note(self, server: _Server, is_stranger: bool, known: set[_Server]) -> None:
+        """Call this for each failure. Only the `known` addresses count, because others may be out of reach for ever."""
+        with self._mutex:
+            self._answered.pop(server, None)
+            if is_stranger:
+                self._answered[server], self._since = now(), min(self._since, now())
+            if not self._answered or not known <= self._answered.keys():
+                self._everywhere_since = math.inf
+                return
+            self._everywhere_since = min(self._everywhere_since, now())
+            end = self._everywhere_since + OTHER_CLUSTER_TIME
+            if is_stranger and min(self._answered.values()) >= end:
+                self._changed_at = now()
+            elif is_stranger and now() >= end:
+                self._next_call = now()  # our cluster may have returned during the pauses, so ask each once more
+
+    def raise_if_changed(self, call_began: float) -> None:
+        if self._changed_at >= call_began:
+            raise ClusterChanged(f"all addresses have led to another cluster for {OTHER_CLUSTER_TIME:g} s; "
+                                 "if that one has replaced yours, as after a restore, restart this program")
+
+
 class _Servers:
     """HTTP with failover. All threads stay with one server until another answers in its place."""
 
@@ -582,6 +651,8 @@ class _Servers:
         self._has_answered = False
         self.cluster: str = ""  # that has made the first decision
         self._has_met_other_cluster = False
+        self.strangers: _Strangers = _Strangers()
+        self.is_mute: bool = False  # no further call is sent, so the locks stay until their lease expires
         self._bad_certificates_since = math.inf
         self._renewal: _Attempt | None = None  # the newest
         # Releases and other short calls do not queue behind hundreds of waits.
@@ -624,7 +695,9 @@ class _Servers:
         last: _Attempt | None = None  # the newest attempt, while it is open
         resume = 0.0  # without `last`, the next attempt starts then
         gate = None if is_renewal else self._wait_gate if until > now() else self._short_gate
-        while not stop():
+        began = now()
+        while not stop() and not self.is_mute:
+            self.strangers.raise_if_changed(began)
             if last and last.must_repeat(is_stuck):
                 attempts.pop().hang_up()
                 first, route, last = self._current, self._route(), None
@@ -633,10 +706,16 @@ class _Servers:
                 if last:
                     self.trouble = f"{last.server.url}: timed out"
                     self.network.doubt(last.server.url, call.keeps_session())
+                    self.strangers.note(last.server, False, self._known())
                 if not route and (rounds := rounds + 1) == 10:
                     _warn("%s; still trying", self.trouble)
                 if not route or first is not self._current:
                     first, route = self._current, self._route()
+                while route and not self.strangers.admits(route[0]):
+                    route.pop(0)
+                if not route:
+                    last, resume = None, now() + min(PAUSE, self.patience / 4)
+                    continue
                 lacks_room = _is_crowded() if gate else self.keepers.is_behind()
                 if len(attempts) == MAX_ATTEMPTS or (attempts and lacks_room):
                     attempts.pop(0).hang_up()
@@ -699,6 +778,9 @@ class _Servers:
             route.append(server)
         return route
 
+    def _known(self) -> set[_Server]:
+        return {each for each in self._all.values() if each.is_known and not each.has_left}
+
     def _judge(self, call: _Call, attempt: _Attempt, bad_certificates: set[_Server],
                rejecters: set[_Server]) -> _Answer | None:
         """Returns None if a retry can help, and raises LockError if it cannot."""
@@ -714,11 +796,13 @@ class _Servers:
             if not self.is_fixed and isinstance(body.get("members"), list):
                 self._learn(body["members"])
             self.trouble = ""
+            self.strangers.forget()
             return _Answer(status == 200, body, attempt.sent, server)
         if status == 404 and call.path.endswith(("/campaign", "/watch")):
             reason = "values and watches need release 0.4.0 or later; upgrade all members first"
         trouble = self.trouble = f"{server.url}: {reason}"
-        known = {each for each in self._all.values() if each.is_known and not each.has_left}
+        known = self._known()
+        self.strangers.note(server, attempt.is_of_other_cluster, known)
         # A proxy could have written a bare error, and another address may serve the call.
         (rejecters.add if is_rejected or not self._has_answered else rejecters.discard)(server)
         is_rejected = is_rejected and (len(body) > 1 or known <= rejecters)
@@ -747,7 +831,7 @@ class _Servers:
                   "that needs an upgrade to release 0.5.0 or later")
         if is_first:
             _warn("%s: %s", server.url, reason)
-        raise ValueError(reason)
+        raise _OtherCluster(reason)
 
     def _learn(self, members: list[object]) -> None:
         urls = [_url(each, self._scheme) for each in members
@@ -829,6 +913,22 @@ class _Gate:
             self._changed.notify()
 
 
+class _Thread(threading.Thread):
+    """A thread of the client. It takes none of the application's signals."""
+
+    _BLOCKED = signal.valid_signals() - {signal.SIGSEGV, signal.SIGBUS, signal.SIGFPE, signal.SIGILL}
+
+    def start(self) -> None:
+        # The thread inherits our mask. signal.pthread_sigmask() is Python code, in which an interrupt could strike
+        # before the mask is restored.
+        before = _signal.pthread_sigmask(signal.SIG_BLOCK, ())
+        try:
+            _signal.pthread_sigmask(signal.SIG_BLOCK, self._BLOCKED)
+            super().start()
+        finally:
+            _signal.pthread_sigmask(signal.SIG_SETMASK, before)
+
+
 class _Crew:
     """Runs functions on threads. Some stay in reserve, because the process may later be unable to start any."""
 
@@ -868,7 +968,7 @@ class _Crew:
     def _hire(self) -> bool:
         with self._changed:
             try:
-                threading.Thread(target=self._work, daemon=True).start()
+                _Thread(target=self._work, daemon=True).start()
             except (RuntimeError, MemoryError):
                 return False
             self._idle += 1
@@ -1063,6 +1163,7 @@ class _Attempt:
         self.body: dict[str, Any] = {}
         self.has_tls: bool = servers.network.has_tls
         self.has_bad_certificate: bool = False
+        self.is_of_other_cluster: bool = False
         self.has_connected: threading.Event = _Event()  # or has failed to
         self._servers, self._call = servers, call
         self._mutex = _Condition()  # guards the following
@@ -1094,6 +1195,7 @@ class _Attempt:
                 self._use(network.connect(url))
         except Exception as error:
             self.body = {"error": str(error)}
+            self.is_of_other_cluster = isinstance(error, _OtherCluster)
             self.has_bad_certificate = isinstance(error, ssl.SSLCertVerificationError) or "_ALERT_" in str(error)
         finally:
             _connections.discard(self)
@@ -1174,10 +1276,41 @@ def _after_fork() -> None:
         grant.ended.set()
 
 
+def _may_have_descendants() -> bool:
+    """False only if each process that this one has started, directly or not, has ended."""
+    if not resource.getrusage(resource.RUSAGE_CHILDREN).ru_minflt and signal.getsignal(signal.SIGCHLD) != signal.SIG_IGN:
+        try:
+            os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOHANG | os.WNOWAIT)
+        except ChildProcessError:
+            return False  # there has never been a child
+    parents, starts = {}, {}
+    with suppress(OSError):
+        for name in filter(str.isdigit, os.listdir("/proc")):
+            with suppress(FileNotFoundError, ProcessLookupError, PermissionError), open(f"/proc/{name}/stat", "rb") as file:
+                fields = file.read().rpartition(b")")[2].split()
+                if fields and (fields[0] != b"Z" or int(fields[17]) > 1):  # a zombie's other threads may run on
+                    parents[int(name)], starts[int(name)] = int(fields[1]), int(fields[19])
+        # An orphan passes to one of our ancestors, and then looks like any younger child of that process.
+        family = [os.getpid()]
+        while family[-1] in parents:
+            family.append(parents[family[-1]])
+        return family[0] not in starts or any(
+            parent in (1, *family) and process not in family and starts[process] >= starts[family[0]]
+            for process, parent in parents.items())
+    return True
+
+
+def _has_work_ended() -> bool:
+    """Daemon threads run until the process is gone, and other processes even longer."""
+    others = [thread for thread in threading.enumerate() if thread is not threading.current_thread()]
+    return all(isinstance(thread, _Thread) for thread in others) and not _may_have_descendants()
+
+
 def _at_exit() -> None:
     clients = [client for client in _clients if not client._is_inherited()]
+    has_work_ended = not clients or _has_work_ended()
     for client in clients:
-        client._begin_to_close()
+        client._begin_to_exit(has_work_ended)
     for client in clients:
         client.close()
     # OpenSSL frees its global state when the process ends, so no thread should still be using it then.
@@ -1186,6 +1319,22 @@ def _at_exit() -> None:
         for attempt in running:
             attempt.hang_up()
         time.sleep(0.01)
+
+
+class _AfterExitHandlers:
+    """Calls _at_exit() after all handlers of atexit, when that module drops their arguments.
+
+    Handlers run in reverse order. An older one may work under a lock, or wait for the children of multiprocessing.
+    """
+
+    is_due = False  # atexit also drops its handlers without running them, in a child of multiprocessing
+
+    def arm(self) -> None:
+        self.is_due = True
+
+    def __del__(self) -> None:
+        if self.is_due and not sys.is_finalizing():
+            _at_exit()
 
 
 def _prepare_exit_of_child() -> None:
@@ -1201,7 +1350,7 @@ def _prepare_exit_of_child() -> None:
 
 
 os.register_at_fork(after_in_child=_after_fork)
-atexit.register(_at_exit)
+atexit.register(_AfterExitHandlers().arm)
 
 
 def _object_in(text: bytes) -> dict[str, Any]:
@@ -1250,7 +1399,7 @@ def _try_in_background(function: Callable[..., None], *arguments: object) -> Non
             function(*arguments)
 
     with suppress(RuntimeError, MemoryError):
-        threading.Thread(target=run, daemon=True).start()
+        _Thread(target=run, daemon=True).start()
 
 
 def _warn(*message: object) -> None:

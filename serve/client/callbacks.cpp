@@ -1,7 +1,8 @@
 #include "serve/client/callbacks.hpp"
 
+#include "serve/common/process_life.hpp"
+
 #include <condition_variable>
-#include <csignal>
 #include <mutex>
 #include <stop_token>
 #include <utility>
@@ -17,12 +18,6 @@ bool& runs_callbacks() {
 
 }  // namespace
 
-void block_signals() {
-    sigset_t all;
-    sigfillset(&all);
-    pthread_sigmask(SIG_BLOCK, &all, nullptr);
-}
-
 struct Callbacks::Queue {
     /// Returns none only after the stop.
     std::vector<std::function<void()>> take(const std::stop_token& stop) {
@@ -36,13 +31,14 @@ struct Callbacks::Queue {
     std::vector<std::function<void()>> callbacks;
 };
 
-Callbacks::Callbacks()
-    : queue_(std::make_shared<Queue>()), thread_([queue = queue_](const std::stop_token& stop) {
-          block_signals();
-          runs_callbacks() = true;
-          for (auto due = queue->take(stop); !due.empty(); due = queue->take(stop))
-              for (const auto& callback : due) callback();
-      }) {}
+Callbacks::Callbacks() : queue_(std::make_shared<Queue>()) {
+    const SignalsBlocked blocked;
+    thread_ = std::jthread([queue = queue_](const std::stop_token& stop) {
+        runs_callbacks() = true;
+        for (auto due = queue->take(stop); !due.empty(); due = queue->take(stop))
+            for (const auto& callback : due) callback();
+    });
+}
 
 void Callbacks::add(std::function<void()> callback) {
     const std::scoped_lock guard(queue_->mutex);

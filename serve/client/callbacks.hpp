@@ -6,9 +6,6 @@
 
 namespace lockstep::serve {
 
-/// For a thread of the client. Signals belong to the threads of the application.
-void block_signals();
-
 /// A thread that runs the user's callbacks in order.
 class Callbacks {
 public:

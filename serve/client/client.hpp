@@ -39,6 +39,13 @@ struct ClientOptions {
     std::chrono::nanoseconds renew_every{};
 };
 
+/// All addresses have led to another cluster for 30 s, as after a restore. A client never changes
+/// its cluster. Let the program end, so that its supervisor restarts it.
+class ClusterChanged : public ClientError {
+public:
+    using ClientError::ClientError;
+};
+
 /// Holds any number of locks in one session, which it renews in the background. Several threads may
 /// use it, also for the same lock. In the child of a fork(), no inherited Lock is held, and
 /// none is released. The child must make a client of its own.

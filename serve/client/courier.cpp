@@ -71,6 +71,13 @@ std::vector<std::string> addresses_to_follow(const std::vector<std::string>& ser
     return addresses;
 }
 
+std::string cluster_changed_text() {
+    return fmt::format(
+        "all addresses have led to another cluster for {} s; if that one has replaced yours, as "
+        "after a restore, restart this program",
+        holder::other_cluster_patience.ns / seconds(1).ns);
+}
+
 /// A member is called with the scheme of the given servers, so its certificate is checked as
 /// theirs.
 std::string Courier::url_of(const holder::Call& call) const {

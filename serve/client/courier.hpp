@@ -21,6 +21,9 @@ std::string random_key();
 /// For holder::Terms::addresses. Returns none if `fixed`, or if LOCKSTEP_FIXED_SERVERS says so.
 std::vector<std::string> addresses_to_follow(const std::vector<std::string>& servers, bool fixed);
 
+/// The message for holder::Setback::ClusterChanged.
+std::string cluster_changed_text();
+
 /// The cluster that has made the first decision for any courier of a client.
 struct OwnCluster {
     std::mutex mutex;

@@ -92,14 +92,15 @@ Client::Attempt SharedSession::acquire(const holder::Wish& wish, const std::stop
                 Lock(request.token.value,
                      std::make_unique<OwnGrant>(shared_from_this(), ticket, request.stop))};
     const std::string error = request.error;
-    const bool busy = request.setback == holder::Setback::Busy;
+    const holder::Setback setback = request.setback;
     if (!request.decided && !cancelled)
         warn_later(fmt::format("gave up on {}, because no server has taken the request in time{}",
                                wish.lock, trouble_));
     release(ticket, guard, cancelled);
     if (!error.empty()) throw client_error(error);
     if (cancelled) return {Outcome::Cancelled, {}};
-    return {busy ? Outcome::Busy : Outcome::NoAnswer, {}};
+    if (setback == holder::Setback::ClusterChanged) throw ClusterChanged(cluster_changed_text());
+    return {setback == holder::Setback::Busy ? Outcome::Busy : Outcome::NoAnswer, {}};
 }
 
 holder::Knowledge SharedSession::knowledge() {

@@ -52,6 +52,7 @@ std::optional<Leader> SharedWatcher::watch(std::string lock, FencingToken seen,
     watcher_.forget(ticket);
     callers_.erase(ticket);
     if (setback == holder::Setback::Interrupted) return std::nullopt;
+    if (setback == holder::Setback::ClusterChanged) throw ClusterChanged(cluster_changed_text());
     if (setback != holder::Setback::None) throw client_error(trouble);
     return Leader{answer.token.value, answer.holder, answer.value};
 }

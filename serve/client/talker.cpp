@@ -1,6 +1,6 @@
 #include "serve/client/talker.hpp"
 
-#include "serve/client/callbacks.hpp"
+#include "serve/common/process_life.hpp"
 #include "serve/common/time.hpp"
 
 #include <optional>
@@ -9,11 +9,11 @@
 namespace lockstep::serve {
 
 void Talker::start(AfterStep after_step) {
+    const SignalsBlocked blocked;
     thread_ = std::jthread([this, after = std::move(after_step)] { talk(after); });
 }
 
 void Talker::talk(const AfterStep& after_step) {
-    block_signals();
     std::optional<std::pair<holder::CallId, holder::Answer>> answer;
     while (true) {
         std::unique_lock guard(mutex_);

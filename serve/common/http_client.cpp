@@ -85,12 +85,7 @@ public:
           call_(std::move(call)),
           end_(boot_time() + call_.timeout) {}
     ~Transfer() {
-        const TlsUse use(has_tls());
-        if (!use) return;
-        if (easy_ != nullptr) curl_multi_remove_handle(connections_, easy_);
-        curl_easy_cleanup(easy_);
-        curl_slist_free_all(headers_);
-        curl_slist_free_all(addresses_);
+        if (const TlsUse use(has_tls()); use) free_handles();
     }
     Transfer(const Transfer&) = delete;
     Transfer& operator=(const Transfer&) = delete;
@@ -120,7 +115,10 @@ public:
             if (!known.ready && boot_time() < end_) return;
             if (known.addresses.empty())
                 return not_sent(known.ready ? "Could not resolve host: " + host() : timeout().body);
-            const std::string line = fmt::format("{}:{}", host_and_port(server_), known.addresses);
+            has_more_addresses_ = !known.preferred.empty() && !needs_all_addresses_;
+            const std::string line =
+                fmt::format("{}:{}", host_and_port(server_),
+                            has_more_addresses_ ? known.preferred : known.addresses);
             addresses_ = curl_slist_append(nullptr, line.c_str());
         }
         easy_ = curl_easy_init();
@@ -132,6 +130,12 @@ public:
     void take(const CURLMsg& message) {
         if (message.easy_handle != easy_) return;
         const CURLcode code = message.data.result;
+        if (has_more_addresses_ &&
+            (code == CURLE_COULDNT_CONNECT || code == CURLE_OPERATION_TIMEDOUT) &&
+            problem(code) == HttpAnswer::Problem::NotSent && boot_time() < end_) {
+            needs_all_addresses_ = is_held_back_ = true;  // so it starts again in a moment
+            return free_handles();
+        }
         long status = 0;
         if (code == CURLE_OK && curl_easy_getinfo(easy_, CURLINFO_RESPONSE_CODE, &status) == 0)
             answer_ = {HttpAnswer::Problem::None, static_cast<int>(status), std::move(body_), false,
@@ -161,6 +165,13 @@ public:
 
 private:
     bool has_tls() const { return server_.starts_with("https:"); }
+
+    void free_handles() {
+        if (easy_ != nullptr) curl_multi_remove_handle(connections_, easy_);
+        curl_easy_cleanup(std::exchange(easy_, nullptr));
+        curl_slist_free_all(std::exchange(headers_, nullptr));
+        curl_slist_free_all(std::exchange(addresses_, nullptr));
+    }
 
     std::string address() const {
         const char* text = nullptr;
@@ -278,6 +289,8 @@ private:
     const LocalTime end_;
     LocalTime started_;
     bool is_held_back_ = false;
+    bool has_more_addresses_ = false;  ///< libcurl has only NameCache::Known::preferred
+    bool needs_all_addresses_ = false;
     CURL* easy_ = nullptr;  ///< until the start
     curl_slist* addresses_ = nullptr;
     std::optional<HttpAnswer> answer_;
@@ -392,8 +405,10 @@ struct HttpClient::State {
         int count = 0;
         // If this fails, the calls time out.
         static_cast<void>(curl_multi_perform(connections, &count));
-        while (const CURLMsg* const message = curl_multi_info_read(connections, &count))
-            for (auto& [id, transfer] : transfers) transfer.take(*message);
+        while (const CURLMsg* const next = curl_multi_info_read(connections, &count)) {
+            const CURLMsg message = *next;  // it ends with its handle, which take() may free
+            for (auto& [id, transfer] : transfers) transfer.take(message);
+        }
     }
 };
 

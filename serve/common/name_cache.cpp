@@ -1,5 +1,6 @@
 #include "serve/common/name_cache.hpp"
 
+#include "serve/common/process_life.hpp"
 #include "serve/common/time.hpp"
 #include "support/posix/descriptor.hpp"
 
@@ -99,10 +100,18 @@ void NameCache::avoid(const std::string& host, const std::string& address) {
 NameCache::Known NameCache::find(const std::string& host) const {
     const std::scoped_lock lock(shared_->mutex);
     const Entry& entry = shared_->entries[host];
-    Known known{!entry.running || !entry.addresses.empty(), ""};
-    for (std::size_t i = 0; i < entry.addresses.size(); ++i)
-        known.addresses +=
-            (i == 0 ? "" : ",") + entry.addresses[(entry.first + i) % entry.addresses.size()];
+    Known known{.ready = !entry.running || !entry.addresses.empty()};
+    const auto append = [](std::string& list, const std::string& address) {
+        list += (list.empty() ? "" : ",") + address;
+    };
+    bool has_passed_ipv6 = false;
+    for (std::size_t i = 0; i < entry.addresses.size(); ++i) {
+        const std::string& address = entry.addresses[(entry.first + i) % entry.addresses.size()];
+        append(known.addresses, address);
+        if (!address.starts_with('[')) append(known.preferred, address);
+        has_passed_ipv6 = has_passed_ipv6 || (address.starts_with('[') && entry.first > 0);
+    }
+    if (!has_passed_ipv6 || known.addresses.starts_with('[')) known.preferred.clear();
     return known;
 }
 
@@ -111,6 +120,7 @@ void NameCache::look_up(const std::string& host, Entry& entry) {
     if (entry.running) return;
     entry.asked = boot_time();
     try {
+        const SignalsBlocked blocked;
         std::thread([shared = shared_, host] {
             const std::vector<std::string> addresses = addresses_of(host);
             const std::scoped_lock lock(shared->mutex);

@@ -11,8 +11,11 @@ namespace lockstep::serve {
 class NameCache {
 public:
     struct Known {
-        bool ready = false;     ///< false while there are no addresses, and a lookup is running
-        std::string addresses;  ///< with commas, and IPv6 in brackets; empty if the lookup failed
+        bool ready = false;       ///< false while there are no addresses, and a lookup is running
+        std::string addresses{};  ///< with commas, and IPv6 in brackets; empty if the lookup failed
+        /// Unless this is empty, try these IPv4 addresses alone first. From 8.10 on, libcurl begins
+        /// with IPv6 whatever the order, and would never get past such an address that hangs.
+        std::string preferred{};
     };
 
     NameCache();

@@ -39,6 +39,16 @@ bool Owner::is_this_process() const {
     return forks_ == life().forks && pid_ == getpid();
 }
 
+SignalsBlocked::SignalsBlocked() {
+    sigset_t all;
+    sigfillset(&all);
+    pthread_sigmask(SIG_BLOCK, &all, &before_);
+}
+
+SignalsBlocked::~SignalsBlocked() {
+    pthread_sigmask(SIG_SETMASK, &before_, nullptr);
+}
+
 TlsUse::TlsUse(bool is_needed)
     : lock_(life().in_tls), works_(!is_needed || !life().tls_has_ended) {}
 

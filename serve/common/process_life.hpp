@@ -1,5 +1,6 @@
 #pragma once
 
+#include <csignal>
 #include <cstdint>
 #include <shared_mutex>
 #include <sys/types.h>
@@ -17,6 +18,19 @@ public:
 private:
     pid_t pid_;
     std::uint64_t forks_;  ///< a later process can get the pid of an earlier one
+};
+
+/// Hold one while you start a thread, so that the thread never takes a signal of the application.
+/// A new thread inherits the mask. If it blocked signals itself, one could arrive before that.
+class SignalsBlocked {
+public:
+    SignalsBlocked();
+    ~SignalsBlocked();
+    SignalsBlocked(const SignalsBlocked&) = delete;
+    SignalsBlocked& operator=(const SignalsBlocked&) = delete;
+
+private:
+    sigset_t before_{};
 };
 
 /// Hold one around each use of libcurl that may reach OpenSSL, and not while waiting. A fork waits

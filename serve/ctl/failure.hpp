@@ -21,6 +21,7 @@ enum class Exit : std::uint8_t {
     Busy = 75,
     Lost = 76,
     Credentials = 77,
+    ClusterChanged = 78,
 };
 
 /// Ends the program with a message and an exit code.

@@ -26,6 +26,7 @@ constexpr const char* exit_codes = R"(Exit codes:
    1  refused, or a member is not healthy    75  lock: held by another client
    2  wrong usage                            76  lock: lost, and the job was stopped
   69  no server or no leader answered        77  credentials were refused
+  78  lock, watch: all addresses have led to another cluster for 30 s
 Otherwise, `lock` returns the job's exit code: 128+N after signal N, and 126 or 127 if the
 job could not be started.)";
 

@@ -210,6 +210,24 @@ std::int64_t spare_voters(const Json& members, std::uint64_t shards) {
     return spare;
 }
 
+/// One server without --bind-holders undoes the option of all others.
+void add_binding_warnings(const Json& members, std::vector<std::string>& warnings) {
+    const auto binds = [](const Json& member) {
+        return member.contains("view") && member.at("view").value("bindsHolders", false);
+    };
+    if (std::none_of(members.begin(), members.end(), binds)) return;
+    for (const Json& member : members) {
+        if (!member.contains("view") || binds(member)) continue;
+        warnings.push_back(fmt::format(
+            "member {}: {}", member.at("id").dump(),
+            member.at("view").contains("bindsHolders")
+                ? "runs without --bind-holders, unlike other members, so any client can release "
+                  "any lock through it; restart it with that option"
+                : "is too old to tell whether it runs with --bind-holders, as other members do; "
+                  "check its options, or upgrade it"));
+    }
+}
+
 /// What needs attention, also if all members work. A single server is taken to be meant so.
 std::vector<std::string> warnings_for(const Json& members, std::int64_t spare) {
     std::vector<std::string> warnings;
@@ -223,6 +241,7 @@ std::vector<std::string> warnings_for(const Json& members, std::int64_t spare) {
             warnings.push_back(
                 fmt::format("member {}: {}", member.at("id").dump(), text.get<std::string>()));
     }
+    add_binding_warnings(members, warnings);
     return warnings;
 }
 

@@ -52,6 +52,8 @@ void watch_lock(const Options& options) {
         if (watcher.is_watching()) continue;
         if (watcher.setback() == holder::Setback::Unsupported)
             throw Failure(Exit::Refused, courier.trouble.text());
+        if (watcher.setback() == holder::Setback::ClusterChanged)
+            throw Failure(Exit::ClusterChanged, serve::cluster_changed_text());
         if (watcher.setback() != holder::Setback::None) throw reply_of(courier.trouble).failure();
         print(holder_line(options, watcher.result()) + "\n");
         if (options.once) return;

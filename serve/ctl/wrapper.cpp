@@ -238,6 +238,8 @@ private:
                 throw rejection(cause);
             case Setback::Unsupported:
                 throw Failure(Exit::Refused, told(cause));
+            case Setback::ClusterChanged:
+                throw Failure(Exit::ClusterChanged, serve::cluster_changed_text());
             case Setback::TooSlow:
                 throw Failure(
                     Exit::Unavailable,

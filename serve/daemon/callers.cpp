@@ -84,7 +84,8 @@ void Callers::answer(node::CallId call, const node::Response& response) {
             open ? connections_.at(open.mapped()).stream->remote().text() : "a closed connection"));
     if (!open) return;
     Connection& connection = connections_.at(open.mapped());
-    const std::optional<node::Response> amended = certificates_.amend(response);
+    const std::optional<node::Response> amended =
+        certificates_.amend(response, limits_.binds_holders);
     const node::Response& sent = amended ? *amended : response;
     metrics_.count_call(sent, boot_time() - connection.called);
     connection.call = {};

@@ -169,7 +169,8 @@ std::vector<std::string> Certificates::warnings() const {
     return all;
 }
 
-std::optional<node::Response> Certificates::amend(const node::Response& response) const {
+std::optional<node::Response> Certificates::amend(const node::Response& response,
+                                                  bool binds_holders) const {
     using Document = nlohmann::ordered_json;
     const bool health = response.call == "health";
     if (!in_use() || response.status != 200 || (!health && response.call != "status"))
@@ -181,8 +182,10 @@ std::optional<node::Response> Certificates::amend(const node::Response& response
         body = {{"healthy", false}, {"error", expiry_warning()}};
     } else {
         body["certificateExpiresAt"] = utc_text(expiry());
-        if (!health)
-            body["warnings"] = warnings();  // they name files, which strangers need not see
+        if (!health) {  // strangers need not see these
+            body["warnings"] = warnings();
+            body["bindsHolders"] = binds_holders;
+        }
     }
     amended.body = body.dump(-1, ' ', false, Document::error_handler_t::replace) + '\n';
     return amended;

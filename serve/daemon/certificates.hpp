@@ -38,7 +38,7 @@ public:
     void sweep(const std::string& address);
     /// Adds what the node does not know to its answer for /health or GET /cluster. Returns
     /// std::nullopt for all other answers.
-    std::optional<node::Response> amend(const node::Response& response) const;
+    std::optional<node::Response> amend(const node::Response& response, bool binds_holders) const;
 
 private:
     enum class Flaw : std::uint8_t { Untrusted, WrongHost, CannotServe, CannotCall };

@@ -201,7 +201,7 @@ class Certificates(Case):
         for code, text, *command in ((0, "leader", "status"), (0, "lock", "locks"), (77, "only look", "backup", "-"),
                                      (77, "only look", *job)):
             self.expect(code, text, ctl(address, *self.files("watcher"), *command))
-        self.expect(2, "already has", run(CERTIFICATE, self.pki, "client", "reports"))
+        self.expect(2, "already has .* to renew it, .* Keep the name", run(CERTIFICATE, self.pki, "client", "reports"))
 
     def test_a_server_needs_its_role_and_its_address(self):
         authority = Cluster(self, size=0, tls=True).authority

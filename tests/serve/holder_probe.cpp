@@ -2,9 +2,11 @@
 #include "serve/client/client.hpp"
 
 #include <chrono>
+#include <csignal>
 #include <cstdlib>
 #include <exception>
 #include <iostream>
+#include <sched.h>
 #include <stdexcept>
 #include <stop_token>
 #include <string>
@@ -61,6 +63,32 @@ bool only_acquires(const std::string& name) {
     return has_acquired && !has_observed;
 }
 
+/// The program waits for its child at the exit.
+[[noreturn]] void delegate() {
+    if (fork() == 0) _exit(static_cast<int>(sleep(6)));
+    say(std::atexit([] { wait(nullptr); }) == 0 ? "yes" : "no");
+    std::exit(0);  // NOLINT(concurrency-mt-unsafe)
+}
+
+/// On one processor, the threads of a new client have not run yet when the signal comes.
+bool survives_a_blocked_signal() {
+    cpu_set_t one;
+    CPU_ZERO(&one);
+    CPU_SET(sched_getcpu(), &one);
+    sched_setaffinity(0, sizeof one, &one);
+    sigset_t hangup;
+    sigemptyset(&hangup);
+    sigaddset(&hangup, SIGHUP);
+    const lockstep::Client client;
+    pthread_sigmask(SIG_BLOCK, &hangup, nullptr);
+    kill(getpid(), SIGHUP);
+    std::this_thread::sleep_for(20ms);
+    const timespec no_wait{};
+    const bool has_come = sigtimedwait(&hangup, nullptr, &no_wait) == SIGHUP;
+    pthread_sigmask(SIG_UNBLOCK, &hangup, nullptr);
+    return has_come;
+}
+
 }  // namespace
 
 /// LeakSanitizer asks this. A child cannot free what belongs to the threads of its parent.
@@ -85,6 +113,8 @@ int main(int count, char** words) try {
         if (order == "chdir") is_done = chdir("/") == 0;
         if (order == "fork") is_done = child_holds_nothing(*lock);
         if (order == "observe") is_done = only_acquires(name + "-next");
+        if (order == "signal") is_done = survives_a_blocked_signal();
+        if (order == "delegate") delegate();
         if (order == "leave") give_up_and_leave();
         if (order == "exit") std::exit(0);  // NOLINT(concurrency-mt-unsafe)
         if (order == "interrupt") {
@@ -96,6 +126,9 @@ int main(int count, char** words) try {
         say(is_done ? "yes" : "no");
     }
     return 0;
+} catch (const lockstep::ClusterChanged& error) {
+    say(std::string("error ClusterChanged: ") + error.what());
+    return 1;
 } catch (const std::exception& error) {
     say(std::string("error ") + error.what());
     return 1;

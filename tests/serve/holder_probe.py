@@ -3,16 +3,18 @@
 import _thread
 import contextlib
 import logging
+import multiprocessing.util  # before lock_client, as many libraries load it
 import os
 import random
 import signal
+import subprocess
 import sys
 import threading
 import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
-from lock_client import Client, Unavailable
+from lock_client import Client, LockError, Unavailable
 
 
 class BrokenLogger(logging.StreamHandler):
@@ -72,13 +74,40 @@ def leave_in_threads():
         return all(pool.submit(give_up_and_leave, n) for n in range(20))
 
 
+def delegate() -> None:
+    """Python waits for the child at the exit."""
+    multiprocessing.get_context("fork").Process(target=time.sleep, args=(6,)).start()
+    print("yes", flush=True)
+    sys.exit()
+
+
+def abandon() -> None:
+    subprocess.run(f"sleep 6 & echo $! >{name}.pid", shell=True, check=True)
+    sys.exit()
+
+
+def survives_a_blocked_signal() -> bool:
+    with Client():
+        signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGHUP])
+        os.kill(os.getpid(), signal.SIGHUP)
+        time.sleep(0.02)
+        has_come = signal.sigtimedwait([signal.SIGHUP], 0) is not None
+        signal.pthread_sigmask(signal.SIG_UNBLOCK, [signal.SIGHUP])
+    return has_come
+
+
 logging.getLogger("lock_client").addHandler(BrokenLogger())
 name, lease_ms, renew_ms = sys.argv[1:]
 client = Client(lease=int(lease_ms) / 1000, renew_every=int(renew_ms) / 1000 or None)
-grant = client.acquire(name)
+try:
+    grant = client.acquire(name)
+except LockError as error:
+    print(f"error {type(error).__name__}: {error}", flush=True)
+    sys.exit(1)
 print("held", grant.token, flush=True)
 ORDERS = {"check": grant.held, "take": lambda: client.acquire(name + "-next", 20), "chdir": lambda: not os.chdir("/"),
           "fork": child_holds_nothing, "interrupt": interrupt_a_wait, "leave": leave_in_threads, "exit": sys.exit,
-          "storm": interrupt_busy_calls, "observe": only_acquires}
+          "storm": interrupt_busy_calls, "observe": only_acquires, "delegate": delegate, "abandon": abandon,
+          "signal": survives_a_blocked_signal}
 for order in sys.stdin:
     print("yes" if ORDERS[order.strip()]() else "no", flush=True)

@@ -12,6 +12,8 @@ CLIENTS = ("c++", "python", "lockstepctl")
 JOB = """echo held "$LOCKSTEP_FENCING_TOKEN"
 while read -r order && [ "$order" != exit ]; do
     [ "$order" != take ] || "$0" lock --wait 20s "$1-next" -- true || exit
+    [ "$order" != delegate ] || { echo yes; sleep 6 & wait; exit; }
+    [ "$order" != abandon ] || { (sleep 6 & echo $! >"$1.pid"); exit; }
     echo yes
 done"""
 

@@ -158,6 +158,25 @@ class Fork(Case):
             """)
         self.assertFalse(SERVER.lock(self.name)["held"])
 
+    def test_the_exit_releases_only_if_all_work_has_ended(self) -> None:
+        sleeper = "['sleep', '3'], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL"
+        for number, (work, stays) in enumerate((
+                ("threading.Thread(target=time.sleep, args=(0.2,)).start()", False),
+                ("threading.Thread(target=time.sleep, args=(9,), daemon=True).start()", True),
+                (f"subprocess.Popen({sleeper})", True),
+                (f"subprocess.Popen({sleeper}, start_new_session=True, env={{}})", True),
+                ("os.system('setsid sleep 3 >/dev/null 2>&1 &')", True))):
+            with self.subTest(work):
+                self.program(f"Client(servers, lease=600).acquire(name + '{number}')\n{work}")
+                self.assertEqual(SERVER.lock(f"{self.name}{number}")["held"], stays)
+
+    def test_an_older_exit_handler_still_has_the_lock(self) -> None:
+        done = run(sys.executable, "-B", "-c", "import atexit\natexit.register(lambda: print(grant.held()))\n"
+                   f"from lock_client import Client\ngrant = Client({SERVER.address!r}, lease=600).acquire({self.name!r})",
+                   cwd=EXAMPLE)
+        self.assertEqual((done.stdout, done.stderr), ("True\n", ""))
+        self.assertFalse(SERVER.lock(self.name)["held"])
+
     def test_no_other_process_keeps_a_connection_open(self):
         self.program("""
             import socket

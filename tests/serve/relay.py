@@ -9,6 +9,7 @@ import time
 class Relay:
     def __init__(self, port, listen=("127.0.0.1", 0)):
         self.requests = []  # what callers have sent, in pieces
+        self.connections = 0  # that callers have opened
         self.answers_to_lose = 0  # each is lost with its connection
         self.only_to = b""  # answers are lost only on a connection that has carried these bytes
         self.hang_at = None  # a request with these bytes clears `flowing`, once
@@ -17,7 +18,7 @@ class Relay:
         self.delay = 0  # of each answer, in seconds
         self._forgotten = set()
         self._port = port
-        self._listener = socket.create_server(listen)
+        self._listener = socket.create_server(listen, family=socket.AF_INET6 if ":" in listen[0] else socket.AF_INET)
         self._sockets = [self._listener]
         self.url = f"http://127.0.0.1:{self._listener.getsockname()[1]}"
         threading.Thread(target=self._accept, daemon=True).start()
@@ -45,6 +46,7 @@ class Relay:
             while True:
                 caller = self._listener.accept()[0]
                 self._sockets.append(caller)
+                self.connections += 1
                 server = socket.create_connection(("127.0.0.1", self._port))
                 self._sockets.append(server)
                 sent = bytearray()

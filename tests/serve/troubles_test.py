@@ -6,14 +6,16 @@ import resource
 import select
 import shutil
 import signal
+import socket
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from urllib.parse import unquote
 
+from client_test import start
 from cluster import BUILD, LOCKSTEPCTL, LOCKSTEPD, PATIENCE, Authority, Cluster, Server, must_run, until
 from front import Front, forward_to
-from holders import CLIENTS, Holder
+from holders import CLIENTS, CTL, Holder
 from pki import TlsCluster, install, reload
 from relay import Relay
 
@@ -62,6 +64,15 @@ class Stage(unittest.TestCase):
     def all_stay_silent(self, seconds: float) -> None:
         """No client gets a grant, or gives up."""
         self.assertEqual(select.select([each.process.stdout for each in self.holders.values()], [], [], seconds)[0], [])
+
+    def wait_through_relays(self, addresses: int) -> tuple[Cluster, list[Relay]]:
+        """Each client waits for its lock, and knows so many addresses."""
+        cluster = Cluster(self)
+        relays = [self.enterContext(Relay(cluster[0].port)) for _ in range(addresses)]
+        for name in self.clients:
+            cluster[0].acquire(name)
+        self.wait_behind_others(cluster, LOCKSTEP_SERVER=",".join(relay.url for relay in relays))
+        return cluster, relays
 
     def behind_relay(self, **more):
         cluster = Cluster(self)
@@ -152,6 +163,48 @@ def a_new_cluster_takes_the_only_address(stage):
     must_run(LOCKSTEPD, "init", "--data", cluster[0].data)
     cluster[0].start().healthy()
     stage.all_stay_silent(2 * LEASE)
+
+
+@row()
+def a_restored_cluster_takes_all_addresses(stage: Stage) -> None:
+    """Waiters back off, and end after 30 s, so that their supervisor can restart them."""
+    cluster, relays = stage.wait_through_relays(3)
+    watch = start(cluster, CTL, "watch", "a", LOCKSTEP_SERVER=relays[0].url)
+    stage.assertEqual(watch.stdout.readline(), "free\n")
+    must_run(LOCKSTEPCTL, "--server", cluster.urls(), "backup", cluster.folder / "backup.json")
+    restored = cluster.new_server()
+    must_run(LOCKSTEPD, "restore", "--data", restored.data, "--backup", cluster.folder / "backup.json", "--quiet", "0")
+    restored.start().healthy()
+    began = time.monotonic()
+    for relay in relays:
+        relay.lead_to(restored.port)
+    stage.all_stay_silent(15)
+    before = sum(relay.connections for relay in relays)
+    stage.all_stay_silent(10)
+    stage.assertLessEqual(sum(relay.connections for relay in relays) - before, 10 * (len(stage.clients) + 1))
+    for name, waiter in stage.holders.items():
+        stage.assertEqual(waiter.process.wait(PATIENCE), 78 if name == "lockstepctl" else 1, name)
+        stage.assertRegex(waiter.process.stdout.read(), "^$" if name == "lockstepctl" else "^error ClusterChanged: ")
+        stage.assertFalse(restored.lock(name)["held"], name)
+    stage.assertEqual(watch.wait(PATIENCE), 78)
+    stage.assertLess(time.monotonic() - began, 50)
+
+
+@row()
+def another_cluster_takes_one_address_during_a_long_outage(stage: Stage) -> None:
+    """Waiters back off there, and outlast the outage."""
+    (cluster, relays), stranger = stage.wait_through_relays(2), Cluster(stage)[0]
+    relays[0].lead_to(stranger.port)
+    relays[1].lead_to(Front(stage, lambda *call: (503, {"error": "no leader"})).server_port)
+    stage.all_stay_silent(25)
+    before = relays[0].connections
+    stage.all_stay_silent(12)
+    stage.assertLessEqual(relays[0].connections - before, 12 * len(stage.clients))
+    relays[1].lead_to(cluster[0].port)
+    for name, waiter in stage.holders.items():
+        cluster[0].settled("DELETE", f"/locks/{name}",
+                           {"clientId": "a", "fencingToken": cluster[0].lock(name)["holder"]["fencingToken"]})
+        stage.assertEqual(waiter.token(), cluster[0].lock(name)["holder"]["fencingToken"])
 
 
 @row()
@@ -250,6 +303,36 @@ def the_first_address_of_a_name_hangs(stage):
     stage.enterContext(Relay(port, ("127.0.0.2", port))).flowing.clear()
     stage.hold(cluster, **stage.with_names(cluster, port, "127.0.0.2", "127.0.0.1"))
     stage.all_keep_their_locks()
+
+
+def need_ipv6(stage: Stage) -> None:
+    try:
+        socket.create_server(("::1", 0), family=socket.AF_INET6).close()
+    except OSError:
+        stage.skipTest("no IPv6")
+
+
+@row()
+def the_ipv6_address_of_a_name_hangs(stage: Stage) -> None:
+    """From 8.10 on, libcurl tries IPv6 first, whatever the order of the addresses."""
+    need_ipv6(stage)
+    cluster = Cluster(stage)
+    port = cluster[0].port
+    stage.enterContext(Relay(port, ("::1", port))).flowing.clear()
+    stage.hold(cluster, **stage.with_names(cluster, port, "::1", "127.0.0.1"))
+    stage.all_keep_their_locks()
+
+
+@row()
+def only_the_ipv6_address_of_a_name_works(stage: Stage) -> None:
+    need_ipv6(stage)
+    cluster = Cluster(stage)
+    port = cluster.new_server().port  # nothing listens there with IPv4
+    relay = stage.enterContext(Relay(cluster[0].port, ("::1", port)))
+    stage.hold(cluster, **stage.with_names(cluster, port, "::1", "127.0.0.1"))
+    relay.forget_connections()
+    stage.all_keep_their_locks()
+    stage.all_do("take")
 
 
 @row()
@@ -373,6 +456,39 @@ def the_program_exits_without_a_release(stage):
         holder.tell("exit")
         stage.assertEqual(holder.process.wait(PATIENCE), 0)
         stage.assertFalse(server.lock(name)["held"], name)
+
+
+@row()
+def the_program_waits_for_its_child_at_the_exit(stage: Stage) -> None:
+    """The child works for longer than a lease."""
+    server = stage.hold(Cluster(stage))[0]
+    began = time.monotonic()
+    stage.all_do("delegate")
+    while (held := [server.lock(name)["held"] for name in stage.clients]) and time.monotonic() < began + 6:
+        stage.assertTrue(all(held), dict(zip(stage.clients, held, strict=True)))
+        time.sleep(0.2)
+    for name, holder in stage.holders.items():
+        stage.assertEqual(holder.process.wait(PATIENCE), 0)
+        until(lambda name=name: not server.lock(name)["held"], "the end of the grant")
+
+
+@row({"c++": "the program's own objects release its locks, so it decides when"})
+def the_program_exits_and_leaves_a_grandchild_at_work(stage: Stage) -> None:
+    cluster = stage.hold(Cluster(stage), lease=600)
+    for name, holder in stage.holders.items():
+        holder.tell("abandon")
+        stage.assertEqual(holder.process.wait(PATIENCE), 0)
+        is_held = cluster[0].lock(name)["held"]
+        worker = (cluster.folder / f"{name}.pid").read_text().strip()
+        stage.assertTrue(is_held or not os.path.exists(f"/proc/{worker}"), name)
+
+
+@row(NO_LIBRARY)
+def the_program_blocks_a_signal_right_after_it_makes_a_client(stage: Stage) -> None:
+    cluster = Cluster(stage)
+    stage.hold(cluster, **stage.with_names(cluster, cluster[0].port, "127.0.0.1"))
+    for _ in range(20):
+        stage.all_do("signal")
 
 
 def play(name):

@@ -16,6 +16,8 @@ namespace {
 using Kind = holder::Answer::Kind;
 using Names = std::vector<std::string>;
 
+const holder::Answer stranger{.kind = Kind::NotSent, .is_of_other_cluster = true};
+
 struct Caller {
     explicit Caller(const Names& addresses)
         : given(addresses), failover({.servers = addresses.size(), .addresses = addresses}) {}
@@ -33,6 +35,25 @@ struct Caller {
     }
     void hear(const Names& members) {
         call({.kind = Kind::Yes, .members = members, .cluster = "ours"});
+    }
+    /// Calls as often as the failover allows, until a setback or for so long. Each address in
+    /// `strangers` leads to another cluster, and all others are down. Returns the refused calls.
+    int meet(const Names& strangers, Duration time) {
+        int refused = 0;
+        setback.reset();
+        for (const LocalTime end = now + time; !setback;) {
+            now = std::max({now + milliseconds(1), line.due(), failover.room_at()});
+            if (now > end) break;
+            failover.send(line, {}, now, effects);
+            const holder::Call& last = line.call;
+            const bool is_stranger =
+                std::ranges::count(strangers,
+                                   last.address.empty() ? given.at(last.server) : last.address) > 0;
+            refused += is_stranger ? 1 : 0;
+            setback = failover.take(line, is_stranger ? stranger : holder::Answer{Kind::NotSent},
+                                    now, effects);
+        }
+        return refused;
     }
 
     Names given;
@@ -108,6 +129,43 @@ TEST_CASE("holder: once the cluster is known, each decision must name it") {
     CHECK(caller.failover.vetted(rejected).kind == Kind::Rejected);
     CHECK(holder::read_answer(call, 501, R"({"error":"no","cluster":"theirs"})").answer.kind ==
           Kind::NotSent);
+}
+
+TEST_CASE("holder: a call ends once all addresses have led to another cluster for 30 s") {
+    const Names all = GENERATE(Names{"a"}, Names{"a", "b", "c"}, Names{"a", "b", "c", "d", "e"});
+    Caller caller(all);
+    caller.hear(GENERATE(Names{}, Names{"a", "out of reach"}));
+    caller.meet({}, seconds(100));
+    const LocalTime restored = caller.now;
+    caller.meet(all, seconds(100));
+    CHECK(caller.setback == holder::Setback::ClusterChanged);
+    CHECK(caller.now - restored >= seconds(30));
+    CHECK(caller.now - restored < seconds(35));
+    caller.hear({});
+    caller.meet(all, seconds(25));
+    CHECK(!caller.setback);
+}
+
+TEST_CASE("holder: a call goes on while our cluster may be at some address, and backs off") {
+    Caller caller({"a", "b", "c"});
+    caller.hear({});
+    caller.meet({"a", "b"}, seconds(20));
+    CHECK(caller.meet({"a", "b"}, seconds(100)) <= 100);
+    CHECK(!caller.setback);
+    for (int rehearsal = 0; rehearsal < 3; ++rehearsal) {
+        caller.meet({"a", "b", "c"}, seconds(29));
+        CHECK(!caller.setback);
+        caller.meet({"a", "b"}, seconds(10));
+        CHECK(!caller.setback);
+    }
+}
+
+TEST_CASE("holder: a pause for another cluster delays no call to the other addresses") {
+    Caller caller({"a", "b"});
+    caller.hear({});
+    caller.meet({"a"}, seconds(20));
+    CHECK(caller.failover.resumes_at() <= caller.now);
+    CHECK(std::ranges::count(caller.fail(2, Kind::NotNow), "b") > 0);
 }
 
 TEST_CASE("holder: a success that lacks a member is no answer") {

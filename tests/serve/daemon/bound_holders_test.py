@@ -4,7 +4,7 @@ import re
 import ssl
 import unittest
 
-from cluster import LOCKSTEPD, Cluster, run, until
+from cluster import LOCKSTEPCTL, LOCKSTEPD, Cluster, run, until
 from holders import CLIENTS, Holder
 
 
@@ -54,6 +54,17 @@ class BoundHolders(unittest.TestCase):
                 self.assertEqual([server.lock(name)["holder"]["clientId"] for name in ("plain", "member")], ["me"] * 2)
         for call in calls:
             self.assertEqual(decided(cluster.running()[0], owner, *call)[0], 200, call)
+
+    def test_status_names_a_server_without_the_option(self) -> None:
+        cluster = bound_cluster(self, size=3)
+        status = (LOCKSTEPCTL, "--server", cluster.urls(), *cluster.authority.options("admin"), "status")
+        self.assertNotIn("bind-holders", run(*status).stdout)
+        for server in reversed(cluster.servers):
+            server.stop()
+            server.options = ["--election-timeout", "300ms"]
+            server.start().healthy()
+            named = re.findall(r"warning: member (\d): runs without --bind-holders", run(*status).stdout)
+            self.assertEqual(named, {3: ["3"], 2: ["2", "3"], 1: []}[server.id])
 
     def test_all_clients_work_and_an_admin_revokes(self):
         cluster = bound_cluster(self)
