@@ -200,6 +200,7 @@ TEST_CASE("calls: no sleep decides about a leader that ignores its lock, but a c
             for (int round = 0; round < 4 && (!minds_lock || lock->held()); ++round) {
                 const std::string id = me.new_id();
                 if (checks) check_holder(me, lock);
+                me.check("unrelated", true);
                 me.call("scale " + id, has_keys ? id : "");
                 if (pause > 0ms) me.sleep(pause);
             }

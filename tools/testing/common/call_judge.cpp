@@ -78,7 +78,8 @@ void CallJudge::judge_repeat(const Request& call, bool took_effect) {
 }
 
 void CallJudge::leave_unjudged(Unjudged what, const Request& call) {
-    if (!call.follows_check) evidence_.unjudged_calls[what].try_emplace(call.site, call.name);
+    if (call.follows_check && what != Unjudged::WithoutLock) return;
+    evidence_.unjudged_calls[what].try_emplace(call.site, call.name);
 }
 
 void CallJudge::judge_caller(const Request& call, const Hold& hold, const Claim& claim) {

@@ -214,7 +214,9 @@ bool Life::stopping() const {
 
 void Life::check(std::string_view promise, bool holds) {
     if (is_over_) return;
-    if (Strand* strand = current()) strand->turn.has_checked = true;
+    using enum Strand::Turn::Guard;
+    if (Strand* strand = current(); strand != nullptr && strand->turn.guard == Asked)
+        strand->turn.guard = Checked;
     run_.promises.on_check(worker_, promise, holds);
 }
 

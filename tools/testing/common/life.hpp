@@ -113,7 +113,7 @@ private:
         const auto all = [&] {
             send_releases(*strand);
             work(*strand);
-            strand->turn.has_checked = false;
+            strand->turn.guard = Strand::Turn::Guard::None;
             on_return(*strand);
         };
         if (std::uncaught_exceptions() == 0) return all();

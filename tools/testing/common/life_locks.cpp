@@ -43,6 +43,7 @@ public:
         Life* life = hold_->life;
         if (life == nullptr) return false;
         look(Look::Once);
+        if (Strand* strand = life->current()) strand->turn.guard = Strand::Turn::Guard::Asked;
         return !hold_->lost && life->may_act(*hold_);
     }
     std::stop_token stop_token() override {

@@ -278,7 +278,7 @@ Answer Life::call(std::string_view effect, std::string_view idempotency_key) {
         Request& request =
             begin(strand, Kind::Call, effect, no_token, site, !idempotency_key.empty());
         request.idempotency_key = idempotency_key;
-        request.follows_check = strand.turn.has_checked;
+        request.follows_check = strand.turn.guard == Strand::Turn::Guard::Checked;
         for (const Hold* hold : grants_of(request)) {
             request.claims.emplace_back(hold, hold->claim);
             hold->claim.is_used = true;

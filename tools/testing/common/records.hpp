@@ -127,7 +127,7 @@ struct Request {
     bool has_old_token = false;   ///< its worker holds a later grant of that token's lock
     /// Of a call: each grant under which it is judged, with what was claimed when it was sent.
     std::vector<std::pair<const Hold*, Claim>> claims;
-    bool follows_check = false;  ///< the user judges this call with Worker::check
+    bool follows_check = false;  ///< the user has checked held() right before this call
     std::uint64_t site = 0;      ///< stands for its line in the user's code; zero: unknown
     Note at_worker{};
     Note at_store{};

@@ -16,7 +16,7 @@ std::string unjudged_entry(const std::string& text) {
            "\n";
 }
 
-/// Sorted by name, because the order of sites and of types depends on the build.
+/// Takes a set, because the order of sites and of types depends on the build.
 std::string quoted_examples(const std::set<std::string>& names) {
     return '"' + joined(names, "\", \"") + '"';
 }
