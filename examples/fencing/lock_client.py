@@ -13,7 +13,7 @@ All times are in seconds. Long outages, and threads that wait for their own lock
 
 from __future__ import annotations
 
-import _signal  # type: ignore[import-not-found]
+import _signal  # type: ignore[import]
 import atexit
 import http.client
 import json
@@ -1278,7 +1278,9 @@ def _after_fork() -> None:
 
 def _may_have_descendants() -> bool:
     """False only if each process that this one has started, directly or not, has ended."""
-    if not resource.getrusage(resource.RUSAGE_CHILDREN).ru_minflt and signal.getsignal(signal.SIGCHLD) != signal.SIG_IGN:
+    # A child that has ended leaves its page faults in our account, unless SIGCHLD is ignored.
+    has_reaped = resource.getrusage(resource.RUSAGE_CHILDREN).ru_minflt > 0
+    if not has_reaped and signal.getsignal(signal.SIGCHLD) != signal.SIG_IGN:
         try:
             os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOHANG | os.WNOWAIT)
         except ChildProcessError:
@@ -1286,8 +1288,8 @@ def _may_have_descendants() -> bool:
     parents, starts = {}, {}
     with suppress(OSError):
         for name in filter(str.isdigit, os.listdir("/proc")):
-            with suppress(FileNotFoundError, ProcessLookupError, PermissionError), open(f"/proc/{name}/stat", "rb") as file:
-                fields = file.read().rpartition(b")")[2].split()
+            with suppress(FileNotFoundError, ProcessLookupError), open(f"/proc/{name}/stat", "rb") as file:
+                fields = file.read().rpartition(b")")[2].split()  # 0: state, 1: parent, 17: threads, 19: start
                 if fields and (fields[0] != b"Z" or int(fields[17]) > 1):  # a zombie's other threads may run on
                     parents[int(name)], starts[int(name)] = int(fields[1]), int(fields[19])
         # An orphan passes to one of our ancestors, and then looks like any younger child of that process.

@@ -172,8 +172,8 @@ class Fork(Case):
 
     def test_an_older_exit_handler_still_has_the_lock(self) -> None:
         done = run(sys.executable, "-B", "-c", "import atexit\natexit.register(lambda: print(grant.held()))\n"
-                   f"from lock_client import Client\ngrant = Client({SERVER.address!r}, lease=600).acquire({self.name!r})",
-                   cwd=EXAMPLE)
+                   "from lock_client import Client\n"
+                   f"grant = Client({SERVER.address!r}, lease=600).acquire({self.name!r})", cwd=EXAMPLE)
         self.assertEqual((done.stdout, done.stderr), ("True\n", ""))
         self.assertFalse(SERVER.lock(self.name)["held"])
 
