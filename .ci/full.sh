@@ -3,6 +3,7 @@
 # shellcheck disable=SC2034,SC2154
 
 full_stages='slow-tests  the slow cases, the pages with slow examples, and the tests of live, the sandbox and the kit
+old-tests   the tests of the clients, verify() and explore() of the last two releases, with this code
 runtimes    the tests that need Kubernetes, Erlang and .NET; none may be skipped
 servers     lockstep live, with real servers and libraries
 drills      faults against real servers of lockstepd
@@ -36,6 +37,16 @@ stage_slow_tests() {
     LOCKSTEP_EXPECTED_SKIPS="$unavoidable_skips|optional runtime|no kube-apiserver|no kubernetes_election" \
         LOCKSTEP_LONG_TESTS=1 LOCKSTEP_SLOW_EXAMPLES=1 \
         script/test --label quick --label long --label live --label sandbox --label kit || fail "the slow tests"
+}
+
+stage_old_tests() {
+    indented tests/released/old_tests.py || fail "tests/released/old_tests.py"
+    # No old test covers these programs, which worked with 0.5.0 and not with 0.6.0.
+    script/test tests_testing.calls || fail "script/test tests_testing.calls"
+    local row
+    for row in a_restored_cluster_takes_all_addresses the_program_waits_for_its_child_at_the_exit; do
+        LOCKSTEP_TROUBLE=$row script/test tests_serve.troubles || fail "the row $row of tests/serve/troubles_test.py"
+    done
 }
 
 stage_runtimes() {
