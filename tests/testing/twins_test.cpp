@@ -197,6 +197,18 @@ TEST_CASE("twins: a loop is a loop, also if each round runs in a task") {
     }
 }
 
+TEST_CASE("twins: a loop that never ends is found, also if each round runs in a task") {
+    const auto deaf = [](Worker& me, Lock&) {
+        const auto round = [&me] {
+            const std::string id = me.new_id();
+            me.call("start " + id, id);
+            me.sleep(5s);
+        };
+        while (true) me.spawn(round).join();
+    };
+    expect(under_job(deaf, MutualExclusion()), Violated, {"never ends its turn"});
+}
+
 TEST_CASE("twins: tasks that finish their jobs after the loss are no second leader") {
     const auto dispatch = [](Worker& me, Lock& job) {
         for (int round = 0; round < 8 && job.held(); ++round) {

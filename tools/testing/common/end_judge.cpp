@@ -275,7 +275,10 @@ bool EndJudge::is_over(Duration settle, bool is_still, bool judges) {
     }
     const auto has_had_its_time = [&](const Strand* one) {
         if (one->is_blocked) return run_.now() - last_end_ >= time_of_a_turn() + settle;
-        return is_overdue(*one);
+        // A loop may spawn a task in each round, and each of these tasks is young.
+        for (; one != nullptr; one = one->parent)
+            if (is_overdue(*one)) return true;
+        return false;
     };
     if (!is_still && !std::ranges::all_of(busy, has_had_its_time)) return false;
     // Some models of other services stall by design. That is no slip of the worker.
