@@ -28,7 +28,6 @@ CLIENT_TESTS = ("client_test.Cases", "client_test.Examples", "client_test.Contro
                 "client_crowd_test", "python_client_test", "wrapper_test")
 REASONS = ("corrected", "wording", "deleted")
 SLOW, BROKEN = 5, 20  # times as long as in its release: reported, and failed
-NOT_RUN = -2  # in place of a number of failed assertions
 LONGEST = 1800.0  # seconds; then a test is killed
 
 
@@ -164,11 +163,11 @@ def allowed_failures() -> dict[tuple[str, str], int]:
     for number, line in enumerate((HERE / "old_tests.txt").read_text().splitlines(), 1):
         if not line or line.startswith("#"):
             continue
-        match = re.fullmatch(rf"(\S+) \| (.+) \| (\d+|not run) \| (?:{'|'.join(REASONS)}): \S.*", line)
+        match = re.fullmatch(rf"(\S+) \| (.+) \| (\d+) \| (?:{'|'.join(REASONS)}): \S.*", line)
         if not match or match[1] not in RELEASES:
             sys.exit(f"old_tests.txt:{number}: expected RELEASE | TEST | FAILED ASSERTIONS | KIND: REASON, with one of "
                      f"the releases {', '.join(RELEASES)}, and one of the kinds {', '.join(REASONS)}")
-        allowed[match[1], match[2]] = NOT_RUN if match[3] == "not run" else int(match[3])
+        allowed[match[1], match[2]] = int(match[3])
     return allowed
 
 
@@ -232,7 +231,6 @@ def main() -> int:
         listed = {name: count for (release, name), count in allowed.items() if release == version}
         if unknown := listed.keys() - {test.name for test in tests}:
             sys.exit(f"old_tests.txt: {version} has no test {min(unknown)!r}")
-        tests = [test for test in tests if listed.get(test.name) != NOT_RUN]
         if not (tests := [test for test in tests if re.search(options.pattern, f"{version} | {test.name}")]):
             continue
         chosen += len(tests)

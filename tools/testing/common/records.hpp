@@ -121,14 +121,14 @@ struct Request {
     bool overwrites = false;
     bool after_failed_read = false;
     const Hold* former_hold = nullptr;  ///< without `holds`: the last one of this turn
-    bool of_task = false;
     FailedAcquire failed_acquire{};
     bool released_early = false;  ///< its worker released the lock without awaiting the answer
     bool has_old_token = false;   ///< its worker holds a later grant of that token's lock
+    bool of_task = false;
+    bool follows_check = false;  ///< the user has checked held() right before this call
     /// Of a call: each grant under which it is judged, with what was claimed when it was sent.
     std::vector<std::pair<const Hold*, Claim>> claims;
-    bool follows_check = false;  ///< the user has checked held() right before this call
-    std::uint64_t site = 0;      ///< stands for its line in the user's code; zero: unknown
+    std::uint64_t site = 0;  ///< stands for its line in the user's code; zero: unknown
     Note at_worker{};
     Note at_store{};
     Note unanswered{};  ///< how the worker went on without the answer, if it did
