@@ -26,6 +26,9 @@ ROOT = HERE.parents[1]
 WORK = ROOT / "build/old-tests"
 CLIENT_TESTS = ("client_test.Cases", "client_test.Examples", "client_test.Control", "client_trouble_test",
                 "client_crowd_test", "python_client_test", "wrapper_test")
+# This tests no public interface. It replaces a function of `socket` that the client of that release called with a
+# host's name. Today's client looks the name up first, so the test would ask real name servers, and never end.
+TESTS_OF_INSIDES = {("0.5.0", "python_client_test.Network.test_the_default_port_is_7400_except_in_a_url")}
 REASONS = ("corrected", "wording", "deleted")
 SLOW, BROKEN = 5, 20  # times as long as in its release: reported, and failed
 LONGEST = 1800.0  # seconds; then a test is killed
@@ -227,7 +230,7 @@ def main() -> int:
                  for version, commit in RELEASES.items()])
     surprises = chosen = 0
     for version, commit in RELEASES.items():
-        tests = tests_in(WORK / version / "now")
+        tests = [test for test in tests_in(WORK / version / "now") if (version, test.name) not in TESTS_OF_INSIDES]
         listed = {name: count for (release, name), count in allowed.items() if release == version}
         if unknown := listed.keys() - {test.name for test in tests}:
             sys.exit(f"old_tests.txt: {version} has no test {min(unknown)!r}")
