@@ -122,7 +122,7 @@ bool EndJudge::awaits_turn(Duration begun_by) const {
             (seen_.finishers & (1U << one->life->worker())) != 0)
             return false;
         if (!one->is_blocked)
-            return (turn.rounds == 0 && !turn.watches_lock) ||
+            return (!turn.minds_stop && !turn.watches_lock) ||
                    turn.calls < calls_of_an_endless_turn;
         // It may wait for a task of its own.
         return std::ranges::any_of(strands_, [one](const Strand* task) {
@@ -275,7 +275,10 @@ bool EndJudge::is_over(Duration settle, bool is_still, bool judges) {
     }
     const auto has_had_its_time = [&](const Strand* one) {
         if (one->is_blocked) return run_.now() - last_end_ >= time_of_a_turn() + settle;
-        return is_overdue(*one);
+        // A loop may spawn a task in each round, and each of these tasks is young.
+        for (; one != nullptr; one = one->parent)
+            if (is_overdue(*one)) return true;
+        return false;
     };
     if (!is_still && !std::ranges::all_of(busy, has_had_its_time)) return false;
     // Some models of other services stall by design. That is no slip of the worker.
