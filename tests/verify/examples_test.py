@@ -21,7 +21,8 @@ class Examples(Verifying):
         output = self.run_example("overdraft", "wrong", 1)
         self.says(output, "FAULT: is paused", "postgres: select balance from account -> 100", "balance is -40")
         self.says(self.replay(1, output), "the same as in the repro")
-        self.says(self.run_example("overdraft", "repaired", 0, "--max-runs", "100"), "met pause, kill, late, lost-reply")
+        self.says(self.run_example("overdraft", "repaired", 0, "--max-runs", "100"),
+                  "met pause, kill, late, lost-reply")
 
     def test_done_too_early(self):
         self.says(self.run_example("done-too-early", "wrong", 1), "redis: SMOVE open done", "2 of 2 orders")

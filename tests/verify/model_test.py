@@ -91,12 +91,14 @@ class Model(Verifying):
         lines = []
         for encoding in encodings:
             command = ["--server-command", f"exec ./tiny server {encoding} {{host}} {{port}}",
-                       "--check", f"exec ./tiny check {encoding} " + " ".join(f"{x},{y}" for x, y in ends.keys() - {bad})]
+                       "--check",
+                       f"exec ./tiny check {encoding} " + " ".join(f"{x},{y}" for x, y in ends.keys() - {bad})]
             for after_error, steps in workers:
                 words = " ".join(",".join(map(str, step)) for step in steps)
                 command += ["--worker", f"exec ./tiny worker {encoding} {after_error} {words}"]
             with self.subTest(workers=workers, bad=bad, encoding=encoding):
-                output = self.verify(1 if bad else 0, *command, "--faults", "kill,lost-request,lost-reply", "--seeds", "0",
+                output = self.verify(1 if bad else 0, *command, "--faults", "kill,lost-request,lost-reply", "--seeds",
+                                     "0",
                                      "--max-faults", "1", "--max-runs", "1000000", "--no-shrink")
                 self.says(output, f"the end is {bad[0]},{bad[1]}" if bad else "no failure in all")
                 lines += [line for line in output.splitlines() if line.startswith(("PASSED", "FAILED"))]

@@ -142,7 +142,8 @@ ask(("set", "a", "1"), ("set", "big", "x" * 300000))
 ask(("incr", "paid") if sys.argv[1] == "wrong" else ("set", "paid", "1"))'''},
         ("incr paid -> 2",)),
     "one_statement": Program(
-        ("postgres", "--setup", "psql -Xqc 'create table jobs as select 1 as id, false as taken; create table done (id int)'",
+        ("postgres", "--setup",
+         "psql -Xqc 'create table jobs as select 1 as id, false as taken; create table done (id int)'",
          *WORKER, "--copies", "2"),
         equals("psql -XAtc 'select count(*) from done'", 1),
         {"worker": SHELL + '''[ $1 = wrong ] || lock="for update skip locked"

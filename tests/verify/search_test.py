@@ -40,7 +40,8 @@ class Limits(Verifying):
     def test_the_jobs_change_no_case(self):
         rows = []
         for jobs in "13":
-            self.verify(0, *STEPS, "--faults", "kill", "--seeds", "1", "--max-runs", "40", "-j", jobs, "--json", "r.json")
+            self.verify(0, *STEPS, "--faults", "kill", "--seeds", "1", "--max-runs", "40", "-j", jobs, "--json",
+                        "r.json")
             rows.append(self.report()["seeds"])
         self.assertEqual(*rows)
 
@@ -103,10 +104,12 @@ if ask("get", "paid") == b"$-1":
     ask("incr", "paid")
 ask("del", "lock")''')
         self.says(self.verify(1, "redis", "--worker", "./worker", "--copies", "2", "--faults", "pause", "--seeds", "0",
-                              "--longest-pause", "40s", "--no-shrink", "--check", equals("redis-cli get paid", 1)), "found 2")
+                              "--longest-pause", "40s", "--no-shrink", "--check", equals("redis-cli get paid", 1)),
+                  "found 2")
 
     def test_a_deploy_starts_a_worker_again_whatever_its_exit_code(self):
-        command = ("redis", "--setup", "redis-cli rpush jobs 1 2", "--worker", "./worker >/dev/null", "--faults", "deploy",
+        command = ("redis", "--setup", "redis-cli rpush jobs 1 2", "--worker", "./worker >/dev/null", "--faults",
+                   "deploy",
                    "--seeds", "0", "--max-faults", "1", "--check", equals("redis-cli scard done", 2))
         work = 'while job=$(redis-cli lpop jobs); [ -n "$job" ]; do {}; redis-cli sadd done $job; $then; done'
         self.script("worker", "trap 'then=exit' TERM\n" + work.format("sleep 20"))
@@ -119,17 +122,21 @@ ask("del", "lock")''')
 
 class Controls(Verifying):
     def test_a_patient_worker_gets_an_hour_without_jumps(self):
-        self.verify_program(0, FALSE_ALARMS["patient_retry"], "repaired", "--faults", "pause,lost-request", "--seeds", "0",
+        self.verify_program(0, FALSE_ALARMS["patient_retry"], "repaired", "--faults", "pause,lost-request", "--seeds",
+                            "0",
                             "--max-faults", "1")
 
     def test_data_that_expires_during_a_recovery_is_not_blamed(self):
-        self.script("worker", 'first=$(redis-cli set started 1 nx); redis-cli set report 1 nx ex 30\n[ "$first" ] || sleep 40')
-        output = self.verify(0, "redis", "--worker", "./worker", "--faults", "kill,pause", "--seeds", "0", "--max-faults", "1",
+        self.script("worker",
+                    'first=$(redis-cli set started 1 nx); redis-cli set report 1 nx ex 30\n[ "$first" ] || sleep 40')
+        output = self.verify(0, "redis", "--worker", "./worker", "--faults", "kill,pause", "--seeds", "0",
+                             "--max-faults", "1",
                              "--check", equals("redis-cli get report", 1))
         self.says(output, "not judged", "whose check comes as late")
 
     def test_a_mark_that_expires_is_not_blamed_and_a_bug_beside_it_is(self):
-        command = ("redis", "--worker", "./worker >/dev/null", "--copies", "2", "--faults", "pause,late", "--seeds", "0",
+        command = ("redis", "--worker", "./worker >/dev/null", "--copies", "2", "--faults", "pause,late", "--seeds",
+                   "0",
                    "--max-faults", "1", "--max-runs", "60", "--check", equals("redis-cli get mails", 1))
         self.script("worker", "redis-cli eval \"if redis.call('set', 'sent', 1, 'nx', 'ex', 3600) then "
                     "redis.call('incr', 'mails') end\" 0")
@@ -162,14 +169,16 @@ while True:
         client.recv(999)
         client.sendall(b"HTTP/1.0 200 OK\\r\\n\\r\\n%c" % socket.gethostname().encode()[-1])''', "/usr/bin/python3 -S")
         output = self.verify(1, "redis", "--service", "./name", "--worker", '[ $(hostname) = worker-b ] || ./worker',
-                             "--copies", "2", "--faults", "none", "--check", '[ "$(redis-cli lindex answers 0)" != bba ]')
+                             "--copies", "2", "--faults", "none", "--check",
+                             '[ "$(redis-cli lindex answers 0)" != bba ]')
         self.says(self.replay(1, output), "rpush answers bba", "the same as in the repro")
 
     def test_a_service_that_does_not_serve_is_a_mistake(self):
         for service, phrase in (("echo no settings", "expected that it stays in the foreground"),
                                 ("PORT=1234 ./shop wrong", "does not listen after")):
             self.says(self.verify(2, "redis", "--service", service, "--worker", "true", "--check", "true"), phrase)
-        self.says(self.verify(0, "redis", "--service", "./shop wrong", "--worker", "redis-cli get a", "--faults", "none",
+        self.says(self.verify(0, "redis", "--service", "./shop wrong", "--worker", "redis-cli get a", "--faults",
+                              "none",
                               "--check", "true"), "no worker has called the service")
 
 

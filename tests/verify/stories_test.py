@@ -21,22 +21,28 @@ if [ -z "$task" ]; then
     task=$(cat /proc/sys/kernel/random/uuid)
     r hset "task:$task" name nightly; r sadd tasks "$task"; r set task:nightly "$task"
 fi
-for step in locked started loaded summed written mailed; do r hset "task:$task" $step 1; r zadd $step 1 "$task"; done''')
-        output = self.verify(1, "redis", "--worker", "./worker", "--copies", "2", "--check", equals("redis-cli scard tasks", 1))
+for step in locked started loaded summed written mailed; do
+    r hset "task:$task" $step 1; r zadd $step 1 "$task"
+done''')
+        output = self.verify(1, "redis", "--worker", "./worker", "--copies", "2", "--check",
+                             equals("redis-cli scard tasks", 1))
         self.says(output, "One worker alone passes", "the order of their requests is the cause")
         for story in (output, self.replay(1, output)):
             self.assertEqual((story.count("get task:nightly -> nil"), story.count("set task:nightly")), (2, 2), story)
 
     def test_a_worker_that_fails_alone_is_no_race(self):
-        output = self.verify(1, "redis", "--worker", "redis-cli set a 2", "--copies", "2", "--check", equals("redis-cli get a", 1))
+        output = self.verify(1, "redis", "--worker", "redis-cli set a 2", "--copies", "2", "--check",
+                             equals("redis-cli get a", 1))
         self.says(output, "One worker alone fails, too")
         self.assertNotIn("is the cause", output)
 
     def test_a_script_is_shown_with_what_it_changed(self):
         self.write("worker", SHELL + '''take=$(r script load "return redis.call('rpoplpush', KEYS[1], KEYS[2])")
 job=$(r evalsha $take 2 waiting active)
-[ -z "$job" ] || r eval "redis.call('lrem', KEYS[1], 0, ARGV[1]) redis.call('sadd', KEYS[2], ARGV[1])" 2 active done $job''')
-        output = self.verify(1, "redis", "--setup", "redis-cli lpush waiting one", "--worker", "./worker", "--faults", "kill",
+[ -n "$job" ] || exit 0
+r eval "redis.call('lrem', KEYS[1], 0, ARGV[1]) redis.call('sadd', KEYS[2], ARGV[1])" 2 active done $job''')
+        output = self.verify(1, "redis", "--setup", "redis-cli lpush waiting one", "--worker", "./worker", "--faults",
+                             "kill",
                              "--check", equals("redis-cli scard done", 1))
         self.says(output.lower(), "did: rpoplpush waiting active", "is killed")
 
@@ -49,7 +55,8 @@ for round in 1 2 3 4 5; do
     done
 done
 touch "$SHARED_DIR/done"''')
-        command = ("redis", "--worker", "./worker", "--check", '[ -e "$SHARED_DIR/done" ]', "--faults", "restart", "-j1")
+        command = ("redis", "--worker", "./worker", "--check", '[ -e "$SHARED_DIR/done" ]', "--faults", "restart",
+                   "-j1")
         self.says(self.verify(1, *command), "This run needs the restart (2 times).")
         with subprocess.Popen([LOCKSTEP, "--no-config", "verify", *command], cwd=self.folder, text=True,
                               stdout=subprocess.PIPE) as search:
@@ -59,9 +66,12 @@ touch "$SHARED_DIR/done"''')
 
     def test_the_folder_of_the_repro_does_not_change_the_run(self):
         self.write("tasks.py", "class App:\n    pass")
-        self.write("worker.py", "import os, tasks\nprint([hex(id(x)) for x in (tasks.App(), [0] * 70, bytearray(600))])\n"
-                   "print(os.listdir())\nos.system('job=$(redis-cli lpop jobs); [ -z \"$job\" ] || redis-cli sadd done $job')")
-        output = self.verify(1, "redis", "--setup", "redis-cli rpush jobs one", "--worker", "/usr/bin/python3 worker.py",
+        self.write("worker.py",
+                   "import os, tasks\nprint([hex(id(x)) for x in (tasks.App(), [0] * 70, bytearray(600))])\n"
+                   "print(os.listdir())\n"
+                   "os.system('job=$(redis-cli lpop jobs); [ -z \"$job\" ] || redis-cli sadd done $job')")
+        output = self.verify(1, "redis", "--setup", "redis-cli rpush jobs one", "--worker",
+                             "/usr/bin/python3 worker.py",
                              "--faults", "kill", "--check", equals("redis-cli scard done", 1))
         self.assertNotIn("NOT DETERMINISTIC", output)
         self.says(self.replay(1, output), "the same as in the repro")
@@ -75,17 +85,21 @@ class Repros(Verifying):
         for repro in repros:
             with self.subTest(repro.name):
                 output = self.lockstep(1, "replay", repro)
-                self.says(output, "FAILS AGAIN check-failed", re.search(r"FAULT: [^`\n]*", repro.read_text()).group().strip())
+                self.says(output, "FAILS AGAIN check-failed",
+                          re.search(r"FAULT: [^`\n]*", repro.read_text()).group().strip())
                 self.assertNotIn("edited", output)
         self.says(self.lockstep(0, "shrink", repros[-1], "--out", "new.toml"), "This run needs the kill")
         self.says(self.lockstep(1, "replay", "new.toml"), "the same as in the repro")
 
     def test_a_wrong_edit_is_refused_with_its_line(self):
-        output = self.verify(1, "redis", "--worker", "redis-cli incr n", "--faults", "kill", "--check", equals("redis-cli get n", 1))
+        output = self.verify(1, "redis", "--worker", "redis-cli incr n", "--faults", "kill", "--check",
+                             equals("redis-cli get n", 1))
         path = self.folder / re.search(r"replay (\S+\.toml)", output).group(1)
         text = path.read_text()
-        for right, wrong, key in (("of worker-a for", "of worker-b for", "faults"), ('"kill at receive', '"late at receive', "faults"),
-                                  ("receive 1", "receive 0", "faults"), ("spreads = true", 'order = ["worker-a"]', "order"),
+        for right, wrong, key in (("of worker-a for", "of worker-b for", "faults"),
+                                  ('"kill at receive', '"late at receive', "faults"),
+                                  ("receive 1", "receive 0", "faults"),
+                                  ("spreads = true", 'order = ["worker-a"]', "order"),
                                   ("spreads = true", 'routes = ["0"]', "routes")):
             path.write_text(text.replace(right, wrong))
             self.assertRegex(self.lockstep(2, "replay", path), rf"toml:\d+: episode\.{key}: found")

@@ -17,7 +17,8 @@ class Verdicts(Verifying):
         if "postgres" in program.arguments and not shutil.which("psql"):
             self.skipTest("PostgreSQL is not installed")
         if mode == "wrong":
-            self.says(self.verify_program(1, program, mode), *(() if program in FALSE_ALARMS.values() else program.story))
+            self.says(self.verify_program(1, program, mode),
+                      *(() if program in FALSE_ALARMS.values() else program.story))
             return
         output = self.verify_program(0, program, mode, "--max-runs", "150")
         self.says(output, *(program.story if program in FALSE_ALARMS.values() else ()))

@@ -103,7 +103,8 @@ ask("del lock")''', "/usr/bin/python3")
 
     def test_each_numbered_order_meets_its_faults(self):
         output = self.verify(0, "redis", "--worker", "for n in 1 2 3 4; do redis-cli set order:10000$n x; done",
-                             "--faults", "kill", "--seeds", "0", "--max-faults", "1", "--check", '[ "$(redis-cli dbsize)" = 4 ]')
+                             "--faults", "kill", "--seeds", "0", "--max-faults", "1", "--check",
+                             '[ "$(redis-cli dbsize)" = 4 ]')
         self.says(output, "4 met kill", "order:100003")
 
     def test_a_check_that_breaks_on_bad_data_has_failed(self):
@@ -111,7 +112,8 @@ ask("del lock")''', "/usr/bin/python3")
                               "--check", '[ "$(redis-cli get n)" = 1 ] || die'), "exit code 127", "incr n -> 2")
 
     def test_data_that_expires_is_no_failure(self):
-        output = self.verify(0, "redis", "--worker", "redis-cli -e set done 1 ex 3600", "--seeds", "0", "--max-faults", "1",
+        output = self.verify(0, "redis", "--worker", "redis-cli -e set done 1 ex 3600", "--seeds", "0", "--max-faults",
+                             "1",
                              "--check", '[ "$(redis-cli get done)" = 1 ]')
         self.says(output, "no pause lasted longer than 50 min")
 
@@ -149,7 +151,8 @@ class Reports(Verifying):
         self.assertIsNotNone(ElementTree.parse(self.folder / "r.xml").find(".//failure"))
 
     def test_shards_add_up(self):
-        command = ("redis", "--worker", "redis-cli -e sadd s 1", "--copies", "2", "--seeds", "2", "--faults", "kill,pause",
+        command = ("redis", "--worker", "redis-cli -e sadd s 1", "--copies", "2", "--seeds", "2", "--faults",
+                   "kill,pause",
                    "--max-faults", "1",
                    "--check", '[ "$(redis-cli scard s)" = 1 ]')
         whole = self.verify(0, *command, "--json", "all.json")
