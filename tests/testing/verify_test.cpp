@@ -167,7 +167,7 @@ TEST_CASE("verify: a rare call in an endless loop does not multiply the work of 
             CHECK_THAT(Test().workers(2, lead).verify(calm), NoViolation());
             return rounds;
         };
-        CHECK(rounds_of(300) - rounds_of(0) < 300 * 500);
+        CHECK(rounds_of(300) - rounds_of(0) < 150'000);
     }
 }
 

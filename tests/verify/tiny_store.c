@@ -28,12 +28,12 @@ static struct sockaddr_in address_of(const char* host) {
 }
 
 static int send_number(int to, int is_request, unsigned number) {
-    const char* form = "0x%08x\n";
+    const char* form = "0x%010x\n";
     if (strcmp(encoding, "http") == 0)
-        form = is_request ? "GET /0x%08x HTTP/1.1\r\nHost: tiny\r\n\r\n"
-                          : "HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\n0x%08x";
+        form = is_request ? "GET /0x%010x HTTP/1.1\r\nHost: tiny\r\n\r\n"
+                          : "HTTP/1.1 200 OK\r\nContent-Length: 12\r\n\r\n0x%010x";
     if (strcmp(encoding, "ping") == 0)
-        form = is_request ? "*2\r\n$4\r\nPING\r\n$10\r\n0x%08x\r\n" : "+0x%08x\r\n";
+        form = is_request ? "*2\r\n$4\r\nPING\r\n$12\r\n0x%010x\r\n" : "+0x%010x\r\n";
     char text[100];
     const int size = snprintf(text, sizeof text, form, number);
     return write(to, text, size) == size;

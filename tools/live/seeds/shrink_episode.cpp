@@ -320,7 +320,9 @@ const EpisodeResult* EpisodeSearch::result_of(const Episode& episode) {
         if (played && played->has_verdict()) kept = std::move(played->result);
     }
     const auto found = refused_.find(key);
-    return found == refused_.end() || !found->second ? nullptr : &*found->second;
+    if (found == refused_.end()) return nullptr;
+    const std::optional<EpisodeResult>& result = found->second;
+    return result ? &*result : nullptr;
 }
 
 /// Its faults are few, and tied to requests. So they only go away, or get shorter.

@@ -108,8 +108,10 @@ private:
         std::vector<std::string> needed;
         std::vector<std::string> unknown;
         for (std::size_t i = faults_in(episode_); i-- > 0;) {
-            auto& list = passes(without_fault(episode_, i)) == true ? needed : unknown;
-            list.insert(list.begin(), words_of(episode_, i));
+            if (passes(without_fault(episode_, i)) == true)
+                needed.insert(needed.begin(), words_of(episode_, i));
+            else
+                unknown.insert(unknown.begin(), words_of(episode_, i));
         }
         if (!needed.empty()) sentences_.push_back("This run needs " + counted_faults(needed) + ".");
         if (!unknown.empty())
@@ -171,8 +173,11 @@ private:
         });
         const auto first = std::ranges::min_element(missing, {}, &Hint::relevance);
         if (first == missing.end()) return;
-        const std::string last =
-            *first == missing.back() ? "" : fmt::format(", and `{}`", missing.back()->text);
+        // Workers that cannot go on often lack the last request, which would free a lock.
+        const bool are_blocked = failure_.verdict.outcome < adapter::Outcome::CheckFailed;
+        const std::string last = are_blocked && *first != missing.back()
+                                     ? fmt::format(", and `{}`", missing.back()->text)
+                                     : "";
         sentences_.push_back(
             fmt::format("The run that passes also has `{}`{}.", (*first)->text, last));
     }

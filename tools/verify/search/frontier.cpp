@@ -37,7 +37,7 @@ bool Frontier::add(Case one) {
 void Frontier::put_back(Case one) {
     Queue& queue = queue_of(one.priority.lane);
     const std::pair order(one.priority.rank, one.ticket);
-    const bool is_new = queue.cases.try_emplace(order, std::move(one)).second;
+    const bool is_new = queue.cases.insert({order, std::move(one)}).second;
     LOCKSTEP_ASSERT(is_new, "case {} is listed twice", order.second);
 }
 

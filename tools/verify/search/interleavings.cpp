@@ -88,7 +88,8 @@ void CaseList::add_swaps(const Source& source) {
     const std::vector<std::size_t> causes = causes_in(run);
     for (std::size_t later = fixed + 1; later < run.steps.size(); ++later) {
         const Place& send = step(later);
-        for (std::size_t turn = later; turn-- > fixed && !must_follow(send, step(turn));) {
+        for (std::size_t turn = later; turn-- > fixed;) {
+            if (must_follow(send, step(turn))) break;
             const Duration wait = std::max(send.at - oldest[turn], {});
             const bool is_long = wait > longest_hiccup / 2;
             const bool starts_others_late =

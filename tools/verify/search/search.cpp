@@ -31,6 +31,7 @@ constexpr std::size_t largest_batch = 256;
 std::string fault_of(const Case& one, const Episode& episode) {
     if (std::holds_alternative<RandomSeed>(one.what)) return "several";
     std::vector<std::string> names;
+    names.reserve(episode.choices.faults.size());
     for (const RequestFault& fault : episode.choices.faults)
         names.emplace_back(traits_of(fault.kind).name);
     if (const auto* const end = std::get_if<EarlyEnd>(&one.what); end && end->head_start)
