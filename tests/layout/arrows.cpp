@@ -184,7 +184,7 @@ const std::vector<Guest>& guests() {
         {"netinet/", {"tools/live/real/network", "tools/live/real/loopback", "tests/live/own/"}},
         {"malloc.h", {"tests/raft_kit/"}},
         {"grp.h", {"support/posix/child"}},
-        {"sched.h", {"tools/live/real/network"}},
+        {"sched.h", {"tools/live/real/network", "tests/serve/"}},
         // Worker processes, terminals and clocks are the business of what runs the runs.
         {"unistd.h",
          {"tools/testing/common/last_words", "tools/program/first/", "tools/history/server_events/",
