@@ -65,6 +65,7 @@ std::string reparsed(const char* text) {
 }
 
 const std::vector<std::string> catalogue_names{"all-data-lost",
+                                               "backlog",
                                                "bad-weather",
                                                "calm",
                                                "chaos",

@@ -45,13 +45,14 @@ TEST_CASE("variants: each scenario of raft runs with lockstepd, unless lockstepd
         } else if (!why.empty()) {
             without.push_back(name);
             written.service = "lockstepd";
-            CHECK(harness::check_service(written).has_value());
+            // lockstepd accepts the settings of `backlog`, but never works that backlog off.
+            CHECK(harness::check_service(written).has_value() == (name != "backlog"));
             CHECK(error_of(name, {"service=lockstepd"}).find(why) != std::string::npos);
             CHECK(error_of(variant, {}).find(why) != std::string::npos);
         }
     }
-    CHECK(without ==
-          std::vector<std::string>{"holds-without-margin", "no-pre-vote-chaos", "one-shard-stops"});
+    CHECK(without == std::vector<std::string>{"backlog", "holds-without-margin",
+                                              "no-pre-vote-chaos", "one-shard-stops"});
     CHECK(error_of("etcd-trouble-on-lockstepd", {}).starts_with("no scenario is called"));
     CHECK(error_of("calm-on-lockstep", {}).ends_with("did you mean calm-on-lockstepd?"));
 }

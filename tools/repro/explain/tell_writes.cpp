@@ -434,12 +434,14 @@ void blame_late_tick(Telling& t, Place first_call, FencingToken first_token,
     t.step(asked(*second), Rank::Needed);
     t.pivot = fmt::format(
         "{} asked for the lock {} after {}, which released it after only {}. Each worker wakes by "
-        "its "
-        "own wall clock, and these start up to 100 ms off. A lock does not remember that a job is "
-        "done.",
+        "its own wall clock, and these differ. A lock does not remember that a job is done.",
         t.name(second->client), t.words.between(asked(*first), asked(*second)),
         t.name(first->client), t.words.between(first->told, first->belief_end));
-    t.looks_like = "a lock that is released before all workers have tried it (workload.hold)";
+    const std::string early =
+        "a lock that is released before all workers have tried it (workload.hold)";
+    t.looks_like = t.settings.resource == scenario::ResourceKind::Mailer
+                       ? "a job without an idempotency key, and " + early
+                       : early;
 }
 
 /// Explains a call that took effect twice at a mailer. Returns false for other violations.
