@@ -115,7 +115,7 @@ class Model(Verifying):
     def test_generated_programs(self):
         """Every second one is wrong."""
         end = processor_seconds() + 60 * float(os.environ.get("LOCKSTEP_MODEL_MINUTES", "0"))
-        for count, seed in enumerate(itertools.count(int(os.environ.get("LOCKSTEP_MODEL_SEED", "1")))):
+        for count, seed in enumerate(itertools.count(int(os.environ.get("LOCKSTEP_MODEL_SEED", "9")))):
             if count >= 2 and processor_seconds() >= end:
                 break
             lines = self.judge(drawn_workers(seed), seed % 2 == 0, ("line", "http" if seed % 4 < 2 else "ping"))

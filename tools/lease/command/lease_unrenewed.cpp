@@ -1,6 +1,7 @@
 #include "tools/lease/command/lease_unrenewed.hpp"
 
 #include "core/base/format.hpp"
+#include "support/text/lengths.hpp"
 #include "support/text/text.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/lease/advice/allowance.hpp"
