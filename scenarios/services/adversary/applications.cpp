@@ -275,8 +275,11 @@ public:
     void follow() override {
         if (!watch_) return;
         if (watcher_.is_watching()) return judge.check_watch(*watch_);
-        judge.on_observed(*watch_, watcher_.result());
-        seen_[watch_->lock] = watcher_.result().token;
+        // The clients throw then, and name no holder.
+        if (watcher_.setback() != holder::Setback::ClusterChanged) {
+            judge.on_observed(*watch_, watcher_.result());
+            seen_[watch_->lock] = watcher_.result().token;
+        }
         watch_.reset();
     }
 
