@@ -434,7 +434,8 @@ void blame_late_tick(Telling& t, Place first_call, FencingToken first_token,
     t.step(asked(*second), Rank::Needed);
     t.pivot = fmt::format(
         "{} asked for the lock {} after {}, which released it after only {}. Each worker wakes by "
-        "its own wall clock, and these differ. A lock does not remember that a job is done.",
+        "its own wall clock. These start up to 100 ms off, and faults can move them further. A "
+        "lock does not remember that a job is done.",
         t.name(second->client), t.words.between(asked(*first), asked(*second)),
         t.name(first->client), t.words.between(first->told, first->belief_end));
     const std::string early =
