@@ -15,7 +15,9 @@ from __future__ import annotations
 
 import _signal  # type: ignore[import]
 import atexit
+import gc
 import http.client
+import io
 import json
 import logging
 import math
@@ -1276,18 +1278,31 @@ def _after_fork() -> None:
         grant.ended.set()
 
 
+def _each_process() -> Iterator[str]:
+    """Lists /proc until nothing is new, because a process may fork and end after it was listed."""
+    seen: set[str] = set()
+    for _ in range(50):
+        new = set(filter(str.isdigit, os.listdir("/proc"))) - seen
+        if not new:
+            return
+        seen |= new
+        yield from sorted(new, key=int)
+    raise OSError("new processes keep starting")
+
+
 def _may_have_descendants() -> bool:
     """False only if each process that this one has started, directly or not, has ended."""
     # A child that has ended leaves its page faults in our account, unless SIGCHLD is ignored.
     has_reaped = resource.getrusage(resource.RUSAGE_CHILDREN).ru_minflt > 0
-    if not has_reaped and signal.getsignal(signal.SIGCHLD) != signal.SIG_IGN:
-        try:
-            os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOHANG | os.WNOWAIT)
-        except ChildProcessError:
+    try:
+        if os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOHANG | os.WNOWAIT) is None:
+            return True  # a child is running
+    except ChildProcessError:
+        if not has_reaped and signal.getsignal(signal.SIGCHLD) != signal.SIG_IGN:
             return False  # there has never been a child
     parents, starts = {}, {}
     with suppress(OSError):
-        for name in filter(str.isdigit, os.listdir("/proc")):
+        for name in _each_process():
             with suppress(FileNotFoundError, ProcessLookupError), open(f"/proc/{name}/stat", "rb") as file:
                 fields = file.read().rpartition(b")")[2].split()  # 0: state, 1: parent, 17: threads, 19: start
                 if fields and (fields[0] != b"Z" or int(fields[17]) > 1):  # a zombie's other threads may run on
@@ -1302,10 +1317,33 @@ def _may_have_descendants() -> bool:
     return True
 
 
+def _has_other_threads() -> bool:
+    """True if a thread of the application runs beside this one, also one that `threading` does not know."""
+    for ident, frame in sys._current_frames().items():
+        while frame.f_back:
+            frame = frame.f_back
+        if ident != threading.get_ident() and frame.f_globals is not vars(threading):
+            return True
+    return any(thread is not threading.current_thread() and not isinstance(thread, _Thread)
+               for thread in threading.enumerate())
+
+
+def _has_open_output() -> bool:
+    """Python writes the last bytes of a file that was never closed only after the exit handlers."""
+    for stream in sys.stdout, sys.stderr:
+        with suppress(AttributeError, OSError, ValueError):
+            stream.flush()
+    for one in gc.get_objects():
+        if type(one) in (io.BufferedWriter, io.BufferedRandom):
+            with suppress(OSError, ValueError):  # it is closed, or has no file
+                if one.fileno() > 2:
+                    return True
+    return False
+
+
 def _has_work_ended() -> bool:
     """Daemon threads run until the process is gone, and other processes even longer."""
-    others = [thread for thread in threading.enumerate() if thread is not threading.current_thread()]
-    return all(isinstance(thread, _Thread) for thread in others) and not _may_have_descendants()
+    return not (_has_other_threads() or _has_open_output() or _may_have_descendants())
 
 
 def _at_exit() -> None:

@@ -163,6 +163,10 @@ class Fork(Case):
         for number, (work, stays) in enumerate((
                 ("threading.Thread(target=time.sleep, args=(0.2,)).start()", False),
                 ("threading.Thread(target=time.sleep, args=(9,), daemon=True).start()", True),
+                ("import _thread\n_thread.start_new_thread(lambda: time.sleep(9), ())\ntime.sleep(0.2)", True),
+                ("report = open(os.devnull, 'w')\nreport.write('late')", True),
+                ("with open(os.devnull, 'w') as report: report.write('early')", False),
+                *[("subprocess.Popen('sleep 3 >/dev/null 2>&1 &', shell=True)", True)] * 5,
                 (f"subprocess.Popen({sleeper})", True),
                 (f"subprocess.Popen({sleeper}, start_new_session=True, env={{}})", True),
                 ("os.system('setsid sleep 3 >/dev/null 2>&1 &')", True))):
