@@ -1,6 +1,7 @@
 // The rule for calls of an outside service, and what it leaves to the user.
 #include "tests/testing/reports.hpp"
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -228,6 +229,79 @@ TEST_CASE("calls: a task gets one late call after the release") {
         expect(Test().workers(2, turn).verify(calm).check(MutualExclusion()),
                calls == 1 ? Held : Violated, {calls == 1 ? "first late call" : "Stop and join"});
     }
+}
+
+TEST_CASE("calls: a lock that a task has acquired counts for the turn that joins it") {
+    const auto turn = [](Worker& me) {
+        std::optional<Lock> lock;
+        me.spawn([&] { lock = me.locks().acquire("job"); }).join();
+        if (lock) me.call("ping"), claim(me, lock);
+    };
+    expect(Test().workers(2, turn).verify(few_runs).check(MutualExclusion()), Violated,
+           {"later holder"});
+    const auto gives_up = [](Worker& me) {
+        std::optional<Lock> lock;
+        me.spawn([&] { lock = me.locks().acquire("job", 1s); }).join();
+        if (lock && !claim(me, lock)) return;
+        me.call("rebuild");
+        me.sleep(2s);
+    };
+    expect(Test().workers(2, gives_up).verify(few_runs).check(MutualExclusion()), Held,
+           {"calls after a failed acquire"});
+}
+
+TEST_CASE("calls: a late call after the release is listed") {
+    const auto turn = [](Worker& me) {
+        if (claim(me, me.locks().acquire("job"))) me.call("deploy");
+    };
+    expect(Test().workers(2, turn).verify(few_runs).check(MutualExclusion()), Held,
+           {"after the worker has released its lock"});
+}
+
+TEST_CASE("calls: a check beside a false held() guards no call") {
+    const auto deaf = [](Worker& me, const std::optional<Lock>& lock) {
+        if (!claim(me, lock)) return;
+        for (int round = 0; round < 4; ++round) {
+            me.note(lock && lock->held() ? "leading" : "lost");
+            me.check("unrelated", true);
+            me.call("scale");
+            me.sleep(2s);
+        }
+    };
+    expect(verdict_on_holders(deaf), Held, {"Not judged: further late calls"});
+}
+
+TEST_CASE("calls: another token, or a change before the grant, is no sure claim") {
+    const auto invents_token = [](Worker& me, const auto&) {
+        if (me.store().overwrite("status " + me.name(), 1, 999)) me.call("ping");
+    };
+    expect(verdict_on_holders(invents_token), Held, {"may be no claim"});
+    const auto turn = [](Worker& me) {
+        const auto enrol = [&me] {
+            return bool(me.remote<Tickets>("enrol", [](Tickets& tickets) { tickets.next = 1; }));
+        };
+        if (!enrol()) return;
+        if (const auto lock = me.locks().acquire("job"); lock && enrol())
+            me.call("ping"), claim(me, lock);
+    };
+    const CheckResult result = Test().workers(2, turn).verify(few_runs).check(MutualExclusion());
+    CHECK_THAT(result.text(), !Catch::Contains("a claim: remote"));
+}
+
+TEST_CASE("calls: a rare call in an endless loop does not lengthen each run") {
+    const auto rounds = std::make_shared<std::int64_t>();
+    const auto leader = [rounds](Worker& me) {
+        auto lead = me.locks().campaign("ids", me.name());
+        for (int round = 0; lead && lead->held() && !me.stopping(); ++round, ++*rounds) {
+            if (round % 4'000 == 0 && !me.store().overwrite("ceiling", round, lead->token()))
+                return;
+            if (!me.store().overwrite("last-id", round, lead->token())) return;
+            me.sleep(500ms);
+        }
+    };
+    const Bounds bounds{.turns = 1, .faults = 1, .rounds = 1, .random_runs = 100};
+    expect(Test().workers(2, leader).verify(bounds).check(MutualExclusion()), Held, {});
+    CHECK(*rounds < 100 * 4'000 / 4);
 }
 
 TEST_CASE("calls: a service that no promise reads is listed, and fails no test") {

@@ -229,7 +229,11 @@ TEST_CASE("no guess: a story and its cause tell what happened") {
     };
     const CheckResult own_lock = verdict(Test().workers(2, twice), NoViolation());
     expect(own_lock, Violated, {"still holds"});
-    CHECK(own_lock.text().find("releases plan") > own_lock.text().find("<- decisive"));
+    const std::string story = own_lock.text();
+    const std::size_t decisive = story.find("<- decisive");
+    REQUIRE(decisive != std::string::npos);
+    CHECK_THAT(story.substr(0, decisive),
+               Catch::Contains("gets plan") && !Catch::Contains("releases plan"));
 
     const auto keeps_token = [first = no_token](Worker& me) mutable {
         auto lock = me.locks().acquire("sum");

@@ -48,7 +48,12 @@ void CallJudge::on_accepted(const Request& request, bool took_effect) {
     }
     if (request.kind != Request::Kind::Call) return;
     for (const auto& [hold, claim] : request.claims) judge_caller(request, *hold, claim);
-    if (request.failed_acquire.lock != nullptr) leave_unjudged(Unjudged::WithoutLock, request);
+    if (request.failed_acquire.lock != nullptr)
+        leave_unjudged(Unjudged::WithoutLock, request);
+    else if (const Hold* former = request.former_hold;
+             former != nullptr && !request.of_task && request.idempotency_key.empty() &&
+             former->order < act_under(*former->lock).grant)
+        leave_unjudged(Unjudged::OfTurnAfterRelease, request);
 }
 
 void CallJudge::judge_repeat(const Request& call, bool took_effect) {

@@ -48,6 +48,7 @@ struct Evidence {
         AfterUsedClaim,
         AfterPossibleClaim,
         OfTaskAfterRelease,
+        OfTurnAfterRelease,
         WithOwnKeys,  ///< unless their site is in `sites_with_common_keys`
     };
     /// For each Request::site, the name of one effect.

@@ -57,16 +57,20 @@ bool KeyStore::decide(Request& request) {
 
 void KeyStore::run_function(Request& request, std::any& service) {
     const std::pair use(std::type_index(*request.function_type), request.worker);
-    if (request.fingerprint == nullptr || changing_functions_.contains(use)) {
+    const Hold* grant = request.holds.empty() ? nullptr : request.holds.back();
+    const auto earlier = changing_functions_.find(use);
+    const bool has_changed = earlier != changing_functions_.end();
+    if (request.fingerprint == nullptr || (has_changed && earlier->second == grant)) {
         request.value = request.function(service);
         return;
     }
     const Fingerprint before = request.fingerprint(service);
     request.value = request.function(service);
     if (request.fingerprint(service).hash != before.hash)
-        changing_functions_.insert(use);
+        changing_functions_[use] = grant;
     else
-        request.change = before.is_whole ? Request::Change::None : Request::Change::Unknown;
+        request.change =
+            before.is_whole && !has_changed ? Request::Change::None : Request::Change::Unknown;
 }
 
 bool KeyStore::decide_at_key(Request& request) {

@@ -47,7 +47,8 @@ private:
     std::set<std::string> idempotency_keys_;
     std::vector<std::string> effects_;
     std::map<std::type_index, Service> services_;
-    std::set<std::pair<std::type_index, Actor>> changing_functions_;
+    /// For each function and worker, the grant under which it last changed its service, or null.
+    std::map<std::pair<std::type_index, Actor>, const Hold*> changing_functions_;
     std::uint64_t digest_ = 0;
     std::uint64_t calls_ = 0;
 };

@@ -133,10 +133,23 @@ Task Life::start_task(const std::function<void()>& body) {
                 await(strand, [&task] { return !task.is_busy; }, Duration::max());
                 strand.is_blocked = false;
             });
-        if (Strand* strand = current(); strand != nullptr && !task.is_busy)
+        if (Strand* strand = current(); strand != nullptr && !task.is_busy) {
             learn_from(*strand, task);
+            take_over_locks(*strand, task);
+        }
         return !task.is_busy;
     });
+}
+
+/// A task may ask for a lock, and leave the result to whoever joins it.
+void Life::take_over_locks(Strand& strand, Strand& task) {
+    for (Hold* hold : holds_)
+        if (hold->taker == &task && !hold->released) {
+            hold->taker = &strand;
+            strand.turn.had_lock = true;
+        }
+    if (task.turn.failed_acquire.asker == &task && holds_.empty())
+        strand.turn.failed_acquire = std::exchange(task.turn.failed_acquire, {});
 }
 
 /// Returns null if the call must end at once, as when the process is dead and is being unwound.

@@ -148,6 +148,7 @@ private:
     Answer finish(Strand& strand, Request& request);
     void await_async_writes(Strand& strand, std::optional<std::string_view> key = {});
     static void learn_from(Strand& strand, const Strand& task);
+    void take_over_locks(Strand& strand, Strand& task);
     const Request* basis_for(Strand& strand, const Key& key) const;
 
     const Actor worker_;

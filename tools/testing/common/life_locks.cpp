@@ -43,8 +43,10 @@ public:
         Life* life = hold_->life;
         if (life == nullptr) return false;
         look(Look::Once);
-        if (Strand* strand = life->current()) strand->turn.guard = Strand::Turn::Guard::Asked;
-        return !hold_->lost && life->may_act(*hold_);
+        const bool is_held = !hold_->lost && life->may_act(*hold_);
+        using enum Strand::Turn::Guard;
+        if (Strand* strand = life->current()) strand->turn.guard = is_held ? Asked : None;
+        return is_held;
     }
     std::stop_token stop_token() override {
         if (hold_->life != nullptr) look(Look::FromNowOn);

@@ -65,7 +65,8 @@ void note_claim(const Request& request) {
     const bool may_change = request.kind == Kind::Remote && request.change != Request::Change::None;
     if (!is_fenced_write && !may_change) return;
     for (const Hold* hold : grants_of(request)) {
-        if (request.change == Request::Change::Some)
+        if (is_fenced_write ? request.token == hold->order
+                            : request.change == Request::Change::Some)
             hold->claim = {&request};
         else
             hold->claim.is_possible = true;

@@ -100,8 +100,8 @@ struct Request {
     std::function<std::any(std::any&)> function;
     const std::type_info* function_type = nullptr;
     Fingerprint (*fingerprint)(std::any& service) = nullptr;
-    /// Of a remote call: whether its function has changed the service, now or in an earlier request
-    /// of this worker. A retry changes nothing.
+    /// Of a remote call: whether its function has changed the service, now or earlier in this
+    /// grant. A retry changes nothing.
     enum class Change : std::uint8_t { Some, None, Unknown } change = Change::Some;
 
     std::optional<bool> accepted;  ///< absent until the first copy arrives

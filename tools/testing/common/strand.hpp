@@ -48,7 +48,7 @@ struct Strand {
         bool had_lock = false;
         bool had_trouble = false;
         bool watches_lock = false;  ///< it has asked held(), or for a stop token
-        /// Since its last call that waits, it has asked held(), and then called check().
+        /// Since its last call that waits, held() was true, and then it called check().
         enum class Guard : std::uint8_t { None, Asked, Checked } guard = Guard::None;
         std::vector<const Hold*> given_up{};  ///< at most one of each lock; the latest comes last
         FailedAcquire failed_acquire{};

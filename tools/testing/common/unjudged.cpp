@@ -30,7 +30,9 @@ const char* words_for(Evidence::UnjudgedCalls what) {
             return "further late calls after a claim";
         case AfterPossibleClaim:
             return "late calls after a request that may be no claim (a write with another lock's "
-                   "token, or a remote call whose changes Lockstep cannot see)";
+                   "token, or a remote call whose change Lockstep did not see in this grant)";
+        case OfTurnAfterRelease:
+            return "late calls after the worker has released its lock";
         case OfTaskAfterRelease:
             return "the first late call of a task after the release";
         case WithOwnKeys:
@@ -55,6 +57,7 @@ std::string unjudged_calls(const Plan& plan, const Evidence& evidence) {
     return text +
            "If only the holder may make such a call, put this line right before it:\n"
            "    me.check(\"only the holder calls\", lock && lock->held());\n"
+           "A right worker stops before that line if it has no lock, or if held() is false.\n"
            "If the call is only a log line, use me.note().\n";
 }
 
