@@ -46,7 +46,8 @@ stage_old_tests() {
     # No old test covers these programs, which worked with 0.5.0 and not with 0.6.0.
     script/test tests_testing.calls || fail "script/test tests_testing.calls"
     local row
-    for row in a_restored_cluster_takes_all_addresses the_program_waits_for_its_child_at_the_exit; do
+    for row in a_restored_cluster_takes_all_addresses the_program_waits_for_its_child_at_the_exit \
+        the_program_exits_and_leaves_a_grandchild_at_work; do
         LOCKSTEP_TROUBLE=$row script/test tests_serve.troubles || fail "the row $row of tests/serve/troubles_test.py"
     done
 }

@@ -18,6 +18,10 @@ function(old_program root folder output)
   target_compile_options(${target} PRIVATE -O0 -g0)
   target_compile_definitions(${target} PRIVATE LOCKSTEP_SOURCE_DIR="${root}" LOCKSTEP_BUILD_DIR=""
     LOCKSTEP_PROGRAM="" LOCKSTEP_CMAKE="")
+  if(output STREQUAL workers)
+    # The releases precompiled Catch2. It must come first, or verify() does not know the test's name.
+    target_compile_options(${target} PRIVATE -include ${root}/tests/support/catch.hpp)
+  endif()
   target_link_libraries(${target} PRIVATE ${given_LINKS})
   set_target_properties(${target} PROPERTIES OUTPUT_NAME ${output} UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0
     RUNTIME_OUTPUT_DIRECTORY ${root}/${folder} LIBRARY_OUTPUT_DIRECTORY ${root}/${folder})
