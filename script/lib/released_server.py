@@ -6,7 +6,7 @@ from typing import Optional
 from checkout import ROOT
 from real_cluster import Failure
 
-RELEASE = "a9e7d30"
+RELEASE = "a51ab00"
 PROGRAMS = ("lockstepd", "lockstepctl")
 
 

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <span>
 #include <string>
 
 namespace lockstep::test::released {
@@ -34,16 +35,21 @@ TEST_CASE("released: every kind of stored file opens") {
         files.expect(gate + "scenario.toml --regressions regressions", 0, "regressions");
         files.expect("gate scenario.toml --rates rates --corpus 10 --seeds 10", 0, "minimums");
         files.expect("merge shards", 0, "\n4 runs");
-        files.expect("lease --from lease.json", 0, "30/29.94/10");
+        const bool is_embedded = release != std::string("a51ab00");
+        files.expect("lease --from lease.json", 0, is_embedded ? "30/29.94/10" : "30/23.7/9.7");
         files.expect("check history-held.jsonl.gz", 0, "LOCK-1");
         files.expect("check history-violated.jsonl.gz", 1, "FENCE-2 NoLostUpdate");
         files.expect("data probe.txt", 0, "lockstep-probe");
         files.expect("confirm repro.toml --seeds 20", 1, "seed 1 fails for this reason");
         for (const std::string repro :
-             {"repro.toml", "repro-failing.toml", "regressions/paused.toml"})
-            CHECK_FALSE(says(files.expect("replay " + repro, 1, "FAILS AGAIN"), "edited"));
+             {"repro.toml", "repro-failing.toml", "regressions/paused.toml"}) {
+            const program::Answer replayed = files.expect("replay " + repro, 1, "FAILS AGAIN");
+            CHECK_FALSE(says(replayed, "edited"));
+            CHECK_FALSE(says(replayed, "no effect"));
+        }
     }
-    Stored("157646f").expect("replay repro-model.toml", 1, "FAILS AGAIN");
+    CHECK_FALSE(
+        says(Stored("157646f").expect("replay repro-model.toml", 1, "FAILS AGAIN"), "no effect"));
 }
 
 TEST_CASE("released: merged results count each property as their release did") {
@@ -82,9 +88,14 @@ TEST_CASE("released: a repro of real programs fails again") {
         skipped("install redis-server to replay repro-live.toml");
         return;
     }
-    for (const char* release : {"a2db2d0", "a9e7d30"})
+    for (const char* release : {"a2db2d0", "a9e7d30", "a51ab00"})
         CHECK_FALSE(
             says(Stored(release).expect("replay repro-live.toml", 1, "FAILS AGAIN"), "edited"));
+    Stored("a51ab00").expect("replay repro-verify.toml", 1, "FAILS AGAIN");
+}
+
+TEST_CASE("released: shards of verify merge") {
+    Stored("a51ab00").expect("merge verify-1.json verify-2.json", 0, "PASSED");
 }
 
 TEST_CASE("released: results of a later format are refused as such") {
@@ -108,10 +119,15 @@ TEST_CASE("released: shards of lease merge across releases, unless their results
                                                                                 : "52cbd3b";
         return files.lockstep_says("lease --from " + stored_by(like) + "/lease.json").out;
     };
-    for (const char* release : releases) {
+    // From 0.6.0 on, the stored sweeps have another preset.
+    const auto with_embedded_preset = std::span(releases).first(6);
+    const Stored later("a51ab00");
+    later.expect("lease --from lease-1.json lease-2.json", 0,
+                 later.lockstep_says("lease --from lease.json").out);
+    for (const char* release : with_embedded_preset) {
         const std::string from = "lease --from " + stored_by(release) + "/lease-1.json ";
         files.expect(from + "same.json", 0, "Use a lease of 30 s");
-        for (const char* other : releases)
+        for (const char* other : with_embedded_preset)
             files.expect(from + stored_by(other) + "/lease-2.json", 0, whole(release, other));
         // The two releases of version 0.1.0 are named by their commits.
         const std::map<std::string, std::string> names{{"67e10b6", "release 0.2.0"},
