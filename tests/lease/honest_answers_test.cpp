@@ -23,18 +23,37 @@ std::string column_reads_as(const std::string& name, const std::string& separato
 }  // namespace
 
 TEST_CASE("honest-answers: a share of time or an average is no length of a pause") {
-    for (const char* name :
-         {"rate(jvm_gc_collection_seconds_sum[1h])", "max by (pod) (irate(gc_seconds_total[5m]))",
-          "gc_seconds_sum / gc_seconds_count", "avg_over_time(gc_pause_seconds_max[1h])",
-          "Average pause", "pause_mean", "% Time in GC", "GC time (%)", "job:gc_seconds:rate5m",
-          "gc_share"})
+    for (const char* name : {"rate(jvm_gc_collection_seconds_sum[1h])",
+                             "max by (pod) (irate(gc_seconds_total[5m]))",
+                             "gc_seconds_sum / gc_seconds_count",
+                             "avg_over_time(gc_pause_seconds_max[1h])",
+                             "Average pause",
+                             "pause_mean",
+                             "% Time in GC",
+                             "GC time (%)",
+                             "job:gc_seconds:rate5m",
+                             "gc_share",
+                             "Median pause",
+                             "p50 pause",
+                             "min pause",
+                             "gc_pause{quantile=0.5}",
+                             "avgpause",
+                             "Ø Pause",
+                             "ewma_pause",
+                             "stddev_pause",
+                             "rate_gc",
+                             "gc time per minute",
+                             "GC overhead",
+                             "gc ms/s",
+                             "histogram_quantile(0.5, rate(gc_pause_seconds_bucket[5m]))"})
         for (const char* separator : {",", ";", "\t"}) {
             INFO(name);
             CHECK_THAT(column_reads_as(name, separator), Catch::Contains("max_over_time("));
         }
     for (const char* name :
          {"histogram_quantile(0.99, rate(gc_pause_seconds_bucket[5m]))", "99% pause",
-          "pause{pod=avg-1}", "rate-limiter pause", "percentile pause"}) {
+          "pause{pod=avg-1}", "rate-limiter pause", "percentile pause", "pause/safepoint",
+          "pause migrate(db)", "longest pause per hour", "gc_pause{quantile=1}"}) {
         INFO(name);
         CHECK_THAT(column_reads_as(name), Catch::StartsWith("3 1 2 "));
     }
@@ -47,6 +66,19 @@ TEST_CASE("honest-answers: a share of time or an average is no length of a pause
                 meaning::with_times(
                     "Time,max_over_time(jvm_gc_pause_seconds_max[1h])\n@,0.2\n@,40\n@,0.1\n"));
     CHECK(program::says(cases.lockstep_says("data longest.csv"), " 40 s"));
+}
+
+TEST_CASE("honest-answers: a query that scales its metric has no longer the metric's unit") {
+    const Cases cases;
+    for (const char* query : {"max_over_time(gc_pause_milliseconds_max[1h]) / 1000",
+                              "max_over_time(gc_pause_seconds_max{job=a}[1h]) * 1000",
+                              "1000 * max_over_time(gc_pause_seconds_max[1h])"}) {
+        INFO(query);
+        cases.write("scaled.csv",
+                    meaning::with_times(fmt::format("Time,{}\n@,0.2\n@,40\n@,0.1\n", query)));
+        CHECK(cases.lockstep_says("data scaled.csv").code == 2);
+        CHECK(program::says(cases.lockstep_says("data scaled.csv --unit s"), " 40 s"));
+    }
 }
 
 TEST_CASE("honest-answers: a failure detector's pause has the unit that its line names") {
@@ -77,6 +109,14 @@ TEST_CASE("honest-answers: losses that the real client avoids are called an uppe
     CHECK_FALSE(cases.lease("--lease 15s --pauses '1/day x 14s'").says("upper bound"));
     const std::string none_seen = "--now 15s/10s/2s --observed '0 losses in 30d'";
     CHECK(cases.lease(pauses + none_seen).code == 0);
+    // The real clients survive only one kind of event better than the model.
+    CHECK(cases
+              .lease("--preset kubernetes --pauses '1/month x 12s' --outages '1/day x 14s' " +
+                     none_seen)
+              .code == 3);
+    CHECK_FALSE(
+        cases.lease("--preset consul --lease 15s --pauses '1/month x 12s' --outages '1/day x 5s'")
+            .says("This is an upper bound"));
     // No client survives these.
     CHECK(cases.lease("--preset kubernetes --pauses '1/day x 40s' " + none_seen).code == 3);
 }

@@ -102,7 +102,16 @@ TEST_CASE("unrenewed: the TTL outlasts the jobs, and grows with the pauses") {
     CHECK(minutes("--pauses '1/day x 10m'") > 20);
     CHECK(program::says(ask("--job 10m --now 15m/15m/15m"), "Change to a TTL of 13 min"));
     CHECK(program::says(ask("--job 10m --now 13m"), "Keep a TTL of 13 min"));
-    CHECK(program::says(ask("--job 10m --lease 5m,8m"), "Your longest jobs outlast it"));
+}
+
+TEST_CASE("unrenewed: a TTL that the jobs outlast is never recommended") {
+    for (const char* listed : {"--lease 5m,8m", "--now 5m --lease 5m", "--now 8m --lease 5m"}) {
+        INFO(listed);
+        const auto answer = ask(std::string("--job 2m..10m ") + listed);
+        CHECK(program::says(answer, "none is recommended"));
+        CHECK_FALSE(program::says(answer, "chosen"));
+    }
+    CHECK(program::says(ask("--job 2m..10m --now 11m --lease 5m"), "Keep a TTL of 11 min"));
 }
 
 TEST_CASE("unrenewed: each other way to ask says what to type") {
@@ -113,7 +122,7 @@ TEST_CASE("unrenewed: each other way to ask says what to type") {
     program::refuses("lease --job 24/day", "expected lengths");
     program::refuses("lease --job 10m --json -", "--json");
     CHECK(program::says(ask("--job 10m --outages '1/day x 1m'"), "--outages has no effect"));
-    CHECK(program::says(ask("--job 10m"), "more than 10 min, pauses included."));
+    CHECK(program::says(ask("--job 10m"), "the holder never pauses"));
     CHECK(program::says(ask("--job 10m --pauses gc-with-app-line.log"), "Too little data"));
 }
 

@@ -127,7 +127,7 @@ std::string expected_losses_text(const SettingResult& result, const Sweep& sweep
     const bool short_log = sweep.observed.ns > 0 && sweep.observed < telling_log;
     if (losses.value == 0 && (open || short_log))
         return "No stop of known length costs this lease.";
-    if (!open && is_upper_bound(result))
+    if (!open && is_upper_bound(result, sweep))
         return fmt::format("Expect at most {} from your inputs. This is an upper bound.",
                            monthly_losses_text(result.figures));
     std::string text = fmt::format("Expect {}{} from your inputs", open ? "at least " : "",

@@ -68,17 +68,19 @@ public:
             rows = {price_of(longest_job_s_), best, price_of(2 * best.ttl_s)};
         else
             chosen = std::ranges::min(rows, {}, [this](const TtlPrice& row) {
-                return std::pair(row.ttl_s < longest_job_s_ ? row.chance : 0, row.lost_s);
+                return std::pair(std::max(longest_job_s_ - row.ttl_s, 0.0), row.lost_s);
             });
         if (question_.now) {
             rows.push_back(price_of(in_seconds(*question_.now)));
             constexpr double worth_a_change = 0.92;
-            if (rows.back().ttl_s >= least_ttl_s() &&
-                chosen.lost_s >= rows.back().lost_s * worth_a_change)
-                chosen = rows.back();
+            // A list may lack any TTL that outlasts the jobs, or that has a margin.
+            const TtlPrice& now = rows.back();
+            if (now.ttl_s >= std::min(least_ttl_s(), chosen.ttl_s) &&
+                (is_too_short(chosen) || chosen.lost_s >= now.lost_s * worth_a_change))
+                chosen = now;
         }
         std::vector<AnswerLine> lines = head(chosen);
-        if (best.lost_s < chosen.lost_s * 0.8 || chosen.ttl_s < longest_job_s_)
+        if (best.lost_s < chosen.lost_s * 0.8 || is_too_short(chosen))
             lines.push_back(
                 {Kind::Unlisted,
                  fmt::format("Better, outside your list: {} ({} lost a month). Omit --lease.",
@@ -100,6 +102,7 @@ private:
         return question_.now && in_seconds(*question_.now) == row.ttl_s;
     }
     bool only_describes() const { return question_.listed.size() == 1 && !question_.now; }
+    bool is_too_short(const TtlPrice& row) const { return row.ttl_s < longest_job_s_; }
     double least_ttl_s() const {
         return longest_job_s_ * (question_.prices.allowance ? stop_margin : 1);
     }
@@ -128,19 +131,29 @@ private:
         return best;
     }
 
+    std::string headline(const TtlPrice& chosen) const {
+        const std::string ttl = ttl_text(chosen.ttl_s);
+        const std::string job = ttl_text(longest_job_s_);
+        if (only_describes())
+            return fmt::format(
+                "You asked about a TTL of {} without renewals, for jobs of up to {}.", ttl, job);
+        if (is_too_short(chosen))
+            return fmt::format(
+                "None of these TTLs outlasts a job of {}, so none is recommended. The longest is "
+                "{}.",
+                job, ttl);
+        return fmt::format("{} a TTL of {} without renewals, if no job takes more than {}.",
+                           is_now(chosen)  ? "Keep"
+                           : question_.now ? "Change to"
+                                           : "Use",
+                           ttl, job);
+    }
+
     std::vector<AnswerLine> head(const TtlPrice& chosen) const {
-        const char* verb = only_describes() ? "You asked about"
-                           : is_now(chosen) ? "Keep"
-                           : question_.now  ? "Change to"
-                                            : "Use";
         const double spare_s = chosen.ttl_s - longest_job_s_;
         const double waits_s = question_.prices.crashes_a_month * chosen.wait_s;
         const double cost_s = question_.prices.loss_cost_s;
-        return {{Kind::Headline,
-                 fmt::format("{} a TTL of {} without renewals, {} no job takes more than {}{}.",
-                             verb, ttl_text(chosen.ttl_s), only_describes() ? "where" : "if",
-                             ttl_text(longest_job_s_),
-                             question_.pauses.said.empty() ? ", pauses included" : ""),
+        return {{Kind::Headline, headline(chosen),
                  spare_s < 0 ? harness::Tone::Warn : harness::Tone::Good},
                 {Kind::Plain,
                  (spare_s < 0 ? std::string("Your longest jobs outlast it, even without a pause.")
@@ -169,16 +182,19 @@ private:
         table.row(
             {{"TTL"}, {"takeover"}, {"jobs lost"}, {"losses/mo"}, {"unseen"}, {"lost/mo"}, {""}});
         for (const TtlPrice& row : rows) {
-            const bool is_chosen = row.ttl_s == chosen.ttl_s && !only_describes();
+            const bool is_chosen =
+                row.ttl_s == chosen.ttl_s && !only_describes() && !is_too_short(row);
+            const bool lacks_margin = row.ttl_s < least_ttl_s() && row.lost_s < chosen.lost_s;
             table.row({{ttl_text(row.ttl_s)},
                        {cost_text(row.wait_s)},
                        {number_text(row.chance * 100) + "%"},
                        {number_text(row.losses)},
                        {number_text(row.unseen)},
                        {cost_text(shown(row.lost_s))},
-                       {is_now(row) ? (is_chosen ? "<- now, chosen" : "<- now")
-                        : is_chosen ? "<- chosen"
-                                    : ""}});
+                       {is_now(row)    ? (is_chosen ? "<- now, chosen" : "<- now")
+                        : is_chosen    ? "<- chosen"
+                        : lacks_margin ? "too little margin"
+                                       : ""}});
         }
         std::string text = table.text({});
         text.pop_back();

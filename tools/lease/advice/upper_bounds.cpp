@@ -47,17 +47,46 @@ double stops_beyond(const Input& input, Duration limit) {
     return input.observed.ns > 0 ? count / std::max(in_months(input.observed), 1.0 / 30) : 0;
 }
 
-}  // namespace
+bool outlives(const Setting& setting, bool pauses) {
+    return pauses ? outlives_pauses(setting) : outlives_outages(setting);
+}
 
-bool is_upper_bound(const SettingResult& result) {
+bool outlives(const Setting& setting, const Input& input) {
+    return outlives(setting, input.kind() == Input::Kind::Pauses);
+}
+
+/// True if some losses come from events of a kind that the real client survives better.
+bool overstates(const SettingResult& result) {
     return (outlives_pauses(result.setting) && has_losses_by(result, true)) ||
            (outlives_outages(result.setting) && has_losses_by(result, false));
 }
 
+/// Returns the monthly losses by the kinds of events that the real client survives no better.
+double certain_losses(const SettingResult& result) {
+    double all = 0;
+    double certain = 0;
+    for (const Cause& cause : result.causes) {
+        all += static_cast<double>(cause.losses);
+        if (!outlives(result.setting, cause.kind == Harm::Kind::Pause))
+            certain += static_cast<double>(cause.losses);
+    }
+    return all > 0 ? result.figures.losses.value * certain / all : 0;
+}
+
+}  // namespace
+
+bool is_upper_bound(const SettingResult& result, const Sweep& sweep) {
+    // With the other kinds of events, the real client may also do worse than the model.
+    return overstates(result) && std::ranges::all_of(sweep.inputs, [&](const Input& input) {
+               return !costs_leases(input) || outlives(result.setting, input) ||
+                      stops_beyond(input, {}) == 0;
+           });
+}
+
 std::string upper_bound_text(const Sweep& sweep) {
-    const auto found = std::ranges::find_if(sweep.results, is_upper_bound);
+    const auto found = std::ranges::find_if(sweep.results, overstates);
     const SettingResult* result = found != sweep.results.end() ? &*found : nullptr;
-    if (sweep.now && is_upper_bound(*sweep.now)) result = &*sweep.now;
+    if (sweep.now && overstates(*sweep.now)) result = &*sweep.now;
     if (result == nullptr) return "";
     if (outlives_outages(result->setting))
         return "Losses by outages are an upper bound: the real client repeats a failed renewal "
@@ -69,13 +98,14 @@ std::string upper_bound_text(const Sweep& sweep) {
 }
 
 bool may_lose_only(const Sweep& sweep, double losses, Duration in) {
-    if (!sweep.now || !is_upper_bound(*sweep.now)) return false;
+    if (!sweep.now || !overstates(*sweep.now)) return false;
     const Setting& now = sweep.now->setting;
     // A waiter that polls sees the last renewal late, and the end of the lease, too.
     const Duration certain = now.lease + now.expires_late + now.poll_every * 2;
-    double expected = 0;
+    double expected = certain_losses(*sweep.now) * in_months(in);
     for (const Input& input : sweep.inputs)
-        if (costs_leases(input)) expected += stops_beyond(input, certain) * in_months(in);
+        if (costs_leases(input) && outlives(now, input))
+            expected += stops_beyond(input, certain) * in_months(in);
     return losses >= expected - 2 * std::sqrt(expected);
 }
 

@@ -7,9 +7,8 @@
 /// Some real clients survive stops that the model counts as losses. Their figure is an upper bound.
 namespace lockstep::lease {
 
-/// True if some of the setting's losses come from stops of a kind that its real client bears
-/// better.
-bool is_upper_bound(const SettingResult& result);
+/// True if the setting has losses, and its real client survives each kind of input better.
+bool is_upper_bound(const SettingResult& result, const Sweep& sweep);
 
 /// Says what the real client does, if that concerns any setting of the sweep. Otherwise returns "".
 std::string upper_bound_text(const Sweep& sweep);

@@ -42,19 +42,29 @@ Body::Body(const Layout& layout, Columns columns, Selection selection, const Rea
             units_.push_back(unit_under(header_[column], options, columns_.notes));
 }
 
-/// A table names its metric in the header, or in each row.
+/// A table names its metric in the header, or in each row. One length is enough, as among the
+/// quantiles of a summary, because the longest events decide.
 std::string Body::why_no_lengths(const Layout& layout) const {
-    for (const std::size_t column : columns_.lengths)
-        if (std::string why = why_no_length(header_[column], measure_); !why.empty()) return why;
-    if (columns_.lengths.empty()) return "";
+    const auto why_none = [this](const std::vector<std::string_view>& names) {
+        const auto is_length = [this](std::string_view name) {
+            return why_no_length(name, measure_).empty();
+        };
+        return names.empty() || std::ranges::any_of(names, is_length)
+                   ? std::string()
+                   : why_no_length(names.front(), measure_);
+    };
+    std::vector<std::string_view> names;
+    names.reserve(columns_.lengths.size());
+    for (const std::size_t column : columns_.lengths) names.emplace_back(header_[column]);
+    if (std::string why = why_none(names); !why.empty() || names.empty()) return why;
     for (std::size_t column = 0; column < width_; ++column) {
         if (!is_one_of(folded(header_[column]),
                        "metric series query stat statistic __name__ _field"))
             continue;
+        names.clear();
         for (const Row& row : layout.rows)
-            if (selection_.selects(row))
-                if (std::string why = why_no_length(row[column], measure_); !why.empty())
-                    return why;
+            if (selection_.selects(row)) names.emplace_back(row[column]);
+        if (std::string why = why_none(names); !why.empty()) return why;
     }
     return "";
 }

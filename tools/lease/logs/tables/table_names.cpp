@@ -62,28 +62,66 @@ bool has_any(const std::vector<std::string>& words, std::string_view list) {
     return std::ranges::any_of(words, [list](const auto& word) { return is_one_of(word, list); });
 }
 
+/// Returns the name in lower case, without spaces and quotes.
+std::string tightened(std::string_view name) {
+    std::string tight = folded(name);
+    std::erase_if(tight, [](char c) { return c == ' ' || c == '"' || c == '\''; });
+    return tight;
+}
+
+/// True for "x_seconds * 1000" and "x_ms / 1e3", whose values no longer have the name's unit.
+bool is_scaled(std::string_view name) {
+    const std::string query = tightened(without_labels(name));
+    return mentions_any(query, {"*10", "00*", "*1e", "*0.0", "*60", "/100", "/1e", "/60"});
+}
+
 /// "avg_over_time(...)", "Mean pause (ms)", or a metric's sum divided by its count.
 bool names_average(const std::string& query, const std::vector<std::string>& words) {
+    const auto begins_with_avg = [](const std::string& word) { return word.starts_with("avg"); };
     // "Greenwich Mean Time" is none.
-    return (has_any(words, "avg mean average averages durchschnitt mittelwert") &&
+    return (has_any(words, "mean average averages ewma ø Ø durchschnitt mittelwert") &&
             !has_any(words, "greenwich")) ||
+           std::ranges::any_of(words, begins_with_avg) ||
            (mentions(query, "/") && mentions(query, "_sum") && mentions(query, "_count"));
 }
 
-/// "rate(...)", "job:gc_seconds:rate5m", "% time in GC", "gc_ms_per_second".
-bool names_share(const std::string& query, const std::vector<std::string>& words) {
+/// "Median pause", "min_over_time(...)", or a quantile of at most a half. Like an average, these
+/// say nothing about the long events.
+bool names_usual_value(std::string_view name, const std::vector<std::string>& words) {
+    const std::string tight = tightened(name);
+    for (const std::string_view before : {"quantile=", "quantile(", "quantile_over_time("}) {
+        const std::size_t at = tight.find(before);
+        if (at == std::string::npos) continue;
+        std::string_view number = std::string_view(tight).substr(at + before.size());
+        const auto quantile = take_decimal(number, false);
+        if (quantile && scaled(*quantile, 1'000).ns <= 500) return true;
+    }
+    // Elsewhere in a name, "min" may be the unit.
+    return has_any(words, "median p50 p25 minimum stddev stdev") ||
+           (words.size() > 1 && words.front() == "min" && !has_any(words, "down"));
+}
+
+/// "rate(...)", "job:gc_seconds:rate5m", "% time in GC", "GC time per minute".
+bool names_share(const std::string& query, const std::vector<std::string>& words, Measure measure) {
     // A quantile of a histogram is a length, although its query has a rate.
     if (mentions(query, "histogram_quantile")) return false;
-    std::string tight = folded(query);
-    std::erase(tight, ' ');
+    const std::string tight = tightened(query);
     const std::size_t percent = tight.find('%');
     const bool is_percentile =
         percent != std::string::npos && percent > 0 && is_digit(tight[percent - 1]);
-    return (percent != std::string::npos && !is_percentile) ||
-           mentions_any(tight, {"rate(", "rate（", "deriv(", ":rate", ":irate", "ms/s", "persec",
-                                "per_sec", "derivative("}) ||
-           has_any(words, "percent percentage pct ratio fraction") ||
-           (!words.empty() && is_one_of(words.back(), "rate share"));
+    // "Longest pause per hour" is a length, and the downtime of a day may be a single outage.
+    const bool is_per_time = measure == Measure::Pause &&
+                             !has_any(words, "max maximum longest worst") &&
+                             std::ranges::adjacent_find(words, [](const auto& a, const auto& b) {
+                                 return a == "per" && unit_of_word(b) != 0;
+                             }) != words.end();
+    return (percent != std::string::npos && !is_percentile) || is_per_time ||
+           mentions_any(tight, {"rate（", ":rate", ":irate", "persec", "per_sec"}) ||
+           (has_any(words, "rate") && !mentions(tight, "limit")) ||
+           has_any(words,
+                   "irate deriv derivative ms/s ms/sec ms/min s/s percent percentage pct "
+                   "ratio fraction overhead utilization utilisation") ||
+           (!words.empty() && words.back() == "share");
 }
 
 }  // namespace
@@ -132,6 +170,7 @@ std::string metric_topics(std::string_view name) {
 
 Name understand_name(std::string_view name) {
     const std::size_t labels = name.find('{');
+    const bool has_other_unit = is_scaled(name);
     name = trimmed(name.substr(0, labels));
     // In "max_over_time(gc_pause_seconds_max[1h])", the brackets hold the step, and no unit.
     if (mentions(name, "max_over_time(")) name = name.substr(0, name.find('['));
@@ -144,6 +183,8 @@ Name understand_name(std::string_view name) {
     Name made;
     made.unit = unit_at_end(words, name.ends_with(')') || name.ends_with(']'));
     if (made.unit == 0) made.unit = unit_within(words);
+    // What stands last, as in "x_seconds * 1000 (ms)", is the unit of the result.
+    if (has_other_unit && (!is_scaled(name) || !name.ends_with(')'))) made.unit = 0;
     made.time = has(times) && std::ranges::all_of(words, [times](const std::string& word) {
                     return is_one_of(word, times) || unit_of_word(word) != 0;
                 });
@@ -186,10 +227,14 @@ std::string why_no_length(std::string_view name, Measure measure) {
     const std::string query = without_labels(name);
     const auto words = words_of_name(query);
     const bool is_average = names_average(query, words);
-    if (!is_average && !names_share(query, words)) return "";
+    const bool is_usual = names_usual_value(name, words);
+    if (!is_average && !is_usual && !names_share(query, words, measure)) return "";
     return fmt::format(
         "'{}' is {}, and no length of {}; export the longest of each step, {}",
-        harness::printable(name.substr(0, 100)), is_average ? "an average" : "a share of time",
+        harness::printable(name.substr(0, 100)),
+        is_average ? "an average"
+        : is_usual ? "a statistic that hides the long events"
+                   : "a share of time",
         measure == Measure::Pause      ? "a pause"
         : measure == Measure::DiskSync ? "a sync"
                                        : "an outage",
