@@ -30,6 +30,17 @@ done''')
         for story in (output, self.replay(1, output)):
             self.assertEqual((story.count("get task:nightly -> nil"), story.count("set task:nightly")), (2, 2), story)
 
+    def test_a_change_that_a_second_worker_repeats_is_shown(self):
+        self.write("worker", SHELL + '''exec >/dev/null
+sleep "$1"
+for key in a b c d e f g h i j k l; do r exists "before:$key"; done
+if [ -z "$(r get seeded)" ]; then r rpush rows one; r set seeded 1; fi
+for key in a b c d e f g h i j k l; do r exists "after:$key"; done
+[ "$(r llen rows)" = 1 ] || echo BROKEN >&2''')
+        output = self.verify(1, "redis", "--worker", "./worker 0", "--worker", "./worker 0.5", "--faults", "kill",
+                             "--fail-on", "BROKEN", "--check", "true")
+        self.assertRegex(output, r"worker-b +redis: rpush rows one")
+
     def test_a_worker_that_fails_alone_is_no_race(self):
         output = self.verify(1, "redis", "--worker", "redis-cli set a 2", "--copies", "2", "--check",
                              equals("redis-cli get a", 1))

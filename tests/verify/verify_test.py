@@ -94,12 +94,15 @@ class Findings(Verifying):
 import secrets, socket, time
 server = socket.create_connection(("localhost", 6379))
 def ask(line):
-    server.sendall(line.encode() + b"\\r\\n")
+    words = line.split()
+    server.sendall((f"*{len(words)}\\r\\n" + "".join(f"${len(w)}\\r\\n{w}\\r\\n" for w in words)).encode())
     return server.recv(99)
 while ask(f"setnx lock {secrets.token_urlsafe()}") != b":1\\r\\n":
     time.sleep(1)
 ask("del lock")''', "/usr/bin/python3")
-        self.says(self.verify(1, "redis", "--worker", "./worker", "--faults", "kill", "--check", "true"), "stuck")
+        output = self.verify(1, "redis", "--worker", "./worker", "--faults", "kill", "--check", "true")
+        self.says(output, "stuck")
+        self.assertRegex(output, r"redis: setnx lock \S+ -> 0")  # the decoder has read the words
 
     def test_each_numbered_order_meets_its_faults(self):
         output = self.verify(0, "redis", "--worker", "for n in 1 2 3 4; do redis-cli set order:10000$n x; done",

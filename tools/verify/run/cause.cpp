@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 namespace lockstep::verify {
 namespace {
@@ -31,6 +32,14 @@ std::vector<const Hint*> surplus_of(const Observed& run, const Observed& other) 
     const auto rest = all.begin() + std::min<std::ptrdiff_t>(std::ssize(all), 2);
     std::ranges::stable_sort(rest, all.end(), {}, &Hint::relevance);
     return all;
+}
+
+std::size_t senders_of(const Observed& run, std::uint64_t signature) {
+    std::set<std::size_t> programs;
+    for (const Hint& hint : run.hints)
+        if (hint.signature == signature && hint.first_send && *hint.first_send < run.places.size())
+            programs.insert(run.places[*hint.first_send].program);
+    return programs.size();
 }
 
 std::string words_of(const adapter::Episode& episode, std::size_t fault) {
@@ -76,7 +85,8 @@ public:
 
 private:
     /// A program that starts again repeats all its preparations. Of those requests, only the ones
-    /// on the check's data, and those that get another reply, are evidence.
+    /// on the check's data, those that get another reply, and changes that a further program makes,
+    /// too, are evidence.
     std::vector<std::uint64_t> evidence() const {
         const bool restarts = std::ranges::any_of(episode_.choices.faults, [](const auto& fault) {
             return fault.kind == FaultKind::Kill || fault.kind == FaultKind::KillBefore ||
@@ -88,8 +98,12 @@ private:
             const bool has_other_reply =
                 std::ranges::count(passed, hint->request, &Hint::request) > 0 &&
                 std::ranges::count(passed, hint->signature, &Hint::signature) == 0;
-            if (all.size() < most_evidence &&
-                (!restarts || has_other_reply || hint->relevance == Relevance::Checked))
+            const bool has_further_sender =
+                hint->changes &&
+                senders_of(failure_.observed, hint->signature) >
+                    std::max<std::size_t>(senders_of(*nearest_, hint->signature), 1);
+            if (all.size() < most_evidence && (!restarts || has_other_reply || has_further_sender ||
+                                               hint->relevance == Relevance::Checked))
                 all.push_back(hint->signature);
         }
         return all;
