@@ -8,9 +8,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include <chrono>
 #include <csignal>
 #include <filesystem>
+#include <regex>
 #include <string>
 #include <vector>
 
@@ -204,15 +204,24 @@ TEST_CASE("verdict: a repro that its own settings make fail becomes no regressio
     }
 }
 
-TEST_CASE("verdict: script/mutants ends a gate after --at-most", "[long]") {
-    const auto begin = std::chrono::steady_clock::now();
+TEST_CASE("verdict: script/mutants ends a gate after --at-most, and says so", "[long]") {
+    const Folder folder;
+    // No gate can find this change, so only the limit ends it.
+    const std::string harmless =
+        program::shell("sed 's/^found by: nothing/found by: LOCK-1/' " +
+                       std::string(places::source_dir) +
+                       "/tests/mutants/harmless-renewals-redirected-first.txt")
+            .out;
     const Answer answer = program::shell(
         std::string(places::source_dir) + "/script/mutants --build " + places::build_dir +
-        " --gate --at-most 2 --starts 1 harmless-renewals-redirected-first");
+        " --gate --at-most 2 --starts 1 " + folder.write("never-found.txt", harmless));
     INFO(answer.out);
-    CHECK(answer.code == 0);
-    // A whole gate takes over four minutes.
-    CHECK(std::chrono::steady_clock::now() - begin < std::chrono::minutes(3));
+    CHECK(answer.code == 1);
+    std::smatch row;
+    REQUIRE(std::regex_search(answer.out, row, std::regex("0/1 +([0-9.]+) .*UNDECIDED")));
+    // These are processor seconds, of which a whole gate takes hundreds on any machine.
+    CHECK(std::stod(row[1]) >= 2);
+    CHECK(std::stod(row[1]) < 30);
 }
 
 }  // namespace

@@ -11,10 +11,14 @@
 #include "tests/support/catch.hpp"
 #include "tests/support/own_services.hpp"
 
+#include <algorithm>
 #include <cstdint>
+#include <map>
+#include <ranges>
 #include <set>
 #include <span>
 #include <string>
+#include <variant>
 #include <vector>
 
 namespace lockstep::harness::large_world {
@@ -28,8 +32,8 @@ bool add_services() noexcept {
 [[maybe_unused]] const bool services_added = add_services();
 
 Outcome passing_run(const std::string& name, std::uint64_t seed,
-                    const std::vector<std::string>& sets = {}) {
-    const Outcome outcome = run(load_scenario(name, sets).value(), seed);
+                    const std::vector<std::string>& sets = {}, const RunOptions& options = {}) {
+    const Outcome outcome = run(load_scenario(name, sets).value(), seed, options);
     INFO(name << " seed " << seed << " " << outcome.end_detail);
     for (const properties::Report& report : outcome.reports)
         if (report.first) UNSCOPED_INFO(report.first->evidence);
@@ -121,10 +125,41 @@ TEST_CASE("scale: a client whose clock is slow may end a long watch late") {
         passing_run("adversary-client", seed, {"lease.ttl=100s"});
 }
 
-TEST_CASE("scale: a long log or a long queue of calls is worked off without an alarm") {
-    passing_run("adversary-node", 700'114'048);      // 60 releases beside a slow disk
-    passing_run("adversary-node", 700'121'452);      // a follower lacks 22,000 entries
-    passing_run("lockstepd-promises", 700'103'012);  // nothing commits for 9 s
+TEST_CASE("scale: a long queue of calls is worked off without an alarm") {
+    const Outcome outcome =
+        passing_run("adversary-node", 700'114'048, {}, {.keep_log = true, .keep_messages = true});
+    std::map<sim::SimTime, int> releases_at;
+    int most_at_once = 0;
+    for (const LoggedEvent& event : outcome.log)
+        if (const auto* line = std::get_if<MessageLine>(&event.what);
+            line != nullptr && line->text.find("DELETE /locks/") != std::string::npos)
+            most_at_once = std::max(most_at_once, ++releases_at[event.at]);
+    CHECK(most_at_once >= 60);
+}
+
+TEST_CASE("scale: a long time without a commit raises no alarm") {
+    const Outcome outcome = passing_run("lockstepd-promises", 700'103'012);
+    REQUIRE(outcome.downtime);
+    CHECK(outcome.downtime->length >= Duration{9'000'000'000});
+}
+
+TEST_CASE("scale: a follower that lacks a long log catches up without an alarm", "[long]") {
+    const Outcome outcome =
+        passing_run("minority-partition", 1,
+                    {"raft.snapshot_every=100000", "cluster.locks=20", "cluster.clients=14",
+                     "workload.think=1ms", "workload.hold=1ms", "run.faults_for=31s"},
+                    {.keep_log = true});
+    std::map<sim::ProcessId, std::uint64_t> last_index;
+    std::uint64_t most_missing = 0;
+    for (const LoggedEvent& logged : outcome.log) {
+        const auto* appended =
+            std::get_if<events::Appended>(std::get_if<events::Event>(&logged.what));
+        if (appended == nullptr) continue;
+        last_index[logged.process] = appended->index.value;
+        const auto [shortest, longest] = std::ranges::minmax(last_index | std::views::values);
+        most_missing = std::max(most_missing, longest - shortest);
+    }
+    CHECK(most_missing >= 10'000);
 }
 
 }  // namespace lockstep::harness::large_world

@@ -168,6 +168,37 @@ std::string with_trap(std::string page) {
     return page.replace(page.find("<script type"), 0, trap);
 }
 
+/// Returns the document after its script has run, or "" if there is no browser that works.
+std::string in_browser(const std::string& path) {
+    const auto dom = program::shell(
+        "HOME=/tmp timeout 60 chromium --headless=new --no-sandbox --disable-gpu "
+        "--user-data-dir=" +
+        path + ".profile --virtual-time-budget=3000 --dump-dom 'file://" + path +
+        "#messages=all&rows=all' 2>/dev/null");
+    return dom.code == 0 ? dom.out : "";
+}
+
+TEST_CASE("timeline-page: late times fit their column, and the headline stands once", "[long]") {
+    const program::Folder folder;
+    folder.lockstep_says(
+        "run fencing-none --set 'fault[1].at=1000s' --set run.faults_for=1100s --html late.html");
+    folder.lockstep_says("run calm --set run.slack=1ms --html plain.html");
+    const std::string measure = R"(<script>setTimeout(() => {
+        const times = [...document.querySelectorAll('.why time')];
+        const cut = times.filter((time) => time.scrollWidth > time.clientWidth);
+        const lines = [...document.querySelectorAll('.harm, .evidence')].map((p) => p.textContent);
+        document.title = `${times.length > 0} ${cut.length} cut, ${lines.length - new Set(lines).size} twice`;
+    }, 2000)</script>)";
+    for (const std::string name : {"late.html", "plain.html"}) {
+        std::string page = folder.read(name);
+        page.insert(page.find("<script type"), measure);
+        const std::string dom = in_browser(folder.write(name, page));
+        if (dom.empty()) return skipped("install chromium to look at the timeline");
+        INFO(name);
+        CHECK(dom.find("<title>true 0 cut, 0 twice</title>") != std::string::npos);
+    }
+}
+
 TEST_CASE("timeline-page: its script runs without an error where there is a browser", "[long]") {
     if (program::shell("command -v chromium").code != 0) return;
     const program::Folder folder;
@@ -181,15 +212,10 @@ TEST_CASE("timeline-page: its script runs without an error where there is a brow
         {"chaos", run_of("chaos", 3)}, {"guest", guest.run()}, {"nothing", nothing.run()}};
     for (const auto& [name, run] : runs) {
         INFO(name);
-        const std::string path = folder.write(name + ".html", with_trap(page_of(run)));
-        const auto dom = program::shell(
-            "HOME=/tmp timeout 60 chromium --headless=new --no-sandbox --disable-gpu "
-            "--user-data-dir=" +
-            path + ".profile --virtual-time-budget=3000 --dump-dom 'file://" + path +
-            "#messages=all&rows=all' 2>/dev/null");
-        if (dom.code != 0 || dom.out.empty()) return;  // it does not run here
-        CHECK(dom.out.find("TRAP") == std::string::npos);
-        CHECK(dom.out.find("simulated ·") != std::string::npos);  // the script wrote it
+        const std::string dom = in_browser(folder.write(name + ".html", with_trap(page_of(run))));
+        if (dom.empty()) return;  // it does not run here
+        CHECK(dom.find("TRAP") == std::string::npos);
+        CHECK(dom.find("simulated ·") != std::string::npos);  // the script wrote it
     }
 }
 
