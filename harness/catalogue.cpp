@@ -237,6 +237,7 @@ void fit_servers(scenario::Scenario& scenario, const std::string& name_or_path,
     if (service == nullptr || scenario.repro || scenario.cluster.group_size > 0 ||
         !is_path(name_or_path) || is_set_by_user("cluster.servers", name_or_path, sets))
         return;
+    if (scenario.cluster.zones > service->face.most_servers) return;  // the service will object
     scenario.cluster.servers = std::clamp(scenario.cluster.servers, service->face.least_servers,
                                           service->face.most_servers);
 }

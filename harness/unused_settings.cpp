@@ -29,7 +29,7 @@ bool is_drawn_key(const Scenario& scenario, const std::string& key) {
     return std::ranges::count(scenario.draws, key, &scenario::Choice::key) > 0;
 }
 
-/// Returns the keys that are drawn, or that differ from their defaults.
+/// Returns the keys that are drawn, that --set names, or that differ from their defaults.
 std::set<std::string> chosen_keys(const Scenario& scenario, const std::vector<std::string>& sets) {
     static const std::vector<scenario::Field> defaults = scenario::fields(Scenario());
     std::set<std::string> keys;
@@ -38,10 +38,13 @@ std::set<std::string> chosen_keys(const Scenario& scenario, const std::vector<st
         if (usual == defaults.end() || usual->value != field.value) keys.insert(field.key);
     }
     for (const scenario::Choice& choice : scenario.draws) keys.insert(choice.key);
+    for (const scenario::Field& field : defaults)
+        if (is_in_sets(sets, field.key)) keys.insert(field.key);
     if (!scenario.repro) return keys;
     // A repro writes the usual renewal out, and keeps these keys even if it does not need them.
     std::erase_if(keys, [&](const std::string& key) {
-        const bool is_left_over = key == "lease.ttl" || key.starts_with(own_table) ||
+        const bool is_left_over = key == "lease.ttl" || key == "resource.fencing" ||
+                                  key == "raft.tail_entries" || key.starts_with(own_table) ||
                                   key.starts_with("workload.") ||
                                   (key == "lease.renew_every" &&
                                    scenario.lease.renew_every == scenario.lease.ttl.max / 3);
@@ -58,6 +61,11 @@ bool has_workload(const Resolved& settings) {
 const std::vector<world::KeyCondition>& workload_conditions() {
     using enum WorkloadKind;
     static const std::vector<world::KeyCondition> all{
+        {"resource.fencing", "the resource store",
+         [](const Resolved& settings) {
+             return !settings.workload.worker.empty() ||
+                    settings.resource == scenario::ResourceKind::Store;
+         }},
         {"workload.period", "the workload election, cron or herd",
          has_workload<Election, Cron, Herd>},
         {"workload.writes", "the workload append", has_workload<Append>},

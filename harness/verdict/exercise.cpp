@@ -153,7 +153,8 @@ std::string exercise_warning(const ExerciseTally& tally, const Demands& demands,
     if (!progress_doubt(tally, demands).empty()) return "";
     std::vector<std::string> parts;
     if (!expects_standstill(demands)) {
-        if (tally.no_grant > 0)
+        // Random faults leave a few runs without a grant, and nobody can mend that.
+        if (tally.no_grant > 0 && tally.no_grant * 10 >= tally.runs)
             parts.push_back(no_grant_text(tally) + ", so only the other runs count");
         parts.push_back(standstill_text(tally));
     }

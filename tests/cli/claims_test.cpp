@@ -151,6 +151,12 @@ TEST_CASE("claims: a row of a user's file is safe only if many seeds pass") {
     INFO(answer.out);
     CHECK(std::regex_search(answer.out,
                             std::regex("lucky +no harm[^]*fenced +safe[^]*unlisted +no harm")));
+    const std::string unreached = folder.write(
+        "unreached.toml",
+        "resource = { fencing = 'none' }\nmarks = { required = ['told-of-loss'] }\n"
+        "[claim]\nlabel = 'untested'\nsafe = ['untested']\ncontrast.x = ['lease.ttl=9s']\n");
+    CHECK(std::regex_search(folder.lockstep_says("run " + unreached).out,
+                            std::regex("untested +no harm")));
     refuses(
         "run " + folder.write("a.toml", "[claim]\nsafe = ['y']\ncontrast.x = ['lease.ttl=9s']\n"),
         "claim.safe");

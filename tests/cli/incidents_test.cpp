@@ -78,6 +78,12 @@ TEST_CASE("incidents: each command begins with a warning if a key has no effect"
     in.expect("replay r.toml --set lease.hold_max=30s", 1, {warning, "!does not prevent"});
     in.expect("run etcd-hold-max.toml --set service=raft", 0, {"!no effect"});
     in.expect("run etcd-hold-max.toml --json - 2>/dev/null", 1, {"^\\{"});
+    for (const char* report : {"--summary", "--json"})
+        in.expect(std::string("gate etcd-hold-max.toml --seeds 1 --corpus 0 --no-shrink ") +
+                      report + " - 2>/dev/null",
+                  1, {"max has no effect"});
+    in.expect("run cron-no-fault.toml --seed 2 --set resource.fencing=fenced", 1,
+              {"^warning  resource.fencing has no effect"});
 }
 
 TEST_CASE("incidents: a repair must also repair the scenario that was shrunk") {
@@ -106,6 +112,7 @@ TEST_CASE("incidents: the cause names what the user can change") {
     in.expect("run kubernetes-standby.toml", 1, {"cause .*release_on_cancel"});
     in.expect("run hung-holder.toml", 1,
               {"20\\.157 .*<- decisive", "cause .*its renewals went on"});
+    in.expect("shrink hung-holder.toml --out h.toml", 0, {"cause .*its renewals went on"});
     in.expect(
         "run consul-agent-cut.toml", 1,
         {"both believe", "cause .*failed the health check", "!lease expired", "!does not know"});
@@ -117,6 +124,8 @@ TEST_CASE("incidents: a healthy holder that loses its lock is counted, and can b
     const std::string gate = "gate leader-gives-up.toml --seeds 5 --corpus 0 --no-shrink";
     in.expect(gate, 0, {"a healthy holder lost its lock in \\d of 5 runs", "must_survive"});
     in.expect(gate + " --set workload.must_survive=true", 1, {"LIVE-5/healthy-holder-lost"});
+    in.expect("shrink leader-gives-up.toml --set workload.must_survive=true --for 2s --out r.toml",
+              0, {"cause .*last renewed", "!does not know"});
     in.expect(gate + " --set workload.must_survive=true --set 'fault[1].for=5s'", 0,
               {"!lost its lock"});
     in.expect("gate long-lease-long-pause.toml --seeds 5 --corpus 0 --set resource.fencing=fenced",

@@ -163,6 +163,7 @@ struct GateReport {
     std::string base_from = {};
     /// For each scenario, what else its commands need on another machine. May be empty.
     std::vector<std::string> reproduce_needs = {};
+    std::vector<std::string> unused_settings = {};  ///< a sentence for each that has no effect
 };
 
 /// Returns the reasons why the gate is undecided, such as an unfinished corpus. Empty if there are

@@ -158,6 +158,7 @@ std::string gate_json(const GateReport& report, const Provenance& provenance) {
     for (const auto& one : report.minimums) minimums.push_back(minimum_json(one));
     json["minimums"] = std::move(minimums);
     json["not_checked"] = unchecked_demands(report);
+    json["unused_settings"] = report.unused_settings;
     json["short"] = too_little(report);
     json["doubts"] = gate_doubts(report);
     return json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";

@@ -121,6 +121,8 @@ std::string gate_markdown(const GateReport& report) {
     const auto held = std::ranges::count(report.regressions, GateRegression::Result::Held,
                                          &GateRegression::result);
     std::string out = fmt::format("## Lockstep gate: {}\n\n", headline(exit_code(report)));
+    for (const std::string& warning : report.unused_settings)
+        out += "**Warning:** " + markdown_escaped(warning) + "\n\n";
     for (const std::string& sentence : verdict_sentences(report))
         out += markdown_escaped(sentence) + "\n\n";
     out += fmt::format("After {}.\n\n", runs_sentence(report));
@@ -145,6 +147,8 @@ std::string gate_markdown(const GateReport& report) {
 
 std::string gate_annotations(const GateReport& report) {
     std::string out;
+    for (const std::string& warning : report.unused_settings)
+        out += annotation(false, "a setting has no effect", warning);
     for (const DistinctFailure& distinct : distinct_failures(report)) {
         const GateFailure& one = report.failures[distinct.shown];
         out += annotation(

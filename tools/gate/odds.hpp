@@ -3,7 +3,7 @@
 #include <cstdint>
 
 /// Probabilities of counts. The gate uses them for minimums that a healthy build almost never
-/// misses, and for confidence bounds of rates. docs/ci.md explains the calculation. No verdict on a
+/// misses, and for confidence bounds of rates. No verdict on a
 /// single run depends on them.
 namespace lockstep::harness {
 

@@ -5,6 +5,7 @@
 #include "harness/explore/stop_signals.hpp"
 #include "harness/own_worker.hpp"
 #include "harness/services.hpp"
+#include "harness/unused_settings.hpp"
 #include "harness/verdict/result_lines.hpp"
 #include "support/text/program_word.hpp"
 #include "support/text/text.hpp"
@@ -359,6 +360,7 @@ ExitCode gate(const GateArguments& arguments) {
     harness::GateReport& report = ran.value();
     report.regressions_note = in.regressions_note;
     report.base_from = in.base_from;
+    report.unused_settings = harness::unused_warnings(in.plan.scenarios, arguments.sets);
     report.reproduce_needs = in.reproduce_needs;
     const auto tested = harness::those_that_ran(in.plan.scenarios, report.all.tallies);
     report.subject = harness::subject_text(tested);

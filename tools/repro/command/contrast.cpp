@@ -3,6 +3,7 @@
 #include "core/base/format.hpp"
 #include "harness/judge.hpp"
 #include "harness/services.hpp"
+#include "harness/verdict/tally.hpp"
 #include "support/text/text.hpp"
 #include "tools/repro/command/contrast_figures.hpp"
 #include "tools/repro/explain/explanation.hpp"
@@ -38,12 +39,16 @@ bool holds_with_seeds_of_a_gate(const scenario::Scenario& scenario,
     constexpr std::uint64_t seeds = 70;
     harness::RunOptions options;
     options.stop = stop;
+    const auto demands = harness::demands_of(scenario, 1);
+    if (!demands) return false;
+    harness::Tally tally(scenario.name, demands.value());
     for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
         const Outcome outcome = harness::run(scenario, seed, options);
         if (outcome.end != harness::End::Finished || worst_violation(outcome) != nullptr)
             return false;
+        tally.add(outcome);
     }
-    return true;
+    return tally.doubts().empty();
 }
 
 Table::Cell result_cell(const ContrastRun& run, const Outcome& outcome,

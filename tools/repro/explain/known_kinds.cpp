@@ -61,6 +61,7 @@ constexpr std::pair<properties::PropertyId, std::string_view> known_kinds[] = {
     {Live2, "wait-never-ends"},
     {Live3, "dead-holder-keeps-lock"},
     {Live4, "lock-never-granted"},
+    {Live5, "healthy-holder-lost"},
     {Live5, "wait-too-long"},
     {Time1, "ended-late"},
     {Time2, "ended-early"},

@@ -34,16 +34,17 @@ Place known_end(const Telling& t, const HoldTale& hold) {
 void blame_hung_work(Telling& t, const HoldTale& hold) {
     const auto stall = std::ranges::find_if(t.log.pauses(), [&](const PauseTale& pause) {
         return pause.process == hold.client && pause.strand > 0 && pause.from <= t.at &&
-               pause.to > t.at;
+               pause.to > hold.told;
     });
     const SessionTale* session = t.log.session(hold.session);
     if (stall == t.log.pauses().end() || session == nullptr) return;
     Place renewed = nowhere;
     for (const RenewalTale& renewal : session->renewals)
-        if (stall->from < renewal.sent && renewal.sent <= t.at) renewed = renewal.sent;
+        if (stall->from < renewal.sent && renewal.sent <= std::min(stall->to, t.at))
+            renewed = renewal.sent;
     if (renewed == nowhere) return;
     t.pivot += fmt::format(
-        " Its work has been stalled since {}, but its renewals went on, the last at {}. So its "
+        " Its work stalled at {}, but its renewals went on, the last at {}. So its "
         "lease did not expire.",
         t.words.when(stall->from), t.words.when(renewed));
     t.looks_like = "a holder whose work hangs while its library renews the lease";

@@ -120,6 +120,8 @@ void blame_false_grant(Telling& telling);
 bool blame_unnoticed_loss(Telling& telling, const HoldTale& hold, const HoldTale& next);
 /// Returns false unless a server ended the session for another reason than its lease.
 bool blame_eviction(Telling& telling, const SessionTale& session);
+/// Explains why a holder whose own process was healthy lost its lock.
+void tell_needless_loss(Telling& telling);
 /// Explains what happened to the lock while a client waited for it.
 void blame_wait(Telling& telling);
 

@@ -1,0 +1,43 @@
+// Explains why a healthy holder lost its lock, which workload.must_survive forbids.
+#include "core/base/format.hpp"
+#include "tools/repro/explain/telling.hpp"
+
+#include <algorithm>
+#include <vector>
+
+namespace lockstep::harness {
+
+void tell_needless_loss(Telling& t) {
+    tell_facts(t);
+    const HoldTale* lost = nullptr;
+    for (const HoldTale& hold : t.log.holds())
+        if (hold.told <= t.at && t.focus.locks.contains(hold.lock) &&
+            std::ranges::count(t.mentions().processes, hold.client) > 0)
+            lost = &hold;
+    if (lost == nullptr) return;
+    t.about(*lost);
+    t.step(lost->told, Rank::Needed);
+    const Place moved = t.last<events::DeadlineMoved>(
+        t.at, [lost](const auto& event, Place) { return event.session == lost->session; });
+    const Place renewed = moved == nowhere ? lost->told : std::max(moved, lost->told);
+    t.step(renewed, Rank::Needed);
+    std::vector<sim::ProcessId> involved{lost->client};
+    for (std::uint32_t server = 1; server <= t.settings.servers.size(); ++server)
+        involved.emplace_back(server);
+    t.troubles(involved, renewed, t.at, Rank::Linked);
+    t.elections(renewed, t.at, Rank::Linked);
+
+    const auto* told = t.log.event<events::LossTold>(t.at);
+    const bool gave_up = told != nullptr && told->reason == events::LossReason::DeadlinePassed;
+    t.pivot = fmt::format("{}'s lease was {} at {}. {} later, {}.", t.name(lost->client),
+                          renewed == lost->told ? "granted" : "last renewed", t.words.when(renewed),
+                          t.words.between(renewed, t.at),
+                          gave_up           ? "its deadline passed without a further renewal"
+                          : told != nullptr ? "it learned that its session was over"
+                                            : "the servers let the lease expire");
+    if (gave_up || told == nullptr)
+        t.looks_like = "a lease that is too short for the time without renewals (lease.ttl)";
+    t.decide(t.at);
+}
+
+}  // namespace lockstep::harness
