@@ -29,7 +29,7 @@ bool is_drawn_key(const Scenario& scenario, const std::string& key) {
     return std::ranges::count(scenario.draws, key, &scenario::Choice::key) > 0;
 }
 
-/// Returns the keys that are drawn, that --set names, or that differ from their defaults.
+/// Returns the keys that are drawn, or that differ from their defaults.
 std::set<std::string> chosen_keys(const Scenario& scenario, const std::vector<std::string>& sets) {
     static const std::vector<scenario::Field> defaults = scenario::fields(Scenario());
     std::set<std::string> keys;
@@ -38,8 +38,8 @@ std::set<std::string> chosen_keys(const Scenario& scenario, const std::vector<st
         if (usual == defaults.end() || usual->value != field.value) keys.insert(field.key);
     }
     for (const scenario::Choice& choice : scenario.draws) keys.insert(choice.key);
-    for (const scenario::Field& field : defaults)
-        if (is_in_sets(sets, field.key)) keys.insert(field.key);
+    // Whoever tries fencing as a repair sets the default.
+    if (is_in_sets(sets, "resource.fencing")) keys.insert("resource.fencing");
     if (!scenario.repro) return keys;
     // A repro writes the usual renewal out, and keeps these keys even if it does not need them.
     std::erase_if(keys, [&](const std::string& key) {

@@ -125,7 +125,7 @@ TEST_CASE("incidents: a healthy holder that loses its lock is counted, and can b
     in.expect(gate, 0, {"a healthy holder lost its lock in \\d of 5 runs", "must_survive"});
     in.expect(gate + " --set workload.must_survive=true", 1, {"LIVE-5/healthy-holder-lost"});
     in.expect("shrink leader-gives-up.toml --set workload.must_survive=true --for 2s --out r.toml",
-              0, {"cause .*last renewed", "!does not know"});
+              0, {"cause .*No renewal succeeded in time", "!does not know"});
     in.expect(gate + " --set workload.must_survive=true --set 'fault[1].for=5s'", 0,
               {"!lost its lock"});
     in.expect("gate long-lease-long-pause.toml --seeds 5 --corpus 0 --set resource.fencing=fenced",

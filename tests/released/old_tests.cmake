@@ -18,7 +18,7 @@ function(old_program root folder output)
   target_compile_options(${target} PRIVATE -O0 -g0)
   target_compile_definitions(${target} PRIVATE LOCKSTEP_SOURCE_DIR="${root}" LOCKSTEP_BUILD_DIR=""
     LOCKSTEP_PROGRAM="" LOCKSTEP_CMAKE="")
-  if(output STREQUAL workers)
+  if(output STREQUAL "workers")
     # The releases precompiled Catch2. It must come first, or verify() does not know the test's name.
     target_compile_options(${target} PRIVATE -include ${root}/tests/support/catch.hpp)
   endif()

@@ -41,6 +41,11 @@ for key in a b c d e f g h i j k l; do r exists "after:$key"; done
                              "--fail-on", "BROKEN", "--check", "true")
         self.assertRegex(output, r"worker-b +redis: rpush rows one")
 
+    def test_work_that_outlasts_for_names_that_option(self):
+        self.write("worker", SHELL + "r set begun 1; sleep 20; r set done 1; sleep 1000")
+        self.says(self.verify(1, "redis", "--worker", "./worker", "--for", "5s", "--check",
+                              equals("redis-cli get done", 1)), "longer than --for, raise that")
+
     def test_a_worker_that_fails_alone_is_no_race(self):
         output = self.verify(1, "redis", "--worker", "redis-cli set a 2", "--copies", "2", "--check",
                              equals("redis-cli get a", 1))

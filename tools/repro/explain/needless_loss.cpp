@@ -3,6 +3,8 @@
 #include "tools/repro/explain/telling.hpp"
 
 #include <algorithm>
+#include <cstdint>
+#include <string>
 #include <vector>
 
 namespace lockstep::harness {
@@ -29,14 +31,14 @@ void tell_needless_loss(Telling& t) {
 
     const auto* told = t.log.event<events::LossTold>(t.at);
     const bool gave_up = told != nullptr && told->reason == events::LossReason::DeadlinePassed;
-    t.pivot = fmt::format("{}'s lease was {} at {}. {} later, {}.", t.name(lost->client),
-                          renewed == lost->told ? "granted" : "last renewed", t.words.when(renewed),
-                          t.words.between(renewed, t.at),
-                          gave_up           ? "its deadline passed without a further renewal"
-                          : told != nullptr ? "it learned that its session was over"
-                                            : "the servers let the lease expire");
-    if (gave_up || told == nullptr)
-        t.looks_like = "a lease that is too short for the time without renewals (lease.ttl)";
+    const std::string holder = t.name(lost->client);
+    t.pivot = gave_up ? fmt::format("No renewal succeeded in time, so {} gave the lock up.", holder)
+              : told != nullptr ? fmt::format("{} learned that its session was over.", holder)
+                                : fmt::format("The servers let {}'s lease expire.", holder);
+    // Some models report no renewals, so their absence shows nothing.
+    if (renewed != lost->told)
+        t.pivot += fmt::format(" Its last renewal was confirmed at {}.", t.words.when(renewed));
+    if (gave_up) t.looks_like = "an outage that lasts longer than the client waits for a renewal";
     t.decide(t.at);
 }
 

@@ -153,6 +153,9 @@ private:
         } else if (application_.workers() > 1) {
             keep_workers_apart();
         }
+        if (nearest_ == nullptr && application_.stop_after > Duration() &&
+            failure_.verdict.outcome == adapter::Outcome::CheckFailed)
+            sentences_.emplace_back("If the work may take longer than --for, raise that.");
         if (nearest_ == nullptr && !application_.service.empty() &&
             failure_.verdict.outcome == adapter::Outcome::CheckFailed)
             sentences_.emplace_back("The check cannot call the service, which has ended by then.");
@@ -179,21 +182,29 @@ private:
 
     /// A story cannot show a request that never came, such as the one that would finish a job.
     void name_missing_request() {
+        const auto times_in = [](const Observed& run, const Hint* hint) {
+            return std::ranges::count(run.hints, hint->request, &Hint::request);
+        };
         std::vector<const Hint*> missing = surplus_of(*nearest_, failure_.observed);
+        // It means little if a loop has one round more.
         std::erase_if(missing, [&](const Hint* hint) {
             return !hint->changes || hint->text.empty() ||
-                   std::ranges::count(failure_.observed.hints, hint->request, &Hint::request) >=
-                       std::ranges::count(nearest_->hints, hint->request, &Hint::request);
+                   times_in(failure_.observed, hint) >=
+                       std::min<std::ptrdiff_t>(times_in(*nearest_, hint), 2);
         });
-        const auto first = std::ranges::min_element(missing, {}, &Hint::relevance);
-        if (first == missing.end()) return;
+        if (missing.empty()) return;
+        const Hint* const last = missing.back();
+        std::ranges::stable_sort(missing, {}, &Hint::relevance);
+        missing.resize(std::min<std::size_t>(missing.size(), 2));
         // Workers that cannot go on often lack the last request, which would free a lock.
-        const bool are_blocked = failure_.verdict.outcome < adapter::Outcome::CheckFailed;
-        const std::string last = are_blocked && *first != missing.back()
-                                     ? fmt::format(", and `{}`", missing.back()->text)
-                                     : "";
-        sentences_.push_back(
-            fmt::format("The run that passes also has `{}`{}.", (*first)->text, last));
+        if (failure_.verdict.outcome < adapter::Outcome::CheckFailed && missing.front() != last)
+            missing.back() = last;
+        std::vector<std::string> texts;
+        texts.reserve(missing.size());
+        for (const Hint* hint : missing)
+            texts.push_back(fmt::format(
+                "{}`{}`", times_in(failure_.observed, hint) > 0 ? "a further " : "", hint->text));
+        sentences_.push_back("The run that passes also has " + joined(texts, ", and ") + ".");
     }
 
     const Application& application_;

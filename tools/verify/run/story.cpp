@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <ranges>
 
 namespace lockstep::verify {
@@ -21,6 +22,7 @@ struct RankedLine {
     bool is_essential = false;
     std::uint64_t times = 1;
     const Request* request = nullptr;
+    bool is_reaction = false;  ///< among the first that its program prints after a fault
 };
 
 std::string request_text(const Request& request, std::uint64_t times) {
@@ -90,7 +92,9 @@ void rank(std::vector<RankedLine>& lines, bool has_faults) {
     // Start-up looks like double work, too. The latest requests are furthest from it.
     std::map<std::uint64_t, std::uint32_t> doubles;
     for (RankedLine& line : std::views::reverse(lines)) {
-        if (is_idle(line)) {
+        if (line.is_reaction) {  // where requests are only bytes, these lines tell the story
+            line.told.rank = std::min(line.told.rank, 2U);
+        } else if (is_idle(line)) {
             line.told.rank += behind_the_work;
             line.told.names.clear();
         } else if (line.request != nullptr && times[line.request->signature].size() > 1) {
@@ -110,7 +114,9 @@ std::vector<adapter::StoryLine> story_of(const std::vector<Request>& requests,
     using enum Happening::Kind;
     std::vector<RankedLine> lines;
     add_requests(lines, requests);
+    std::optional<std::map<std::string, int>> printed_since_fault;
     for (const Happening& one : happenings) {
+        if (one.kind == FaultBegins || one.kind == FaultEnds) printed_since_fault.emplace();
         const std::string text =
             one.kind == Output   ? shortened("prints: " + secrets.hidden(one.text), longest_line)
             : one.kind == Judged ? shortened(one.text, 2 * longest_line)
@@ -119,6 +125,8 @@ std::vector<adapter::StoryLine> story_of(const std::vector<Request>& requests,
         lines.push_back(
             {{one.at, with_name(one.who, text)}, one.kind != Output && one.kind != Life});
         lines.back().told.who = one.who;
+        lines.back().is_reaction =
+            one.kind == Output && printed_since_fault && ++(*printed_since_fault)[one.who] <= 2;
     }
     std::ranges::stable_sort(lines, {}, [](const RankedLine& line) { return line.told.at; });
     rank(lines, std::ranges::any_of(happenings,
