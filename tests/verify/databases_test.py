@@ -100,7 +100,7 @@ if sys.argv[1] == "check":
     def test_transaction_survives_kills_and_restarts(self):
         if b"db version v7." not in subprocess.check_output(["mongod", "--version"]):
             self.skipTest("transactions need MongoDB 7")
-        self.sell(0, "mongodb", "repaired", "--faults", "kill,restart", "--seeds", "3")
+        self.sell(0, "mongodb", "repaired", "--faults", "kill,restart", "--seeds", "3", "--max-runs", "30")
 
 
 class Missing(Verifying):

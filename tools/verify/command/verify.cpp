@@ -53,6 +53,15 @@ std::string command_to_go_on(const adapter::SeedsReport& report, const VerifyArg
     return fmt::format("{} --max-runs {}", command, (runs + 99) / 100 * 100);
 }
 
+std::vector<std::string> sampled_by_seeds(const adapter::SeedsReport& report) {
+    std::string kinds;
+    for (const std::string name : {"cut", "clock-step", "restart"})
+        if (const auto count = report.faults.find(name);
+            count != report.faults.end() && count->second.started > 0)
+            kinds += name + ", ";
+    return {kinds + "several faults at once, by the random seeds"};
+}
+
 void search(adapter::SeedsReport& report, adapter::Runner& runner,
             const VerifyArguments& arguments) {
     const SeedsArguments& exploring = arguments.exploring;
@@ -70,7 +79,7 @@ void search(adapter::SeedsReport& report, adapter::Runner& runner,
                     show});
     progress.finish();
     line.finish();
-    report.sampled = {"cuts, clock steps, restarts and more faults at once, by the random seeds"};
+    report.sampled = sampled_by_seeds(report);
     if (exploring.seeds == 0U) report.sampled.clear();
     if (report.coverage.all().left > 0 || !report.coverage.is_listed)
         report.coverage.go_on = command_to_go_on(report, arguments);
