@@ -3,6 +3,7 @@
 #include "tests/support/catch.hpp"
 #include "tools/repro/explain/failure_report.hpp"
 #include "tools/repro/explain/last_steps.hpp"
+#include "tools/repro/explain/note_words.hpp"
 
 namespace lockstep::test::explain::traces {
 
@@ -68,6 +69,14 @@ TEST_CASE("explain: an unanswered request shows whom the client asked") {
                  {.processes = {worker_a}, .times = {sim::SimTime{} + milliseconds(2)}}),
          {"asks for a session", "is paused", "n2 (1 sent, 0 received)", "none to the leader n1",
           "committed none", "often split", unknown});
+}
+
+TEST_CASE("explain: a long name is cut, and the verb behind it stays") {
+    const std::string note =
+        harness::shortened_note("makes call 7 at n3: POST /locks/" + std::string(1'024, 'x') +
+                                R"(/revoke {"immediately":true})");
+    CHECK(note.size() < 100);
+    CHECK_THAT(note, Catch::Contains("POST /locks/xxx") && Catch::Contains(".../revoke"));
 }
 
 TEST_CASE("explain: earlier events of the same request are shown") {
