@@ -68,6 +68,17 @@ class Mysql(Database):
         self.assertNotIn("lack", output)
         self.says(self.replay(1, output), "the same as in the repro")
 
+    def test_statements_are_read_behind_a_server_command(self):
+        self.script("server", """PATH=$PATH:/usr/sbin
+mkdir -p "$3/test"
+exec mariadbd --no-defaults --user="$(id -un)" --datadir="$3" --socket="$3/socket" --bind-address="$1" --port="$2" \\
+    --skip-grant-tables --innodb-buffer-pool-size=8M --innodb-log-file-size=4M""")
+        self.script("shop", 'export MYSQL_HOST=$SERVER_HOST MYSQL_TCP_PORT=$SERVER_PORT MYSQL_USER=root '
+                    'MYSQL_DATABASE=test' + MYSQL_WORKER)
+        output = self.sell(1, "--server-command=./server {host} {port} {dir}", "wrong")
+        self.says(output, "server: select n from stock -> 5")
+        self.assertNotIn("lacking", output)
+
     def test_repair_survives_kills(self):
         self.sell(0, "mysql", "repaired", "--faults", "kill", "--seeds", "2")
 

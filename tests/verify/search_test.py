@@ -61,6 +61,11 @@ class Limits(Verifying):
 
 
 class Faults(Verifying):
+    def test_overlaps_do_not_count_as_faults(self):
+        self.script("worker", "redis-cli incr a; redis-cli incr a")
+        self.says(self.verify(0, "redis", "--worker", "./worker", "--copies", "2", "--faults", "restart",
+                              "--seeds", "1", "--max-runs", "40", "--check", "true"), "0 with one, 0 with more")
+
     def test_an_interleaving_needs_no_fault(self):
         output = self.verify_program(1, WRONG_PASSES["four_steps"], "wrong", "--faults", "none")
         self.says(output, "It needs no fault", "found 110")

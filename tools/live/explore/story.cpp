@@ -47,7 +47,9 @@ std::string ranked_story_text(const std::vector<StoryLine>& story, std::size_t m
     std::string text;
     std::size_t next = 0;
     for (const std::size_t i : lowest_ranks(story, most)) {
-        if (std::exchange(next, i + 1) != i) text += fmt::format("  {:>9}\n", "...");
+        // Dots in place of a single line would save nothing.
+        if (next + 1 == i) text += line_text(story[next]);
+        if (std::exchange(next, i + 1) + 1 < i) text += fmt::format("  {:>9}\n", "...");
         text += line_text(story[i]);
     }
     return text;

@@ -198,11 +198,13 @@ void Crew::supervise(std::size_t number) {
     on_exit(number, *status);
 }
 
-/// A fault at a program also touches all that call it.
+/// A fault at a program also touches all that call it. A worker may wait for a paused service
+/// before that has accepted its connection.
 bool Crew::is_touched(std::size_t number) const {
     for (std::size_t other = 0; other < programs_.size(); ++other)
         if ((programs_[other].is_touched || turnstile_.has_delayed(other)) &&
-            (other == number || programs_[number].traffic.has_called(other)))
+            (other == number || programs_[number].traffic.has_called(other) ||
+             (site_.application.is_service(other) && !site_.application.is_service(number))))
             return true;
     return false;
 }
@@ -224,8 +226,10 @@ void Crew::on_exit(std::size_t number, int status) {
     if (!is_touched(number) && !std::exchange(has_told_of_death_, true)) {
         const std::string words = joined(program.output.last_words(), "\n  ");
         site_.caveats.insert(fmt::format(
-            "a {} failed with {} although no fault had touched it, and was started again. {}",
+            "a {} failed with {} although no fault had touched it, and was started again.{} {}",
             is_service ? "service" : "worker", program.last_failure,
+            std::ranges::any_of(programs_, &Program::is_touched) ? " Another program had a fault."
+                                                                 : "",
             words.empty() ? "It printed nothing"
                           : "If that is a bug, add --fail-on TEXT. Its last words:\n  " + words));
     }
