@@ -139,8 +139,7 @@ TEST_CASE("scale: a long queue of calls is worked off without an alarm") {
 
 TEST_CASE("scale: a long time without a commit raises no alarm") {
     const Outcome outcome = passing_run("lockstepd-promises", 700'103'012);
-    REQUIRE(outcome.downtime);
-    CHECK(outcome.downtime->length >= Duration{9'000'000'000});
+    CHECK(outcome.downtime.value_or(TimeWithoutService()).length >= Duration{9'000'000'000});
 }
 
 TEST_CASE("scale: a follower that lacks a long log catches up without an alarm", "[long]") {

@@ -37,7 +37,7 @@ std::string fault_of(const Case& one, const Episode& episode) {
     if (const auto* const end = std::get_if<EarlyEnd>(&one.what); end && end->head_start)
         names.pop_back();
     // An overlap is only a timing, so it does not count beside other faults, or twice.
-    const std::string overlap(traits_of(FaultKind::Overlap).name);
+    std::string overlap(traits_of(FaultKind::Overlap).name);
     if (std::erase(names, overlap) > 0 && names.empty()) return overlap;
     return names.empty() ? "none" : joined(names, ",");
 }
