@@ -64,6 +64,7 @@ const std::vector<world::KeyCondition>& workload_conditions() {
         {"resource.fencing", "the resource store",
          [](const Resolved& settings) {
              return !settings.workload.worker.empty() ||
+                    settings.fencing == scenario::Fencing::None ||
                     settings.resource == scenario::ResourceKind::Store;
          }},
         {"workload.period", "the workload election, cron or herd",

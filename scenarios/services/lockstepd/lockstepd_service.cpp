@@ -138,13 +138,6 @@ world::ServiceFace lockstepd_face() {
              return !settings.rude_clients.empty() ||
                     lockstepd::style.in(settings) == lockstepd::Style::Library;
          }});
-    // The clients that Lockstep ships choose their own margin.
-    face.conditions.push_back(
-        {"lease.margin", "a service_settings.client that calls over plain HTTP",
-         [](const scenario::Resolved& settings) {
-             const lockstepd::Style style = lockstepd::style.in(settings);
-             return style != lockstepd::Style::Library && style != lockstepd::Style::Wrapper;
-         }});
     face.roles.assign(scenario::role_names.begin(), scenario::role_names.end());
     face.reports_leaders = true;
     face.reports_grants = true;

@@ -227,7 +227,7 @@ std::string why_no_length(std::string_view name, Measure measure) {
     const std::string query = without_labels(name);
     const auto words = words_of_name(query);
     const bool is_average = names_average(query, words);
-    const bool is_usual = names_usual_value(name, words);
+    const bool is_usual = measure == Measure::Pause && names_usual_value(name, words);
     if (!is_average && !is_usual && !names_share(query, words, measure)) return "";
     return fmt::format(
         "'{}' is {}, and no length of {}; export the longest of each step, {}",
