@@ -153,7 +153,7 @@ std::string exercise_warning(const ExerciseTally& tally, const Demands& demands,
     if (!progress_doubt(tally, demands).empty()) return "";
     std::vector<std::string> parts;
     if (!expects_standstill(demands)) {
-        // Random faults leave a few runs without a grant, and nobody can mend that.
+        // Random faults leave a few runs without a grant, so warn only from a tenth of the runs on.
         if (tally.no_grant > 0 && tally.no_grant * 10 >= tally.runs)
             parts.push_back(no_grant_text(tally) + ", so only the other runs count");
         parts.push_back(standstill_text(tally));

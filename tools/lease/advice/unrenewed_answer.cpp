@@ -73,7 +73,7 @@ public:
         if (question_.now) {
             rows.push_back(price_of(in_seconds(*question_.now)));
             constexpr double worth_a_change = 0.92;
-            // A list may lack any TTL that outlasts the jobs, or that has a margin.
+            // --now needs no margin if the best TTL of --lease is no longer than it.
             const TtlPrice& now = rows.back();
             if (now.ttl_s >= std::min(least_ttl_s(), chosen.ttl_s) &&
                 (is_too_short(chosen) || chosen.lost_s >= now.lost_s * worth_a_change))

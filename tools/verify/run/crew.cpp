@@ -198,13 +198,11 @@ void Crew::supervise(std::size_t number) {
     on_exit(number, *status);
 }
 
-/// A fault at a program also touches all that call it. A worker may wait for a paused service
-/// before that has accepted its connection.
+/// A fault at a program also touches all that call it.
 bool Crew::is_touched(std::size_t number) const {
     for (std::size_t other = 0; other < programs_.size(); ++other)
         if ((programs_[other].is_touched || turnstile_.has_delayed(other)) &&
-            (other == number || programs_[number].traffic.has_called(other) ||
-             (site_.application.is_service(other) && !site_.application.is_service(number))))
+            (other == number || programs_[number].traffic.has_called(other)))
             return true;
     return false;
 }

@@ -96,7 +96,7 @@ bool names_usual_value(std::string_view name, const std::vector<std::string>& wo
         const auto quantile = take_decimal(number, false);
         if (quantile && scaled(*quantile, 1'000).ns <= 500) return true;
     }
-    // Elsewhere in a name, "min" may be the unit.
+    // "min pause" is a minimum, but in "pause (min)" and "min down", "min" means minutes.
     return has_any(words, "median p50 p25 minimum stddev stdev") ||
            (words.size() > 1 && words.front() == "min" && !has_any(words, "down"));
 }
