@@ -33,6 +33,7 @@ function(python_test name label file)
 endfunction()
 
 add_library(test_defaults OBJECT support/defaults.cpp)
+target_link_libraries(test_defaults PRIVATE lockstep_options)
 add_library(places STATIC support/places.cpp)
 target_link_libraries(places PRIVATE lockstep_options)
 target_compile_definitions(places PRIVATE

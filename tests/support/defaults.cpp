@@ -1,3 +1,5 @@
+#include "tests/support/effort.hpp"
+
 #include <cstdlib>
 #include <string>
 
@@ -8,7 +10,8 @@ namespace {
 int set_rapidcheck_defaults() noexcept {
     const char* seed = std::getenv("LOCKSTEP_PROPERTY_SEED");
     const std::string params =
-        std::string("max_success=2000 seed=") + (seed != nullptr ? seed : "1");
+        "max_success=" + std::to_string(lockstep::test::few_or_all(200, 2'000)) +
+        " seed=" + (seed != nullptr ? seed : "1");
     return ::setenv("RC_PARAMS", params.c_str(), 0);
 }
 

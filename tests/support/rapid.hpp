@@ -1,6 +1,7 @@
 #pragma once
 
 #include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
 
 #include <rapidcheck.h>
 
@@ -20,11 +21,12 @@ inline rc::detail::TestParams at_most_cases(int cases) {
     return params;
 }
 
-/// For a law whose cases take up to seconds. There are few, unless LOCKSTEP_LAW_CASES asks for
-/// more. A failing case is not shrunk, because that would take minutes.
+/// For a law whose cases take up to seconds. LOCKSTEP_LAW_CASES can ask for any other number. A
+/// failing case is not shrunk, because that would take minutes.
 inline rc::detail::TestParams cases_of_law(int usual) {
     const char* asked = std::getenv("LOCKSTEP_LAW_CASES");
-    rc::detail::TestParams params = at_most_cases(asked != nullptr ? std::stoi(asked) : usual);
+    rc::detail::TestParams params = rc::detail::configuration().testParams;
+    params.maxSuccess = asked != nullptr ? std::stoi(asked) : usual;
     params.disableShrinking = true;
     return params;
 }
