@@ -128,7 +128,7 @@ std::string minimums_line(const GateReport& report, std::size_t width) {
     if (demanded == 0) return "";
     return summary_line(
         "minimums",
-        fmt::format("{} of {} faults and states occurred as often as they must", met, demanded),
+        fmt::format("{} of {} faults and marks occurred as often as they must", met, demanded),
         width);
 }
 
@@ -219,7 +219,7 @@ std::string gate_result_text(const GateReport& report, const Printing& how) {
     if (how.verbose || !has_failed) out += minimums_line(report, width);
     if (!how.verbose && !has_failed && !unchecked_demands(report).empty())
         out += summary_line("note",
-                            "rarer faults and states are demanded only with more --seeds, or with "
+                            "rarer faults and marks are required only with more --seeds, or with "
                             "--rates (--verbose lists them)",
                             width);
     for (const std::string& line : failure_sentences(report))

@@ -3,8 +3,7 @@
 #include <cstdint>
 
 /// Probabilities of counts. The gate uses them for minimums that a healthy build almost never
-/// misses, and for confidence bounds of rates. No verdict on a
-/// single run depends on them.
+/// misses, and for confidence bounds of rates. No verdict on a single run depends on them.
 namespace lockstep::harness {
 
 /// Returns the chance that fewer than `least` of n independent runs hit. Each run hits with chance

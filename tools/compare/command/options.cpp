@@ -16,7 +16,7 @@ Words service_names() {
 
 void add_compare(CommandLine& line) {
     auto& arguments =
-        line.add("compare", "Shows which trouble the known lock services survive", compare);
+        line.add("compare", "Shows which faults the known lock services survive", compare);
     Command& added = line.last();
     CLI::App* command = added.options;
     added.own_keys = {"lease"};  // otherwise the range that the command `lease` tries
@@ -61,7 +61,7 @@ void add_compare(CommandLine& line) {
         ->check(wall_time());
     command
         ->add_option("--waiters", arguments.waiters,
-                     "Causes no trouble, but measures hand-overs while so many clients wait")
+                     "Injects no faults, but measures hand-overs while so many clients wait")
         ->type_name("N,...")
         ->delimiter(',')
         ->allow_extra_args(false)

@@ -5,7 +5,7 @@
 namespace lockstep::cli {
 
 void add_check(CommandLine& line) {
-    auto& arguments = line.add("check", "Judges a recorded history of a real service", check);
+    auto& arguments = line.add("check", "Checks a recorded history of a real service", check);
     Command& added = line.last();
     CLI::App* command = added.options;
     added.completions = {.files = "!*"};
@@ -49,7 +49,7 @@ void add_check(CommandLine& line) {
         ->type_name("FILE");
     command->footer(
         "docs/other-locks/history-format.md has the format, and record.md recorders.\n"
-        "A property is undecidable if the history does not show enough to judge it.\n"
+        "A property is undecidable if the history does not show enough to check it.\n"
         "Several files are merged by time. Files of `lockstepd run --events` work, too.\n"
         "Exit codes: 0 held, 1 violated, 2 bad input, 3 undecidable, or nothing to check,\n"
         "4 inconclusive: nobody got the lock, or a unit is doubtful.\n"

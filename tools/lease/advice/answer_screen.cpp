@@ -56,7 +56,7 @@ std::vector<bool> lines_that_fit(const std::vector<AnswerLine>& lines, std::size
 std::string last_row(std::size_t notes_left_out, const harness::Paint& paint) {
     if (notes_left_out == 0)
         return paint(harness::Tone::Faint,
-                     "--verbose adds the details, and tables of all figures.");
+                     "--verbose adds the details, and tables of all results.");
     return paint(harness::Tone::Warn,
                  fmt::format("Not shown: {} more {}. --verbose prints everything.", notes_left_out,
                              notes_left_out == 1 ? "note or warning" : "notes and warnings"));

@@ -62,7 +62,8 @@ std::string why_not_emitted(const SettingResult& recommended, const Sweep& sweep
                             const Conclusions& conclusions) {
     if (is_only_described(sweep)) return "";
     const Support support = support_of(sweep, conclusions);
-    if (support.open_ended != nullptr) return "the length of the longest stops is unknown";
+    if (support.open_ended != nullptr)
+        return "the length of the longest pauses or outages is unknown";
     if (support.without_rate != nullptr) return "the log is too short to give a rate";
     // Such a long lease was chosen for a reason.
     if (sweep.now && sweep.now->setting.lease > usual_lease &&

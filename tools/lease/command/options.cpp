@@ -240,7 +240,7 @@ private:
         text("--loss-cost", arguments_.loss_cost,
              "Time that a lost lease costs (default 10m, unless --want limits them)", "SPAN");
         grouped(command_.add_flag("--without-allowance", arguments_.without_allowance,
-                                  "Expects no stops beyond those of the inputs"));
+                                  "Expects no longer pauses or outages than yours"));
         of_the_sweep_ = true;
         text("--now", arguments_.now, "Your lease, or lease/deadline/renewal: 15s/10s/2s",
              "SETTING");
@@ -261,8 +261,8 @@ private:
                                   "Adds details, tables and the defaults of known systems"));
         file("--html", arguments_.html, "Writes a page with plots; - for stdout");
         text("--plots", arguments_.plots, "Writes the plots as SVG files into this folder", "DIR");
-        file("--csv", arguments_.csv, "Writes all figures as CSV; - for stdout");
-        file("--json", arguments_.json, "Writes all figures as JSON; - for stdout");
+        file("--csv", arguments_.csv, "Writes all results as CSV; - for stdout");
+        file("--json", arguments_.json, "Writes all results as JSON; - for stdout");
         grouped(command_
                     .add_option("--from", arguments_.from,
                                 "Reads files that --json wrote instead of simulating")
@@ -307,7 +307,7 @@ void add_lease(CommandLine& line) {
         "Simulates months of one lock for each setting, with the same pauses and outages.\n"
         "Recommends the setting that loses the least time: lost leases, and waits after\n"
         "crashes and deploys. Without --lease, it searches lease, deadline and renewal.\n"
-        "The column `unseen` has the losses by stops that are longer than yours; they count,\n"
+        "The column `unseen` has the losses by longer pauses or outages than yours; they count,\n"
         "unless you add --without-allowance. Each --want must be met. If a log does not\n"
         "say its column, unit or length: 'stops.csv column pause unit ms in 7d'.\n" +
         harness::wrapped("--preset: " + joined(presets), 0, 80) +

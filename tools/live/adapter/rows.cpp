@@ -130,7 +130,7 @@ void sum_up(Row& row, const Setup& setup, const std::vector<Expectation>& expect
     row.advice = advice_for(row.verdict, setup, row.also_in == nullptr ? situation : *row.also_in);
     if (row.also_in == nullptr && worst.mend_first != nullptr)
         row.advice = fmt::format(
-            "First mend `--situation {}`, which fails without any fault. If this failure stays: {}",
+            "First fix `--situation {}`, which fails without any fault. If this failure stays: {}",
             worst.mend_first->name, row.advice);
     if (worst.verdict.outcome == Outcome::NoSuchMessage && setup.is_simulated)
         row.advice = "This is not a pass. Without a name after the colon, each step is tried.";

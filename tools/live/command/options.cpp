@@ -273,7 +273,7 @@ void add_live(CommandLine& line) {
         arguments.names_seeds = command->count("--seeds") > 0;
     });
     command->footer(
-        "Starts the servers and clients on this machine, causes faults, and judges what the\n"
+        "Starts the servers and clients on this machine, causes faults, and checks what the\n"
         "clients saw. Everything that was started ends with the command.\n"
         "\n"
         "Examples:\n"

@@ -138,10 +138,10 @@ std::string why_own_cannot_play(const Subject& subject, const Episode& episode) 
                    ": the history needs true clocks at the clients; aim it at a server";
         drift += std::abs(fault.ppm);
         if (promised_drift(subject) == 0)
-            return fmt::format("{}: {} names no drift that it bears; remove this fault",
+            return fmt::format("{}: {} names no drift that it tolerates; remove this fault",
                                fault.label(), subject.own_service);
         if (drift > promised_drift(subject))
-            return fmt::format("{}: found drifts of {} ppm in all; {} bears at most {} ppm",
+            return fmt::format("{}: found drifts of {} ppm in all; {} tolerates at most {} ppm",
                                fault.label(), drift, subject.own_service, promised_drift(subject));
     }
     return "";

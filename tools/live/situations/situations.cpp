@@ -18,7 +18,7 @@ std::vector<Situation> holder_situations() {
     constexpr Needs nothing = Needs::Nothing;
     constexpr Needs server = Needs::Server;
     return {
-        {"calm", "calm hand-over", holder, nothing, 2, false, s::calm},
+        {"calm", "hand-over without faults", holder, nothing, 2, false, s::calm},
         {"long-hold", "holding and waiting past the TTL", holder, nothing, 2, true, s::long_hold},
         {"holder-paused", "holder paused; another takes", holder, nothing, 2, true,
          [](Stage& stage) { return s::pause_holder(stage, false); }},

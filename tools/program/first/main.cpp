@@ -73,13 +73,13 @@ lockstep::cli::Heading other_locks() {
                  add_absent(line, "verify", "Tries faults at each request of your own program");
              },
              [](CommandLine& line) {
-                 add_absent(line, "compare", "Shows which trouble the known lock services survive");
+                 add_absent(line, "compare", "Shows which faults the known lock services survive");
              },
              [](CommandLine& line) {
                  add_absent(line, "live", "Tests a real lock service or library on this machine");
              },
              [](CommandLine& line) {
-                 add_absent(line, "check", "Judges a recorded history of a real service");
+                 add_absent(line, "check", "Checks a recorded history of a real service");
              }}};
 }
 

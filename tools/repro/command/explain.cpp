@@ -14,6 +14,7 @@
 #include <algorithm>
 #include <cctype>
 #include <optional>
+#include <sstream>
 #include <string>
 #include <string_view>
 #include <unistd.h>
@@ -124,6 +125,7 @@ std::string scenario_that_breaks(properties::PropertyId id) {
 struct Term {
     std::string name;
     std::vector<std::string> paragraphs;
+    std::vector<std::string> other_words = {};  ///< which the paragraphs define, too
 };
 
 Term term_of(const properties::NamedPromise& promise) {
@@ -136,12 +138,25 @@ Term term_of(const properties::NamedPromise& promise) {
     return term;
 }
 
+/// Returns the words in italics, in the table's row for `name`.
+std::vector<std::string> italics_in_row(std::string_view table, const std::string& name) {
+    std::string_view row = table.substr(std::min(table.find("| " + name + " | "), table.size()));
+    std::istringstream pieces(std::string(row.substr(0, row.find('\n'))));
+    std::vector<std::string> words;
+    for (std::string plain, italic; getline(pieces, plain, '*') && getline(pieces, italic, '*');)
+        words.push_back(italic);
+    return words;
+}
+
 /// Adds a term for each row of the section's tables. `lead` begins its explanation.
 void add_rows(std::vector<Term>& terms, std::string_view section, std::string_view lead) {
-    for (const std::string& row : paragraphs(section))
-        if (const std::size_t colon = row.find(": "); row.starts_with("- ") && colon != row.npos)
-            terms.push_back(
-                {row.substr(2, colon - 2), {std::string(lead) + row.substr(colon + 2)}});
+    for (const std::string& row : paragraphs(section)) {
+        const std::size_t colon = row.find(": ");
+        if (!row.starts_with("- ") || colon == row.npos) continue;
+        const std::string name = row.substr(2, colon - 2);
+        terms.push_back(
+            {name, {std::string(lead) + row.substr(colon + 2)}, italics_in_row(section, name)});
+    }
 }
 
 std::vector<Term> all_terms() {
@@ -174,17 +189,35 @@ std::size_t width_of_text() {
     return columns == 0 ? 100 : columns;
 }
 
+/// Returns each meaning of the word. If it has none, returns those of its singular.
+std::vector<const Term*> meanings_of(const std::string& word, const std::vector<Term>& terms) {
+    const std::string asked = folded(word);
+    std::vector<std::string> forms{asked};
+    if (asked.ends_with('S')) forms.push_back(asked.substr(0, asked.size() - 1));
+    if (asked.ends_with("IES")) forms.push_back(asked.substr(0, asked.size() - 3) + 'Y');
+    std::vector<const Term*> found;
+    for (const std::string& form : forms) {
+        for (const Term& term : terms)
+            if (folded(term.name) == form) found.push_back(&term);
+        for (const Term& term : terms)
+            for (const std::string& other : term.other_words)
+                if (folded(other) == form) found.push_back(&term);
+        if (!found.empty()) break;
+    }
+    return found;
+}
+
 ExitCode explain_term(const std::string& word) {
     const std::vector<Term> terms = all_terms();
-    const auto term = std::ranges::find_if(
-        terms, [&](const Term& one) { return folded(one.name) == folded(word); });
-    if (term != terms.end()) {
-        fmt::print("{}\n", harness::paint_for(STDOUT_FILENO)(harness::Tone::Strong, term->name));
+    const std::vector<const Term*> meanings = meanings_of(word, terms);
+    for (const Term* term : meanings) {
+        fmt::print("{}{}\n", term == meanings.front() ? "" : "\n",
+                   harness::paint_for(STDOUT_FILENO)(harness::Tone::Strong, term->name));
         for (const std::string& text : term->paragraphs)
             fmt::print("\n{}\n",
                        harness::wrapped(text, text.starts_with("- ") ? 2 : 0, width_of_text()));
-        return ExitCode::AsExpected;
     }
+    if (!meanings.empty()) return ExitCode::AsExpected;
     std::vector<std::string> names;
     for (const auto known : properties::all_properties()) {
         names.emplace_back(properties::describe(known).code);
@@ -193,7 +226,7 @@ ExitCode explain_term(const std::string& word) {
     for (const Term& known : terms) names.push_back(known.name);
     return bad_input(
         {fmt::format("no property is called '{}', nor a fault or term{} `{} list properties` lists "
-                     "the properties",
+                     "the properties, and docs/concepts.md the terms",
                      word, scenario::did_you_mean(word, names), harness::program_name()),
          {}});
 }

@@ -191,7 +191,7 @@ constexpr std::array groups{
     ListGroup{"faults", "the kinds of faults", faults_text},
     ListGroup{"promises", "the promises that reports name, with their properties", promises_text},
     ListGroup{"properties", "all that is checked in a run", properties_text},
-    ListGroup{"marks", "situations that a scenario can require", marks_text},
+    ListGroup{"marks", "coverage points that a scenario can require", marks_text},
 };
 
 /// The claims, and a line for each other group.

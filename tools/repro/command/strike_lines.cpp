@@ -37,7 +37,7 @@ std::string pin_lines(const harness::Outcome& outcome, const scenario::Resolved&
                      : fmt::format(R"(at = "{}" and run.exact_times = true)",
                                    sim::to_string(*struck - sim::SimTime{}));
         const std::string advice = fmt::format(
-            "  pin        each seed chooses where fault[{}] strikes; to keep this place, write",
+            "  pin        each seed chooses where fault[{}] is injected; to keep this place, write",
             listed + 1);
         // The text to copy stays on one line.
         const bool fits = width == 0 || advice.size() + pin.size() < width;

@@ -213,7 +213,7 @@ std::string Exploration::doubt(const std::vector<std::string>& names) const {
     if (seed_was_given_) return "";  // one seed only shows whether its failure is gone
     if (!evidence_.has(Evidence::Granted)) return "no worker ever got a lock";
     if (!scenario_.faults.empty() && !faults_fired_)
-        return "no fault of the scenario ever struck; check their aims, times and triggers";
+        return "no fault of the scenario was ever injected; check their aims, times and triggers";
     if (std::string why = doubt_about_promises(plan_, evidence_); !why.empty()) return why;
     // A scenario demands its marks of a batch, not of each run.
     for (const std::string& mark : scenario_.required_marks)
@@ -246,7 +246,7 @@ std::string Exploration::doubt_about_faults(const std::vector<std::string>& name
     if (evidence_.has(needs_loss ? Evidence::LossMetWork : Evidence::FaultMetWork)) return "";
     return fmt::format(
         "{} in the {} with faults. Try more seeds, a longer run.faults_for, or verify()",
-        needs_loss ? "no write or call ever met a lost lock" : "no fault ever met a worker's work",
+        needs_loss ? "no write or call ever met a lost lock" : "no fault ever hit a worker's work",
         harness::long_span_text(scenario_.run.faults_for));
 }
 

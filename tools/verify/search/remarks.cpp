@@ -48,13 +48,13 @@ std::vector<std::string> Remarks::warnings() const {
     for (std::size_t program = 0; program < has_sent_.size(); ++program)
         if (!has_sent_[program]) silent.push_back(names.at(program));
     if (!silent.empty())
-        all.push_back(listed(silent) + " made no request, so no fault could strike at one");
+        all.push_back(listed(silent) + " made no request, so no fault could be injected there");
     if (!application_.service.empty() && !is_service_called_)
         all.emplace_back("no worker has called the service. Let them call it at $SERVICE_URL");
     if (!outputs_.empty())
         all.push_back(fmt::format(
             "the commands change {}{}, which all runs share. So runs take turns, and no fault "
-            "strikes at such a file. Keep shared files in $SHARED_DIR, and others in $TMPDIR",
+            "is injected at such a file. Keep shared files in $SHARED_DIR, and others in $TMPDIR",
             outputs_.front(), outputs_.size() > 1 ? " and other files" : ""));
     if (!slow_to_recover_from_.empty())
         all.push_back(fmt::format(
