@@ -3,6 +3,7 @@
 #include "scenarios/scenario_toml.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
 #include "tests/support/places.hpp"
 
 #include <algorithm>
@@ -85,7 +86,8 @@ const std::array<ShownClaim, 19>& shown_claims() {
 }  // namespace
 
 TEST_CASE("claims: each command shows its deciding lines, on one screen") {
-    for (const ShownClaim& claim : shown_claims()) {
+    const std::vector<ShownClaim> claims(shown_claims().begin(), shown_claims().end());
+    for (const ShownClaim& claim : first_or_all(5, claims)) {
         const Answer answer = lockstep_says(std::string("run ") + claim.scenario);
         INFO(answer.out);
         CHECK(answer.code == 0);

@@ -67,7 +67,7 @@ TEST_CASE("cli: bash completes commands, options, scenarios, keys and groups", "
 TEST_CASE("cli: the installed completion loads what the installed program says") {
     const Folder folder;
     const Answer installed = shell(std::string(places::cmake) + " --install " + places::build_dir +
-                                   " --prefix " + folder.path());
+                                   " --component program --prefix " + folder.path());
     INFO(installed.out);
     REQUIRE(installed.code == 0);
     const Answer answer =

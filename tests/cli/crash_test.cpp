@@ -1,6 +1,7 @@
 // What the commands say when the tested code ends its process. See tests/planted/crashing.cpp.
 #include "tests/cli/program.hpp"
 #include "tests/repro/timeline/unpacked.hpp"
+#include "tests/support/effort.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -140,7 +141,7 @@ TEST_CASE("crash: regressions cannot damage the processes of later runs", "[long
 TEST_CASE("crash: digest names the run, and goes on") {
     const Bench bench;
     const std::string healthy = bench.crashing("", "digest s.toml --seeds 3").out;
-    for (const std::string twice : {"", " --twice"}) {
+    for (const std::string twice : first_or_all(1, {"", " --twice"})) {
         const Answer digest =
             bench.crashing("CRASH=less CRASH_SEED=2", "digest s.toml --seeds 3 >out" + twice);
         CHECK(digest.code == 1);
@@ -186,11 +187,12 @@ TEST_CASE("crash: a repro replays with its story, also with the fingerprint of v
 TEST_CASE("crash: a crash that does not repeat alone blames no seed, and is not green") {
     const Bench bench;
     const std::string damaged = "CRASH=entry CRASH_IN_RUN=3";
-    for (const std::string command :
-         {"explore s.toml --seeds 4 --jobs 1 --json e.json --junit e.xml",
-          "explore s.toml --seeds 1000 --jobs 1 --fail-fast --no-out",
-          "explore s.toml --seeds 8 --jobs 1 --shard 1/2 --out shards", "merge shards --partial",
-          "merge .lockstep", "gate s.toml --corpus 4 --seeds 0 --jobs 1 --json g.json"}) {
+    for (const std::string command : every_nth_or_all(
+             5, std::vector{"explore s.toml --seeds 4 --jobs 1 --json e.json --junit e.xml",
+                            "explore s.toml --seeds 1000 --jobs 1 --fail-fast --no-out",
+                            "explore s.toml --seeds 8 --jobs 1 --shard 1/2 --out shards",
+                            "merge shards --partial", "merge .lockstep",
+                            "gate s.toml --corpus 4 --seeds 0 --jobs 1 --json g.json"})) {
         const Answer answer = bench.crashing(damaged, command);
         INFO(answer.out);
         CHECK(answer.code == (command.ends_with("--partial") ? 3 : 4));

@@ -2,6 +2,7 @@
 
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
 #include "tests/support/places.hpp"
 
 #include <algorithm>
@@ -252,6 +253,12 @@ bool calls(const Block& block, const std::string& program) {
     });
 }
 
+/// With few cases, only the README's commands of `lockstep` are run.
+bool runs_commands(const std::string& page, const std::string& program) {
+    return page == "README.md" || program != "lockstep" || wants_all_cases() ||
+           std::getenv("LOCKSTEP_SLOW_EXAMPLES") != nullptr;
+}
+
 }  // namespace
 
 std::vector<std::string> pages() {
@@ -330,7 +337,8 @@ void check_pages(const std::string& program, const std::string& where) {
         REQUIRE(page >= 0);
         if (update) ::flock(page, LOCK_EX);
         const std::string text = text_of(path);
-        const std::string now = refreshed(with_files(text), program, where);
+        std::string now = with_files(text);
+        if (update || runs_commands(name, program)) now = refreshed(now, program, where);
         if (update && now != text) std::ofstream(path, std::ios::binary) << now;
         ::close(page);
         if (update || now == text) continue;

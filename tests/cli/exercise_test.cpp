@@ -1,4 +1,5 @@
 #include "tests/cli/program.hpp"
+#include "tests/support/effort.hpp"
 
 #include <array>
 #include <string>
@@ -91,7 +92,8 @@ TEST_CASE("exercise: a scenario can expect that nobody gets the lock") {
 }
 
 TEST_CASE("exercise: a pause that is too short is told a length that loses an update") {
-    for (const std::string service : {"raft", "consul", "kubernetes", "zookeeper"}) {
+    for (const std::string service :
+         first_or_all(1, {"raft", "consul", "kubernetes", "zookeeper"})) {
         const std::string command =
             "explore paused-holder --seeds 4 --set run.faults_for=90s --set service=" + service +
             " --set 'fault[1].for'=";
@@ -127,7 +129,7 @@ TEST_CASE("exercise: each kind of weak fault gets its own advice") {
 }
 
 TEST_CASE("exercise: a run that could not fail names a change with which it does") {
-    for (const Toothless& one : toothless) {
+    for (const Toothless& one : every_nth_or_all(3, toothless)) {
         const Answer green = with_file(one.scenario, "run s.toml");
         INFO(one.scenario << "\n" << green.out);
         CHECK(green.code == 0);
@@ -180,11 +182,12 @@ TEST_CASE("exercise: a harmless fault gets its warning, whatever its kind is cal
     }));
     const auto& [fault, warning] = fault_and_warning;
     CAPTURE(fault);
+    const std::string seeds = few_or_all("1", "5");
     const Answer answer = with_file(
         "service='redis'\ncluster={servers=1, clients=3, zones=1}\nresource.fencing='none'\n"
         "fault=[{" +
             fault + "}]",
-        "explore s.toml --seeds 5 --jobs 1");
+        "explore s.toml --jobs 1 --seeds " + seeds);
     CHECK(answer.code == 0);
     CHECK(says(answer, warning));
 }
@@ -274,8 +277,8 @@ TEST_CASE("exercise: a search asks for no more work than its shortest outage nee
 
 TEST_CASE("exercise: a repair that works gets no warning") {
     for (const std::string name :
-         {"redis-power-loss", "zookeeper-lost-create", "redis-release-missed",
-          "redis-watchdog-gives-up", "redlock-clock-jumps", "cron-runs-twice"}) {
+         first_or_all(2, {"redis-power-loss", "zookeeper-lost-create", "redis-release-missed",
+                          "redis-watchdog-gives-up", "redlock-clock-jumps", "cron-runs-twice"})) {
         const Answer answer = with_file("", "explore " + name + "-repaired --seeds 5");
         INFO(answer.out);
         CHECK(answer.code == 0);

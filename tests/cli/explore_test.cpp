@@ -1,5 +1,6 @@
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
 #include "tests/support/places.hpp"
 
 #include <cstdlib>
@@ -127,7 +128,7 @@ TEST_CASE("cli: a disk that is full loses nothing of the result", "[long]") {
 
 TEST_CASE("cli: a run that crashes is a failure, and the others go on") {
     const Folder folder;
-    for (const std::string jobs : {"1", "3"}) {
+    for (const std::string jobs : first_or_all(1, {"3", "1"})) {
         const Answer answer =
             shell("cd " + folder.path() + " && LOCKSTEP_TEST_RUN='crash calm 4' " + program_path +
                   " explore calm --no-out --seeds 9 --jobs " + jobs);
@@ -142,7 +143,7 @@ TEST_CASE("cli: a run that crashes is a failure, and the others go on") {
 }
 
 TEST_CASE("cli: --fail-fast ends an exploration at the first failure of any scenario") {
-    for (const std::string jobs : {"1", "3"}) {
+    for (const std::string jobs : first_or_all(1, {"3", "1"})) {
         const Answer answer =
             shell("LOCKSTEP_TEST_RUN='crash calm 4' " + program_path +
                   " explore torn-log calm --no-out --fail-fast --seeds 1000 --jobs " + jobs);

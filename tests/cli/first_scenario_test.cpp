@@ -1,6 +1,7 @@
 // Scenarios as a new user writes them: plain faults, and no key that the incident does not name.
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
 
 #include <regex>
 #include <string>
@@ -43,18 +44,20 @@ std::string cause_in(const Answer& answer) {
 }  // namespace
 
 TEST_CASE("first-scenario: a plain pause loses an update in half of the seeds") {
-    CHECK(about_file(long_pause, "gate FILE").code == 1);
-    CHECK(about_file(long_pause, "gate FILE --set resource.fencing=fenced").code == 0);
+    const std::string gate = few_or_all("gate FILE --seeds 0 --corpus 2 --no-shrink", "gate FILE");
+    CHECK(about_file(long_pause, gate).code == 1);
+    CHECK(about_file(long_pause, gate + " --set resource.fencing=fenced").code == 0);
+    const int seeds = few_or_all(2, 20);
     int failed = 0;
-    for (int seed = 1; seed <= 20; ++seed) {
+    for (int seed = 1; seed <= seeds; ++seed) {
         const Answer answer = about_file(long_pause, "run FILE --seed " + std::to_string(seed));
         INFO(answer.out);
         failed += answer.code == 1 ? 1 : 0;
         CHECK(says(answer,
                    answer.code == 1 ? "between its check and its write" : "no write came late"));
     }
-    CHECK(failed >= 10);
-    CHECK(failed < 20);
+    CHECK(failed >= seeds / 2);
+    CHECK(failed < seeds);
 }
 
 TEST_CASE("first-scenario: the place of a strike can be pinned") {
@@ -132,7 +135,9 @@ TEST_CASE("first-scenario: a name means nothing") {
 TEST_CASE("first-scenario: a green story shows how the promise was kept") {
     CHECK(has_match(lockstep_says("run leader-crash-after-grant"),
                     "token 47\\) has survived the failover\n.*worker-a releases job, token 47"));
-    CHECK(has_match(lockstep_says("run herd"), "releases job.*\n.*wakes 1 of 499 waiters"));
+    const char* herd = few_or_all("run herd --set cluster.sessions=2", "run herd");
+    const std::string wakes = few_or_all("wakes 1 of 39 waiters", "wakes 1 of 499 waiters");
+    CHECK(has_match(lockstep_says(herd), ("releases job.*\n.*" + wakes).c_str()));
     const Answer zone = lockstep_says("run zone-loss");
     CHECK(has_match(zone, "loss of zone-1 for 10s: n1 and n4 lose power\n.*is elected leader"));
     CHECK(has_match(zone, "downtime +up to 1\\.\\d+ s"));
@@ -158,16 +163,19 @@ TEST_CASE("first-scenario: a story uses the words of its own lock and job") {
 TEST_CASE(
     "first-scenario: faults that belong together strike together, from either end of a link") {
     const std::string unfenced = "resource.fencing = 'none'\nworkload.hold = '20s'\n";
-    for (const std::string faults :
-         {"{kind='delay', aim='store', peers=['holder'], at='10s', for='30s', extra='30s'}",
-          "{kind='stall-fiber', aim='holder', at='10s', for='30s'}, {kind='cut', aim='holder', "
-          "peers=['servers'], at='10s', for='30s'}",
-          "{kind='cut', aim='holder', peers=['servers'], at='10s', for='30s'}, {kind='pause', "
-          "aim='holder', at='10s', for='30s'}"}) {
+    for (const std::string faults : first_or_all(
+             1,
+             {"{kind='delay', aim='store', peers=['holder'], at='10s', for='30s', extra='30s'}",
+              "{kind='stall-fiber', aim='holder', at='10s', for='30s'}, {kind='cut', aim='holder', "
+              "peers=['servers'], at='10s', for='30s'}",
+              "{kind='cut', aim='holder', peers=['servers'], at='10s', for='30s'}, {kind='pause', "
+              "aim='holder', at='10s', for='30s'}"})) {
         INFO(faults);
         std::string scenario = unfenced;
         scenario.append("fault = [").append(faults).append("]");
-        CHECK(says(about_file(scenario, "gate FILE --seeds 6"), "FENCE-2/lost-update"));
+        const char* gate =
+            few_or_all("gate FILE --seeds 0 --corpus 4 --no-shrink", "gate FILE --seeds 6");
+        CHECK(says(about_file(scenario, gate), "FENCE-2/lost-update"));
     }
 }
 
@@ -219,6 +227,34 @@ TEST_CASE("first-scenario: explain knows the words of the output") {
     CHECK(says(lockstep_says("explain clock-rate"), "drift bound"));
     CHECK(says(lockstep_says("explain stall-fiber"), "A kind of fault"));
     refuses("explain excusd", "did you mean excused?");
+}
+
+TEST_CASE("first-scenario: explain knows a word as the output prints it") {
+    const auto headings_for = [](const std::string& word) {
+        const Answer answer = lockstep_says("explain '" + word + "'");
+        CHECK(answer.code == 0);
+        return "\n" + answer.out;
+    };
+    const std::pair<const char*, const char*> terms[] = {{"minimums", "minimum"},
+                                                         {"stories", "story"},
+                                                         {"unseen losses", "unseen"},
+                                                         {"allowance", "unseen"},
+                                                         {"not exercised", "property"},
+                                                         {"not judged", "judge"},
+                                                         {"pinned", "pin"},
+                                                         {"decisive", "decisive"},
+                                                         {"idle lock", "idle lock"},
+                                                         {"contrasts", "contrast"},
+                                                         {"situations", "situation"},
+                                                         {"turns", "turn"},
+                                                         {"delay", "delay"},
+                                                         {"delay", "cause"},
+                                                         {"losses", "losses"}};
+    for (const auto& [word, term] : terms) {
+        INFO(word);
+        CHECK(headings_for(word).find("\n" + std::string(term) + "\n") != std::string::npos);
+    }
+    CHECK(headings_for("losses").find("\nloss\n") == std::string::npos);
 }
 
 }  // namespace lockstep::test::program

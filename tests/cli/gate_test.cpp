@@ -1,5 +1,6 @@
 // gate and confirm, beyond what merge_test.cpp has of them.
 #include "tests/cli/program.hpp"
+#include "tests/support/effort.hpp"
 #include "tests/support/places.hpp"
 
 #include <filesystem>
@@ -96,26 +97,29 @@ TEST_CASE(
     const Folder folder;
     REQUIRE(folder.lockstep_says("shrink fencing-none --out r.toml").code == 0);
     const std::string text = folder.read("r.toml");
-    const Answer fails = folder.lockstep_says("confirm r.toml --seeds 20 --jobs 1");
+    const std::string seeds = few_or_all("2", "20");
+    const Answer fails = folder.lockstep_says("confirm r.toml --jobs 1 --seeds " + seeds);
     INFO(fails.out);
     CHECK(fails.code == 1);
     CHECK(says(fails, "fails for this reason\n"));
-    CHECK(says(fails, "of 20 other seeds fail for this reason\n"));
+    CHECK(says(fails, "of " + seeds + " other seeds fail for this reason\n"));
     const std::string fixed = edited(edited(text, "fencing = \"none\"", "fencing = \"fenced\""),
                                      "[[expect]]\nviolated = \"FENCE-2\"\n", "");
     folder.write("fixed.toml", fixed);
-    const Answer held = folder.lockstep_says("confirm fixed.toml --seeds 60 --jobs 1");
+    const std::string more = few_or_all("4", "60");
+    const Answer held = folder.lockstep_says("confirm fixed.toml --jobs 1 --seeds " + more);
     INFO(held.out);
     CHECK(held.code == 0);
     CHECK(says(held, " does not fail\n"));
-    CHECK(says(held, "0 of 60 other seeds fail for this reason\n"));
-    // 1 - 0.05^(1/60)
-    CHECK(says(held, "at most 4.87%, with 95% confidence"));
+    CHECK(says(held, "0 of " + more + " other seeds fail for this reason\n"));
+    // 1 - 0.05^(1/seeds)
+    const std::string rate = few_or_all("52.7%", "4.87%");
+    CHECK(says(held, "at most " + rate + ", with 95% confidence"));
     folder.write("missed.toml", edited(fixed, "when.nth = 1", "when.nth = 99"));
-    const Answer missed = folder.lockstep_says("confirm missed.toml --seeds 20 --jobs 1");
+    const Answer missed = folder.lockstep_says("confirm missed.toml --jobs 1 --seeds " + seeds);
     INFO(missed.out);
     CHECK(missed.code == 3);
-    CHECK(says(missed, "20 do not fail, but a fault hit nobody: these runs do not count"));
+    CHECK(says(missed, seeds + " do not fail, but a fault hit nobody: these runs do not count"));
     CHECK(says(missed, "the failure rate is unknown"));
 }
 

@@ -2,6 +2,7 @@
 #include "harness/services.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
 #include "tests/support/places.hpp"
 
 #include <array>
@@ -78,7 +79,7 @@ TEST_CASE("incidents: each command begins with a warning if a key has no effect"
     in.expect("replay r.toml --set lease.hold_max=30s", 1, {warning, "!does not prevent"});
     in.expect("run etcd-hold-max.toml --set service=raft", 0, {"!no effect"});
     in.expect("run etcd-hold-max.toml --json - 2>/dev/null", 1, {"^\\{"});
-    for (const char* report : {"--summary", "--json"})
+    for (const char* report : first_or_all(1, {"--summary", "--json"}))
         in.expect(std::string("gate etcd-hold-max.toml --seeds 1 --corpus 0 --no-shrink ") +
                       report + " - 2>/dev/null",
                   1, {"max has no effect"});
@@ -88,15 +89,17 @@ TEST_CASE("incidents: each command begins with a warning if a key has no effect"
 
 TEST_CASE("incidents: a repair must also repair the scenario that was shrunk") {
     const Incidents in;
-    const std::string careful = " --set service_settings.careful_client=true";
-    in.expect("shrink postgres-restart.toml --out p.toml", 0,
-              {"changed +workload.mistake never-checks to none",
-               "dropped .*FENCE-2 \\(lost update\\)", "!nothing was removed"});
-    in.expect("replay p.toml" + careful, 1,
-              {"STILL FAILS.*lost update", "run postgres-restart.toml --set", "!prevents"});
-    std::filesystem::remove(in.path() + "/postgres-restart.toml");
-    in.expect("replay p.toml" + careful, 0,
-              {"says nothing about the original scenario", "!prevents"});
+    if (wants_all_cases()) {
+        const std::string careful = " --set service_settings.careful_client=true";
+        in.expect("shrink postgres-restart.toml --out p.toml", 0,
+                  {"changed +workload.mistake never-checks to none",
+                   "dropped .*FENCE-2 \\(lost update\\)", "!nothing was removed"});
+        in.expect("replay p.toml" + careful, 1,
+                  {"STILL FAILS.*lost update", "run postgres-restart.toml --set", "!prevents"});
+        std::filesystem::remove(in.path() + "/postgres-restart.toml");
+        in.expect("replay p.toml" + careful, 0,
+                  {"says nothing about the original scenario", "!prevents"});
+    }
 
     in.expect("shrink long-lease-long-pause.toml --out l.toml", 0,
               {"story .*its lease is 10 s, not 15 s", "changed +lease.ttl 15s to 10s"});
@@ -112,7 +115,9 @@ TEST_CASE("incidents: the cause names what the user can change") {
     in.expect("run kubernetes-standby.toml", 1, {"cause .*release_on_cancel"});
     in.expect("run hung-holder.toml", 1,
               {"20\\.157 .*<- decisive", "cause .*its renewals went on"});
-    in.expect("shrink hung-holder.toml --out h.toml", 0, {"cause .*its renewals went on"});
+    in.expect(
+        few_or_all<std::string>("shrink --for 1ms", "shrink") + " hung-holder.toml --out h.toml", 0,
+        {"cause .*its renewals went on"});
     in.expect(
         "run consul-agent-cut.toml", 1,
         {"both believe", "cause .*failed the health check", "!lease expired", "!does not know"});
@@ -121,15 +126,19 @@ TEST_CASE("incidents: the cause names what the user can change") {
 
 TEST_CASE("incidents: a healthy holder that loses its lock is counted, and can be a failure") {
     const Incidents in;
-    const std::string gate = "gate leader-gives-up.toml --seeds 5 --corpus 0 --no-shrink";
-    in.expect(gate, 0, {"a healthy holder lost its lock in \\d of 5 runs", "must_survive"});
+    const std::string seeds = few_or_all(" --seeds 0 --corpus 1", " --seeds 5 --corpus 0");
+    const std::string gate = "gate leader-gives-up.toml --no-shrink" + seeds;
+    in.expect(gate, 0,
+              {few_or_all("a healthy holder lost its lock in 1 of 1 run",
+                          "a healthy holder lost its lock in \\d of 5 runs"),
+               "must_survive"});
     in.expect(gate + " --set workload.must_survive=true", 1, {"LIVE-5/healthy-holder-lost"});
     in.expect("shrink leader-gives-up.toml --set workload.must_survive=true --for 2s --out r.toml",
               0, {"cause .*No renewal succeeded in time", "!does not know"});
     in.expect(gate + " --set workload.must_survive=true --set 'fault[1].for=5s'", 0,
               {"!lost its lock"});
-    in.expect("gate long-lease-long-pause.toml --seeds 5 --corpus 0 --set resource.fencing=fenced",
-              0, {"!healthy holder"});
+    in.expect("gate long-lease-long-pause.toml --set resource.fencing=fenced" + seeds, 0,
+              {"!healthy holder"});
 }
 
 TEST_CASE("incidents: the guide's recipe for a slow takeover reaches the crash") {
@@ -171,7 +180,8 @@ TEST_CASE("incidents: a gate's sentences add up, and do not contradict each othe
 
 TEST_CASE("incidents: callers of lockstepd release a grant that only their second call got") {
     const Incidents in;
-    in.expect("run herd-on-lockstepd --seed 230671542515697", 0, {"!warning"});
+    if (wants_all_cases())
+        in.expect("run herd-on-lockstepd --seed 230671542515697", 0, {"!warning"});
     // Here, each new leader starts the lease of a grant again whose answer was lost.
     in.expect("run leaders-before-commit-on-lockstepd --seed 24", 0, {"!warning"});
 }

@@ -1,6 +1,7 @@
 #include "tests/cli/program.hpp"
 
 #include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
 #include "tests/support/places.hpp"
 
 #include <sstream>
@@ -333,7 +334,7 @@ TEST_CASE("cli: show prints a scenario, explain a property") {
     folder.write("copy.toml", shown.out);
     CHECK(folder.lockstep_says("run copy.toml").code == 0);
     CHECK(says(folder.lockstep_says("show clam"), "calm"));  // what may have been meant
-    for (const char* name : {"FENCE-2", "fence2", "NoLostUpdate"}) {
+    for (const char* name : first_or_all(1, {"FENCE-2", "fence2", "NoLostUpdate"})) {
         const Answer told = folder.lockstep_says(std::string("explain ") + name);
         CHECK(told.code == 0);
         CHECK(says(told, "FENCE-2 NoLostUpdate"));

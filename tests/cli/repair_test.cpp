@@ -1,5 +1,6 @@
 // From a repro to its cause and its repair.
 #include "tests/cli/program.hpp"
+#include "tests/support/effort.hpp"
 
 #include <sstream>
 #include <string>
@@ -104,11 +105,13 @@ TEST_CASE("repair: replay says whether a setting prevents the failure") {
 }
 
 TEST_CASE("repair: confirm tries a setting with other seeds") {
-    const std::string confirm = "confirm --no-config --jobs 1 --seeds 20 " + power_loss();
+    const std::string seeds = few_or_all("2", "20");
+    const std::string confirm =
+        "confirm --no-config --jobs 1 --seeds " + seeds + " " + power_loss();
     answers(lockstep_says(confirm), 1, {"seed 33 fails for this reason"});
     answers(lockstep_says(confirm + sync_always), 0,
             {"tried:  --set service_settings.appendfsync=always", "seed 33 does not fail\n",
-             "0 of 20 other seeds"});
+             few_or_all("0 of 2 other seeds", "0 of 20 other seeds")});
     answers(lockstep_says(confirm + " --set service_settings.wait_for_replicas=3"), 3,
             {"no client got the lock"});
 }

@@ -1,6 +1,7 @@
 // What a reader sees first, with the default options.
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
 
 #include <cstddef>
 #include <sstream>
@@ -11,10 +12,11 @@ namespace {
 
 TEST_CASE("screen: each answer fits on about one screen") {
     const Folder folder;
-    for (const std::string command :
-         {"run fencing-none --seed 7", "run pause-past-lease", "run chaos --seed 3",
-          "explore calm chaos fencing-none --seeds 5", "gate chaos --corpus 1 --seeds 4",
-          "shrink fencing-none --out r.toml", "replay r.toml", "pinpoint r.toml --runs 5"}) {
+    for (const std::string command : first_or_all(
+             4,
+             {"run fencing-none --seed 7", "run pause-past-lease", "run chaos --seed 3",
+              "gate chaos --corpus 1 --seeds 4", "explore calm chaos fencing-none --seeds 5",
+              "shrink fencing-none --out r.toml", "replay r.toml", "pinpoint r.toml --runs 5"})) {
         const std::string out = folder.lockstep_says(command).out;
         INFO(command << "\n" << out);
         CHECK(lines_in(out) <= 32);
@@ -105,7 +107,7 @@ TEST_CASE("screen: a story keeps its faults, and has plain words for them") {
 }
 
 TEST_CASE("screen: only a run that nobody disturbs has no faults") {
-    for (const std::string layer : {"raft", "server", "node", "client"})
+    for (const std::string layer : first_or_all(1, {"raft", "server", "node", "client"}))
         CHECK(says(lockstep_says("run adversary-" + layer), "faults     the adversary's moves"));
     CHECK(says(lockstep_says("run replace-every-server"), "the operator's actions"));
     CHECK(says(lockstep_says("run calm"), "faults     none\n"));
@@ -118,7 +120,8 @@ TEST_CASE("screen: a history that fails gets a next step") {
 }
 
 TEST_CASE("screen: compare needs no service") {
-    CHECK(lockstep_says("compare --faults paused-holder --seeds 1").code == 0);
+    const std::string faults = few_or_all("crashed-holder", "paused-holder");
+    CHECK(lockstep_says("compare --seeds 1 --faults " + faults).code == 0);
 }
 
 TEST_CASE("screen: a help begins with examples, and then the options that they use") {

@@ -1,5 +1,6 @@
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
 #include "tests/support/places.hpp"
 
 namespace lockstep::test::program {
@@ -48,7 +49,8 @@ TEST_CASE("cli: lockstep.toml gives defaults, and the command line wins") {
     const Answer explored = folder.lockstep_says("explore calm");
     CHECK(says(explored, "3 runs: all as expected"));
     CHECK_FALSE(std::filesystem::exists(folder.path() + "/.lockstep"));
-    CHECK(lines_in(folder.lockstep_says("digest calm --no-config").out) == 20);
+    const std::string shorter = few_or_all(" --set run.faults_for=1s", "");
+    CHECK(lines_in(folder.lockstep_says("digest calm --no-config" + shorter).out) == 20);
     folder.write("other.toml", "[digest]\nseeds = 5\n");
     CHECK(lines_in(folder.lockstep_says("digest calm --config other.toml").out) == 5);
     CHECK(lines_in(folder.lockstep_says("--config other.toml digest calm").out) == 5);

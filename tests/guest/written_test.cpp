@@ -10,6 +10,7 @@
 #include "tests/cli/program.hpp"
 #include "tests/guest/post.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
 #include "tools/repro/cause_finder.hpp"
 #include "tools/repro/explain/every_fault.hpp"
 #include "tools/repro/shrink/shrunk_failure.hpp"
@@ -155,7 +156,8 @@ TEST_CASE("written: a repro keeps drawn values that nobody may write by hand") {
     some_seed_draws("network.connection_timeout = '1ms'\nswarm.kinds = ['clock-step']", "found 0s");
     some_seed_draws("network.client_links = 'drawn'\nworkload.mistake = 'stops-when-disconnected'",
                     "datagram links");
-    some_seed_draws("run.faults_for = '1h'\nswarm.kinds = ['crash-kill']", "faults; expected");
+    if (wants_all_cases())
+        some_seed_draws("run.faults_for = '1h'\nswarm.kinds = ['crash-kill']", "faults; expected");
 }
 
 TEST_CASE("written: the shrunk repro of every service replays, and tells each of its faults",

@@ -1,5 +1,6 @@
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
 #include "tests/support/places.hpp"
 
 #include <string>
@@ -21,7 +22,7 @@ std::string mutant(const std::string& file, const std::string& old, const std::s
 }  // namespace
 
 TEST_CASE("mutants: the text that a planted bug replaces is in the source exactly once") {
-    const Answer answer = mutants("--check");
+    const Answer answer = mutants(few_or_all("--check --part 1/20", "--check"));
     INFO(answer.out);
     CHECK(answer.code == 0);
 }
@@ -36,10 +37,12 @@ TEST_CASE("mutants: a file that no longer fits the source is refused") {
     };
     const std::string file = "core/raft/leader.cpp";
     refused(mutant(file, "no such text", "x"), "does not contain the text to replace");
-    refused(mutant(file, "namespace lockstep::raft", "x"), "more than once");
-    refused(mutant(file, "count_round", "count_round"), "the two texts are the same");
-    refused(mutant("core/raft/gone.cpp", "a", "b"), "there is no file");
-    refused("A bug\n\nfile: " + file + "\n", "expected a title");
+    if (wants_all_cases()) {
+        refused(mutant(file, "namespace lockstep::raft", "x"), "more than once");
+        refused(mutant(file, "count_round", "count_round"), "the two texts are the same");
+        refused(mutant("core/raft/gone.cpp", "a", "b"), "there is no file");
+        refused("A bug\n\nfile: " + file + "\n", "expected a title");
+    }
 }
 
 TEST_CASE("mutants: generated changes spare assertions and printers, and harmless needs a reason") {

@@ -1,5 +1,6 @@
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
 
 namespace lockstep::test::program {
 namespace {
@@ -60,7 +61,8 @@ whole_seconds = "false"
 }
 
 TEST_CASE("pinpoint: the program finds the pause, with any number of workers") {
-    const std::string command = "pinpoint fencing-none --points 6 --runs 10 --no-config --jobs ";
+    const std::string command = "pinpoint fencing-none --points 6 --runs " +
+                                few_or_all<std::string>("5", "10") + " --no-config --jobs ";
     const Answer one = lockstep_says(command + "1");
     INFO(one.out);
     CHECK(one.code == 0);

@@ -2,6 +2,7 @@
 #include "harness/services.hpp"
 #include "tests/repro/explain_logs.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
 #include "tools/repro/explain/chronicle.hpp"
 #include "tools/repro/explain/explanation.hpp"
 #include "tools/repro/explain/failure_report.hpp"
@@ -103,7 +104,8 @@ TEST_CASE("explain: clocks beyond their bound are named as what excuses the over
 }
 
 TEST_CASE("explain: whatever is said to be violated, wherever, is told in order") {
-    for (const char* name : {"pause-past-lease", "leader-crash-after-grant", "payments"}) {
+    for (const char* name :
+         first_or_all(1, {"pause-past-lease", "leader-crash-after-grant", "payments"})) {
         const auto scenario = harness::load_scenario(name, {}).value();
         harness::RunOptions options{.keep_log = true, .keep_messages = true};
         options.until = sim::SimTime{20'000'000'000};
@@ -111,7 +113,7 @@ TEST_CASE("explain: whatever is said to be violated, wherever, is told in order"
         const auto settings = harness::resolve(scenario, 1);
         const harness::Chronicle log(outcome);
         for (const PropertyId id : properties::all_properties())
-            for (const std::uint64_t part : {0U, 1U, 400U, 700U, 1'000U}) {
+            for (const std::uint64_t part : first_or_all(2, {0U, 700U, 1U, 400U, 1'000U})) {
                 properties::Violation violation{};
                 violation.id = id;
                 violation.ordinal = outcome.events * part / 1'000;

@@ -3,6 +3,7 @@
 #include "harness/catalogue.hpp"
 #include "tests/repro/explain_logs.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
 
 namespace lockstep::test::explain {
 namespace {
@@ -17,20 +18,21 @@ harness::Pinpoint pinpointed(const std::string& name, const std::vector<std::str
 }
 
 TEST_CASE("pinpoint: the chance jumps at the pause of the holder") {
-    for (const char* name : {"fencing-none", "pause-between-check-and-write"}) {
-        const auto found = pinpointed(name, {"resource.fencing=none"}, {12, 20, 1});
+    const unsigned runs = few_or_all(8U, 20U);
+    for (const char* name : first_or_all(1, {"fencing-none", "pause-between-check-and-write"})) {
+        const auto found = pinpointed(name, {"resource.fencing=none"}, {12, runs, 1});
         INFO(name);
         REQUIRE(found.jump.has_value());
         REQUIRE(*found.jump > 0);
         const auto& before = found.chances[*found.jump - 1];
         const auto& after = found.chances[*found.jump];
-        CHECK(before.failed < 5);
-        CHECK(after.failed == 20);
+        CHECK(before.failed < runs / 4);
+        CHECK(after.failed == runs);
         REQUIRE(found.happened.has_value());
         CHECK(contains(found.happened->text, "is paused for"));
         CHECK(found.happened->at > before.from);
         CHECK(found.happened->at <= after.from);
-        CHECK(found.chances.back().failed == 20);
+        CHECK(found.chances.back().failed == runs);
         CHECK(contains(harness::pinpoint_text(found, {"n1", "n2", "n3", "worker-a", "worker-b"}),
                        "is paused for"));
     }

@@ -4,6 +4,7 @@
 #include "harness/judge.hpp"
 #include "scenarios/scenario_toml.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
 #include "tests/support/places.hpp"
 #include "tools/repro/shrink/shrink.hpp"
 #include "tools/repro/shrink/simpler.hpp"
@@ -79,7 +80,8 @@ TEST_CASE("repro: what is shrunk fails for the same reason, is minimal, and is a
 }
 
 TEST_CASE("repro: every chain of simpler scenarios ends, and all in it are scenarios") {
-    scenario::Scenario at = load_scenario("chaos", {}).value();
+    scenario::Scenario at =
+        load_scenario(test::few_or_all("pause-past-lease", "chaos"), {}).value();
     // Checking each step with all that it can draw takes minutes. The long tests do that, too.
     if (std::getenv("LOCKSTEP_LONG_TESTS") == nullptr) at.draws.clear();
     int steps = 0;

@@ -6,6 +6,7 @@
 #include "harness/run.hpp"
 #include "harness/verdict/tally.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
 
 #include <cstdlib>
 #include <string>
@@ -29,7 +30,7 @@ std::uint64_t reached(const Outcome& outcome, Mark mark) {
 
 TEST_CASE("runs: a few seeds of every scenario go as it says") {
     const std::uint64_t seeds = std::getenv("LOCKSTEP_LONG_TESTS") != nullptr ? 4 : 1;
-    for (const CatalogueFile& file : catalogue_files()) {
+    for (const CatalogueFile& file : test::every_nth_or_all(11, catalogue_files())) {
         const auto scenario = named(file.name);
         for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
             const Outcome outcome = run(scenario, seed);

@@ -3,6 +3,7 @@
 #include "harness/verdict/promises.hpp"
 #include "tests/harness/fixtures.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
 #include "tests/support/scenario_text.hpp"
 
 #include <algorithm>
@@ -85,8 +86,8 @@ std::int64_t two_digits_up(Duration exact) {
 
 TEST_CASE("figures: they equal a count from the trace") {
     const std::string crash = "fault = [{kind='crash-kill', aim='leader', at='10s', for='5s'}]";
-    for (const std::string& text :
-         {crash, std::string("service = 'lockstepd'"), std::string("service = 'etcd'")}) {
+    for (const std::string& text : test::first_or_all(
+             1, {crash, std::string("service = 'lockstepd'"), std::string("service = 'etcd'")})) {
         INFO(text);
         RunOptions options;
         options.keep_log = options.keep_messages = true;

@@ -4,6 +4,7 @@
 #include "harness/judge.hpp"
 #include "harness/run.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
 #include "tests/support/places.hpp"
 
 #include <fstream>
@@ -79,7 +80,8 @@ TEST_CASE("incidents: with the default seed, each breaks every promise that it n
 TEST_CASE("incidents: each repair holds") {
     for (const std::string& name : names(true)) {
         const scenario::Scenario scenario = loaded(name);
-        for (std::uint64_t seed = 1; seed <= 5; ++seed) judged(scenario, seed);
+        for (std::uint64_t seed = 1; seed <= test::few_or_all(1U, 5U); ++seed)
+            judged(scenario, seed);
     }
 }
 

@@ -9,6 +9,7 @@
 #include "scenarios/services/adversary/scale.hpp"
 #include "scenarios/services/adversary/scheduler.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
 #include "tests/support/own_services.hpp"
 
 #include <algorithm>
@@ -59,7 +60,7 @@ void check_bad_weather(std::uint64_t seeds) {
 }  // namespace
 
 TEST_CASE("weather: common hiccups raise no alarm, and leave room below the time limits") {
-    check_bad_weather(60);
+    check_bad_weather(test::few_or_all(10U, 60U));
 }
 
 TEST_CASE("weather: nor do they in many seeds", "[long]") {
@@ -121,7 +122,7 @@ TEST_CASE("scale: leases of an hour hold, and cost about as many steps as short 
 }
 
 TEST_CASE("scale: a client whose clock is slow may end a long watch late") {
-    for (std::uint64_t seed = 1; seed <= 8; ++seed)
+    for (std::uint64_t seed = 1; seed <= test::few_or_all(1U, 8U); ++seed)
         passing_run("adversary-client", seed, {"lease.ttl=100s"});
 }
 

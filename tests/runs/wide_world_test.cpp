@@ -3,6 +3,7 @@
 #include "harness/run.hpp"
 #include "harness/services.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
 #include "tests/support/first_patterns.hpp"
 
 namespace lockstep::harness::wide_world {
@@ -40,7 +41,7 @@ TEST_CASE("runs: audits do not change a run") {
     const scenario::Scenario audited = load_scenario("wide-storm", {}).value();
     scenario::Scenario plain = audited;
     plain.run.audits = false;
-    for (std::uint64_t seed = 1; seed <= 10; ++seed)
+    for (std::uint64_t seed = 1; seed <= test::few_or_all(3U, 10U); ++seed)
         CHECK(run(audited, seed).digest == run(plain, seed).digest);
 }
 

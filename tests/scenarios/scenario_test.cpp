@@ -4,6 +4,7 @@
 #include "scenarios/scenario_toml.hpp"
 #include "scenarios/scenario_values.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
 #include "tests/support/places.hpp"
 
 #include <algorithm>
@@ -201,7 +202,8 @@ TEST_CASE("scenario: what is written reads back equal") {
     std::vector<fs::path> files = toml_files(root() / "scenarios/catalogue");
     for (const char* folder : {"scenarios/histories", "scenarios/incidents"})
         std::ranges::copy(toml_files(root() / folder), std::back_inserter(files));
-    for (const fs::path& file : files) {
+    std::ranges::sort(files);
+    for (const fs::path& file : test::every_nth_or_all(9, files)) {
         INFO(file.string());
         const Scenario scenario = load_scenario(file.string()).value();
         CHECK(parsed(to_toml(scenario)) == scenario);

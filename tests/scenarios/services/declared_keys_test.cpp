@@ -6,6 +6,7 @@
 #include "harness/unused_settings.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
 #include "tests/support/own_services.hpp"
 #include "tests/support/scenario_text.hpp"
 
@@ -169,7 +170,7 @@ TEST_CASE("keys: each key that a service declares changes an event", "[long]") {
 }
 
 TEST_CASE("keys: each key that a service does not declare gets a warning, and changes nothing") {
-    for (const harness::ServiceEntry& service : built_in_services()) {
+    for (const harness::ServiceEntry& service : every_nth_or_all(5, built_in_services())) {
         INFO(service.name);
         REQUIRE(service.face.keys);
         const scenario::Scenario drawing = world_of(service);
@@ -213,7 +214,7 @@ TEST_CASE("keys: no built-in scenario has a setting without effect") {
     add_own_services();
     std::vector<harness::CatalogueFile> files = harness::embedded_files();
     std::ranges::copy(harness::catalogue_files(), std::back_inserter(files));
-    for (const harness::CatalogueFile& file : files) {
+    for (const harness::CatalogueFile& file : every_nth_or_all(9, files)) {
         INFO(file.name);
         const auto loaded = harness::load_scenario(std::string(file.name), {});
         REQUIRE(loaded);

@@ -7,6 +7,7 @@
 #include "scenarios/scenario_toml.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
 
 #include <algorithm>
 #include <string>
@@ -24,6 +25,7 @@ std::string error_of(const std::string& name, const std::vector<std::string>& se
 
 TEST_CASE("variants: each scenario of raft runs with lockstepd, unless lockstepd refuses it") {
     const std::vector<harness::CatalogueFile> all = harness::catalogue_files();
+    const auto loaded = test::every_nth_or_all(9, all);
     std::vector<std::string> without;
     for (const harness::CatalogueFile& file : harness::embedded_files("catalogue")) {
         const std::string name(file.name);
@@ -34,7 +36,7 @@ TEST_CASE("variants: each scenario of raft runs with lockstepd, unless lockstepd
         const bool listed = std::ranges::count(all, variant, &harness::CatalogueFile::name) == 1;
         const std::string why = harness::variant_of(file.text).cannot;
         REQUIRE(listed == (written.service == "raft" && why.empty()));
-        if (listed) {
+        if (std::ranges::count(loaded, variant, &harness::CatalogueFile::name) == 1) {
             scenario::Scenario by_set = harness::load_scenario(name, {"service=lockstepd"}).value();
             by_set.name = variant;
             CHECK(by_set == harness::load_scenario(variant, {}).value());

@@ -4,6 +4,7 @@
 #include "harness/services.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
 #include "tests/support/scenario_text.hpp"
 
 #include <algorithm>
@@ -79,7 +80,7 @@ std::vector<harness::Outcome> runs(const char* service, const char* faults, cons
     scenario::Scenario scenario = scenario_from(std::string(service) + basis + faults);
     if (const auto error = scenario::apply_sets(scenario, sets)) FAIL(scenario::to_string(*error));
     std::vector<harness::Outcome> all;
-    for (std::uint64_t seed = 1; seed <= 40; ++seed)
+    for (std::uint64_t seed = 1; seed <= few_or_all(10U, 40U); ++seed)
         all.push_back(harness::run(scenario, seed, {.keep_log = true}));
     return all;
 }
@@ -132,7 +133,8 @@ TEST_CASE("dynamodb: the lock of a dead holder is taken when its lease is over, 
 
 TEST_CASE("kubernetes: a lost answer costs the lease if one request may take the whole deadline") {
     CHECK(with_loss(runs(kubernetes, lost_answer)) == 0);
-    CHECK(with_loss(runs(kubernetes, lost_answer, {"service_settings.request_timeout=10s"})) > 20);
+    CHECK(with_loss(runs(kubernetes, lost_answer, {"service_settings.request_timeout=10s"})) >
+          few_or_all(5, 20));
 }
 
 // docs/other-locks/compare.md has the whole table.
