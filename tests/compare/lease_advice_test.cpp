@@ -3,6 +3,7 @@
 #include "scenarios/scenario_toml.hpp"
 #include "sim/fault.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
 #include "tools/compare/cell.hpp"
 #include "tools/compare/vacancy.hpp"
 #include "tools/lease/model/emit.hpp"
@@ -110,8 +111,8 @@ TEST_CASE("lease-advice: emitted settings keep their promises in the system's mo
     for (const std::string& system : lease::emit_names()) {
         if (system == "lockstep") continue;  // advice_test.py holds it against the real clients
         for (const lease::Emitted& emitted :
-             {emitted_for(system, 15, 10, 2), emitted_for(system, 15, 14, 5),
-              emitted_for(system, 61, 40, 8), emitted_for(system, 30, 10, 2)}) {
+             first_or_all(2, {emitted_for(system, 15, 10, 2), emitted_for(system, 15, 14, 5),
+                              emitted_for(system, 61, 40, 8), emitted_for(system, 30, 10, 2)})) {
             check_promises(emitted.setting, allows_release(emitted));
             if (system != "kubernetes") continue;
             const lease::Figures figures = promised(emitted.setting);
@@ -122,12 +123,12 @@ TEST_CASE("lease-advice: emitted settings keep their promises in the system's mo
 }
 
 TEST_CASE("lease-advice: presets keep their promises in the system's model, with any lease") {
-    for (const lease::Preset& preset : lease::presets()) {
+    for (const lease::Preset& preset : every_nth_or_all(3, lease::presets())) {
         lease::Setting setting = preset.setting;
         setting.release_on_cancel = false;
         if (systems::find(setting.system) != nullptr) check_promises(setting, false);
     }
-    for (const systems::System* system : systems::all())
+    for (const systems::System* system : every_nth_or_all(3, systems::all()))
         check_promises(lease::defaults_of(*system, seconds(36)), false);
     lease::Setting delayed = lease::defaults_of(systems::consul, seconds(10));
     delayed.lock_delay = seconds(6);

@@ -2,6 +2,7 @@
 
 #include "tests/compare/compared.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
 #include "tools/compare/compare_json.hpp"
 #include "tools/compare/costs_table.hpp"
 #include "tools/compare/row_facts.hpp"
@@ -55,7 +56,7 @@ TEST_CASE("search: each column breaks a lock that holds without faults") {
                                                      {"frequent-elections", "raft"},
                                                      {"many-waiters", "postgres"}};
     const auto columns = compare::columns_of({});
-    for (const compare::Column& column : columns.value()) {
+    for (const compare::Column& column : every_nth_or_all(4, columns.value())) {
         if (column.scenario == compare::calm_scenario) continue;
         const std::string service =
             victims.contains(column.scenario) ? victims.at(column.scenario) : "redis";

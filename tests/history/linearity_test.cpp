@@ -1,4 +1,5 @@
 #include "tests/history/histories.hpp"
+#include "tests/support/effort.hpp"
 
 namespace lockstep::test::histories {
 namespace {
@@ -8,6 +9,11 @@ std::string held_by(std::string_view who, std::int64_t from, std::int64_t to, in
     return line(from, who, "acquire", "call", R"("lock":"job")") +
            line(from + 1, who, "acquire", "ok", t) + line(to, who, "release", "call", t) +
            line(to + 1, who, "release", "ok");
+}
+
+/// Returns a number of grants that LIN-1 cannot keep all at once.
+int too_many_grants() {
+    return few_or_all(60'000, 120'000);
 }
 
 }  // namespace
@@ -56,11 +62,11 @@ TEST_CASE("histories: a process may have the lock again after its lease ran out"
 TEST_CASE("histories: of leases that are over nothing is kept") {
     // Were they, it would give up half way.
     std::string text;
-    for (int i = 0; i < 120'000; ++i)
+    for (int i = 0; i < too_many_grants(); ++i)
         text += held_by(i % 2 == 0 ? "a" : "b", i * 10, i * 10 + 5, i + 1);
     const HistoryReport report = report_of(text);
     CHECK(state(report, PropertyId::Lin1) == State::Held);
-    CHECK(of(report, PropertyId::Lin1).checks == 240'000);
+    CHECK(of(report, PropertyId::Lin1).checks == 2 * static_cast<std::uint64_t>(too_many_grants()));
 }
 
 TEST_CASE("histories: with several clocks, nothing is said of the order of all") {
@@ -187,12 +193,12 @@ TEST_CASE("histories: LIN-1 does not take the release of an earlier grant for th
 TEST_CASE("histories: LIN-1 is not held where too much is kept to go on") {
     // That call stays open, and what came after it is kept.
     std::string text = line(0, "c", "acquire", "call", R"("lock":"other")");
-    for (int i = 0; i < 120'000; ++i)
+    for (int i = 0; i < too_many_grants(); ++i)
         text += held_by(i % 2 == 0 ? "a" : "b", 10 + i * 10, 10 + i * 10 + 5, i + 1);
     const HistoryReport report = report_of(text);
     CHECK(state(report, PropertyId::Lin1) == State::Undecidable);
     const Finding& finding = of(report, PropertyId::Lin1);
-    CHECK(finding.checks < 240'000);
+    CHECK(finding.checks < 2 * static_cast<std::uint64_t>(too_many_grants()));
     CHECK(finding.doubt.time > 0);
     REQUIRE(finding.doubt.lines.size() == 1);
     CHECK(finding.doubt.lines.front() > 100'000);

@@ -1,6 +1,7 @@
 #include "core/base/format.hpp"
 #include "core/base/prng.hpp"
 #include "tests/history/histories.hpp"
+#include "tests/support/effort.hpp"
 
 #include <algorithm>
 #include <array>
@@ -316,8 +317,9 @@ TEST_CASE("histories: a service that is right is not accused, whatever its clien
 
 TEST_CASE("histories: a service that grants a lock twice is accused, whatever its clients do") {
     Prng prng(2);
+    const auto runs = few_or_all<std::uint64_t>(50, model_runs / 4);
     int found = 0;
-    for (std::uint64_t seed = 1; seed <= model_runs / 4; ++seed) {
+    for (std::uint64_t seed = 1; seed <= runs; ++seed) {
         Ways ways = drawn_ways(prng);
         ways.twice = true;
         ways.clock_error = 0;
@@ -325,7 +327,7 @@ TEST_CASE("histories: a service that grants a lock twice is accused, whatever it
         const HistoryReport report = judgement_of_model(ways, model.run());
         if (state(report, PropertyId::Lock1) == State::Violated) ++found;
     }
-    CHECK(found * 10 > static_cast<int>(model_runs) / 4 * 9);
+    CHECK(found * 10 > static_cast<int>(runs) * 9);
 }
 
 }  // namespace lockstep::test::histories

@@ -4,6 +4,7 @@
 namespace lockstep::test::lease_choice {
 
 using lease_program::Advice;
+using lease_program::brief_span;
 using lease_program::Cases;
 
 TEST_CASE("lease-choice: ten minutes of log give the usual lease", "[long]") {
@@ -76,16 +77,18 @@ TEST_CASE("lease-choice: the first screen shows the costs that the choice rests 
     CHECK(advice.says("6.04 min <- chosen"));
     CHECK(advice.says("if a loss costs more than 4.56 min (otherwise 10 s)"));
     CHECK(advice.screen.find("15/10/2 s") == advice.screen.rfind("15/10/2 s"));
-    CHECK(cases.lease(outages + " --deploys 2/day").says("after crashes and deploys, "));
-    CHECK(
-        cases.lease(outages + " --verbose").says("deploys 2/day simulated only to time a release"));
-    CHECK_FALSE(cases.lease("--outages up-rolling-restart.json").says("0 ns"));
+    if (wants_all_cases()) {
+        CHECK(cases.lease(outages + " --deploys 2/day").says("after crashes and deploys, "));
+        CHECK(cases.lease(outages + " --verbose")
+                  .says("deploys 2/day simulated only to time a release"));
+        CHECK_FALSE(cases.lease("--outages up-rolling-restart.json").says("0 ns"));
+    }
 }
 
 TEST_CASE("lease-choice: the allowance stands apart, fades, and can be left out") {
     const Cases cases;
     double before = 1;
-    for (const int days : {1, 7, 90}) {
+    for (const int days : every_nth_or_all(2, std::vector{1, 7, 90})) {
         cases.write_gc_log("gc.log", days);
         const Advice advice = cases.lease("--pauses gc.log --lease 15s");
         CHECK(advice.figure(15, "losses") == 0);
@@ -97,7 +100,9 @@ TEST_CASE("lease-choice: the allowance stands apart, fades, and can be left out"
     // 15 s would survive the longest stop, but the next one may be longer.
     cases.write_gc_log("gc.log", 7, 9);
     CHECK(cases.lease("--pauses gc.log").lease_s() >= 30);
-    CHECK(cases.lease("--pauses gc.log --preset kubernetes --now 15s/10s/2s").lease_s() >= 30);
+    if (wants_all_cases()) {
+        CHECK(cases.lease("--pauses gc.log --preset kubernetes --now 15s/10s/2s").lease_s() >= 30);
+    }
     const Advice literal = cases.lease("--preset embedded --pauses gc.log --without-allowance");
     CHECK(literal.lease_s() <= 15);
     CHECK(literal.report.at("unseen_losses_a_month").at(0) == 0);
@@ -110,31 +115,36 @@ TEST_CASE("lease-choice: long calm logs, or frequent crashes and cheap losses, s
     CHECK(calm.says("Change to a lease of 6 s"));
     CHECK(calm.says("unless you must survive outages of more than 3.4 s; yours survives 8.5 s."));
     CHECK_FALSE(calm.is_supported());
-    const Advice cut = cases.lease("--pauses calm.log --now 137s/107s/26s --emit kubernetes");
-    CHECK(cut.code == 3);
-    CHECK_FALSE(cut.says("leaseDuration"));
-    const Advice sure =
-        cases.lease("--preset embedded --pauses calm.log --now 15s/14s/5s --outages 0");
-    CHECK(sure.lease_s() == 6);
-    CHECK(sure.is_supported());
+    if (wants_all_cases()) {
+        const Advice cut = cases.lease("--pauses calm.log --now 137s/107s/26s --emit kubernetes");
+        CHECK(cut.code == 3);
+        CHECK_FALSE(cut.says("leaseDuration"));
+        const Advice sure =
+            cases.lease("--preset embedded --pauses calm.log --now 15s/14s/5s --outages 0");
+        CHECK(sure.lease_s() == 6);
+        CHECK(sure.is_supported());
+    }
     const std::string hasty =
         "--preset embedded --now 15s/14s/5s --crashes 10/day --loss-cost 5s --pauses ";
-    for (const char* pauses : {"gc-ten-minutes.log", "'1/day x 14s'"}) {
+    for (const char* pauses : first_or_all(1, {"'1/day x 14s'", "gc-ten-minutes.log"})) {
         const Advice advice = cases.lease(hasty + pauses);
         CHECK(advice.lease_s() == 6);
         CHECK(advice.advised().at("outage_borne_s") >= 3);
     }
-    const std::string etcd = "--preset etcd --crashes 10/day --loss-cost 1s --pauses '1/day x 14s'";
-    CHECK(cases.lease(etcd).advised().at("outage_borne_s") > 2.5);
-    const Advice without_elections = cases.lease(etcd + " --failovers 0");
-    CHECK(without_elections.lease_s() == 2);
-    CHECK(without_elections.says("may not survive an election"));
+    if (wants_all_cases()) {
+        const std::string etcd =
+            "--preset etcd --crashes 10/day --loss-cost 1s --pauses '1/day x 14s'";
+        CHECK(cases.lease(etcd).advised().at("outage_borne_s") > 2.5);
+        const Advice without_elections = cases.lease(etcd + " --failovers 0");
+        CHECK(without_elections.lease_s() == 2);
+        CHECK(without_elections.says("may not survive an election"));
+    }
 }
 
 TEST_CASE("lease-choice: frequent deploys and cheap losses buy more losses") {
     const Cases cases;
-    const std::string openshift = "--outages '1/month x 60s' --emit kubernetes ";
-    for (const char* now : {"", "--now 15s/10s/2s", "--now 137s/107s/26s"}) {
+    const std::string openshift = "--outages '1/month x 60s' --emit kubernetes --points 20 ";
+    for (const char* now : first_or_all(1, {"--now 137s/107s/26s", "--now 15s/10s/2s", ""})) {
         const Advice advice = cases.lease(openshift + now);
         CHECK(advice.says("leaseDuration: 80s renewDeadline: 77s retryPeriod: 2s"));
         CHECK(advice.figure(15, "losses") == Approx(1));
@@ -145,9 +155,11 @@ TEST_CASE("lease-choice: frequent deploys and cheap losses buy more losses") {
     CHECK(deployed.lease_s() < 20);
     CHECK(deployed.says("It gives up on outages"));
     CHECK(deployed.says("--release-on-cancel"));
-    const std::string rare = "--outages '2/year x 60s' --preset kubernetes";
-    CHECK(cases.lease(rare).lease_s() == 15);
-    CHECK(cases.lease(rare + " --loss-cost 100m").lease_s() == 80);
+    if (wants_all_cases()) {
+        const std::string rare = "--outages '2/year x 60s' --preset kubernetes";
+        CHECK(cases.lease(rare).lease_s() == 15);
+        CHECK(cases.lease(rare + " --loss-cost 100m").lease_s() == 80);
+    }
 }
 
 TEST_CASE("lease-choice: the search reaches as far as the inputs need") {
@@ -156,18 +168,21 @@ TEST_CASE("lease-choice: the search reaches as far as the inputs need") {
     const Advice costly = cases.lease(outages + "--now 15s/10s/2s --loss-cost 10h");
     CHECK(costly.says("leaseDuration: 194s"));
     CHECK_FALSE(costly.says("outside your list"));
-    const Advice coarse = cases.lease(outages + "--now 15s/10s/2s --points 10");
-    CHECK(coarse.lease_s() == 194);
-    // Two losses a month against 4.29 crashes that wait about 180 s longer.
-    CHECK(coarse.report.at("break_even").at("from").at("loss_cost_s") == Approx(385).margin(25));
-    CHECK(cases.lease("--outages '2/month x 150s' --preset etcd").lease_s() ==
-          Approx(290).margin(10));
-    CHECK(cases.lease("--pauses '1/day x 3h' --loss-cost 2h").lease_s() > 3.75 * 3'600);
-    const Advice listed = cases.lease(outages + "--lease 5s,15s --loss-cost 10h");
-    CHECK(listed.code == 3);
-    CHECK(listed.says("outside your list: 194/"));
-    CHECK_FALSE(listed.says("leaseDuration"));
-    CHECK(cases.lease(outages + "--lease 15s --loss-cost 10h").says("leaseDuration: 15s"));
+    if (wants_all_cases()) {
+        const Advice coarse = cases.lease(outages + "--now 15s/10s/2s --points 10");
+        CHECK(coarse.lease_s() == 194);
+        // Two losses a month against 4.29 crashes that wait about 180 s longer.
+        CHECK(coarse.report.at("break_even").at("from").at("loss_cost_s") ==
+              Approx(385).margin(25));
+        CHECK(cases.lease("--outages '2/month x 150s' --preset etcd").lease_s() ==
+              Approx(290).margin(10));
+        CHECK(cases.lease("--pauses '1/day x 3h' --loss-cost 2h").lease_s() > 3.75 * 3'600);
+        const Advice listed = cases.lease(outages + "--lease 5s,15s --loss-cost 10h");
+        CHECK(listed.code == 3);
+        CHECK(listed.says("outside your list: 194/"));
+        CHECK_FALSE(listed.says("leaseDuration"));
+        CHECK(cases.lease(outages + "--lease 15s --loss-cost 10h").says("leaseDuration: 15s"));
+    }
 }
 
 TEST_CASE("lease-choice: an equal or hardly better setting is no reason for a change") {
@@ -205,19 +220,23 @@ TEST_CASE("lease-choice: a target for outages gives the shortest setting with a 
     const Advice advice = cases.lease(outages + "--want 'outage survived > 60s'");
     CHECK(advice.says("leaseDuration: 80s renewDeadline: 77s retryPeriod: 2s"));
     CHECK(advice.says("outage survived > 60s: yes, 76 s"));
-    CHECK(cases.lease(outages + "--want 'outage survived > 60s' --lease 77s,78s").code == 3);
-    CHECK(cases.lease(outages + "--want 'outage survived >= 60s' --lease 77s,78s").lease_s() == 77);
-    CHECK(cases.lease(outages + "--want 'outage survived >= 5m'").advised().at("outage_borne_s") ==
-          Approx(380).margin(5));
-    CHECK(cases.lease("--emit kubernetes --want 'outage survived > 60s'").lease_s() == 80);
-    const std::string minute = " --want 'outage survived > 60s'";
-    CHECK(cases.lease("--preset patroni" + minute)
-              .says("ttl: 162, retry_timeout: 76, loop_wait: 10"));
-    CHECK(cases.lease("--preset openshift --emit kubernetes" + minute)
-              .says("leaseDuration: 137s renewDeadline: 107s retryPeriod: 26s"));
-    CHECK(cases.lease("--emit kubernetes --want 'outage survived > 3s'").lease_s() == 15);
-    // The target says nothing about pauses.
-    CHECK(cases.lease("--pauses '1/day x 30s' --want 'outage survived > 5s'").lease_s() >= 40);
+    if (wants_all_cases()) {
+        CHECK(cases.lease(outages + "--want 'outage survived > 60s' --lease 77s,78s").code == 3);
+        CHECK(cases.lease(outages + "--want 'outage survived >= 60s' --lease 77s,78s").lease_s() ==
+              77);
+        CHECK(cases.lease(outages + "--want 'outage survived >= 5m'")
+                  .advised()
+                  .at("outage_borne_s") == Approx(380).margin(5));
+        CHECK(cases.lease("--emit kubernetes --want 'outage survived > 60s'").lease_s() == 80);
+        const std::string minute = " --want 'outage survived > 60s'";
+        CHECK(cases.lease("--preset patroni" + minute)
+                  .says("ttl: 162, retry_timeout: 76, loop_wait: 10"));
+        CHECK(cases.lease("--preset openshift --emit kubernetes" + minute)
+                  .says("leaseDuration: 137s renewDeadline: 107s retryPeriod: 26s"));
+        CHECK(cases.lease("--emit kubernetes --want 'outage survived > 3s'").lease_s() == 15);
+        // The target says nothing about pauses.
+        CHECK(cases.lease("--pauses '1/day x 30s' --want 'outage survived > 5s'").lease_s() >= 40);
+    }
     program::refuses("lease --want 'outage survived < 60s'", "'outage survived > 60s'");
     program::refuses("lease --want 'outage survived > long'", "'outage survived > 60s'");
 }
@@ -247,7 +266,7 @@ TEST_CASE("lease-choice: a Kubernetes leader that releases has quick deploys, an
 
 TEST_CASE("lease-choice: OpenShift's leader releases, and keeps its times") {
     const Cases cases;
-    for (const char* flag : {"", " --release-on-cancel"}) {
+    for (const char* flag : first_or_all(1, {"", " --release-on-cancel"})) {
         const Advice advice = cases.lease(
             std::string("--outages '1/month x 60s' --preset openshift --now 137s/107s/26s") + flag);
         CHECK(advice.keeps());
@@ -255,7 +274,8 @@ TEST_CASE("lease-choice: OpenShift's leader releases, and keeps its times") {
         CHECK(advice.figure(137, "release takeover p50") < 40);
         CHECK(advice.figure(137, "losses") == 0);
     }
-    for (const char* input : {"--pauses gc-ten-minutes.log", "--outages '1/month x 60s'"})
+    for (const char* input :
+         first_or_all(1, {"--outages '1/month x 60s'", "--pauses gc-ten-minutes.log"}))
         CHECK(cases.lease(std::string("--preset openshift ") + input).lease_s() == 137);
 }
 
@@ -271,18 +291,21 @@ TEST_CASE("lease-choice: it follows public decisions, or says why not") {
     CHECK_FALSE(same_load.says("times as often"));
     // github.com/open-telemetry/opentelemetry-operator/issues/3058: with the same times, a restart
     // took over two minutes. The proposed repair is a release at exit.
-    for (const char* facts : {" --deploys 1/week", " --deploys 2/day --emit kubernetes", ""})
+    for (const char* facts :
+         first_or_all(1, {" --deploys 1/week", " --deploys 2/day --emit kubernetes", ""}))
         CHECK(cases.lease(openshift + facts).says("try --release-on-cancel"));
-    // github.com/opensearch-project/opensearch-k8s-operator/pull/1553 lengthens the defaults,
-    // because slow answers of the API server cost the lease twice in an afternoon.
-    CHECK(
-        cases.lease("--preset kubernetes --now 15s/10s/2s --outages '2/day x 10s..15s'").lease_s() >
-        15);
-    // github.com/ricoberger/vault-secrets-operator/pull/373 renews every 10 s, to cut the writes.
-    const Advice quiet =
-        cases.lease("--preset kubernetes --now 15s/10s/2s --want 'renewals < 110'");
-    CHECK(quiet.lease_s() > 15);
-    CHECK(quiet.advised().at("setting").at("renew_s") >= 10);
+    if (wants_all_cases()) {
+        // github.com/opensearch-project/opensearch-k8s-operator/pull/1553 lengthens the defaults,
+        // because slow answers of the API server cost the lease twice in an afternoon.
+        CHECK(cases.lease("--preset kubernetes --now 15s/10s/2s --outages '2/day x 10s..15s'")
+                  .lease_s() > 15);
+        // github.com/ricoberger/vault-secrets-operator/pull/373 renews every 10 s, to cut the
+        // writes.
+        const Advice quiet =
+            cases.lease("--preset kubernetes --now 15s/10s/2s --want 'renewals < 110'");
+        CHECK(quiet.lease_s() > 15);
+        CHECK(quiet.advised().at("setting").at("renew_s") >= 10);
+    }
 }
 
 TEST_CASE("lease-choice: Patroni's three settings have a preset") {
@@ -297,7 +320,7 @@ TEST_CASE("lease-choice: Patroni's three settings have a preset") {
 
 TEST_CASE("lease-choice: stalls of the disk cost leases, and leave the other syncs fast") {
     const Cases cases;
-    for (const char* more : {"--failovers 1/week", ""}) {
+    for (const char* more : first_or_all(1, {"--failovers 1/week", ""})) {
         const Advice advice = cases.lease(
             std::string("--disk etcd-three-stalls.log --preset kubernetes --lease 15s,60s ") +
             more);
@@ -305,22 +328,25 @@ TEST_CASE("lease-choice: stalls of the disk cost leases, and leave the other syn
         CHECK(advice.figure(15, "losses") == Approx(2));
         CHECK(advice.figure(60, "crash takeover mean") == Approx(62.4).margin(0.7));
     }
-    const std::string open =
-        "--disk fsync-open-bucket.txt --failovers 1/week --preset kubernetes --lease 15s,60s ";
-    const Advice unknown = cases.lease(open);
-    CHECK(unknown.says("The losses are unknown: 50 of the syncs took over 8.19 s"));
-    CHECK_FALSE(unknown.is_supported());
-    for (const char* claim : {" 0 losses", "whatever"}) CHECK_FALSE(unknown.says(claim));
-    const Advice emitted = cases.lease("--disk fsync-open-bucket.txt --emit kubernetes");
-    CHECK(emitted.code == 3);
-    for (const char* claim : {" 0 losses", "leaseDuration"}) CHECK_FALSE(emitted.says(claim));
-    CHECK(cases.lease(open + "--want 'losses < 5/month'").code == 3);
+    if (wants_all_cases()) {
+        const std::string open =
+            "--disk fsync-open-bucket.txt --failovers 1/week --preset kubernetes --lease 15s,60s ";
+        const Advice unknown = cases.lease(open + brief_span());
+        CHECK(unknown.says("The losses are unknown: 50 of the syncs took over 8.19 s"));
+        CHECK_FALSE(unknown.is_supported());
+        for (const char* claim : {" 0 losses", "whatever"}) CHECK_FALSE(unknown.says(claim));
+        const Advice emitted = cases.lease("--disk fsync-open-bucket.txt --emit kubernetes");
+        CHECK(emitted.code == 3);
+        for (const char* claim : {" 0 losses", "leaseDuration"}) CHECK_FALSE(emitted.says(claim));
+        CHECK(cases.lease(open + "--want 'losses < 5/month'" + brief_span()).code == 3);
+    }
 }
 
 TEST_CASE("lease-choice: only inputs about outages let it cut a long lease") {
     const Cases cases;
     cases.write_gc_log("calm.log", 90);
-    for (const char* more : {"--now 30s/20s/5s", "--now 137s/107s/26s --failovers 1/month"}) {
+    for (const char* more :
+         first_or_all(1, {"--now 137s/107s/26s --failovers 1/month", "--now 30s/20s/5s"})) {
         const Advice advice =
             cases.lease(fmt::format("--pauses calm.log --emit kubernetes {}", more));
         CHECK(advice.code == 3);

@@ -122,8 +122,8 @@ inline lease_program::Advice ask(const lease_program::Cases& cases, const std::s
     return advice;
 }
 
-inline rc::detail::TestParams law_cases() {
-    return cases_of_law(std::getenv("LOCKSTEP_LONG_TESTS") != nullptr ? 40 : 10);
+inline rc::detail::TestParams law_cases(int few = 2) {
+    return cases_of_law(std::getenv("LOCKSTEP_LONG_TESTS") != nullptr ? 40 : few_or_all(few, 10));
 }
 
 }  // namespace lockstep::test::drawn_question

@@ -1,5 +1,6 @@
 // The expected losses come from formulas. These tests hold them against what the simulation counts.
 #include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
 #include "tools/lease/model/model.hpp"
 #include "tools/lease/model/statistics.hpp"
 #include "tools/lease/model/sweep.hpp"
@@ -45,7 +46,7 @@ SweepPlan plan_for(const Setting& setting, std::int64_t days) {
 TEST_CASE("lease-expected: each client loses as many leases as the formulas say") {
     std::vector<Setting> settings{own_client(seconds(6)), own_client(seconds(45))};
     for (const lease::Preset& preset : lease::presets()) settings.push_back(preset.setting);
-    for (const Setting& setting : settings)
+    for (const Setting& setting : every_nth_or_all(4, settings))
         for (const auto source : {&lease::Conditions::pauses, &lease::Conditions::outages,
                                   &lease::Conditions::partitions}) {
             SweepPlan plan = plan_for(setting, 30);

@@ -1,5 +1,6 @@
 // Compares computed renewals with simulated ones.
 #include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
 #include "tools/lease/model/model.hpp"
 
 #include <cstdlib>
@@ -65,7 +66,8 @@ Outcome outcome_of(const lease::Setting& setting, const lease::Conditions& world
 TEST_CASE("fast-forward: without jitter, each loss and takeover is the same to the nanosecond") {
     std::vector<lease::Setting> settings(1);
     for (const lease::Preset& preset : lease::presets()) settings.push_back(preset.setting);
-    const std::uint64_t seeds = std::getenv("LOCKSTEP_LONG_TESTS") != nullptr ? 20 : 3;
+    const std::uint64_t seeds =
+        std::getenv("LOCKSTEP_LONG_TESTS") != nullptr ? 20 : few_or_all(1, 3);
     for (lease::Setting& setting : settings)
         for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
             setting.jitter_percent = 0;
@@ -81,12 +83,14 @@ TEST_CASE("fast-forward: without jitter, each loss and takeover is the same to t
 TEST_CASE("fast-forward: with jitter and drift, the figures agree, in a quarter of the steps") {
     lease::Conditions world = busy_world(1);
     world.drift = {50'000};
-    const Outcome slow = outcome_of({}, world, 480, false);
-    const Outcome fast = outcome_of({}, world, 480, true);
-    REQUIRE(slow.raw.losses.size() > 1'000);
-    CHECK(std::abs(std::ssize(fast.raw.losses) - std::ssize(slow.raw.losses)) < 60);
-    CHECK(std::abs(fast.renewals / slow.renewals - 1) < 0.001);
-    CHECK(std::abs(fast.takeover / slow.takeover - 1) < 0.015);
+    // A quarter of the hours halves the error of a count, and doubles that of a ratio.
+    const int hours = few_or_all(120, 480);
+    const Outcome slow = outcome_of({}, world, hours, false);
+    const Outcome fast = outcome_of({}, world, hours, true);
+    REQUIRE(slow.raw.losses.size() > few_or_all(250U, 1'000U));
+    CHECK(std::abs(std::ssize(fast.raw.losses) - std::ssize(slow.raw.losses)) < few_or_all(30, 60));
+    CHECK(std::abs(fast.renewals / slow.renewals - 1) < few_or_all(0.002, 0.001));
+    CHECK(std::abs(fast.takeover / slow.takeover - 1) < few_or_all(0.03, 0.015));
     CHECK(fast.raw.steps * 4 < slow.raw.steps);
 }
 

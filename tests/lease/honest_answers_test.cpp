@@ -10,6 +10,7 @@ namespace lockstep::test::honest_answers {
 namespace {
 
 using lease_program::Advice;
+using lease_program::brief_span;
 using lease_program::Cases;
 
 std::string column_reads_as(const std::string& name, const std::string& separator = ",") {
@@ -90,7 +91,8 @@ TEST_CASE("honest-answers: a failure detector's pause has the unit that its line
 }
 
 TEST_CASE("honest-answers: without inputs, there are rows and no advice") {
-    for (const char* arguments : {"--lease 5s,60s", "--now 30s --lease 10s", "--lease 15s", ""}) {
+    for (const char* arguments :
+         first_or_all(2, {"--lease 5s,60s", "", "--now 30s --lease 10s", "--lease 15s"})) {
         const Advice advice = Cases().lease(arguments);
         CHECK(advice.code == 0);
         CHECK(advice.says("nothing is recommended"));
@@ -102,33 +104,39 @@ TEST_CASE("honest-answers: without inputs, there are rows and no advice") {
 
 TEST_CASE("honest-answers: losses that the real client avoids are called an upper bound") {
     const Cases cases;
-    const std::string pauses = "--preset kubernetes --pauses '1/day x 12s' ";
+    const std::string pauses = "--preset kubernetes --pauses '1/day x 12s' --span 8d ";
     CHECK(cases.lease(pauses + "--lease 15s").says("This is an upper bound"));
-    CHECK(cases.lease("--preset redisson --lease 30s --outages '1/day x 15s'")
-              .says("This is an upper bound"));
-    CHECK_FALSE(cases.lease("--lease 15s --pauses '1/day x 14s'").says("upper bound"));
-    const std::string none_seen = "--now 15s/10s/2s --observed '0 losses in 30d'";
-    CHECK(cases.lease(pauses + none_seen).code == 0);
-    // The real clients survive only one kind of event better than the model.
-    CHECK(cases
-              .lease("--preset kubernetes --pauses '1/month x 12s' --outages '1/day x 14s' " +
-                     none_seen)
-              .code == 3);
-    CHECK_FALSE(
-        cases.lease("--preset consul --lease 15s --pauses '1/month x 12s' --outages '1/day x 5s'")
-            .says("This is an upper bound"));
-    // No client survives these.
-    CHECK(cases.lease("--preset kubernetes --pauses '1/day x 40s' " + none_seen).code == 3);
+    CHECK_FALSE(cases.lease("--lease 15s --pauses '1/day x 14s' --span 8d").says("upper bound"));
+    if (wants_all_cases()) {
+        CHECK(cases.lease("--preset redisson --lease 30s --outages '1/day x 15s'")
+                  .says("This is an upper bound"));
+        const std::string none_seen = "--now 15s/10s/2s --observed '0 losses in 30d'";
+        CHECK(cases.lease(pauses + none_seen).code == 0);
+        // The real clients survive only one kind of event better than the model.
+        CHECK(cases
+                  .lease("--preset kubernetes --pauses '1/month x 12s' --outages '1/day x 14s' " +
+                         none_seen)
+                  .code == 3);
+        CHECK_FALSE(
+            cases
+                .lease(
+                    "--preset consul --lease 15s --pauses '1/month x 12s' --outages '1/day x 5s'")
+                .says("This is an upper bound"));
+        // No client survives these.
+        CHECK(cases.lease("--preset kubernetes --pauses '1/day x 40s' " + none_seen).code == 3);
+    }
 }
 
 TEST_CASE("honest-answers: a range points to its other rows, and to more frequent renewals") {
-    const Advice advice = Cases().lease("--lease 2s..120s --pauses '1/day x 2s..20s'");
+    const Advice advice =
+        Cases().lease("--lease 2s..120s --pauses '1/day x 2s..20s' --span 8d --points 20");
     CHECK(advice.says("3 of 20 settings. --html"));
     CHECK(advice.says("Better, if it renews more often: 35/"));
 }
 
 TEST_CASE("honest-answers: the doubt about a short log comes first") {
-    const Advice advice = Cases().lease("--pauses two-seconds.log --now 60s --outages 0");
+    const Advice advice =
+        Cases().lease("--pauses two-seconds.log --now 60s --outages 0" + brief_span());
     CHECK(advice.screen.find("Too little data") < advice.screen.find("a lease of"));
 }
 

@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "tests/cli/program.hpp"
+#include "tests/support/effort.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -43,16 +44,24 @@ struct Advice {
     }
 };
 
+/// Returns an option that shortens the simulation, unless all cases are wanted.
+inline std::string brief_span() {
+    return few_or_all<std::string>(" --span 1h", "");
+}
+
 class Cases : public program::Folder {
 public:
     Cases() { std::filesystem::copy(std::string(places::test_dir) + "/lease/cases", path()); }
 
-    /// Eight days are the shortest span in which renewals are computed, which is quick.
+    /// Eight days are the shortest span in which the renewals of listed settings are computed.
     Advice lease(const std::string& arguments) const {
         const bool has_span = arguments.find("--span") != std::string::npos;
+        const bool has_points = arguments.find("--points") != std::string::npos;
+        const char* span = few_or_all<const char*>(" --span 1d", " --span 8d");
+        const char* points = few_or_all<const char*>(" --points 2", "");
         const program::Answer answer =
-            lockstep_says(fmt::format("lease {} --without-defaults -j1 --json report.json{}",
-                                      arguments, has_span ? "" : " --span 8d"));
+            lockstep_says(fmt::format("lease {} --without-defaults -j1 --json report.json{}{}",
+                                      arguments, has_span ? "" : span, has_points ? "" : points));
         UNSCOPED_INFO(arguments << "\n" << answer.out);
         return {answer.code, words_of(answer.out),
                 nlohmann::json::parse(read("report.json"), nullptr, false)};

@@ -61,7 +61,8 @@ std::vector<Row> rows_of(const Advice& advice) {
 /// Returns the options for leases around the advised one, which renew as it does.
 std::string rivals_of(const Json& advised, const Question& question) {
     const double lease_s = time_of(advised, "lease_s");
-    std::string options = fmt::format(" --lease {}s..{}s --points 16", lease_s / 3, lease_s * 3);
+    std::string options =
+        fmt::format(" --lease {}s..{}s --points {}", lease_s / 3, lease_s * 3, few_or_all(7, 16));
     if (question.preset == "kubernetes" || question.preset == "openshift")
         options +=
             question.releases
@@ -168,14 +169,14 @@ TEST_CASE("lease-model: the printed losses agree with a long simulation") {
         const bool is_crowded = one_in(20);
         const double a_day =
             std::round(86'400 / (longest_s + lease_s) / (is_crowded ? 4 : 300) * 100) / 100;
-        const int days = std::clamp(static_cast<int>(2'000 / a_day), 8, 2'000);
+        const int days = std::clamp(static_cast<int>(few_or_all(300, 2'000) / a_day), 8, 2'000);
         const auto asked = [&](const std::string& more) {
             return ask(cases, fmt::format("{} --{} '{}/day x {:.3f}s..{:.3f}s' --crashes 0 {}",
                                           setting, kind, a_day, shortest_s, longest_s, more))
                 .report.at("settings")
                 .at(0);
         };
-        const Json printed = asked("--span 90d");
+        const Json printed = asked(fmt::format("--span {}d", few_or_all(8, 90)));
         const Json simulated = asked(fmt::format("--span {}d --seed 7", days));
         const double months = simulated.at("simulated_s").get<double>() / (30 * 86'400);
         const double counted = simulated.at("counts").at("losses");
@@ -185,7 +186,7 @@ TEST_CASE("lease-model: the printed losses agree with a long simulation") {
         RC_ASSERT(std::abs(foretold - counted) <=
                   4 * std::sqrt(std::max(counted, foretold)) + 0.02 * counted + 2);
     };
-    check_property("one model", law, law_cases());
+    check_property("one model", law, law_cases(1));
 }
 
 }  // namespace lockstep::test::printed_figures

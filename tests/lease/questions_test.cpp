@@ -6,6 +6,7 @@
 namespace lockstep::test::lease_questions {
 
 using lease_program::Advice;
+using lease_program::brief_span;
 using lease_program::Cases;
 
 namespace {
@@ -24,36 +25,42 @@ TEST_CASE("lease-questions: a setting is found if one meets the targets") {
     CHECK(advice.code == 0);
     CHECK(advised_figure(advice, "losses") == 0);
     CHECK(advised_figure(advice, "crash takeover p99") < 45);
-    const Advice narrow = cases.lease(outages + "--want 'crash takeover p99 < 36s'" + few);
-    CHECK(advised_figure(narrow, "losses") == 0);
-    CHECK(narrow.says("It has little margin: outages of 30 s"));
+    if (wants_all_cases()) {
+        const Advice narrow = cases.lease(outages + "--want 'crash takeover p99 < 36s'" + few);
+        CHECK(advised_figure(narrow, "losses") == 0);
+        CHECK(narrow.says("It has little margin: outages of 30 s"));
+    }
     const Advice none = cases.lease(outages + "--want 'crash takeover p99 < 25s'" + few);
     CHECK(none.code == 3);
     CHECK(none.says("No setting meets all targets. The closest is "));
-    CHECK(cases.lease(outages + "--lease 15s,20s" + few).says("among those that were simulated"));
+    if (wants_all_cases()) {
+        CHECK(
+            cases.lease(outages + "--lease 15s,20s" + few).says("among those that were simulated"));
 
-    const std::string elections =
-        "--preset kubernetes --now 15s/10s/2s --failovers 1/month --want ";
-    const Advice quick = cases.lease(elections + "'crash takeover p99 < 5s'");
-    CHECK(quick.lease_s() == 4);
-    CHECK(quick.advised().at("outage_borne_s") > 2.5);
-    const Advice quicker = cases.lease(elections + "'crash takeover p99 < 4s'");
-    CHECK(quicker.lease_s() == 3);
-    CHECK(quicker.says("may not survive an election"));
-    // Patroni has no lease below 20 s, so only rare renewals make its mean takeover so short.
-    CHECK(cases.lease("--preset patroni --outages 0 --want 'crash mean < 14s'").lease_s() == 20);
-    // 1,000 sessions may renew every 10 s.
-    const Advice rare = cases.lease(outages + "--want 'renewals < 100'");
-    CHECK(advised_figure(rare, "losses") == 0);
-    CHECK(advised_figure(rare, "renewals") < 100);
+        const std::string elections =
+            "--preset kubernetes --now 15s/10s/2s --failovers 1/month --want ";
+        const Advice quick = cases.lease(elections + "'crash takeover p99 < 5s'");
+        CHECK(quick.lease_s() == 4);
+        CHECK(quick.advised().at("outage_borne_s") > 2.5);
+        const Advice quicker = cases.lease(elections + "'crash takeover p99 < 4s'");
+        CHECK(quicker.lease_s() == 3);
+        CHECK(quicker.says("may not survive an election"));
+        // Patroni has no lease below 20 s, so only rare renewals make its mean takeover so short.
+        CHECK(cases.lease("--preset patroni --outages 0 --want 'crash mean < 14s'").lease_s() ==
+              20);
+        // 1,000 sessions may renew every 10 s.
+        const Advice rare = cases.lease(outages + "--want 'renewals < 100'");
+        CHECK(advised_figure(rare, "losses") == 0);
+        CHECK(advised_figure(rare, "renewals") < 100);
+    }
 }
 
 TEST_CASE("lease-questions: more frequent renewals survive a stop in spite of a target") {
     const Cases cases;
     const std::string question =
         "--preset kubernetes --pauses '1/day x 14s' --outages 0 --want 'crash takeover p99 < 20s'";
-    for (const char* more :
-         {"", " --want 'losses < 1/month'", " --now 15s/10s/2s --emit kubernetes"}) {
+    for (const char* more : first_or_all(
+             1, {"", " --want 'losses < 1/month'", " --now 15s/10s/2s --emit kubernetes"})) {
         const Advice advice = cases.lease(question + more);
         CHECK(advice.lease_s() == 18);
         CHECK(advice.says("a deadline of 16 s and a renewal every 0.5 s."));
@@ -64,19 +71,21 @@ TEST_CASE("lease-questions: more frequent renewals survive a stop in spite of a 
     const Advice hopeless =
         cases.lease("--preset kubernetes --pauses '1/day x 21s' --want 'crash p99 < 20s'");
     CHECK(hopeless.advised().at("setting").at("renew_s") == 2);
-    // The longest pause is out of reach, but the daily one is not.
-    std::string log = "time,duration_s\n";
-    for (int day = 0; day <= 60; ++day)
-        log += fmt::format("{},{}\n", 1'700'000'000 + day * 86'400, day == 30 ? 100 : 14);
-    cases.write("daily.csv", log);
-    CHECK(advised_figure(
-              cases.lease("--preset kubernetes --pauses daily.csv --want 'crash p99 < 20s'"),
-              "losses") == Approx(0.5).margin(0.2));
+    if (wants_all_cases()) {
+        // The longest pause is out of reach, but the daily one is not.
+        std::string log = "time,duration_s\n";
+        for (int day = 0; day <= 60; ++day)
+            log += fmt::format("{},{}\n", 1'700'000'000 + day * 86'400, day == 30 ? 100 : 14);
+        cases.write("daily.csv", log);
+        CHECK(advised_figure(
+                  cases.lease("--preset kubernetes --pauses daily.csv --want 'crash p99 < 20s'"),
+                  "losses") == Approx(0.5).margin(0.2));
+    }
 }
 
 TEST_CASE("lease-questions: each target is searched alone, too") {
     const Cases cases;
-    for (const std::string other : {"losses < 1/month", "renewals < 100"}) {
+    for (const std::string other : first_or_all(1, {"losses < 1/month", "renewals < 100"})) {
         const Advice advice = cases.lease(
             "--preset kubernetes --outages '2/day x 60s' --want 'crash mean < 5s' --want '" +
             other + "'");
@@ -148,10 +157,13 @@ TEST_CASE("lease-questions: a renewal or a deadline alone leaves the lease to th
 TEST_CASE(
     "lease-questions: a long lease is shortened, and the first line says on what that hangs") {
     const Cases cases;
-    const Advice hour = cases.lease("--preset etcd --now 1h/1h/20m --failovers 1/week --outages 0");
-    CHECK(
-        hour.screen.starts_with("Change to a lease of 15 s, unless you must survive pauses of "
-                                "more than 9.9 s; yours survives 2399 s."));
+    if (wants_all_cases()) {
+        const Advice hour =
+            cases.lease("--preset etcd --now 1h/1h/20m --failovers 1/week --outages 0");
+        CHECK(
+            hour.screen.starts_with("Change to a lease of 15 s, unless you must survive pauses of "
+                                    "more than 9.9 s; yours survives 2399 s."));
+    }
     const std::string minute = "--pauses '1/day x 1s' --now 60s --emit etcd";
     const Advice unknown = cases.lease(minute);
     CHECK(
@@ -162,9 +174,11 @@ TEST_CASE(
     const Advice known = cases.lease(minute + " --outages 0");
     CHECK(known.says("WithTTL(15)"));
     CHECK_FALSE(known.says("unless"));
-    const std::string rare = "--pauses 0 --outages '1/year x 1h'";
-    CHECK_FALSE(cases.lease(rare + " --loss-cost 10m").says("unless"));
-    CHECK(cases.lease(rare + " --loss-cost 10m").says("It gives up on outages"));
+    if (wants_all_cases()) {
+        const std::string rare = "--pauses 0 --outages '1/year x 1h'";
+        CHECK_FALSE(cases.lease(rare + " --loss-cost 10m").says("unless"));
+        CHECK(cases.lease(rare + " --loss-cost 10m").says("It gives up on outages"));
+    }
 }
 
 TEST_CASE("lease-questions: a target or a rate of crashes is enough to ask, unless losses matter") {
@@ -199,8 +213,8 @@ TEST_CASE("lease-questions: slow answers in an excerpt are one incident") {
                 "[1772359201.0] 64 bytes from 127.0.0.1: icmp_seq=1 ttl=64 time=0.5 ms\n"
                 "[1772359207.0] 64 bytes from 127.0.0.1: icmp_seq=7 ttl=64 time=0.5 ms\n"
                 "[1772359220.0] 64 bytes from 127.0.0.1: icmp_seq=8 ttl=64 time=12000 ms\n");
-    for (const std::string log : {"timed.csv", "plain.txt", "ping.txt"}) {
-        const Advice advice = cases.lease("--emit kubernetes --rtt " + log);
+    for (const std::string log : first_or_all(1, {"timed.csv", "plain.txt", "ping.txt"})) {
+        const Advice advice = cases.lease("--emit kubernetes --points 20 --rtt " + log);
         CHECK(advice.code == 3);
         CHECK(advice.screen.starts_with("Too little data to choose."));
         CHECK(advice.says("answers slower than 1 s count as outages"));
@@ -209,7 +223,8 @@ TEST_CASE("lease-questions: slow answers in an excerpt are one incident") {
         CHECK(advice.figure(60, "crash takeover mean") == Approx(62.4).margin(0.5));
     }
     cases.write("month.csv", timed + "1700000003,2\n1702592000,2\n");
-    CHECK(cases.lease("--lease 15s --rtt month.csv").says("round trips: 5 in 30 days"));
+    CHECK(cases.lease("--lease 15s --rtt month.csv" + brief_span())
+              .says("round trips: 5 in 30 days"));
 }
 
 TEST_CASE("lease-questions: a histogram stands for pauses only if it is known, chosen or alone") {
@@ -234,8 +249,8 @@ TEST_CASE("lease-questions: a histogram stands for pauses only if it is known, c
         CHECK(chosen.says("pauses: 500 in 30 days, longest 2 s"));
         CHECK(chosen.says("the metric rest_client_request_duration_seconds is read as 'pause'"));
     }
-    CHECK(
-        cases.lease("--rtt controller.metrics --lease 15s").says("round trips: 500, longest 2 s"));
+    CHECK(cases.lease("--rtt controller.metrics --lease 15s" + brief_span())
+              .says("round trips: 500, longest 2 s"));
 }
 
 TEST_CASE("lease-questions: a calm log of a known server has no stalls") {
@@ -263,8 +278,10 @@ TEST_CASE("lease-questions: --now takes a lease alone, and the preset supplies t
     const Advice advice = cases.lease("--preset etcd --now 10s --failovers '1/month x 10s..20s'");
     CHECK(advice.says("Change to a lease of 40 s"));
     CHECK(advice.says("10/10/3.333 s"));
-    CHECK(cases.lease("--preset kubernetes --now 30s --outages 0").says("30/20/4 s"));
-    CHECK(cases.lease("--preset patroni --now 30s --outages 0").says("30/10/10 s"));
+    if (wants_all_cases()) {
+        CHECK(cases.lease("--preset kubernetes --now 30s --outages 0").says("30/20/4 s"));
+        CHECK(cases.lease("--preset patroni --now 30s --outages 0").says("30/10/10 s"));
+    }
     const std::string assumed =
         "assumed today you have a lease of 60 s, a deadline of 40 s and a renewal every 8 s "
         "(--now)";
@@ -289,20 +306,25 @@ TEST_CASE("lease-questions: ZooKeeper's limit is a setting of its servers") {
 
 TEST_CASE("lease-questions: rare slow answers do not make the simulation slow") {
     const Cases cases;
-    const Advice advice = cases.lease(
-        "--preset kubernetes --outages 0 --rtt 1ms..5ms --disk fsync-open-bucket.txt --span 90d");
-    for (const auto& result : advice.report.at("settings")) CHECK(result.at("steps") < 2'000'000);
-    // Here, each renewal has to be simulated, so the default span ends early.
-    cases.lockstep_says("lease --outages 0 --rtt 100ms..1s --points 2 --json slow.json");
-    for (const auto& result : nlohmann::json::parse(cases.read("slow.json")).at("settings"))
-        CHECK(result.at("steps") < 500'000);
+    const Advice advice = cases.lease(fmt::format(
+        "--preset kubernetes --outages 0 --rtt 1ms..5ms --disk fsync-open-bucket.txt --span {}d",
+        few_or_all(9, 90)));
+    for (const auto& result : advice.report.at("settings"))
+        CHECK(result.at("steps") < few_or_all(270'000, 2'000'000));
+    if (wants_all_cases()) {
+        // Here, each renewal has to be simulated, so the default span ends early.
+        cases.lockstep_says("lease --outages 0 --rtt 100ms..1s --points 2 --json slow.json");
+        const auto slow = nlohmann::json::parse(cases.read("slow.json"));
+        for (const auto& result : slow.at("settings")) CHECK(result.at("steps") < 500'000);
+    }
 }
 
 TEST_CASE("lease-questions: running out of memory gets a message") {
     const Cases cases;
-    const std::string limited = fmt::format("(ulimit -v 200000; {} ", places::program);
+    const int megabytes = few_or_all(60, 200);
+    const std::string limited = fmt::format("(ulimit -v {}000; {} ", megabytes, places::program);
     if (program::shell(limited + "version)").code != 0) {
-        skipped("this build needs more than 200 MB of addresses to start");
+        skipped(fmt::format("this build needs more than {} MB of addresses to start", megabytes));
         return;
     }
     const program::Answer answer =

@@ -33,14 +33,19 @@ TEST_CASE("lease-cases: nothing renews more rarely than its preset or its user")
     const Cases cases;
     CHECK(times_of(cases.lease("--preset patroni --now 30s/10s/10s --pauses '1/day x 1s'")) ==
           "20/5/10");
-    CHECK(times_of(cases.lease("--preset kubernetes --outages '1/day x 4046s'")).ends_with("/2"));
-    CHECK(times_of(cases.lease("--preset kubernetes --outages '1/day x 40s' --lease 30s,90s"))
-              .ends_with("/2"));
+    if (wants_all_cases()) {
+        CHECK(
+            times_of(cases.lease("--preset kubernetes --outages '1/day x 4046s'")).ends_with("/2"));
+        CHECK(times_of(cases.lease("--preset kubernetes --outages '1/day x 40s' --lease 30s,90s"))
+                  .ends_with("/2"));
+    }
     CHECK(times_of(cases.lease("--preset kubernetes --outages '1/day x 40s' --now 15s/10s/1s"))
               .ends_with("/1"));
-    CHECK(
-        times_of(cases.lease("--preset kubernetes --outages '1/day x 40s' --want 'renewals < 260'"))
-            .ends_with("/4"));
+    if (wants_all_cases()) {
+        CHECK(times_of(cases.lease(
+                           "--preset kubernetes --outages '1/day x 40s' --want 'renewals < 260'"))
+                  .ends_with("/4"));
+    }
 }
 
 TEST_CASE("lease-cases: ZooKeeper's losses are those of its simulation") {
@@ -128,8 +133,8 @@ TEST_CASE("lease-cases: a table without room for remarks says why a row is ruled
 
 TEST_CASE("lease-cases: each listed lease has a row, and a better one is that of the search") {
     const Cases cases;
-    for (const std::string stops :
-         {"--pauses '1/day x 2s..20s'", "--outages '1/week x 9s' --preset kubernetes"}) {
+    for (const std::string stops : first_or_all(
+             1, {"--pauses '1/day x 2s..20s'", "--outages '1/week x 9s' --preset kubernetes"})) {
         const Advice listed = cases.lease("--lease 5s,10s,15s,60s " + stops);
         CHECK(listed.screen.starts_with("Use a lease of 60 s"));
         CHECK(std::regex_search(

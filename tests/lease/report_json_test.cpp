@@ -1,4 +1,5 @@
 #include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
 #include "tools/lease/advice/report.hpp"
 
 #include <string>
@@ -24,7 +25,7 @@ lease::SweepPlan plan_of_files() {
     plan.world.pauses.longest = seconds(20);
     plan.world.pauses.said = "3/day x 1s..20s";
     plan.world.crashes.per_day = 1;
-    plan.span = seconds(5 * 86'400);
+    plan.span = seconds(std::int64_t{86'400} * few_or_all(1, 5));
     return plan;
 }
 

@@ -33,8 +33,11 @@ void expect_answers(std::initializer_list<Call> calls) {
     const std::string gc = "[info][gc] GC(0) Pause Young (Normal) 24M->4M(256M) 5.000ms";
     const std::string left_out = R"({"__REALTIME_TIMESTAMP":"1772359300000000","MESSAGE":null})";
     folder.write("null.json", left_out + "\n");
-    folder.write("journal.json", R"({"__REALTIME_TIMESTAMP":"1772359200000000","MESSAGE":")" + gc +
-                                     "\"}\n" + left_out + "\n");
+    const auto gc_at = [&gc](const std::string& time_us) {
+        return R"({"__REALTIME_TIMESTAMP":")" + time_us + R"(","MESSAGE":")" + gc + "\"}\n";
+    };
+    folder.write("journal.json",
+                 gc_at("1772359200000000") + left_out + "\n" + gc_at("1772368200000000"));
     folder.write("stall.log",
                  "[1.0s]" + gc + "\nWARN event loop stalled for 48s\n[9000.0s]" + gc + "\n");
     for (const Call& call : calls) {
