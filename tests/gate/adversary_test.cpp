@@ -2,6 +2,7 @@
 #include "scenarios/moves.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
 #include "tools/gate/turns.hpp"
 
 #include <nlohmann/json.hpp>
@@ -28,7 +29,7 @@ void explore_each_layer(const std::string& seeds) {
 }
 
 TEST_CASE("adversary: each layer of the core keeps its promises, and they are at stake") {
-    explore_each_layer("50");
+    explore_each_layer(few_or_all("10", "50"));
 }
 
 TEST_CASE("adversary: the core keeps its promises under thousands of schedules", "[long]") {
@@ -68,7 +69,7 @@ void add_successes(const std::string& output, std::map<const node::Route*, std::
 TEST_CASE("adversary: each call of the parser's table succeeds with each of its members") {
     const program::Folder folder;
     std::map<const node::Route*, std::string> sent;
-    for (int seed = 1; seed <= 25; ++seed)
+    for (int seed = 1; seed <= few_or_all(12, 25); ++seed)
         add_successes(
             folder.lockstep_says("run adversary-node --verbose --seed " + std::to_string(seed)).out,
             sent);

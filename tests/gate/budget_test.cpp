@@ -3,6 +3,7 @@
 #include "harness/explore/isolated.hpp"
 #include "scenarios/scenario_toml.hpp"
 #include "tests/cli/program.hpp"
+#include "tests/support/effort.hpp"
 #include "tools/gate/baseline.hpp"
 #include "tools/gate/gate_runs.hpp"
 #include "tools/gate/seed_order.hpp"
@@ -102,7 +103,8 @@ TEST_CASE("gate: a stage runs each seed once, in ascending order") {
 TEST_CASE("gate: beside other swarms, those of lockstepd get half of the seeds") {
     const program::Folder folder;
     const std::string gate =
-        "gate -v --corpus 0 --twice 0 --seeds 1 --swarm-seeds 6 lockstepd-storm";
+        std::string("gate -v --corpus 0 --twice 0 --seeds 1 --swarm-seeds 6 lockstepd-storm") +
+        few_or_all(" --set run.faults_for=10s", "");
     CHECK(says(folder.lockstep_says(gate), "swarm seeds   6 of 6 runs"));
     CHECK(
         says(folder.lockstep_says(gate + " calm storm wide-storm"), "swarm seeds   15 of 15 runs"));

@@ -4,6 +4,7 @@
 #include "harness/explore/explore_shard.hpp"
 #include "tests/harness/fixtures.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
 #include "tools/gate/baseline.hpp"
 #include "tools/gate/gate.hpp"
 #include "tools/gate/junit.hpp"
@@ -122,8 +123,8 @@ TEST_CASE("gate: chances of counts are those of the textbooks") {
 }
 
 TEST_CASE("gate: scenarios whose seeds draw the same faults miss no minimum by chance") {
-    constexpr std::uint64_t scenarios = 20;
-    for (const std::uint64_t runs : {34U, 300U, 3'000U}) {
+    const std::uint64_t scenarios = few_or_all(5U, 20U);
+    for (const std::uint64_t runs : first_or_all(2, {34U, 300U, 3'000U})) {
         harness::Batch batch;
         std::vector<harness::Rate> rates;
         for (std::uint64_t one = 0; one < scenarios; ++one) {

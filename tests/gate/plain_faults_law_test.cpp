@@ -2,6 +2,7 @@
 // than its lease fails the default gate without fencing, and passes it with fencing.
 #include "core/base/format.hpp"
 #include "tests/cli/program.hpp"
+#include "tests/support/effort.hpp"
 #include "tests/support/rapid.hpp"
 
 #include <string>
@@ -67,7 +68,8 @@ program::Answer gate_of(const std::string& scenario, const std::string& fencing)
     const program::Folder folder;
     folder.write("mine.toml", scenario);
     const program::Answer answer =
-        folder.lockstep_says("gate mine.toml --set resource.fencing=" + fencing);
+        folder.lockstep_says("gate mine.toml --set resource.fencing=" + fencing +
+                             few_or_all(" --corpus 5 --seeds 0 --no-shrink", ""));
     RC_LOG() << scenario << answer.out;
     return answer;
 }
@@ -95,7 +97,7 @@ TEST_CASE("plain-faults: a long stop fails without fencing, a short one is calle
             RC_ASSERT(program::says(unfenced, "FENCE-2/lost-update"));
             RC_ASSERT(gate_of(scenario, "fenced").code == 0);
         },
-        cases_of_law(6));
+        cases_of_law(few_or_all(3, 6)));
 }
 
 }  // namespace lockstep::test::plain_faults

@@ -67,7 +67,9 @@ TEST_CASE("gate: a failure of several stages and scenarios is told once") {
     folder.write("a.toml", folder.lockstep_says("show calm").out);
     folder.write("b.toml", folder.read("a.toml"));
     const Answer gate = folder.lockstep_says(
-        "gate a.toml b.toml --set run.slack=1ms --corpus 1 --seeds 1 --no-shrink" + all_files);
+        "gate a.toml b.toml --set run.slack=1ms --set run.faults_for=2s --corpus 1 --seeds 1 "
+        "--no-shrink" +
+        all_files);
     INFO(gate.out);
     const auto json = nlohmann::json::parse(folder.read("g.json"));
     CHECK(json["failures"].size() == 4);

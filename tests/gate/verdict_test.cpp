@@ -3,6 +3,7 @@
 #include "harness/explore/stop_signals.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/harness/fixtures.hpp"
+#include "tests/support/effort.hpp"
 #include "tools/gate/failure_files.hpp"
 #include "tools/gate/gate_verdict.hpp"
 
@@ -157,7 +158,8 @@ TEST_CASE("verdict: the first command of a failure works in another copy of the 
 
 TEST_CASE("verdict: a failure says if its command names a program that only this machine has") {
     const Folder folder;
-    const std::string gate = " gate calm --set run.slack=1ms --corpus 1 --seeds 0 --no-shrink";
+    const std::string gate =
+        " gate calm --set run.slack=1ms --set run.faults_for=2s --corpus 1 --seeds 0 --no-shrink";
     const std::string program = places::program;
     CHECK(says(in_folder(folder, "PATH=/usr/bin:/bin " + program + gate),
                "on another machine, replace " + program));
@@ -185,13 +187,14 @@ TEST_CASE("verdict: a regression that a signal has kept from running has not fai
 
 TEST_CASE("verdict: a repro that its own settings make fail becomes no regression") {
     const std::string cut = std::string(places::source_dir) + "/examples/cut-off-holder.toml";
-    for (const auto& [failing, setting] : std::vector<std::pair<std::string, std::string>>{
-             {cut + " --set resource.fencing=none", "resource.fencing"},
-             {"calm --set workload.mistake=reuses-state", "workload.mistake"},
-             {"calm --set workload.served_within=1ms", "workload.served_within"},
-             {"calm --set run.slack=1ms", "run.slack"},
-             {std::string(places::source_dir) + "/tests/repro/files/redis-power-loss-0.2.0.toml",
-              "the model redis-failover"}}) {
+    for (const auto& [failing, setting] : first_or_all<std::pair<std::string, std::string>>(
+             2,
+             {{cut + " --set resource.fencing=none", "resource.fencing"},
+              {"calm --set workload.mistake=reuses-state", "workload.mistake"},
+              {"calm --set workload.served_within=1ms", "workload.served_within"},
+              {"calm --set run.slack=1ms", "run.slack"},
+              {std::string(places::source_dir) + "/tests/repro/files/redis-power-loss-0.2.0.toml",
+               "the model redis-failover"}})) {
         const Folder folder;
         const Answer shrunk = folder.lockstep_says("shrink --for 200ms --out r.toml " + failing);
         const Answer accepted = folder.lockstep_says("accept r.toml");

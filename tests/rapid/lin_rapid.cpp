@@ -1,6 +1,7 @@
 #include "core/base/prng.hpp"
 #include "tests/rapid/exhaustive_lin.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
 #include "tests/support/rapid.hpp"
 
 #include <algorithm>
@@ -67,7 +68,7 @@ TEST_CASE("lin: distorted histories are often objected to") {
     int objected = 0;
     int held = 0;
     int by_unknown = 0;
-    for (int i = 0; i < 3000; ++i) {
+    for (int i = 0; i < few_or_all(600, 3000); ++i) {
         LinHistory history = lin_history(bytes_of(prng, 90), 8);
         for (int k = static_cast<int>(prng.below(3)); k > 0; --k)
             distort(history, bytes_of(prng, 5));
@@ -82,9 +83,9 @@ TEST_CASE("lin: distorted histories are often objected to") {
         if (!explainable(history)) ++by_unknown;
     }
     INFO("objected " << objected << ", held " << held << ", by an unknown outcome " << by_unknown);
-    CHECK(objected > 400);
-    CHECK(held > 1000);
-    CHECK(by_unknown > 50);
+    CHECK(objected > few_or_all(50, 400));
+    CHECK(held > few_or_all(200, 1000));
+    CHECK(by_unknown > few_or_all(10, 50));
 }
 
 TEST_CASE("lin: a lowered token and a dropped grant are found") {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "tests/support/effort.hpp"
 #include "tests/support/rapid.hpp"
 
 #include <cstdint>
@@ -16,10 +17,11 @@ struct Luck {
 };
 
 /// Checks so many cases, whatever RC_PARAMS says, because most cases lack the rare coincidence.
+/// script/test checks a tenth of them.
 template <class Play>
 void check_with_luck(int cases, Play play) {
     rc::detail::TestParams params = rc::detail::configuration().testParams;
-    params.maxSuccess = cases;
+    params.maxSuccess = few_or_all(cases / 10, cases);
     const auto one_case = [&] {
         Luck luck;  // NOLINT(misc-const-correctness): most tests take it by reference
         play(luck);

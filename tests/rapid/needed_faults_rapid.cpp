@@ -3,6 +3,7 @@
 #include "harness/run.hpp"
 #include "harness/services.hpp"
 #include "scenarios/resolve.hpp"
+#include "tests/support/effort.hpp"
 #include "tests/support/rapid.hpp"
 #include "tests/support/scenario_text.hpp"
 #include "tools/repro/explain/every_fault.hpp"
@@ -129,7 +130,7 @@ TEST_CASE("needed-faults: story and cause name each fault that shrinking keeps")
                 harness::explain_with_faults(shrunk.scenario, small, *again);
             for (const sim::Fault& fault : shrunk.scenario.faults) RC_ASSERT(names(retold, fault));
         },
-        cases_of_law(10));
+        cases_of_law(few_or_all(1, 10)));
 }
 
 }  // namespace lockstep::test::needed_faults

@@ -2,6 +2,7 @@
 #include "scenarios/pinned_check.hpp"
 #include "tests/rapid/scenarios.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
 #include "tests/support/rapid.hpp"
 #include "tools/repro/shrink/shrink.hpp"
 #include "tools/repro/shrink/simpler.hpp"
@@ -51,12 +52,13 @@ TEST_CASE("shrink: what is simpler is another scenario that can be run, and the 
                 at = candidates[*rc::gen::inRange<std::size_t>(0, candidates.size())].scenario;
             }
         },
-        at_most_cases(30));
+        at_most_cases(few_or_all(5, 30)));
 }
 
 TEST_CASE("shrink: the result fails for the same reason, and nothing can be taken away from it") {
     // Each case is shrunk twice.
-    const auto params = at_most_cases(std::getenv("LOCKSTEP_LONG_TESTS") == nullptr ? 8 : 100);
+    const auto params =
+        at_most_cases(std::getenv("LOCKSTEP_LONG_TESTS") == nullptr ? few_or_all(2, 8) : 100);
     const auto property = [] {
         Scenario scenario = *rapid::scenarios();
         // No service answers so quickly: there is something to shrink.

@@ -1,4 +1,5 @@
 // remote, spawn, eventually and destructors, in both searches.
+#include "tests/support/effort.hpp"
 #include "tests/testing/cases.hpp"
 #include "tests/testing/reports.hpp"
 
@@ -14,10 +15,11 @@ struct Counter {
     int count = 0;
 };
 
+const Bounds two_turns{.turns = 2, .faults = 1, .random_runs = few_or_all(50, 200)};
+
 std::array<CheckResult, 2> both(const Test& test, const Promise& promise = NoViolation(),
-                                std::uint64_t seeds = 12) {
-    return {test.verify({.turns = 2, .faults = 1, .random_runs = 200}).check(promise),
-            test.explore(seeds).check(promise)};
+                                std::uint64_t seeds = few_or_all(3U, 12U)) {
+    return {test.verify(two_turns).check(promise), test.explore(seeds).check(promise)};
 }
 
 void expect_kind(const std::array<CheckResult, 2>& results, CheckResult::Kind kind) {
@@ -66,7 +68,15 @@ TEST_CASE("applications: a remote call meets each fate of a request") {
           std::pair("unanswered", &Fates::unanswered), std::pair("late", &Fates::late)})
         test =
             test.sometimes(name, [at = fate](const State& s) { return s.shared<Fates>().*at > 0; });
-    expect_kind(both(test, Holds("answers are true") && Holds("has a reason"), 60), Held);
+    const Promise promise = Holds("answers are true") && Holds("has a reason");
+    CHECK_THAT(test.verify(two_turns), promise);
+    // Drawn faults need dozens of seeds to cause each fate.
+    const Changes at_store{
+        {"lease.ttl=2s", "workload.think=100ms..500ms"},
+        {"kind=disk-full aim=store at=3s for=3s",
+         "kind=delay aim=store direction=out extra=3s at=8s for=1500ms",
+         "kind=cut aim=store at=16s for=1500ms", "kind=cut aim=store at=24s for=1500ms"}};
+    CHECK_THAT(few_or_all(test.with(at_store), test).explore(few_or_all(6U, 60U)), promise);
 }
 
 TEST_CASE("applications: a remote function must not refer to the worker's variables") {
@@ -129,9 +139,12 @@ TEST_CASE("applications: a task runs beside its turn, and dies with its process"
         task.join();
         me.check("join waits", task.done() && steps == 1);
     };
-    expect_kind(both(under_lock(turn), MutualExclusion() && Holds("the parent lives") &&
-                                           Holds("they overlap") && Holds("join waits")),
-                Held);
+    const Promise promise = MutualExclusion() && Holds("the parent lives") &&
+                            Holds("they overlap") && Holds("join waits");
+    Bounds bounds = two_turns;
+    bounds.turns = few_or_all(1, 2);
+    CHECK_THAT(under_lock(turn).verify(bounds), promise);
+    CHECK_THAT(under_lock(turn).explore(few_or_all(3U, 12U)), promise);
 }
 
 TEST_CASE("applications: a lock does not keep two tasks of its holder apart") {
@@ -199,8 +212,9 @@ TEST_CASE("applications: the workers go on until a goal is reached") {
         return [=](const State& s) { return s.value("balance") >= goal; };
     };
     const Test test = cases::payment(true);
-    expect_kind(both(test.eventually("rich", reaches(60)), NoLostUpdate(), 4), Held);
-    expect_kind(both(test.at_end("rich", reaches(40)), NoLostUpdate(), 4), Held);
+    const std::uint64_t seeds = few_or_all(1U, 4U);
+    expect_kind(both(test.eventually("rich", reaches(60)), NoLostUpdate(), seeds), Held);
+    expect_kind(both(test.at_end("rich", reaches(40)), NoLostUpdate(), seeds), Held);
     const auto in_debt = [](const State& s) { return s.value("balance") < 0; };
     const auto results = both(test.eventually("in debt", in_debt), NoLostUpdate(), 1);
     expect(results[0], Violated, {"\"in debt\" never comes true"});
@@ -233,7 +247,9 @@ TEST_CASE("applications: destructors may make calls, also during an exception") 
             }
         };
         const auto has_ended = [](const State& s) { return s.shared<Counter>().count > 1; };
-        expect_kind(both(under_lock(turn).sometimes("ends", has_ended), NoLostUpdate(), 30), Held);
+        expect_kind(both(under_lock(turn).sometimes("ends", has_ended), NoLostUpdate(),
+                         few_or_all(6U, 30U)),
+                    Held);
     }
 }
 

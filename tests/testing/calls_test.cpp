@@ -1,4 +1,5 @@
 // The rule for calls of an outside service, and what it leaves to the user.
+#include "tests/support/effort.hpp"
 #include "tests/testing/reports.hpp"
 
 #include <cstdint>
@@ -117,7 +118,7 @@ TEST_CASE("calls: no name of a call after a failed acquire fails a test") {
         [](Worker& me, const auto& lock) {
             return me.new_id() + (lock ? " locked=1" : " locked=0");
         }};
-    for (const Name& name : names)
+    for (const Name& name : first_or_all(2, names))
         for (const bool has_key : {false, true}) {
             const auto audit = [=](Worker& me, const std::optional<Lock>& lock) {
                 me.call(name(me, lock), has_key ? me.name() : "");

@@ -1,20 +1,21 @@
 #include "tests/testing/cases.hpp"
 
+#include "tests/support/effort.hpp"
 #include "tests/testing/reports.hpp"
 
 namespace lockstep::test::workers {
 
 TEST_CASE("cases: verify fails each wrong worker, and tells why") {
-    for (const cases::Case& one : cases::all()) {
+    for (const cases::Case& one : first_or_all(5, cases::all())) {
         INFO(one.name);
         expect(one.test(false).verify().check(one.promise), Violated, {one.says, "LOCKSTEP_RUN="});
     }
 }
 
 TEST_CASE("cases: a short verify passes each repair") {
-    for (const cases::Case& one : cases::all()) {
+    for (const cases::Case& one : first_or_all(5, cases::all())) {
         INFO(one.name);
-        const Bounds few{.turns = 2, .faults = 1, .rounds = 1, .random_runs = 300};
+        const Bounds few{.turns = 2, .faults = 1, .rounds = 1, .random_runs = few_or_all(50, 300)};
         expect(one.test(true).verify(few).check(one.promise), Held, {});
     }
 }
@@ -36,8 +37,9 @@ TEST_CASE("cases: explore fails each wrong worker, and passes each repair", "[lo
 
 TEST_CASE("cases: explore fits its faults to long jobs, and judges calls and hangs") {
     for (const Test& wrong :
-         {cases::long_job(false, 30s), cases::long_job(false, 1h), cases::two_leaders(false, false),
-          cases::fail_open(false), cases::hang(false, false), cases::refused(false)})
+         first_or_all(3, {cases::long_job(false, 30s), cases::long_job(false, 1h),
+                          cases::two_leaders(false, false), cases::fail_open(false),
+                          cases::hang(false, false), cases::refused(false)}))
         CHECK(wrong.explore(60).check(MutualExclusion()).kind() == Violated);
     const Test hurried = cases::long_job(false, 45s).set("run.faults_for", "30s");
     expect(hurried.explore(5).check(MutualExclusion()), NotExercised, {"met a lost lock"});
@@ -58,10 +60,11 @@ TEST_CASE("cases: a check finds a second leader that has a claim or private keys
         const std::string step = std::to_string(lock.token()) + "/" + std::to_string(count);
         (void)me.stopping(), me.call("scale " + step, step);
     };
-    for (const Round& round : {claimed, by_token}) {
+    for (const Round& round : first_or_all(1, {claimed, by_token})) {
         expect(leader(round, false).verify().check(MutualExclusion()), Violated,
                {"breaks the promise \"leads\""});
-        CHECK_THAT(leader(round, true).verify({.turns = 2, .faults = 1, .random_runs = 500}),
+        CHECK_THAT(leader(round, true)
+                       .verify({.turns = 2, .faults = 1, .random_runs = few_or_all(50, 500)}),
                    MutualExclusion());
     }
 }
@@ -98,9 +101,9 @@ TEST_CASE("cases: idempotency keys are enough, also for a leader that ignores it
         }
     };
     const Test test = Test().workers(2, report);
-    CHECK_THAT(test.verify({.turns = 2, .faults = 1, .random_runs = 200}),
-               MutualExclusion() && NoLostUpdate());
-    CHECK_THAT(test.explore(8), MutualExclusion() && NoLostUpdate());
+    const Bounds bounds{.turns = few_or_all(1, 2), .faults = 1, .random_runs = few_or_all(20, 200)};
+    CHECK_THAT(test.verify(bounds), MutualExclusion() && NoLostUpdate());
+    CHECK_THAT(test.explore(few_or_all(3U, 8U)), MutualExclusion() && NoLostUpdate());
 }
 
 }  // namespace lockstep::test::workers

@@ -1,6 +1,7 @@
 // tests/serve/client_cases.cpp runs the same suite against real servers.
 #include "tests/testing/contract.hpp"
 
+#include "tests/support/effort.hpp"
 #include "tests/testing/reports.hpp"
 
 #include <vector>
@@ -19,7 +20,7 @@ std::vector<Runs> all_implementations(const Test::Turn& turn, std::uint64_t seed
     const Test test = Test().workers(2, turn);
     const Test library = Test("chaos-on-lockstepd").set("service_settings.client", "library");
     // A frozen clock breaks what the contract assumes.
-    return {test.verify({.turns = 2, .faults = 0, .random_runs = 500}),
+    return {test.verify({.turns = 2, .faults = 0, .random_runs = few_or_all(50, 500)}),
             test.set("swarm.break_clocks", "false").explore(seeds),
             library.set("swarm.break_clocks", "false").workers(2, turn).explore(seeds)};
 }
@@ -30,14 +31,14 @@ TEST_CASE("contract: each implementation keeps it") {
     const auto turn = [observed = no_token](Worker& me) mutable {
         contract::take_turn(rig_of(me), me.new_id(), observed);
     };
-    for (const Runs& runs : all_implementations(turn, 10))
+    for (const Runs& runs : all_implementations(turn, few_or_all(3U, 10U)))
         CHECK_THAT(runs, Holds("a holder is the latest") && Holds("an observer sees the value") &&
                              Holds("a release ends the grant"));
     for (const Runs& runs : all_implementations(
              [](Worker& me) {
                  contract::check_names(rig_of(me)), me.store().overwrite(me.name(), 1);
              },
-             4))
+             few_or_all(1U, 4U)))
         CHECK_THAT(runs, Holds("a bad name throws") && Holds("a good name works"));
 }
 

@@ -1,3 +1,4 @@
+#include "tests/support/effort.hpp"
 #include "tests/support/rapid.hpp"
 #include "tests/testing/reports.hpp"
 #include "tools/testing/rapidcheck.hpp"
@@ -27,7 +28,7 @@ TEST_CASE("clusters: no plan of faults that end breaks a promise", "[rapid]") {
             gen::require(drawn_cluster().with(faults).run(*gen::seed()),
                          all_three() && NoViolation());
         },
-        at_most_cases(30));
+        at_most_cases(few_or_all(10, 30)));
 }
 
 TEST_CASE("clusters: drifts that add up to more than all time do not stop a clock") {

@@ -1,4 +1,5 @@
 // The laws of verify(), from docs/test-your-code.md.
+#include "tests/support/effort.hpp"
 #include "tests/support/rapid.hpp"
 #include "tests/testing/generated_workers.hpp"
 
@@ -60,7 +61,7 @@ TEST_CASE("verify-laws: unrelated things change no verdict") {
             design.neighbours_first = one_of(false, true);
             RC_ASSERT(verdict_on(design) == plain);
         },
-        cases_of_law(12));
+        cases_of_law(few_or_all(2, 12)));
 }
 
 TEST_CASE("verify-laws: a longer job hides no bug") {
@@ -76,7 +77,7 @@ TEST_CASE("verify-laws: a longer job hides no bug") {
             design.job.has_heartbeat = design.job.has_heartbeat || one_of(false, true);
             RC_ASSERT(verdict_on(design) == Kind::Violated);
         },
-        cases_of_law(12));
+        cases_of_law(few_or_all(2, 12)));
 }
 
 TEST_CASE("verify-laws: each call outside a loop meets each fault") {
@@ -110,7 +111,7 @@ TEST_CASE("verify-laws: each call outside a loop meets each fault") {
             for (std::string word; text >> word;) words.insert(word);
             if (job.rounds == 40) RC_ASSERT(words.contains("loops"));
         },
-        cases_of_law(8));
+        cases_of_law(few_or_all(1, 8)));
 }
 
 }  // namespace lockstep::test::generated

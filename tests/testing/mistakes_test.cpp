@@ -1,3 +1,4 @@
+#include "tests/support/effort.hpp"
 #include "tests/testing/reports.hpp"
 
 #include <array>
@@ -28,11 +29,11 @@ TEST_CASE("mistakes: each is found, shrunk and explained", "[long]") {
 }
 
 TEST_CASE("mistakes: each fails and its repair passes") {
-    for (const Mistake& mistake : mistakes) {
+    for (const Mistake& mistake : every_nth_or_all(2, mistakes)) {
         INFO(mistake.cause);
         const Runs wrong = Test("chaos").workers(3, mistake.worker(false)).explore(500);
         CHECK(wrong.check(all_three()).kind() == Violated);
-        CHECK_THAT(Test("chaos").workers(3, mistake.worker(true)).explore(10),
+        CHECK_THAT(Test("chaos").workers(3, mistake.worker(true)).explore(few_or_all(3U, 10U)),
                    all_three() && NoViolation());
     }
 }
@@ -77,10 +78,11 @@ TEST_CASE("mistakes: a leader may keep its lock for ever, and overwrite what it 
         }
     };
     const Test test = Test("chaos").workers(3, lead);
-    CHECK_THAT(test.explore(10), MutualExclusion() && NoViolation());
+    CHECK_THAT(test.explore(few_or_all(3U, 10U)), MutualExclusion() && NoViolation());
     const auto elected = [](const State& s) { return !s.value<std::string>("leader").empty(); };
-    expect(Test("calm").workers(1, lead).at_end("elected", elected).run(1).check(NoViolation()),
-           Violated, {"me.stopping()"});
+    const Test calm = few_or_all(Test("calm").set("cluster.servers", "1"), Test("calm"));
+    expect(calm.workers(1, lead).at_end("elected", elected).run(1).check(NoViolation()), Violated,
+           {"me.stopping()"});
 }
 
 TEST_CASE("mistakes: retries with a time limit do not hide a deadlock") {

@@ -1,4 +1,5 @@
 // Workers on which a guess would mislead verify(). Most have a twin with the other verdict.
+#include "tests/support/effort.hpp"
 #include "tests/testing/reports.hpp"
 
 #include <memory>
@@ -14,6 +15,7 @@ CheckResult verdict(const Test& test, const Promise& promise, const Bounds& boun
 
 /// For workers that are right, whose full search takes seconds.
 const Bounds quickly{.faults = 1, .random_runs = 100};
+const Bounds quickly_or_fully = few_or_all(quickly, Bounds());
 
 Test::Turn count_under(const std::string& lock_name, const std::string& key) {
     return [=](Worker& me) {
@@ -65,7 +67,7 @@ Test deaf_leader(const std::function<std::string(Worker&)>& key_of) {
 }  // namespace
 
 TEST_CASE("no guess: a heartbeat task hides no fault after a long job") {
-    for (const std::chrono::seconds job : {60s, 600s}) {
+    for (const std::chrono::seconds job : first_or_all(1, {60s, 600s})) {
         const auto turn = [job](Worker& me) {
             auto lock = me.locks().acquire("invoice");
             if (!lock) return;
@@ -90,13 +92,15 @@ TEST_CASE("no guess: quick workers do not change the verdict on a slow one") {
     expect(verdict(beside_quick_workers(long_job(20, 30s, "")), NoLostUpdate()), Violated,
            {"no fault", "\"order a tape\" happened twice"});
     expect(verdict(beside_quick_workers(long_job(150, 5s, "tape")), NoViolation(),
-                   {.faults = 0, .random_runs = 20}),
+                   {.faults = 0, .random_runs = few_or_all(1, 20)}),
            Held, {});
 }
 
 TEST_CASE("no guess: tokens of two locks protect no key") {
     const Test first = Test().workers(1, count_under("north", "total"));
-    expect(verdict(first.workers(1, count_under("north", "total")), NoLostUpdate()), Held, {});
+    expect(
+        verdict(first.workers(1, count_under("north", "total")), NoLostUpdate(), quickly_or_fully),
+        Held, {});
     expect(verdict(first.workers(1, count_under("south", "total")), NoLostUpdate()), Violated,
            {"no fault", "two different locks"});
 }
@@ -113,7 +117,7 @@ TEST_CASE("no guess: a read with a token is a use of the key") {
         };
         return Test().workers(1, writer).workers(1, reader);
     };
-    expect(verdict(test(true), MutualExclusion()), Held, {});
+    expect(verdict(test(true), MutualExclusion(), quickly_or_fully), Held, {});
     expect(verdict(test(false), MutualExclusion()), Violated, {"write of terms"});
 }
 
@@ -129,7 +133,7 @@ TEST_CASE("no guess: only a change is a claim, and a pass names it") {
     };
     expect(verdict(switch_traffic(looks), MutualExclusion()), Violated, {});
     expect(verdict(switch_traffic(could_change), MutualExclusion()), Violated, {});
-    expect(verdict(switch_traffic(claims), MutualExclusion()), Held,
+    expect(verdict(switch_traffic(claims), MutualExclusion(), quickly_or_fully), Held,
            {"because of a claim: the write of owner"});
 }
 
@@ -141,7 +145,7 @@ TEST_CASE("no guess: keys are private if no other holder sends them, whatever th
         return std::to_string(std::hash<std::string>()(me.new_id()));
     };
     const Bounds few{.turns = 2, .faults = 1, .rounds = 1, .random_runs = 20};
-    for (const Test& test : {deaf_leader(from_clock), deaf_leader(from_hash)})
+    for (const Test& test : first_or_all(1, {deaf_leader(from_clock), deaf_leader(from_hash)}))
         expect(verdict(test, MutualExclusion(), few), Held, {"no other worker sent"});
     const CheckResult declared =
         verdict(deaf_leader(from_hash).common_keys(), MutualExclusion(), few);
@@ -202,8 +206,9 @@ TEST_CASE("no guess: wall clocks differ") {
     const Test test = Test().workers(2, save).always(
         "a later holder wins", [](const State& s) { return s.remote<Page>().ignored == 0; });
     expect(verdict(test, NoViolation(), {.faults = 0}), Violated, {"wall clock"});
-    expect(verdict(test, NoViolation(), {.faults = 0, .skew = 0s}), Held,
-           {"Wall clocks differed by nothing"});
+    const Bounds no_skew = few_or_all(Bounds{.faults = 0, .random_runs = 500, .skew = 0s},
+                                      Bounds{.faults = 0, .skew = 0s});
+    expect(verdict(test, NoViolation(), no_skew), Held, {"Wall clocks differed by nothing"});
 }
 
 TEST_CASE("no guess: an idle worker does not starve the others") {
@@ -218,7 +223,8 @@ TEST_CASE("no guess: an idle worker does not starve the others") {
     const auto all_new = [](const State& s) {
         return s.value("new/worker-a") + s.value("new/worker-b") == 2;
     };
-    expect(verdict(Test().workers(2, restart).eventually("all are new", all_new), NoViolation()),
+    expect(verdict(Test().workers(2, restart).eventually("all are new", all_new), NoViolation(),
+                   quickly_or_fully),
            Held, {});
 }
 

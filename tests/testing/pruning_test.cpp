@@ -1,6 +1,7 @@
 // Generated workers must reach the same outcomes whether or not the search prunes.
 #include "core/base/prng.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
 #include "tools/testing/verify/all_orders.hpp"
 
 #include <algorithm>
@@ -250,8 +251,8 @@ Comparison compare(std::uint64_t programs, std::uint64_t most_runs) {
 }  // namespace
 
 TEST_CASE("pruning: it loses no outcome of small workers, but a planted bug does") {
-    const Comparison result = compare(80, 3'000);
-    CHECK(result.compared >= 40);
+    const Comparison result = compare(few_or_all(20U, 80U), 3'000);
+    CHECK(result.compared >= few_or_all(10, 40));
     CHECK(result.differing == std::vector<std::uint64_t>());
     CHECK(result.planted_found > 0);
 }

@@ -1,4 +1,5 @@
 // Pairs of workers that differ only in something that must not change the verdict.
+#include "tests/support/effort.hpp"
 #include "tests/testing/reports.hpp"
 
 #include <cstdint>
@@ -153,7 +154,7 @@ TEST_CASE("twins: a round that leaves out its key fails, however long the loop")
 }
 
 TEST_CASE("twins: a round with a key of its own fails, however long the loop") {
-    for (const int rounds : {3, 400})
+    for (const int rounds : {3, few_or_all(60, 400)})
         for (const int rounds_of_a_turn : {1, rounds}) {
             INFO(rounds << " rounds, " << rounds_of_a_turn << " in a turn");
             const auto bill = [=](Worker& me) {
@@ -190,7 +191,7 @@ TEST_CASE("twins: a loop is a loop, also if each round runs in a task") {
             }
         };
     };
-    for (const bool task_sleeps : {false, true}) {
+    for (const bool task_sleeps : first_or_all(1, {false, true})) {
         expect(under_job(leader(false, task_sleeps), MutualExclusion()), Violated,
                {"breaks the promise \"leads\""});
         expect(under_job(leader(true, task_sleeps), MutualExclusion()), Held, {"loops after"});
@@ -222,7 +223,8 @@ TEST_CASE("twins: tasks that finish their jobs after the loss are no second lead
         }
         me.sleep(20s);
     };
-    const Bounds many_runs{.turns = 1, .faults = 1, .rounds = 1, .random_runs = 1'500};
+    const Bounds many_runs{
+        .turns = 1, .faults = 1, .rounds = 1, .random_runs = few_or_all(150, 1'500)};
     expect(under_job(dispatch, MutualExclusion(), many_runs), Held, {});
 }
 
@@ -299,8 +301,11 @@ TEST_CASE("twins: workers that are paused in turn miss each other's keys, which 
             me.sleep(5s);
         }
     };
-    const Bounds pauses{
-        .turns = 1, .faults = 1, .rounds = 1, .random_runs = 1'500, .kinds = Bounds::Pause};
+    const Bounds pauses{.turns = 1,
+                        .faults = 1,
+                        .rounds = 1,
+                        .random_runs = few_or_all(150, 1'500),
+                        .kinds = Bounds::Pause};
     expect(under_job(cron, MutualExclusion(), pauses), Held, {});
 }
 

@@ -1,6 +1,7 @@
 // The two promises that Lockstep was built for, on its own Raft lock service: mutual exclusion
 // under fencing, and no lost grant. RapidCheck draws the cluster, the lease and the faults, and
 // shrinks a failure.
+#include "tests/support/effort.hpp"
 #include "tests/support/rapid.hpp"
 #include "tools/testing/rapidcheck.hpp"
 
@@ -52,7 +53,7 @@ TEST_CASE("two promises: mutual exclusion under fencing, and no lost grant", "[r
     const auto property = [] {
         gen::require(drawn_run("fenced"), MutualExclusion() && NoLostGrant());
     };
-    check_property("two promises", property, at_most_cases(200));
+    check_property("two promises", property, at_most_cases(few_or_all(20, 200)));
 }
 
 TEST_CASE("two promises: without fencing, the same faults break the first one", "[rapid]") {

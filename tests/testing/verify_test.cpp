@@ -1,4 +1,5 @@
 // What verify() covers, says and refuses.
+#include "tests/support/effort.hpp"
 #include "tests/support/places.hpp"
 #include "tests/testing/cases.hpp"
 #include "tests/testing/reports.hpp"
@@ -117,7 +118,8 @@ TEST_CASE("verify: sleeps, waits, timeouts and leases take their time") {
 }
 
 TEST_CASE("verify: the printed line repeats the failure") {
-    for (const Test& test : {cases::payment(false), cases::ids(false), cases::gives_up(false)}) {
+    for (const Test& test :
+         first_or_all(1, {cases::payment(false), cases::ids(false), cases::gives_up(false)})) {
         const std::string report = test.verify().check(NoViolation()).text();
         const std::size_t from = report.rfind("LOCKSTEP_RUN=") + 13;
         const Variable run("LOCKSTEP_RUN", report.substr(from, report.find(' ', from) - from));
@@ -132,7 +134,7 @@ TEST_CASE("verify: the printed line repeats the failure") {
 
 TEST_CASE("verify: a bug that the orders with two faults cannot show does not wait for them") {
     // For each of these workers, the search with two faults alone takes over 17,000 runs.
-    for (const Test& test : {cases::gives_up(false), cases::bonus(false, true)}) {
+    for (const Test& test : first_or_all(1, {cases::gives_up(false), cases::bonus(false, true)})) {
         const Runs runs = test.verify();
         expect(runs.check(NoViolation()), Violated, {});
         std::string count = (std::ostringstream() << runs).str();
@@ -152,7 +154,7 @@ TEST_CASE("verify: a rare call in an endless loop does not lengthen the story of
 
 TEST_CASE("verify: a rare call in an endless loop does not multiply the work of each random run") {
     // The rare call is either a refill, like the first one, or comes from a line of its own.
-    for (const std::int64_t first_at : {0, 2'000}) {
+    for (const std::int64_t first_at : first_or_all(1, {0, 2'000})) {
         const auto rounds_of = [first_at](std::uint64_t random_runs) {
             std::uint64_t rounds = 0;
             const auto lead = [first_at, &rounds](Worker& me) {
