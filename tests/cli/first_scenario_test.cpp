@@ -164,7 +164,7 @@ TEST_CASE(
     "first-scenario: faults that belong together strike together, from either end of a link") {
     const std::string unfenced = "resource.fencing = 'none'\nworkload.hold = '20s'\n";
     for (const std::string faults : first_or_all(
-             1,
+             2,
              {"{kind='delay', aim='store', peers=['holder'], at='10s', for='30s', extra='30s'}",
               "{kind='stall-fiber', aim='holder', at='10s', for='30s'}, {kind='cut', aim='holder', "
               "peers=['servers'], at='10s', for='30s'}",
@@ -231,7 +231,7 @@ TEST_CASE("first-scenario: explain knows the words of the output") {
 
 TEST_CASE("first-scenario: explain knows a word as the output prints it") {
     const auto headings_for = [](const std::string& word) {
-        const Answer answer = lockstep_says("explain '" + word + "'");
+        const Answer answer = lockstep_says("explain " + word);
         CHECK(answer.code == 0);
         return "\n" + answer.out;
     };
@@ -249,7 +249,8 @@ TEST_CASE("first-scenario: explain knows a word as the output prints it") {
                                                          {"turns", "turn"},
                                                          {"delay", "delay"},
                                                          {"delay", "cause"},
-                                                         {"losses", "losses"}};
+                                                         {"losses", "losses"},
+                                                         {"rude", "rude client"}};
     for (const auto& [word, term] : terms) {
         INFO(word);
         CHECK(headings_for(word).find("\n" + std::string(term) + "\n") != std::string::npos);

@@ -189,7 +189,8 @@ std::size_t width_of_text() {
     return columns == 0 ? 100 : columns;
 }
 
-/// Returns each meaning of the word. If it has none, returns those of its singular.
+/// Returns each meaning of the word. If it has none, returns those of its singular, or else the
+/// terms of several words that contain it.
 std::vector<const Term*> meanings_of(const std::string& word, const std::vector<Term>& terms) {
     const std::string asked = folded(word);
     std::vector<std::string> forms{asked};
@@ -202,8 +203,11 @@ std::vector<const Term*> meanings_of(const std::string& word, const std::vector<
         for (const Term& term : terms)
             for (const std::string& other : term.other_words)
                 if (folded(other) == form) found.push_back(&term);
-        if (!found.empty()) break;
+        if (!found.empty()) return found;
     }
+    for (const Term& term : terms)
+        if ((' ' + term.name + ' ').find(' ' + word + ' ') != std::string::npos)
+            found.push_back(&term);
     return found;
 }
 

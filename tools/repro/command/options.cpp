@@ -152,7 +152,9 @@ void add_explain(CommandLine& line) {
     command
         ->add_option("property", arguments.property,
                      "A property, promise, assumption, fault or other word")
-        ->required();
+        ->required()
+        ->allow_extra_args()
+        ->join(' ');
     command->footer(
         "Examples:\n"
         "  lockstep explain FENCE-2\n"
