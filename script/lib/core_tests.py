@@ -24,7 +24,8 @@ class Group(NamedTuple):
 def run_with(bug: int, command: list[str]) -> subprocess.CompletedProcess[str]:
     # A bug may loop, or eat all memory. A failing case need not be shrunk.
     limits = f'ulimit -t {LONGEST_SECONDS}; ulimit -v 4000000; ulimit -c 0; exec "$@"'
-    settings = {"LOCKSTEP_BUG": str(bug), "RC_PARAMS": "seed=1 max_success=30 noshrink=1"}
+    settings = {"LOCKSTEP_BUG": str(bug), "LOCKSTEP_ALL_CASES": "1",
+                "RC_PARAMS": "seed=1 max_success=30 noshrink=1"}
     return subprocess.run(["bash", "-c", limits, "-", *command, "--abort"], capture_output=True,
                           env={**os.environ, **settings}, text=True, errors="replace")
 

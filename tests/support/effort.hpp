@@ -16,7 +16,7 @@ inline bool wants_all_cases() {
 
 /// Chooses a size, such as a number of seeds.
 template <class Size>
-Size few_or_all(Size few, Size all) {
+Size few_or_all(Size few, Size all) {  // NOLINT(performance-unnecessary-value-param): literals
     return wants_all_cases() ? all : few;
 }
 
