@@ -179,7 +179,7 @@ TEST_CASE("adapter: nothing remains after kill -9, not even a paused or detached
 
 TEST_CASE("adapter: wrong options are refused") {
     refuses("live --adapter cat", "found no service");
-    refuses("live mysql --adapter cat", "add --server-command");
+    refuses("live unheard-of --adapter cat", "add --server-command");
     refuses("live redis --adapter ''", "expected a command");
     refuses("live redis --wrapper 'flock x true'", "found no {job}");
     refuses("live redis --adapter cat --faults cut", "excludes");

@@ -152,7 +152,8 @@ TEST_CASE("live: a run that shows nothing does not count as good") {
 }
 
 TEST_CASE("live: what is missing is named") {
-    refuses("live mysql", "expected etcd, redis, redis-failover or zookeeper");
+    refuses("live unheard-of", "expected etcd, redis, redis-failover or zookeeper");
+    refuses("live mysql", "no client of its own for mysql");
     refuses("live postgres", "add --adapter COMMAND or --wrapper COMMAND");
     refuses("live etcd --faults fire", "--faults");
     refuses("live redis --server /no/such/server", "/no/such/server");
