@@ -101,9 +101,9 @@ class PageTest(unittest.TestCase):
         next(one for one in self.shown("#loss-unit option") if one.text == unit).click()
         self.enter("#loss-cost", value)
 
-    def assert_chosen(self, lease: str) -> None:
-        answer = self.text(".answer")
-        self.assertRegex(answer, rf"^(Use|Keep|Change to|Change to a renewal.*\nWith it, keep) a lease of {lease} s")
+    def assert_chosen(self, lease: str, after: str = "") -> None:
+        advice = rf"(Use|Keep|Change to|Change to a renewal.*\nWith it, keep) a lease of {lease} s"
+        self.assertRegex(self.text(".answer"), f"^{after}{advice}")
         self.assertRegex(self.text("#lost-time .winner th"), f"^{lease}/[^\n]*$")
 
     def is_green(self) -> bool:
@@ -203,7 +203,7 @@ class PageTest(unittest.TestCase):
         self.open_page(*DAILY_PAUSE, "--outages", "0")
         self.assertFalse(self.is_green())
         self.open_page("--pauses", str(CASES / "gc-ten-minutes.log"), "--now", "15s/14.9s/2s", "--span", "8d")
-        self.assert_chosen("15")
+        self.assert_chosen("15", after="Too little data.*\n")
         self.assertFalse(self.is_green())
         self.enter("#crashes", "900")
         self.enter_loss_cost("1", "seconds")
