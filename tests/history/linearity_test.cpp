@@ -11,7 +11,7 @@ std::string held_by(std::string_view who, std::int64_t from, std::int64_t to, in
            line(to + 1, who, "release", "ok");
 }
 
-/// Returns a number of grants that LIN-1 cannot keep all at once.
+/// Returns more grants than the check of LIN-1 keeps in memory at once.
 int too_many_grants() {
     return few_or_all(60'000, 120'000);
 }

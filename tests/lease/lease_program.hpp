@@ -53,7 +53,7 @@ class Cases : public program::Folder {
 public:
     Cases() { std::filesystem::copy(std::string(places::test_dir) + "/lease/cases", path()); }
 
-    /// Eight days are the shortest span in which the renewals of listed settings are computed.
+    /// Runs `lockstep lease` with a short --span and few --points, unless the arguments set them.
     Advice lease(const std::string& arguments) const {
         const bool has_span = arguments.find("--span") != std::string::npos;
         const bool has_points = arguments.find("--points") != std::string::npos;

@@ -17,7 +17,7 @@ struct Luck {
 };
 
 /// Checks so many cases, whatever RC_PARAMS says, because most cases lack the rare coincidence.
-/// script/test checks a tenth of them.
+/// Without LOCKSTEP_ALL_CASES, checks only a tenth of `cases`.
 template <class Play>
 void check_with_luck(int cases, Play play) {
     rc::detail::TestParams params = rc::detail::configuration().testParams;

@@ -198,7 +198,7 @@ void Crew::supervise(std::size_t number) {
     on_exit(number, *status);
 }
 
-/// A fault at a program also touches all that call it.
+/// True if a fault has hit this program, or a program that it calls.
 bool Crew::is_touched(std::size_t number) const {
     for (std::size_t other = 0; other < programs_.size(); ++other)
         if ((programs_[other].is_touched || turnstile_.has_delayed(other)) &&
