@@ -115,7 +115,7 @@ public:
             judge.on_refusal(*own.claim, Setback::None);
             end(ticket);
         }
-        if (has_left() && session_.may_leave_lock() && stage.calm_since > closing_)
+        if (has_left() && session_.may_leave_lock() && judge.reaches_since(process) > closing_)
             process.answers_for_grants = false;
     }
 
@@ -220,7 +220,7 @@ public:
             stage.tell(id(), "does not get {}", claim_.wish.lock);
             judge.on_refusal(claim_, holder_.setback());
         }
-        if (holder_.may_leave_lock() && stage.calm_since > claim_.over)
+        if (holder_.may_leave_lock() && judge.reaches_since(process) > claim_.over)
             process.answers_for_grants = false;
     }
 

@@ -1,6 +1,7 @@
 #include "scenarios/services/adversary/client_judge.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 namespace lockstep::services::adversary {
@@ -14,6 +15,11 @@ constexpr Duration late_acquire = seconds(3);
 constexpr std::int64_t survived_percent = 45;
 /// docs/server/client.md: a connection that has died silently delays a call by at most so long.
 constexpr Duration dead_connection = seconds(5);
+/// docs/server/client.md: for each address at which it has met another cluster, a client may take
+/// so long to notice that its own has returned. Its clock may be 1% slow.
+constexpr Duration return_of_cluster = milliseconds(2'525);
+/// docs/server/client.md: after so long, a client may give up its cluster, and so its session.
+constexpr Duration loss_of_cluster = seconds(30);
 /// A request may need five calls in a row: to give back, close, open, acquire and renew.
 constexpr std::int64_t most_calls = 5;
 
@@ -49,9 +55,30 @@ std::string ClientJudge::text_of(const Claim& claim) const {
                        stage_.settings.locks[claim.lock]);
 }
 
+sim::SimTime ClientJudge::reaches_since(const Process& process) const {
+    const Servers usable = stage_.members & process.knows;
+    if (usable == 0 || stage_.calm_since == sim::SimTime::never()) return sim::SimTime::never();
+    if ((usable & ~process.met_other_cluster) != 0) return stage_.calm_since;
+    return std::max(stage_.calm_since, process.last_used) +
+           return_of_cluster * std::popcount(process.met_other_cluster);
+}
+
 sim::SimTime ClientJudge::free_since(const Process& process) const {
-    if ((stage_.members & process.knows) == 0) return sim::SimTime::never();
-    return std::max(stage_.calm_since, process.held_up_until);
+    return std::max(reaches_since(process), process.held_up_until);
+}
+
+void ClientJudge::on_other_cluster(Process& process, NodeId server) const {
+    if (process.met_other_cluster == 0) process.first_met_other_cluster = stage_.now.time;
+    process.met_other_cluster |= only(server);
+    if (stage_.now.time - process.first_met_other_cluster >= loss_of_cluster)
+        process.answers_for_grants = false;
+}
+
+void ClientJudge::on_decision(Process& process) const {
+    process.has_met_cluster = true;
+    if (process.met_other_cluster == 0) return;
+    process.hold_up(std::min(stage_.now.time, reaches_since(process)));
+    process.met_other_cluster = 0;
 }
 
 /// The answers that are on their way stay as slow as they were.

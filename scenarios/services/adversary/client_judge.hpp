@@ -38,6 +38,10 @@ struct Process {
     /// An acquire waits on at a server, which has not noticed that the connection is dead.
     bool has_left_call = false;
     bool has_met_cluster = false;  ///< one of its calls was decided
+    /// Where another cluster has answered it since its last decision, and when it first did.
+    Servers met_other_cluster = 0;
+    sim::SimTime first_met_other_cluster{};
+    sim::SimTime last_used{};  ///< by its application. An idle client notices nothing
 
     void hold_up(sim::SimTime until) { held_up_until = std::max(held_up_until, until); }
 };
@@ -70,6 +74,11 @@ public:
     ClientJudge(Stage& stage, const HttpJudge& http) : stage_(stage), http_(http) {}
 
     Process& add_process(std::size_t caller, Duration lease);
+    /// One of its calls was decided by its own cluster.
+    void on_decision(Process& process) const;
+    void on_other_cluster(Process& process, NodeId server) const;
+    /// From then on, the process can get answers from a calm cluster. It may be never.
+    sim::SimTime reaches_since(const Process& process) const;
     Claim& on_request(Process& process, std::size_t lock, holder::Wish wish);
     void on_grant(Claim& claim, FencingToken token, sim::SimTime stops, sim::SimTime ends);
     void on_extension(Claim& claim, sim::SimTime stops, sim::SimTime ends);

@@ -138,6 +138,7 @@ void Clients::act(Move::Kind kind, Host& host, Choices& choices) {
     Seat& seat = seats_[stage.subject ? 0 : drawn];
     if (!seat.application && (kind == Acquire || kind == Watch)) start_process(seat, choices);
     if (!seat.application) return;
+    seat.application->process.last_used = stage.now.time;
     if (kind != Close)
         seat.application->act(kind, choices);
     else if (choices.rarely(3))
@@ -322,11 +323,14 @@ void Clients::receive(Host& host, Packet packet) {
     Connection& connection = connections_[place];
     if (packet.part == Packet::Part::Answer) {
         if (connection.seat == nullptr || connection.dead) return;
-        if (connection.number) connection.seat->idle.emplace_back(connection.server, false);
-        if (connection.answer.decides() && connection.number)
-            connection.seat->application->process.has_met_cluster = true;
-        if (connection.number && can_learn_from(http().calls()[*connection.number]))
-            connection.seat->application->process.knows |= stage.members;
+        Process& process = connection.seat->application->process;
+        if (connection.number) {
+            connection.seat->idle.emplace_back(connection.server, false);
+            if (connection.answer.decides()) client_judge().on_decision(process);
+            if (can_learn_from(http().calls()[*connection.number])) process.knows |= stage.members;
+        } else if (connection.answer.is_of_other_cluster) {
+            client_judge().on_other_cluster(process, connection.server);
+        }
         return answer(place, connection.answer);
     }
     if (!connection.number) return;

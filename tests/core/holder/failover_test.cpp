@@ -168,6 +168,20 @@ TEST_CASE("holder: a pause for another cluster delays no call to the other addre
     CHECK(std::ranges::count(caller.fail(2, Kind::NotNow), "b") > 0);
 }
 
+TEST_CASE("holder: a cluster that returns to one address is called within 2.5 s for each address") {
+    const Names all{"a", "b", "c", "d", "e"};
+    const std::string returned = GENERATE_REF(from_range(all));
+    Caller caller(all);
+    caller.hear({});
+    caller.meet(all, seconds(GENERATE(1, 12, 29, 40)));
+    const LocalTime since = caller.now;
+    while (true) {
+        caller.now = std::max({caller.now, caller.line.due(), caller.failover.room_at()});
+        REQUIRE(caller.now - since <= milliseconds(5 * 2'500));
+        if (caller.call(stranger) == returned) break;
+    }
+}
+
 TEST_CASE("holder: a success that lacks a member is no answer") {
     const holder::Call call{.verb = holder::Call::Verb::RenewSession};
     const auto kind_of = [&](const std::string& rest) {
