@@ -138,7 +138,7 @@ std::vector<AnswerLine> basis_lines(const Sweep& sweep, const Conclusions& concl
         lines.push_back(basis_line("assumed", std::move(text), Rank::Basis));
     if (priced && conclusions.answer.prices.allowance)
         lines.push_back(basis_line(
-            "assumed", "longer pauses or outages than your inputs show cause the unseen losses",
+            "assumed", "unseen losses come from pauses or outages longer than any in your inputs",
             Rank::Comparison));
     // Reports up to release 0.4.0 took such a log for a rate.
     const bool is_spread = std::ranges::any_of(
