@@ -263,7 +263,10 @@ public:
     bool has_left() const override { return left_; }
 
     void act(MoveKind /*kind*/, Choices& choices) override {
-        if (watch_) watcher_.cancel(choices.rarely(2), now(), effects);
+        if (watch_)
+            watcher_.cancel(choices.rarely(2), now(), effects);
+        else
+            process.busy_since = stage.now.time;
         watch_ = draw_claim(choices);
         watch_->token = seen_[watch_->lock];
         watch_->asked = stage.step();

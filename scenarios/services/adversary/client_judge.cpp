@@ -18,7 +18,7 @@ constexpr Duration dead_connection = seconds(5);
 /// docs/server/client.md: for each address at which it has met another cluster, a client may take
 /// so long to notice that its own has returned. Its clock may be 1% slow.
 constexpr Duration return_of_cluster = milliseconds(2'525);
-/// docs/server/client.md: after so long, a client may give up its cluster, and so its session.
+/// docs/server/client.md: a client gives up if all its addresses lead to another cluster so long.
 constexpr Duration loss_of_cluster = seconds(30);
 /// A request may need five calls in a row: to give back, close, open, acquire and renew.
 constexpr std::int64_t most_calls = 5;
@@ -43,6 +43,8 @@ Process& ClientJudge::add_process(std::size_t caller, Duration lease) {
 }
 
 Claim& ClientJudge::on_request(Process& process, std::size_t lock, holder::Wish wish) {
+    if (std::ranges::count(open_, &process, &Claim::process) == 0)
+        process.busy_since = stage_.now.time;
     Claim& claim = claims_.emplace_back(
         Claim{&process, lock, std::move(wish), stage_.step(), stage_.now.time});
     open_.push_back(&claim);
@@ -59,7 +61,7 @@ sim::SimTime ClientJudge::reaches_since(const Process& process) const {
     const Servers usable = stage_.members & process.knows;
     if (usable == 0 || stage_.calm_since == sim::SimTime::never()) return sim::SimTime::never();
     if ((usable & ~process.met_other_cluster) != 0) return stage_.calm_since;
-    return std::max(stage_.calm_since, process.last_used) +
+    return std::max(stage_.calm_since, process.busy_since) +
            return_of_cluster * std::popcount(process.met_other_cluster);
 }
 
@@ -67,18 +69,26 @@ sim::SimTime ClientJudge::free_since(const Process& process) const {
     return std::max(reaches_since(process), process.held_up_until);
 }
 
-void ClientJudge::on_other_cluster(Process& process, NodeId server) const {
-    if (process.met_other_cluster == 0) process.first_met_other_cluster = stage_.now.time;
+void ClientJudge::on_wrong_address(Process& process, NodeId server,
+                                   bool is_of_other_cluster) const {
+    std::optional<sim::SimTime>& since = process.only_other_cluster_since;
+    if (!is_of_other_cluster) {
+        if ((process.has_used & only(server)) != 0) since.reset();
+        return;
+    }
     process.met_other_cluster |= only(server);
-    if (stage_.now.time - process.first_met_other_cluster >= loss_of_cluster)
-        process.answers_for_grants = false;
+    since = since.value_or(stage_.now.time);
+    if (stage_.now.time - *since >= loss_of_cluster) process.gave_up_cluster = stage_.now.time;
 }
 
-void ClientJudge::on_decision(Process& process) const {
+void ClientJudge::on_decision(Process& process, NodeId server) const {
     process.has_met_cluster = true;
+    process.has_used |= only(server);
     if (process.met_other_cluster == 0) return;
+    // The search for its cluster still excuses the time until now.
     process.hold_up(std::min(stage_.now.time, reaches_since(process)));
     process.met_other_cluster = 0;
+    process.only_other_cluster_since.reset();
 }
 
 /// The answers that are on their way stay as slow as they were.
@@ -315,10 +325,12 @@ void ClientJudge::check_leftover(std::size_t lock) {
         return claim->lock == lock && claim->token == grant->token;
     };
     if (std::ranges::any_of(open_, uses_it) || std::ranges::any_of(kept_, uses_it)) return;
-    const std::size_t number = http_.model(lock).call_for(*grant).process;
-    if (number == 0 || !processes_[number - 1].answers_for_grants) return;
-    const Process& process = processes_[number - 1];
-    if (free_since(process) > stage_.now.time) return;
+    const HttpCall& call = http_.model(lock).call_for(*grant);
+    if (call.process == 0) return;
+    const Process& process = processes_[call.process - 1];
+    if (!process.answers_for_grants || call.fate.sent.time < process.gave_up_cluster ||
+        free_since(process) > stage_.now.time)
+        return;
     sim::SimTime from = std::max(grant->began.time, free_since(process));
     if (grant->began.time < stage_.calm_since || http_.model(lock).is_revoked(*grant))
         from = from + process.lease;

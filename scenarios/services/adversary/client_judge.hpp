@@ -38,10 +38,15 @@ struct Process {
     /// An acquire waits on at a server, which has not noticed that the connection is dead.
     bool has_left_call = false;
     bool has_met_cluster = false;  ///< one of its calls was decided
-    /// Where another cluster has answered it since its last decision, and when it first did.
+    /// When its application ended the last idle time. An idle client looks for no server.
+    sim::SimTime busy_since{};
+    Servers has_used = 0;  ///< the servers that it was given, or that have decided one of its calls
+    /// Where another cluster has answered it since its last decision.
     Servers met_other_cluster = 0;
-    sim::SimTime first_met_other_cluster{};
-    sim::SimTime last_used{};  ///< by its application. An idle client notices nothing
+    /// Since then, only another cluster has answered at the addresses in `has_used`.
+    std::optional<sim::SimTime> only_other_cluster_since{};
+    /// It may have given up its cluster then, with the requests that it had made there.
+    sim::SimTime gave_up_cluster{};
 
     void hold_up(sim::SimTime until) { held_up_until = std::max(held_up_until, until); }
 };
@@ -75,8 +80,9 @@ public:
 
     Process& add_process(std::size_t caller, Duration lease);
     /// One of its calls was decided by its own cluster.
-    void on_decision(Process& process) const;
-    void on_other_cluster(Process& process, NodeId server) const;
+    void on_decision(Process& process, NodeId server) const;
+    /// One of its calls has not reached its own cluster, because of this server's address.
+    void on_wrong_address(Process& process, NodeId server, bool is_of_other_cluster) const;
     /// From then on, the process can get answers from a calm cluster. It may be never.
     sim::SimTime reaches_since(const Process& process) const;
     Claim& on_request(Process& process, std::size_t lock, holder::Wish wish);

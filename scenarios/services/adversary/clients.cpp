@@ -138,7 +138,6 @@ void Clients::act(Move::Kind kind, Host& host, Choices& choices) {
     Seat& seat = seats_[stage.subject ? 0 : drawn];
     if (!seat.application && (kind == Acquire || kind == Watch)) start_process(seat, choices);
     if (!seat.application) return;
-    seat.application->process.last_used = stage.now.time;
     if (kind != Close)
         seat.application->act(kind, choices);
     else if (choices.rarely(3))
@@ -156,6 +155,7 @@ void Clients::start_process(Seat& seat, Choices& choices) {
     seat.idle.clear();
     Process& process = seat.application->process;
     for (const NodeId server : given_servers(stage, process)) process.knows |= only(server);
+    process.has_used = process.knows;
 }
 
 /// New connections work, so this is no excuse. But no client could keep its locks if each retry
@@ -326,10 +326,12 @@ void Clients::receive(Host& host, Packet packet) {
         Process& process = connection.seat->application->process;
         if (connection.number) {
             connection.seat->idle.emplace_back(connection.server, false);
-            if (connection.answer.decides()) client_judge().on_decision(process);
+            if (connection.answer.decides()) client_judge().on_decision(process, connection.server);
             if (can_learn_from(http().calls()[*connection.number])) process.knows |= stage.members;
-        } else if (connection.answer.is_of_other_cluster) {
-            client_judge().on_other_cluster(process, connection.server);
+        } else if ((members() & only(connection.server)) != 0 ||
+                   connection.answer.is_of_other_cluster) {
+            client_judge().on_wrong_address(process, connection.server,
+                                            connection.answer.is_of_other_cluster);
         }
         return answer(place, connection.answer);
     }
