@@ -45,21 +45,22 @@ void Failover::hear_of(const Knowledge& other) {
 }
 
 LocalTime Failover::room_at() const {
-    if (started_.size() < burst) return resumes_at();
+    if (started_.size() < burst) return resumes_at(false);
     const Duration span = servers_.are_failing() ? burst_time_in_trouble : burst_time;
-    return std::max(started_.front().second + span, resumes_at());
+    return std::max(started_.front().second + span, resumes_at(false));
 }
 
-LocalTime Failover::resumes_at() const {
-    return strangers_.first_answer && servers_.has_only_strangers() ? strangers_.next_call
-                                                                    : at_once;
+LocalTime Failover::resumes_at(bool keeps_session) const {
+    return strangers_.first_answer && servers_.has_only_strangers()
+               ? strangers_.next_call(keeps_session)
+               : at_once;
 }
 
 /// The addresses of other clusters take turns, and the pauses grow. Until a pause is over, calls
 /// go to the remaining addresses.
-void Failover::spare_strangers(LocalTime now) {
+void Failover::spare_strangers(bool keeps_session, LocalTime now) {
     if (!strangers_.first_answer || !servers_.is_stranger(servers_.current())) return;
-    if (now < strangers_.next_call) {
+    if (now < strangers_.next_call(keeps_session)) {
         for (std::size_t left = 2 * servers_.count();
              left > 0 && servers_.is_stranger(servers_.current()); --left)
             servers_.on_failure(servers_.current());
@@ -67,7 +68,10 @@ void Failover::spare_strangers(LocalTime now) {
     }
     servers_.use_oldest_stranger();
     const Duration pause = std::min((now - *strangers_.first_answer) / 4, longest_stranger_pause);
-    strangers_.next_call = now + (strangers_.have_replaced_ours ? pause_after_change : pause);
+    const LocalTime next = now + (strangers_.have_replaced_ours ? pause_after_change : pause);
+    // If our cluster is back, an acquire may wait there in silence. So it never delays a renewal.
+    if (keeps_session) strangers_.next_session_call = next;
+    strangers_.next_other_call = keeps_session ? next + std::min(pause, between_rounds) : next;
 }
 
 /// Call this for each failure.
@@ -84,7 +88,7 @@ bool Failover::has_cluster_changed(std::size_t server, const Answer& answer, Loc
     if (now < end || !answer.is_of_other_cluster) return false;
     // Our cluster may have returned to an address during the pauses. So ask each once more, at
     // once.
-    if (*oldest < end) strangers_.next_call = now;
+    if (*oldest < end) strangers_.next_session_call = strangers_.next_other_call = now;
     return strangers_.have_replaced_ours = *oldest >= end;
 }
 
@@ -92,7 +96,7 @@ bool Failover::has_cluster_changed(std::size_t server, const Answer& answer, Loc
 void Failover::send(Line& line, Call call, LocalTime now, Effects& effects) {
     LOCKSTEP_ASSERT(!line.open, "call={}", line.call.id.value);
     call.id = last_call_ = last_call_.next();
-    spare_strangers(now);
+    spare_strangers(call.keeps_session(), now);
     call.server = servers_.current();
     call.address = servers_.learned_address(call.server);
     call.cluster = cluster_;

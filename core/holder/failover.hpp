@@ -61,8 +61,8 @@ public:
     /// Before this time, only calls that keep the session should start. Hundreds of new connections
     /// at once would delay a renewal, at both ends.
     LocalTime room_at() const;
-    /// Before this time, no call should start, because only another cluster would get it.
-    LocalTime resumes_at() const;
+    /// Before this time, no such call should start, because only another cluster would get it.
+    LocalTime resumes_at(bool keeps_session) const;
 
     /// Shortens the call's wait to the servers' limit. If the call has a patience, the next attempt
     /// begins after that.
@@ -84,7 +84,7 @@ public:
 private:
     void on_decision(Line& line, const Answer& answer, LocalTime now, Effects& effects);
     bool is_certificate_hopeless(const Answer& answer, LocalTime now);
-    void spare_strangers(LocalTime now);
+    void spare_strangers(bool keeps_session, LocalTime now);
     bool has_cluster_changed(std::size_t server, const Answer& answer, LocalTime now);
 
     Terms terms_;
@@ -102,8 +102,13 @@ private:
     struct Strangers {
         std::optional<LocalTime> first_answer{};
         std::optional<LocalTime> everywhere_since{};  ///< at all addresses
-        LocalTime next_call = at_once;
+        LocalTime next_session_call = at_once;
+        LocalTime next_other_call = at_once;
         bool have_replaced_ours = false;
+
+        LocalTime next_call(bool keeps_session) const {
+            return keeps_session ? next_session_call : next_other_call;
+        }
     } strangers_;
     bool has_reached_ = false;
     bool has_met_other_cluster_ = false;

@@ -138,7 +138,7 @@ LocalTime Session::own_call_due() const {
 
 /// A caller of close() is waiting, and has its own limit.
 LocalTime Session::own_call_allowed() const {
-    return close_until_ ? own_call_due() : std::max(own_call_due(), failover_.resumes_at());
+    return close_until_ ? own_call_due() : std::max(own_call_due(), failover_.resumes_at(true));
 }
 
 void Session::make_own_call(LocalTime now, Effects& effects) {

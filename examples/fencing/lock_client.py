@@ -594,21 +594,25 @@ class _Strangers:
         self._mutex = _Condition()  # guards the following
         self._answered: dict[_Server, float] = {}  # when it last did so
         self._since = self._everywhere_since = math.inf
-        self._next_call = self._changed_at = -math.inf
+        self._next_renewal = self._next_call = self._changed_at = -math.inf
 
     def forget(self) -> None:
         with self._mutex:
             self._answered, self._since, self._everywhere_since = {}, math.inf, math.inf
 
-    def admits(self, server: _Server) -> bool:
+    def admits(self, server: _Server, is_renewal: bool) -> bool:
         """Each refusal costs a TLS handshake. So such addresses take turns, and the pauses grow."""
         with self._mutex:
             if server not in self._answered:
                 return True
-            if now() < self._next_call or self._answered[server] > min(self._answered.values()):
+            due = self._next_renewal if is_renewal else self._next_call
+            if now() < due or self._answered[server] > min(self._answered.values()):
                 return False
             has_changed = self._changed_at > self._everywhere_since  # then a new call should get its error soon
             self._next_call = now() + min((now() - self._since) / 4, 1.25 if has_changed else 2.5)
+            # If our cluster is back, an acquire may wait there in silence. So it never delays a renewal.
+            if is_renewal:
+                self._next_renewal, self._next_call = self._next_call, self._next_call + PAUSE
             return True
 
     def note(self, server: _Server, is_stranger: bool, known: set[_Server]) -> None:
@@ -625,7 +629,8 @@ class _Strangers:
             if is_stranger and min(self._answered.values()) >= end:
                 self._changed_at = now()
             elif is_stranger and now() >= end:
-                self._next_call = now()  # our cluster may have returned during the pauses, so ask each once more
+                # Our cluster may have returned during the pauses, so ask each once more.
+                self._next_renewal = self._next_call = now()
 
     def raise_if_changed(self, call_began: float) -> None:
         if self._changed_at >= call_began:
@@ -713,7 +718,7 @@ class _Servers:
                     _warn("%s; still trying", self.trouble)
                 if not route or first is not self._current:
                     first, route = self._current, self._route()
-                while route and not self.strangers.admits(route[0]):
+                while route and not self.strangers.admits(route[0], is_renewal):
                     route.pop(0)
                 if not route:
                     last, resume = None, now() + min(PAUSE, self.patience / 4)

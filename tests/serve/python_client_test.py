@@ -347,6 +347,15 @@ class Members(Case):
         given.status = 503
         self.assertRaises(Unavailable, client.acquire, self.name, 0)
 
+    def test_an_acquire_that_waits_at_a_returned_cluster_delays_no_renewal(self):
+        servers = self.client(Proxy(self))._servers
+        strangers, address = servers.strangers, servers._current
+        with mock.patch("lock_client.now", return_value=0) as clock:
+            strangers.note(address, True, {address})
+            clock.return_value = 8
+            self.assertEqual([strangers.admits(address, is_renewal) for is_renewal in (False, False, True, True)],
+                             [True, False, True, False])
+
     def test_fixed_servers_learns_nothing(self):
         for variable, fixed, learns in (("", None, True), ("0", None, True), ("false", None, True),
                                         ("1", None, False), ("", True, False), ("1", False, True)):

@@ -164,7 +164,7 @@ TEST_CASE("holder: a pause for another cluster delays no call to the other addre
     Caller caller({"a", "b"});
     caller.hear({});
     caller.meet({"a"}, seconds(20));
-    CHECK(caller.failover.resumes_at() <= caller.now);
+    CHECK(caller.failover.resumes_at(false) <= caller.now);
     CHECK(std::ranges::count(caller.fail(2, Kind::NotNow), "b") > 0);
 }
 
@@ -176,10 +176,21 @@ TEST_CASE("holder: a cluster that returns to one address is called within 2.5 s 
     caller.meet(all, seconds(GENERATE(1, 12, 29, 40)));
     const LocalTime since = caller.now;
     while (true) {
-        caller.now = std::max({caller.now, caller.line.due(), caller.failover.room_at()});
+        caller.now = std::max({caller.now, caller.line.due(), caller.failover.resumes_at(true)});
         REQUIRE(caller.now - since <= milliseconds(5 * 2'500));
         if (caller.call(stranger) == returned) break;
     }
+}
+
+TEST_CASE("holder: an acquire that waits at a returned cluster delays no renewal") {
+    Caller caller({"a"});
+    caller.hear({});
+    caller.meet({"a"}, seconds(3));
+    caller.now = caller.failover.room_at();
+    holder::Line waiting;
+    caller.failover.send(waiting, {.verb = holder::Call::Verb::Acquire, .wait = seconds(60)},
+                         caller.now, caller.effects);
+    CHECK(caller.failover.resumes_at(true) <= caller.now);
 }
 
 TEST_CASE("holder: a success that lacks a member is no answer") {
