@@ -177,7 +177,7 @@ TEST_CASE("holder: a cluster that returns to one address is called within 2.5 s 
     const LocalTime since = caller.now;
     while (true) {
         caller.now = std::max({caller.now, caller.line.due(), caller.failover.resumes_at(true)});
-        REQUIRE(caller.now - since <= milliseconds(5 * 2'500));
+        REQUIRE(caller.now - since <= milliseconds(2'500) * 5);
         if (caller.call(stranger) == returned) break;
     }
 }
