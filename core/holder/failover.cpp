@@ -71,6 +71,7 @@ void Failover::spare_strangers(bool keeps_session, LocalTime now) {
     const LocalTime next = now + (strangers_.have_replaced_ours ? pause_after_change : pause);
     // If our cluster is back, an acquire may wait there in silence. So it never delays a renewal.
     if (keeps_session) strangers_.next_session_call = next;
+    // While renewals are retried, they come first, and the other calls add no load.
     strangers_.next_other_call = keeps_session ? next + std::min(pause, between_rounds) : next;
 }
 

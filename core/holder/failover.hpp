@@ -61,7 +61,7 @@ public:
     /// Before this time, only calls that keep the session should start. Hundreds of new connections
     /// at once would delay a renewal, at both ends.
     LocalTime room_at() const;
-    /// Before this time, no such call should start, because only another cluster would get it.
+    /// Before this time, start no call of this kind, because only another cluster would get it.
     LocalTime resumes_at(bool keeps_session) const;
 
     /// Shortens the call's wait to the servers' limit. If the call has a patience, the next attempt

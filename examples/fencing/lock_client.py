@@ -611,7 +611,7 @@ class _Strangers:
             has_changed = self._changed_at > self._everywhere_since  # then a new call should get its error soon
             self._next_call = now() + min((now() - self._since) / 4, 1.25 if has_changed else 2.5)
             # If our cluster is back, an acquire may wait there in silence. So it never delays a renewal.
-            if is_renewal:
+            if is_renewal:  # while it is retried, it comes first, and the other calls add no load
                 self._next_renewal, self._next_call = self._next_call, self._next_call + PAUSE
             return True
 
