@@ -136,7 +136,12 @@ void Replica::send_log(Leader& leader, Peer& peer, Step& s) {
         auto entries = log_.entries_from(peer.next(), config_.max_entries_per_append);
         if (peer.next() < log_.last_index()) {
             entries = paced(entries, peer, leader.round, config_, s.now);
-            if (entries.empty()) return;
+            if (entries.empty()) {
+                // A refused burst is never acknowledged. Only a new round shows that it is over.
+                if (!peer.has_entries_in_flight() && peer.pace().sent_in() == leader.round)
+                    leader.heartbeat_due = s.now;
+                return;
+            }
         }
         send_append(leader, peer, prev, entries, s);
         if (probes)

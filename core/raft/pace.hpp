@@ -21,6 +21,7 @@ public:
     /// The bytes that the present burst may still take.
     std::size_t room() const { return limit_ > sent_ ? limit_ - sent_ : 0; }
     LocalTime sent_at() const { return sent_at_; }
+    std::uint64_t sent_in() const { return round_; }
 
     /// Adds a message of `round` to the burst. It brings the peer's log up to `last`.
     void sent(std::size_t bytes, LogIndex last, std::uint64_t round, LocalTime now);

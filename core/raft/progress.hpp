@@ -76,6 +76,8 @@ public:
         return mode_ == Mode::Probe ? !probing_ : mode_ == Mode::Replicate && !window_.full();
     }
 
+    bool has_entries_in_flight() const { return !window_.empty(); }
+
     /// The peer answered a message of `round`. Only the first answer to a round is a sign of life:
     /// a copy of an old answer may come seconds late. `newest` is the last round that was sent.
     void answered(std::uint64_t round, std::uint64_t newest, LocalTime now) {
