@@ -181,9 +181,15 @@ TEST_CASE("incidents: a gate's sentences add up, and do not contradict each othe
 TEST_CASE("incidents: callers of lockstepd release a grant that only their second call got") {
     const Incidents in;
     if (wants_all_cases())
-        in.expect("run herd-on-lockstepd --seed 230671542515697", 0, {"!warning"});
+        in.expect(
+            "run herd-on-lockstepd --seed 230671542515697 --set service_settings.client=drawn", 0,
+            {"!warning"});
     // Here, each new leader starts the lease of a grant again whose answer was lost.
     in.expect("run leaders-before-commit-on-lockstepd --seed 24", 0, {"!warning"});
+}
+
+TEST_CASE("incidents: after the crash, the herd leaves no forgotten place in the queue") {
+    Incidents().expect("run herd-on-lockstepd --seed 25", 0, {"!warning"});
 }
 
 }  // namespace lockstep::test::program::incidents
