@@ -69,9 +69,10 @@ void Failover::spare_strangers(bool keeps_session, LocalTime now) {
     servers_.use_oldest_stranger();
     const Duration pause = std::min((now - *strangers_.first_answer) / 4, longest_stranger_pause);
     const LocalTime next = now + (strangers_.have_replaced_ours ? pause_after_change : pause);
-    // If our cluster is back, an acquire may wait there in silence. So it never delays a renewal.
+    // If our cluster is back, an acquire may wait there without an answer. So other calls must not
+    // use up the turn of a renewal.
     if (keeps_session) strangers_.next_session_call = next;
-    // While renewals are retried, they come first, and the other calls add no load.
+    // After a renewal, other calls wait a little longer, so that its retry gets the next turn.
     strangers_.next_other_call = keeps_session ? next + std::min(pause, between_rounds) : next;
 }
 

@@ -61,7 +61,8 @@ public:
     /// Before this time, only calls that keep the session should start. Hundreds of new connections
     /// at once would delay a renewal, at both ends.
     LocalTime room_at() const;
-    /// Before this time, start no call of this kind, because only another cluster would get it.
+    /// Returns the earliest time for the next call. It is later while all addresses lead to another
+    /// cluster. Calls that keep the session have their own time.
     LocalTime resumes_at(bool keeps_session) const;
 
     /// Shortens the call's wait to the servers' limit. If the call has a patience, the next attempt

@@ -137,7 +137,8 @@ void Replica::send_log(Leader& leader, Peer& peer, Step& s) {
         if (peer.next() < log_.last_index()) {
             entries = paced(entries, peer, leader.round, config_, s.now);
             if (entries.empty()) {
-                // A refused burst is never acknowledged. Only a new round shows that it is over.
+                // The peer has refused the last burst, so no acknowledgement will end it. The
+                // answer to a heartbeat does, so send one now.
                 if (!peer.has_entries_in_flight() && peer.pace().sent_in() == leader.round)
                     leader.heartbeat_due = s.now;
                 return;

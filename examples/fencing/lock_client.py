@@ -610,8 +610,8 @@ class _Strangers:
                 return False
             has_changed = self._changed_at > self._everywhere_since  # then a new call should get its error soon
             self._next_call = now() + min((now() - self._since) / 4, 1.25 if has_changed else 2.5)
-            # If our cluster is back, an acquire may wait there in silence. So it never delays a renewal.
-            if is_renewal:  # while it is retried, it comes first, and the other calls add no load
+            # If our cluster is back, an acquire may wait there without an answer. So it must not take a renewal's turn.
+            if is_renewal:  # other calls wait a little longer, so that its retry gets the next turn
                 self._next_renewal, self._next_call = self._next_call, self._next_call + PAUSE
             return True
 

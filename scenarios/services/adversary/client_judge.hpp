@@ -38,14 +38,16 @@ struct Process {
     /// An acquire waits on at a server, which has not noticed that the connection is dead.
     bool has_left_call = false;
     bool has_met_cluster = false;  ///< one of its calls was decided
-    /// When its application ended the last idle time. An idle client looks for no server.
+    /// When its application last gave it work after a time with none. An idle client makes no
+    /// calls.
     sim::SimTime busy_since{};
     Servers has_used = 0;  ///< the servers that it was given, or that have decided one of its calls
     /// Where another cluster has answered it since its last decision.
     Servers met_other_cluster = 0;
-    /// Since then, only another cluster has answered at the addresses in `has_used`.
+    /// Since when another cluster answers it, while none of the servers in `has_used` is just down.
     std::optional<sim::SimTime> only_other_cluster_since{};
-    /// It may have given up its cluster then, with the requests that it had made there.
+    /// The last time at which it was allowed to give up its cluster. It need not release the grants
+    /// of requests that it sent before.
     sim::SimTime gave_up_cluster{};
 
     void hold_up(sim::SimTime until) { held_up_until = std::max(held_up_until, until); }
@@ -83,7 +85,7 @@ public:
     void on_decision(Process& process, NodeId server) const;
     /// One of its calls has not reached its own cluster, because of this server's address.
     void on_wrong_address(Process& process, NodeId server, bool is_of_other_cluster) const;
-    /// From then on, the process can get answers from a calm cluster. It may be never.
+    /// Returns since when the process can get answers from a calm cluster, or never() if it cannot.
     sim::SimTime reaches_since(const Process& process) const;
     Claim& on_request(Process& process, std::size_t lock, holder::Wish wish);
     void on_grant(Claim& claim, FencingToken token, sim::SimTime stops, sim::SimTime ends);
