@@ -76,6 +76,8 @@ public:
 private:
     /// After so many grants or sessions that were over too soon, the lease is too short.
     static constexpr std::size_t most_stale = 5;
+    /// Until so long after its wait, a request that meets a grant of a late acquire may ask again.
+    static constexpr Duration last_turn = seconds(2);
 
     struct Request {
         Ticket ticket;

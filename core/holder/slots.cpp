@@ -171,6 +171,9 @@ void Session::on_listing(Slot& slot, FencingToken listed, const Schedule& schedu
         check_wait(slot, listed, now, effects);
     } else if (listed && (slot.state == State::Free || slot.state == State::Refused)) {
         slot.token = listed;  // of a late acquire
+        // After the release, the request asks again. But each acquire can have another late copy.
+        if (slot.state == State::Refused && now - last_turn >= slot.requests.front().wait_end)
+            return refuse(slot, Setback::Busy, effects);
         enter(slot, State::Releasing, effects);
     } else if (slot.state == State::Refused) {
         const LocalTime wait_end = slot.requests.front().wait_end;

@@ -27,6 +27,11 @@ struct Pair {
                 if (call.verb == Verb::Release) held.erase(call.lock);
                 holder::Answer answer{holder::Answer::Kind::Yes, "7", token, seconds(10)};
                 if (call.verb == Verb::RenewSession) answer.locks = held;
+                if (call.verb == Verb::Acquire && late_grants > 0) {
+                    --late_grants;
+                    answer = {holder::Answer::Kind::No};
+                    now = now + milliseconds(300);
+                }
                 session.on_answer(call.id, answer, now, effects);
             }
         for (const News& one : session.take_news()) news[one.ticket] = one.kind;
@@ -45,6 +50,7 @@ struct Pair {
     holder::Session session{{}};
     holder::Effects effects;
     FencingToken token;
+    int late_grants = 0;  ///< so many acquires are refused, while a copy of each gets the lock
     std::map<std::string, FencingToken> held;
     std::map<Verb, int> calls;
     std::map<holder::Ticket, News::Kind> news;
@@ -88,6 +94,24 @@ TEST_CASE("holder: a late acquire's grant is released, and an idle session is cl
     pair.pass(seconds(4));
     CHECK(pair.calls[Verb::CloseSession] == 1);
     CHECK(pair.session.wake_at() == LocalTime::never());
+}
+
+TEST_CASE("holder: a request that meets late grants asks again, but not for ever") {
+    for (const Duration wait : {Duration(), seconds(5)}) {
+        Pair once;
+        once.late_grants = 1;
+        const auto lucky = once.acquire({"a", wait});
+        CHECK(once.news.at(lucky) == News::Kind::Granted);
+
+        Pair always;
+        always.acquire({"b"});  // keeps the session open
+        always.late_grants = 1'000;
+        const auto unlucky = always.acquire({"a", wait});
+        CHECK(always.news.at(unlucky) == News::Kind::Refused);
+        CHECK(always.now >= LocalTime() + wait);
+        CHECK(always.now < LocalTime() + wait + seconds(3));
+        CHECK(!always.held.contains("a"));
+    }
 }
 
 TEST_CASE("holder: after an unanswered acquire, the last release closes the session") {
