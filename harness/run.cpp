@@ -9,11 +9,18 @@
 #include "harness/services.hpp"
 #include "harness/simulation.hpp"
 
+#include <algorithm>
 #include <exception>
 #include <optional>
 
 namespace lockstep::harness {
 namespace {
+
+/// A scenario that draws such waits wants them, so a time without work is no cause for a warning.
+bool draws_hasty_workers(const scenario::Scenario& scenario, const scenario::Resolved& settings) {
+    return gives_up_too_soon(settings) &&
+           std::ranges::count(scenario.draws, "workload.wait_max", &scenario::Choice::key) > 0;
+}
 
 Outcome build_and_run(const scenario::Scenario& scenario, std::uint64_t seed,
                       const RunOptions& options) {
@@ -55,6 +62,7 @@ Outcome build_and_run(const scenario::Scenario& scenario, std::uint64_t seed,
     if (simulation.is_scheduled()) return outcome;
     meter.stalls().amend(outcome.reports);
     if (outcome.end == End::Finished) outcome.exercise = meter.exercise();
+    if (draws_hasty_workers(scenario, settings)) outcome.exercise.idle = {};
     if (outcome.end == End::Crashed) return outcome;
     outcome.figures = figures->finish();
     if (has_downtime) outcome.downtime = downtime.finish(sim::SimTime{} + outcome.simulated);

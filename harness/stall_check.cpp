@@ -39,12 +39,11 @@ bool promises_work(const scenario::Resolved& settings) {
     const scenario::Workload& workload = settings.workload;
     if (!workload.worker.empty()) return false;
     const Duration requests = few_requests(settings);
-    const bool waits_long_enough = workload.wait_max.ns == 0 || workload.wait_max >= requests;
     const bool ticks_too_often =
         workload.kind == scenario::WorkloadKind::Cron &&
         (workload.period < requests || settings.resource == scenario::ResourceKind::Mailer);
-    return workload.mistake == scenario::Mistake::None && waits_long_enough && !ticks_too_often &&
-           settings.usable_ttl() >= settings.renew_every + requests &&
+    return workload.mistake == scenario::Mistake::None && !gives_up_too_soon(settings) &&
+           !ticks_too_often && settings.usable_ttl() >= settings.renew_every + requests &&
            (settings.hold_max.ns == 0 ||
             shrink(settings.hold_max, settings.drift_bound) - settings.margin >= requests);
 }
@@ -60,6 +59,11 @@ Duration longest_gap(const scenario::Resolved& settings) {
 }
 
 }  // namespace
+
+bool gives_up_too_soon(const scenario::Resolved& settings) {
+    const Duration wait = settings.workload.wait_max;
+    return wait.ns != 0 && wait < few_requests(settings);
+}
 
 StallCheck::StallCheck(const scenario::Resolved& settings)
     : settings_(settings),

@@ -14,6 +14,9 @@
 
 namespace lockstep::harness {
 
+/// True if workload.wait_max may be over before even a free lock is granted.
+bool gives_up_too_soon(const scenario::Resolved& settings);
+
 /// The kind `work-stalls` of LIVE-4: the service is healthy and workers ask for locks, but no
 /// worker does any work for a long time. This can happen although each single answer is true.
 ///

@@ -237,6 +237,27 @@ TEST_CASE("exercise: holds that end before their write are blamed, and not the s
     CHECK_FALSE(says(drawn, "no work was done"));
 }
 
+TEST_CASE("exercise: a wait that is too short for a grant gets a warning, unless it was drawn") {
+    const std::string slow =
+        "service='raft'\ncluster.clients=1\nlease.ttl='1s'\nrun.faults_for='60s'\n"
+        "network.delay='10ms..20ms'\n";
+    CHECK(says(with_file(slow + "workload.wait_max='50ms'", "run s.toml"), "no work was done"));
+    CHECK_FALSE(says(with_file(slow + "draw.workload.wait_max=['50ms']", "run s.toml"),
+                     "no work was done"));
+}
+
+TEST_CASE("exercise: one run of two without work is no cause for a warning") {
+    const auto explore = [](const std::string& seeds) {
+        return with_file(
+            "service='raft'\nlease={ttl='2s', hold_max='500ms'}\n"
+            "draw.workload.hold=['100ms', '1s']",
+            "explore s.toml " + seeds);
+    };
+    const std::string warning = "no worker ever finished its work";
+    CHECK(says(explore("--seeds 1 --first-seed 2"), warning));
+    CHECK_FALSE(says(explore("--seeds 2 --first-seed 2"), warning));
+}
+
 TEST_CASE("exercise: a service that has lost its data is not healthy") {
     const Answer answer = Folder().lockstep_says("explore all-data-lost --seeds 3 --no-out");
     CHECK(answer.code == 0);
