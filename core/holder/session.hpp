@@ -101,9 +101,10 @@ private:
         LocalTime since{};     ///< in Asking or Refused
         std::vector<Request> requests{};
         Line line{};
-        Call acquire{};          ///< all attempts have its key, so a lost answer does no harm
-        bool in_doubt = false;   ///< that acquire may wait or hold
-        bool announced = false;  ///< Notice::Queued
+        Call acquire{};            ///< all attempts have its key, so a lost answer does no harm
+        bool in_doubt = false;     ///< that acquire may wait or hold
+        bool announced = false;    ///< Notice::Queued
+        bool has_claimed = false;  ///< it was refused, and is repeated to get a listed grant
         Duration pause = between_rounds;  ///< after a refusal
         std::size_t stale_grants = 0;
         FencingToken token{};  ///< in Asking: a grant that our acquire has probably got
@@ -145,6 +146,7 @@ private:
     void on_grant(Slot& slot, const Answer& answer, LocalTime now, Effects& effects);
     void on_listing(Slot& slot, FencingToken listed, const Schedule& schedule, LocalTime now,
                     Effects& effects);
+    void on_late_grant(Slot& slot, LocalTime now, Effects& effects);
     void check_wait(Slot& slot, FencingToken listed, LocalTime now, Effects& effects);
     Schedule schedule_in(const Answer& answer, LocalTime sent, LocalTime now) const;
 

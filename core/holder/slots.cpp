@@ -170,17 +170,25 @@ void Session::on_listing(Slot& slot, FencingToken listed, const Schedule& schedu
     } else if (slot.state == State::Asking) {
         check_wait(slot, listed, now, effects);
     } else if (listed && (slot.state == State::Free || slot.state == State::Refused)) {
-        slot.token = listed;  // of a late acquire
-        // After the release, the request asks again. But each acquire can have another late copy.
-        if (slot.state == State::Refused && now - last_turn >= slot.requests.front().wait_end)
-            return refuse(slot, Setback::Busy, effects);
-        enter(slot, State::Releasing, effects);
+        slot.token = listed;
+        on_late_grant(slot, now, effects);
     } else if (slot.state == State::Refused) {
         const LocalTime wait_end = slot.requests.front().wait_end;
         if (slot.since >= wait_end) return refuse(slot, Setback::Busy, effects);
         enter(slot, State::Asking, effects);
         slot.line.next = std::min(slot.since + slot.pause, wait_end);
     }
+}
+
+void Session::on_late_grant(Slot& slot, LocalTime now, Effects& effects) {
+    if (slot.state == State::Free) return enter(slot, State::Releasing, effects);
+    // A session with a single request knows whose grant it is, and a repeat gets it.
+    if (terms().one_lock && !std::exchange(slot.has_claimed, true))
+        return enter(slot, State::Asking, effects);
+    // After the release, the request asks again. But each acquire can have another late copy.
+    if (now - last_turn >= slot.requests.front().wait_end)
+        return refuse(slot, Setback::Busy, effects);
+    enter(slot, State::Releasing, effects);
 }
 
 /// Hangs up if the waiting call must be repeated.

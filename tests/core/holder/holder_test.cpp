@@ -82,6 +82,23 @@ TEST_CASE("holder: a refusal because the session is over does not count as a hel
     CHECK(bench.last().verb == Verb::CloseSession);
 }
 
+TEST_CASE("holder: a job runs under the grant that a copy of its refused acquire has got") {
+    Bench bench({.wait = Duration(), .at_least = seconds(60)});
+    bench.answer(Verb::OpenSession, Kind::Yes);
+    const std::string key = bench.last().key;
+    bench.answer(Verb::Acquire, Kind::No);
+    bench.now = bench.now + seconds(3);
+    bench.answer(Verb::RenewSession, Kind::Yes, FencingToken(9));
+    const holder::Call repeat =
+        *std::ranges::find(bench.effects.calls.rbegin(), bench.effects.calls.rend(), Verb::Acquire,
+                           &holder::Call::verb);
+    CHECK(repeat.key == key);
+    bench.holder.on_answer(repeat.id, {Kind::Yes, "", FencingToken(9), seconds(10)}, bench.now,
+                           bench.effects);
+    CHECK(bench.noticed(Notice::StartJob));
+    CHECK(std::ranges::count(bench.effects.calls, Verb::Release, &holder::Call::verb) == 0);
+}
+
 TEST_CASE("holder: a waiter whose answer is lost learns of its grant from its renewals") {
     Bench bench({});
     bench.answer(Verb::OpenSession, Kind::Yes);
