@@ -309,6 +309,9 @@ void ClientJudge::check_wait(const Claim& claim) {
                other->asked.step < claim.asked.step;
     });
     if (state.taken || follows_own) return;
+    // A dead connection has swallowed a grant, and no renewal lists it once it is revoked. A real
+    // client then relies on TCP's keepalive, which is not simulated.
+    if (claim.process->has_left_call && in_line_since(claim) > claim.first_since) return;
     from = std::max({from, claim.first_since, state.began.time});
     LOCKSTEP_PROMISE(stage_, Live2, "free-lock-not-taken",
                      stage_.is_within("client: a free lock", from, enough),
@@ -347,6 +350,20 @@ void ClientJudge::check_leftover(std::size_t lock) {
                      grant->label, stage_.settings.locks[lock], grant->token.value);
 }
 
+/// An operator can revoke a grant before its application learns of it. The request then queues
+/// anew.
+sim::SimTime ClientJudge::in_line_since(const Claim& claim) const {
+    const CallModel& model = http_.model(claim.lock);
+    sim::SimTime since = claim.first_since;
+    for (const CallModel::State& state : model.since(claim.asked.step)) {
+        const Grant* grant = http_.find(claim.lock, state.token);
+        if (grant != nullptr && model.call_for(*grant).process == claim.process->number &&
+            model.is_revoked(*grant))
+            since = std::max(since, grant->ended.value_or(stage_.now).time);
+    }
+    return since;
+}
+
 /// In a calm cluster, a client neither gives up its place nor waits outside of the queue.
 void ClientJudge::check_order(const Claim& claim) {
     for (const Claim* other : open_) {
@@ -362,7 +379,7 @@ void ClientJudge::check_order(const Claim& claim) {
         const bool still_waits =
             !other->wish.wait || other->asked.time + *other->wish.wait > stage_.now.time;
         LOCKSTEP_PROMISE(stage_, Lock4, "overtaken",
-                         !is_first || !still_waits || other->first_since > asked_before,
+                         !is_first || !still_waits || in_line_since(*other) > asked_before,
                          "{} overtakes {}, although the cluster has been healthy", text_of(claim),
                          text_of(*other));
     }
