@@ -199,7 +199,8 @@ bool CallModel::is_revoked(const Grant& grant, bool immediately) const {
         if (call.verb != Verb::Revoke || call.lock != lock_ || !call.may_act()) return false;
         if (immediately && !call.immediately) return false;
         if (call.token) return call.token == grant.token;
-        return grant.began.step <= call.end().value_or(stage_.now).step;
+        return !grant.ended_before(call.fate.sent.step) &&
+               grant.began.step <= call.end().value_or(stage_.now).step;
     });
 }
 

@@ -139,13 +139,11 @@ void ClientJudge::on_grant(Claim& claim, FencingToken token, sim::SimTime stops,
                            sim::SimTime ends) {
     const Grant* grant = http_.find(claim.lock, token);
     const HttpCall* call = grant == nullptr ? nullptr : &http_.model(claim.lock).call_for(*grant);
-    const bool is_used = std::ranges::any_of(claims_, [&](const Claim& other) {
-        return other.lock == claim.lock && other.token == token;
-    });
+    const bool is_new = grant != nullptr && !is_used(*grant);
     claim.token = token;
     claim.granted = stage_.now.time;
     LOCKSTEP_PROMISE(stage_, Grant1, "grant-of-other-request",
-                     call != nullptr && !is_used && call->process == claim.process->number &&
+                     is_new && call->process == claim.process->number &&
                          call->fate.sent.step > claim.asked.step &&
                          call->value == claim.wish.value && call->at_least == claim.wish.at_least,
                      "{} was not made for this request, with its value and minimum time",
@@ -309,10 +307,14 @@ void ClientJudge::check_wait(const Claim& claim) {
                other->asked.step < claim.asked.step;
     });
     if (state.taken || follows_own) return;
-    // A dead connection has swallowed a grant, and no renewal lists it once it is revoked. A real
-    // client then relies on TCP's keepalive, which is not simulated.
-    if (claim.process->has_left_call && in_line_since(claim) > claim.first_since) return;
     from = std::max({from, claim.first_since, state.began.time});
+    if (const Grant* unseen = claim.process->has_left_call ? revoked_unseen(claim) : nullptr) {
+        // A dead connection may have swallowed that grant, and no renewal lists it. A wait that
+        // cannot be repeated in its place relies on TCP's keepalive, which is not simulated.
+        if (!http_.model(claim.lock).call_for(*unseen).keeps_place) return;
+        const Duration waited = unseen->began.time - claim.asked.time;
+        from = std::max(from, unseen->began.time + std::max(claim.process->lease, waited) * 2);
+    }
     LOCKSTEP_PROMISE(stage_, Live2, "free-lock-not-taken",
                      stage_.is_within("client: a free lock", from, enough),
                      "{} still waits, although the cluster is healthy, and the lock has been free "
@@ -350,18 +352,23 @@ void ClientJudge::check_leftover(std::size_t lock) {
                      grant->label, stage_.settings.locks[lock], grant->token.value);
 }
 
-/// An operator can revoke a grant before its application learns of it. The request then queues
-/// anew.
-sim::SimTime ClientJudge::in_line_since(const Claim& claim) const {
+const Grant* ClientJudge::revoked_unseen(const Claim& claim) const {
     const CallModel& model = http_.model(claim.lock);
-    sim::SimTime since = claim.first_since;
+    const Grant* last = nullptr;
     for (const CallModel::State& state : model.since(claim.asked.step)) {
         const Grant* grant = http_.find(claim.lock, state.token);
-        if (grant != nullptr && model.call_for(*grant).process == claim.process->number &&
-            model.is_revoked(*grant))
-            since = std::max(since, grant->ended.value_or(stage_.now).time);
+        if (grant == nullptr || !model.is_revoked(*grant) || is_used(*grant)) continue;
+        const HttpCall& call = model.call_for(*grant);
+        if (call.process == claim.process->number && call.fate.sent.step > claim.asked.step)
+            last = grant;
     }
-    return since;
+    return last;
+}
+
+bool ClientJudge::is_used(const Grant& grant) const {
+    return std::ranges::any_of(claims_, [&](const Claim& claim) {
+        return claim.lock == grant.lock && claim.token == grant.token;
+    });
 }
 
 /// In a calm cluster, a client neither gives up its place nor waits outside of the queue.
@@ -378,8 +385,11 @@ void ClientJudge::check_order(const Claim& claim) {
         });
         const bool still_waits =
             !other->wish.wait || other->asked.time + *other->wish.wait > stage_.now.time;
+        // After the revocation of its grant, a request queues anew.
+        const Grant* unseen = revoked_unseen(*other);
+        if (unseen != nullptr && unseen->ended.value_or(stage_.now).time > asked_before) continue;
         LOCKSTEP_PROMISE(stage_, Lock4, "overtaken",
-                         !is_first || !still_waits || in_line_since(*other) > asked_before,
+                         !is_first || !still_waits || other->first_since > asked_before,
                          "{} overtakes {}, although the cluster has been healthy", text_of(claim),
                          text_of(*other));
     }

@@ -25,7 +25,7 @@ struct Process {
     std::size_t number = 0;  ///< from one, as in HttpCall::process
     std::size_t caller = 0;  ///< its place in the scenario's clients
     Duration lease{};
-    Duration renew_every{};     ///< zero: its user has left the default
+    Duration renew_every{};  ///< zero: its user has left the default
     /// False once it has died, or has said that it could not reach the servers to give up its
     /// locks.
     bool answers_for_grants = true;
@@ -108,8 +108,11 @@ private:
     void check_belief(const Claim& claim);
     void check_wait(const Claim& claim);
     void check_leftover(std::size_t lock);
-    sim::SimTime in_line_since(const Claim& claim) const;
     void check_order(const Claim& claim);
+    /// The request's last grant that was revoked before its application learned of it, or null.
+    const Grant* revoked_unseen(const Claim& claim) const;
+    /// True if some application has been given the grant.
+    bool is_used(const Grant& grant) const;
     /// Since when neither the cluster nor a lost lock can have delayed the process.
     sim::SimTime free_since(const Process& process) const;
     /// How long slow answers and dead connections may delay the process in getting one thing done.
