@@ -308,12 +308,13 @@ void ClientJudge::check_wait(const Claim& claim) {
     });
     if (state.taken || follows_own) return;
     from = std::max({from, claim.first_since, state.began.time});
-    if (const Grant* unseen = claim.process->has_left_call ? revoked_unseen(claim) : nullptr) {
+    const Grant* revoked = claim.process->has_left_call ? last_revoked(claim) : nullptr;
+    if (revoked != nullptr && revoked->began.step > claim.asked.step && !is_used(*revoked)) {
         // A dead connection may have swallowed that grant, and no renewal lists it. A wait that
         // cannot be repeated in its place relies on TCP's keepalive, which is not simulated.
-        if (!http_.model(claim.lock).call_for(*unseen).keeps_place) return;
-        const Duration waited = unseen->began.time - claim.asked.time;
-        from = std::max(from, unseen->began.time + std::max(claim.process->lease, waited) * 2);
+        if (!http_.model(claim.lock).call_for(*revoked).keeps_place) return;
+        const Duration waited = revoked->began.time - claim.asked.time;
+        from = std::max(from, revoked->began.time + std::max(claim.process->lease, waited) * 2);
     }
     LOCKSTEP_PROMISE(stage_, Live2, "free-lock-not-taken",
                      stage_.is_within("client: a free lock", from, enough),
@@ -352,14 +353,13 @@ void ClientJudge::check_leftover(std::size_t lock) {
                      grant->label, stage_.settings.locks[lock], grant->token.value);
 }
 
-const Grant* ClientJudge::revoked_unseen(const Claim& claim) const {
+const Grant* ClientJudge::last_revoked(const Claim& claim) const {
     const CallModel& model = http_.model(claim.lock);
     const Grant* last = nullptr;
     for (const CallModel::State& state : model.since(claim.asked.step)) {
         const Grant* grant = http_.find(claim.lock, state.token);
-        if (grant == nullptr || !model.is_revoked(*grant) || is_used(*grant)) continue;
-        const HttpCall& call = model.call_for(*grant);
-        if (call.process == claim.process->number && call.fate.sent.step > claim.asked.step)
+        if (grant != nullptr && model.call_for(*grant).process == claim.process->number &&
+            model.is_revoked(*grant))
             last = grant;
     }
     return last;
@@ -385,9 +385,9 @@ void ClientJudge::check_order(const Claim& claim) {
         });
         const bool still_waits =
             !other->wish.wait || other->asked.time + *other->wish.wait > stage_.now.time;
-        // After the revocation of its grant, a request queues anew.
-        const Grant* unseen = revoked_unseen(*other);
-        if (unseen != nullptr && unseen->ended.value_or(stage_.now).time > asked_before) continue;
+        // A session cannot join the queue until its revoked grant has ended.
+        const Grant* revoked = last_revoked(*other);
+        if (revoked != nullptr && revoked->ended.value_or(stage_.now).time > asked_before) continue;
         LOCKSTEP_PROMISE(stage_, Lock4, "overtaken",
                          !is_first || !still_waits || other->first_since > asked_before,
                          "{} overtakes {}, although the cluster has been healthy", text_of(claim),

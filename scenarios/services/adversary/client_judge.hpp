@@ -109,8 +109,8 @@ private:
     void check_wait(const Claim& claim);
     void check_leftover(std::size_t lock);
     void check_order(const Claim& claim);
-    /// The request's last grant that was revoked before its application learned of it, or null.
-    const Grant* revoked_unseen(const Claim& claim) const;
+    /// The last revoked grant of the lock that the process has had since it asked, or null.
+    const Grant* last_revoked(const Claim& claim) const;
     /// True if some application has been given the grant.
     bool is_used(const Grant& grant) const;
     /// Since when neither the cluster nor a lost lock can have delayed the process.
