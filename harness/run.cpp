@@ -16,7 +16,7 @@
 namespace lockstep::harness {
 namespace {
 
-/// A scenario that draws such waits wants them, so a time without work is no cause for a warning.
+/// True if this seed drew a wait that is too short for a grant. Its workers are idle on purpose.
 bool draws_hasty_workers(const scenario::Scenario& scenario, const scenario::Resolved& settings) {
     return gives_up_too_soon(settings) &&
            std::ranges::count(scenario.draws, "workload.wait_max", &scenario::Choice::key) > 0;

@@ -76,7 +76,7 @@ public:
 private:
     /// After so many grants or sessions that were over too soon, the lease is too short.
     static constexpr std::size_t most_stale = 5;
-    /// Until so long after its wait, a request that meets a grant of a late acquire may ask again.
+    /// A request that our own unwanted grant has blocked asks again, until so long after its wait.
     static constexpr Duration last_turn = seconds(2);
 
     struct Request {
@@ -104,7 +104,7 @@ private:
         Call acquire{};            ///< all attempts have its key, so a lost answer does no harm
         bool in_doubt = false;     ///< that acquire may wait or hold
         bool announced = false;    ///< Notice::Queued
-        bool has_claimed = false;  ///< it was refused, and is repeated to get a listed grant
+        bool has_claimed = false;  ///< we have repeated it to get a grant that a renewal listed
         Duration pause = between_rounds;  ///< after a refusal
         std::size_t stale_grants = 0;
         FencingToken token{};  ///< in Asking: a grant that our acquire has probably got

@@ -28,7 +28,7 @@ std::string no_grant_text(const ExerciseTally& tally) {
 }
 
 std::string standstill_text(const ExerciseTally& tally) {
-    // The gate makes only two runs of a dear scenario, and one may have no work by chance.
+    // The gate makes only two runs of a slow scenario, and one may have no work by chance.
     if (tally.no_work > tally.no_grant && tally.no_work * 2 > tally.runs)
         return "no worker ever finished its work" + in_runs(tally.no_work, tally) +
                ", so no update could be lost. Check that the lock lasts longer than workload.hold";

@@ -310,9 +310,10 @@ void ClientJudge::check_wait(const Claim& claim) {
     from = std::max({from, claim.first_since, state.began.time});
     const Grant* revoked = claim.process->has_left_call ? last_revoked(claim) : nullptr;
     if (revoked != nullptr && revoked->began.step > claim.asked.step && !is_used(*revoked)) {
-        // A dead connection may have swallowed that grant, and no renewal lists it. A wait that
-        // cannot be repeated in its place relies on TCP's keepalive, which is not simulated.
+        // The client may never have heard of this grant: its connection is dead, and renewals list
+        // no revoked grant. `lockstepctl lock` then needs TCP's keepalive, which is not simulated.
         if (!http_.model(claim.lock).call_for(*revoked).keeps_place) return;
+        // docs/server/client.md: the library repeats its call, later if it has waited long.
         const Duration waited = revoked->began.time - claim.asked.time;
         from = std::max(from, revoked->began.time + std::max(claim.process->lease, waited) * 2);
     }

@@ -109,7 +109,7 @@ private:
     void check_wait(const Claim& claim);
     void check_leftover(std::size_t lock);
     void check_order(const Claim& claim);
-    /// The last revoked grant of the lock that the process has had since it asked, or null.
+    /// Returns the last revoked grant that the claim's process has had during the claim, or null.
     const Grant* last_revoked(const Claim& claim) const;
     /// True if some application has been given the grant.
     bool is_used(const Grant& grant) const;
