@@ -2,6 +2,7 @@
 
 #include "core/base/flat_map.hpp"
 #include "core/base/prng.hpp"
+#include "core/base/state_reader.hpp"
 #include "core/events/event.hpp"
 #include "core/wire/messages.hpp"
 #include "core/wire/roster.hpp"
@@ -170,6 +171,8 @@ public:
     bool holds(LockId lock, FencingToken token) const;
 
 private:
+    friend StateReader;
+
     struct Opening {
         Nonce nonce;
         LocalTime first_sent;

@@ -4,6 +4,7 @@
 #include "core/base/codec.hpp"
 #include "core/base/flat_map.hpp"
 #include "core/base/hash_map.hpp"
+#include "core/base/state_reader.hpp"
 #include "core/base/strong.hpp"
 #include "core/base/time.hpp"
 #include "core/base/tree_map.hpp"
@@ -91,6 +92,8 @@ public:
     }
 
 private:
+    friend StateReader;
+
     static void encode_one(SessionId session, const Caller& caller, Writer& out);
     void subtract(Keyed what, const Extras& extras);
 

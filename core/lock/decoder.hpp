@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/base/codec.hpp"
+#include "core/base/state_reader.hpp"
 #include "core/lock/table.hpp"
 
 #include <cstddef>
@@ -26,6 +27,8 @@ public:
     Table& table() { return table_; }
 
 private:
+    friend StateReader;
+
     enum class Part : std::uint8_t { Start, Sessions, Locks, Ended, Callers, Invalid };
 
     // Each reads one item. If `in` fails, nothing has changed, and the result has no meaning.

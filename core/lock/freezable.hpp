@@ -2,6 +2,7 @@
 
 #include "core/base/blob.hpp"
 #include "core/base/codec.hpp"
+#include "core/base/state_reader.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -49,6 +50,8 @@ public:
     Map<Key, Value>& remains() { return map_; }
 
 private:
+    friend StateReader;
+
     Map<Key, Value>& changing(Key key) {
         if (unwritten_ > 0) [[unlikely]]
             save(key);

@@ -3,6 +3,7 @@
 #include "core/base/codec.hpp"
 #include "core/base/flat_map.hpp"
 #include "core/base/hash_map.hpp"
+#include "core/base/state_reader.hpp"
 #include "core/base/tree_map.hpp"
 #include "core/events/event.hpp"
 #include "core/lock/callers.hpp"
@@ -225,6 +226,8 @@ public:
     bool discard(std::size_t items);
 
 private:
+    friend StateReader;
+
     friend class TableDecoder;
 
     /// The answer kept for a seq. For an acquire it may still change.

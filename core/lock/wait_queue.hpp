@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/base/state_reader.hpp"
 #include "core/base/strong.hpp"
 
 #include <algorithm>
@@ -56,6 +57,8 @@ public:
     }
 
 private:
+    friend StateReader;
+
     std::size_t place_of(LogIndex since) const {
         const auto at =
             std::lower_bound(places_.begin() + static_cast<std::ptrdiff_t>(first_), places_.end(),

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/base/assert.hpp"
+#include "core/base/state_reader.hpp"
 #include "core/raft/types.hpp"
 
 #include <algorithm>
@@ -71,6 +72,8 @@ public:
     }
 
 private:
+    friend StateReader;
+
     struct Pending {
         PersistId id;
         LogIndex last;

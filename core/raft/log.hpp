@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/base/state_reader.hpp"
 #include "core/raft/types.hpp"
 
 #include <cstdint>
@@ -57,6 +58,8 @@ public:
     void reset(Snapshot snapshot);
 
 private:
+    friend StateReader;
+
     std::size_t offset_of(LogIndex index) const;
 
     Stored& stored_;

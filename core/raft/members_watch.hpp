@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/base/state_reader.hpp"
 #include "core/raft/replica.hpp"
 
 #include <optional>
@@ -23,6 +24,8 @@ public:
     }
 
 private:
+    friend StateReader;
+
     std::optional<Membership> seen_;
     bool committed_ = false;
 };

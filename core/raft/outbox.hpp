@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/base/state_reader.hpp"
 #include "core/raft/types.hpp"
 
 #include <vector>
@@ -20,6 +21,8 @@ public:
     void drop_vote_requests();
 
 private:
+    friend StateReader;
+
     struct Held {
         PersistId needed;
         Send send;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/base/state_reader.hpp"
 #include "core/base/strong.hpp"
 #include "core/base/time.hpp"
 
@@ -35,6 +36,8 @@ public:
     void end_burst(LocalTime now, Duration election_timeout);
 
 private:
+    friend StateReader;
+
     std::size_t limit_ = first_burst;
     std::size_t sent_ = 0;  ///< exceeds the limit by less than one entry
     LogIndex last_;         ///< of the burst's last message, like the next two

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/base/assert.hpp"
+#include "core/base/state_reader.hpp"
 #include "core/raft/pace.hpp"
 #include "core/raft/types.hpp"
 
@@ -29,6 +30,8 @@ public:
     void clear() { size_ = 0; }
 
 private:
+    friend StateReader;
+
     std::vector<LogIndex> ring_;
     std::size_t head_ = 0;
     std::size_t size_ = 0;
@@ -177,6 +180,8 @@ public:
     }
 
 private:
+    friend StateReader;
+
     void replicate() {
         mode_ = Mode::Replicate;
         sending_ = Snapshot();

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/base/assert.hpp"
+#include "core/base/state_reader.hpp"
 
 #include <algorithm>
 #include <array>
@@ -54,6 +55,8 @@ public:
     std::size_t size() const { return static_cast<std::size_t>(__builtin_popcountll(bits_)); }
 
 private:
+    friend StateReader;
+
     std::uint64_t bits_ = 0;
 };
 

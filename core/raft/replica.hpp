@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/base/prng.hpp"
+#include "core/base/state_reader.hpp"
 #include "core/raft/durability.hpp"
 #include "core/raft/log.hpp"
 #include "core/raft/outbox.hpp"
@@ -104,6 +105,8 @@ public:
     bool votes() const { return votes_; }
 
 private:
+    friend StateReader;
+
     /// The time and the effects of one call from outside.
     struct Step {
         LocalTime now;

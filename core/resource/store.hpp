@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/base/state_reader.hpp"
 #include "core/resource/types.hpp"
 #include "core/resource/withheld.hpp"
 
@@ -26,6 +27,8 @@ public:
     const Record& record() const { return record_; }
 
 private:
+    friend StateReader;
+
     void decide(NodeId from, const wire::Write& write, Effects& effects);
     void decide(NodeId from, const wire::Read& read, Effects& effects);
     void decide(NodeId from, const wire::Call& call, Effects& effects);

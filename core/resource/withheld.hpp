@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/base/state_reader.hpp"
 #include "core/resource/types.hpp"
 
 #include <cstdint>
@@ -23,6 +24,8 @@ public:
     void release(std::uint64_t durable, Effects& effects);
 
 private:
+    friend StateReader;
+
     struct Answer {
         std::uint64_t needs;
         Reply reply;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/base/state_reader.hpp"
 #include "core/lock/command.hpp"
 #include "core/raft/types.hpp"
 
@@ -22,6 +23,8 @@ public:
     }
 
 private:
+    friend StateReader;
+
     struct Slot {
         Blob encoded;  ///< keeps the bytes alive, so that no other entry gets their address
         lock::Command command;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/base/flat_map.hpp"
+#include "core/base/state_reader.hpp"
 #include "core/base/strong.hpp"
 #include "core/base/tree_map.hpp"
 
@@ -38,6 +39,8 @@ public:
     std::size_t size() const { return sessions_.size(); }
 
 private:
+    friend StateReader;
+
     struct State {
         bool covered = false;
         LogIndex last_clear;  ///< newest proposed ClearCheckpoint entry; zero: none

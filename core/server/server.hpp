@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/base/state_reader.hpp"
 #include "core/lock/decoder.hpp"
 #include "core/lock/table.hpp"
 #include "core/raft/replica.hpp"
@@ -148,6 +149,8 @@ public:
     void check_invariants() const;
 
 private:
+    friend StateReader;
+
     /// A request that this leader has proposed as a log entry. It is answered when the entry is
     /// applied.
     struct Proposal {

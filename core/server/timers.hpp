@@ -2,6 +2,7 @@
 
 #include "core/base/assert.hpp"
 #include "core/base/flat_map.hpp"
+#include "core/base/state_reader.hpp"
 #include "core/base/strong.hpp"
 #include "core/base/time.hpp"
 #include "core/base/tree_map.hpp"
@@ -93,6 +94,8 @@ public:
     }
 
 private:
+    friend StateReader;
+
     struct Timer {
         Duration span;
         LocalTime due;
