@@ -140,6 +140,18 @@ struct RunTraits {
     bool one_worker_each = true;  ///< the points of a client are those of a single worker
 };
 
+enum class Effect : std::uint8_t;  // harness/effects.hpp
+
+/// What the faults did to the locks, counted from the events of one run or of several.
+struct Effects {
+    std::vector<std::uint64_t> counts;  ///< by Effect; empty if nothing was counted
+
+    std::uint64_t operator[](Effect effect) const;
+    void add(Effect effect, std::uint64_t count = 1);
+    Effects& operator+=(const Effects& other);
+    bool operator==(const Effects&) const = default;
+};
+
 /// The result of one run. It depends only on the scenario, the seed and the plan epoch. The log and
 /// the checkpoints are empty unless RunOptions asks for them.
 struct Outcome {
@@ -175,6 +187,11 @@ struct Outcome {
     /// The longest time in which a Raft group had no leader that could commit. Absent for other
     /// services. Results do not store it.
     std::optional<TimeWithoutService> downtime = {};
+    Effects effects = {};  ///< empty after a crash, and in the stored results of earlier releases
+    /// For each holder that crashed, the time until another worker had its lock.
+    std::vector<Duration> takeovers = {};
+    /// One count for each `[[fault]]` of the scenario, in the order of its file.
+    std::vector<FaultCount> written_faults = {};
 };
 
 /// True for a run of the adversary, which schedules its steps outside of the simulated world.
