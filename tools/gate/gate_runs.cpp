@@ -79,6 +79,11 @@ SeedOrder swarm_order(const GatePlan& plan, std::uint64_t first_seed) {
     return order;
 }
 
+/// True if each seed has the same settings and faults, so that a further seed shows little.
+bool draws_nothing(const scenario::Scenario& scenario) {
+    return !scenario.swarm && scenario.draws.empty() && !is_adversary(scenario.service);
+}
+
 struct SampledRun {
     std::size_t subject = 0;
     std::uint64_t seed = 0;
@@ -175,21 +180,19 @@ private:
         /// For the seeds beyond GatePlan::seeds, which the report counts apart.
         Exploration* extra = nullptr;
         std::uint64_t* extra_failed = nullptr;
+        bool comes_last = false;
         std::uint64_t done = 0;
+        Clock::duration time{};  ///< of the runs that are done
     };
-    struct Queue {
-        std::deque<Stage> stages;
-        std::uint64_t runs = 0;  ///< so far, like the next
-        Clock::duration time{};
-    };
+    using Queue = std::deque<Stage>;
     Queue& queue(Lane lane) { return queues_.at(static_cast<std::size_t>(lane)); }
 
     void add_stage(Lane lane, Stage stage) {
         const std::uint64_t size = stage.order.size();
         stage.batch->exploration.total += size;
         report_.all.exploration.total += size;
-        if (stage.extra != nullptr) stage.extra->total = size;
-        if (size > 0) queue(lane).stages.push_back(std::move(stage));
+        if (stage.extra != nullptr) stage.extra->total += size;
+        if (size > 0) queue(lane).push_back(std::move(stage));
     }
 
     /// Each scenario has all its fresh seeds in one lane, so it runs them in ascending order.
@@ -209,15 +212,23 @@ private:
         for (const Lane lane : {Lane::Adversary, Lane::Swarms, Lane::Fixed}) {
             const auto& own = subjects.at(static_cast<std::size_t>(lane));
             add_stage(lane, {"fresh seeds", {own, from, needed}, &report_.fresh, true});
-            add_stage(lane,
-                      {"fresh seeds", {own, from + needed, plan_.seeds - needed}, &report_.fresh});
+            for (const bool last : {false, true}) {
+                Stage further{
+                    "fresh seeds", {own, from + needed, plan_.seeds - needed}, &report_.fresh};
+                std::erase_if(further.order.major, [&](std::size_t i) {
+                    return draws_nothing(plan_.scenarios[i]) != last;
+                });
+                further.comes_last = last;
+                add_stage(lane, std::move(further));
+            }
         }
-        add_stage(Lane::Adversary, {"adversary",
-                                    {subjects.front(), from + plan_.seeds, plan_.adversary_seeds},
-                                    &report_.fresh,
-                                    false,
-                                    &report_.adversary,
-                                    &report_.adversary_failed});
+        for (const std::size_t i : subjects.front())
+            add_stage(Lane::Adversary, {"adversary",
+                                        {{i}, from + plan_.seeds, plan_.adversary_seeds},
+                                        &report_.fresh,
+                                        false,
+                                        &report_.adversary,
+                                        &report_.adversary_failed});
         add_stage(Lane::Swarms, {"swarm seeds", swarm_order(plan_, from + plan_.seeds),
                                  &report_.fresh, false, &report_.swarm, &report_.swarm_failed});
     }
@@ -235,14 +246,16 @@ private:
         const bool late = plan_.budget.count() > 0 && elapsed() >= plan_.budget * seeds_until / 100;
         Turns::Open open{};
         for (std::size_t lane = 0; lane < lane_count; ++lane) {
-            std::deque<Stage>& stages = queues_[lane].stages;
+            Queue& stages = queues_[lane];
             for (; !stages.empty(); stages.pop_front()) {
                 const Stage& stage = stages.front();
                 if (stage.done == stage.order.size() || report_.interrupted) continue;
                 if (!late && !yields_to_failures(stage)) break;
                 if (!is_decided()) note_out_of_time(stage);
             }
-            if (!stages.empty()) open[lane] = stages.front().needed ? Work::Needed : Work::Optional;
+            if (stages.empty()) continue;
+            open[lane] = stages.front().needed ? Work::Needed : Work::Optional;
+            if (stages.front().comes_last) open[lane] = Work::Last;
         }
         if (plan_.min_random_runs == 0 && std::ranges::count(open, Work::Needed) > 0)
             std::ranges::replace(open, Work::Optional, Work::None);
@@ -256,6 +269,27 @@ private:
             stage.batch->exploration.out_of_time = report_.all.exploration.out_of_time = true;
     }
 
+    /// A turn has a number of runs, not a time: so each run that has begun counts.
+    std::uint64_t runs_in(Clock::duration length, const Stage& stage) const {
+        const std::uint64_t least = 2 * std::uint64_t{plan_.jobs};
+        return std::clamp(stage.done * static_cast<std::uint64_t>(length.count()) /
+                              static_cast<std::uint64_t>(stage.time.count() + 1),
+                          least, std::max(least, 4 * stage.done));
+    }
+
+    /// Each of the stages has one adversary. Moves the next to the front, and returns how many runs
+    /// it may have.
+    std::uint64_t choose_adversary(Queue& stages) const {
+        std::vector<AdversaryUse> uses;
+        for (const Stage& stage : stages) {
+            const std::size_t subject = stage.order.major.front();
+            uses.push_back({report_.fresh.tallies[subject].runs(), fresh_times_[subject]});
+        }
+        const AdversaryTurn turn = next_adversary(uses, plan_.min_random_runs);
+        if (turn.adversary > 0) std::swap(stages.front(), stages[turn.adversary]);
+        return turn.most_runs;
+    }
+
     void take_turns() {
         const auto length = plan_.budget.count() == 0 ? longest_turn
                                                       : std::clamp(plan_.budget / turns_in_budget,
@@ -264,23 +298,20 @@ private:
         for (Turns::Open open = open_work(); const auto lane = turns.next(open);
              open = open_work()) {
             Queue& own = queue(*lane);
-            Stage& stage = own.stages.front();
-            // A turn has a number of runs, not a time: so each run that has begun counts.
-            std::uint64_t runs = 2 * std::uint64_t{plan_.jobs};
-            if (own.runs > 0)
-                runs = std::clamp(own.runs *
-                                      static_cast<std::uint64_t>(Clock::duration(length).count()) /
-                                      static_cast<std::uint64_t>(own.time.count() + 1),
-                                  runs, std::max(runs, 4 * own.runs));
-            if (std::ranges::count(open, Turns::Work::None) == lane_count - 1) runs = UINT64_MAX;
+            std::uint64_t runs = UINT64_MAX;
+            if (own.front().extra == &report_.adversary && own.size() > 1) {
+                runs = choose_adversary(own);
+                runs = std::min(runs, runs_in(length / std::ssize(own), own.front()));
+            } else if (std::ranges::count(open, Turns::Work::None) < std::ssize(open) - 1) {
+                runs = runs_in(length, own.front());
+            }
+            Stage& stage = own.front();
             const auto began = Clock::now();
-            const std::uint64_t before = stage.done;
             const bool whole = take_turn(stage, std::min(runs, stage.order.size() - stage.done));
             const auto time = Clock::now() - began;
-            own.runs += stage.done - before;
-            own.time += time;
+            stage.time += time;
             turns.took(*lane, open, std::chrono::duration_cast<std::chrono::microseconds>(time));
-            if (!whole) own.stages.pop_front();
+            if (!whole) own.pop_front();
         }
         report_.stopped_at_failure = is_decided() && plan_.min_random_runs > 0;
     }

@@ -70,14 +70,20 @@ std::vector<Rate> rates_for(const Tally& tally, const std::vector<Rate>& rates) 
     return mine;
 }
 
-Minimum minimum_of(const Tally& tally, const Rate& rate) {
+/// Lower bounds of rates, by their hits and runs. Each takes milliseconds, and most rates are
+/// equal.
+using LowerBounds = std::map<std::pair<std::uint64_t, std::uint64_t>, double>;
+
+Minimum minimum_of(const Tally& tally, const Rate& rate, LowerBounds& bounds) {
     Minimum minimum;
     minimum.scenario = rate.scenario;
     minimum.feat = rate.feat;
     minimum.name = rate.name;
     minimum.runs = tally.runs();
     minimum.found = hits_in(tally, rate.feat, rate.name);
-    if (rate.runs > 0) minimum.rate = rate_at_least(rate.hits, rate.runs, rate_doubt);
+    const auto [bound, is_new] = bounds.try_emplace({rate.hits, rate.runs});
+    if (is_new) bound->second = rate_at_least(rate.hits, rate.runs, rate_doubt);
+    minimum.rate = bound->second;
     return minimum;
 }
 
@@ -149,6 +155,7 @@ std::vector<Minimum> minimums(const Batch& batch, const std::vector<Rate>& rates
         const Tally* tally;
     };
     std::vector<Wanted> wanted;
+    LowerBounds bounds;
     std::map<std::string, Minimum> kinds;
     std::map<std::string, double> means;
     // One seed draws the same kinds of faults in many scenarios.
@@ -156,7 +163,7 @@ std::vector<Minimum> minimums(const Batch& batch, const std::vector<Rate>& rates
     for (const Tally& tally : batch.tallies) {
         if (tally.runs() == 0) continue;
         for (const Rate& rate : rates_for(tally, rates)) {
-            const Minimum minimum = minimum_of(tally, rate);
+            const Minimum minimum = minimum_of(tally, rate, bounds);
             wanted.push_back({minimum, &tally});
             if (rate.feat != Feat::Fault) continue;
             means[rate.name] += minimum.rate * static_cast<double>(minimum.runs);

@@ -1,5 +1,8 @@
 #include "tools/gate/turns.hpp"
 
+#include <algorithm>
+#include <utility>
+
 namespace lockstep::harness {
 namespace {
 
@@ -23,9 +26,12 @@ std::int64_t weight_of(Lane lane, const Turns::Open& open) {
 }  // namespace
 
 std::optional<Lane> Turns::next(const Open& open) const {
+    const auto rank = [&](std::size_t lane) {
+        return std::pair(open[lane] == Work::Last, used_[lane]);
+    };
     std::optional<std::size_t> next;
     for (std::size_t lane = 0; lane < lane_count; ++lane)
-        if (open[lane] != Work::None && (!next || used_[lane] < used_[*next])) next = lane;
+        if (open[lane] != Work::None && (!next || rank(lane) < rank(*next))) next = lane;
     return next ? std::optional(static_cast<Lane>(*next)) : std::nullopt;
 }
 
@@ -34,6 +40,33 @@ void Turns::took(Lane lane, const Open& open, std::chrono::microseconds time) {
         head_start_ -= time;
     else
         used_.at(static_cast<std::size_t>(lane)) += 1 + time.count() / weight_of(lane, open);
+}
+
+AdversaryTurn next_adversary(std::span<const AdversaryUse> uses, std::uint64_t required) {
+    const auto cost_of_run = [](const AdversaryUse& use) {
+        return 1 +
+               static_cast<std::uint64_t>(use.time.count()) / std::max<std::uint64_t>(use.runs, 1);
+    };
+    std::uint64_t allowed = 0;  // microseconds for further runs, like the next
+    std::uint64_t spent = 0;
+    bool all_have_enough = true;
+    for (const AdversaryUse& use : uses) {
+        const std::uint64_t needed = std::min(use.runs, required);
+        allowed += needed * cost_of_run(use) / 10;
+        spent += (use.runs - needed) * cost_of_run(use);
+        all_have_enough = all_have_enough && use.runs >= required;
+    }
+    AdversaryTurn next{0, 0};
+    for (std::size_t i = 0; i < uses.size(); ++i) {
+        std::uint64_t runs = UINT64_MAX;
+        if (uses[i].runs < required)
+            runs = required - uses[i].runs;
+        else if (!all_have_enough)
+            runs = (allowed - std::min(spent, allowed)) / cost_of_run(uses[i]);
+        if (runs > 0 && (next.most_runs == 0 || uses[i].time < uses[next.adversary].time))
+            next = {i, runs};
+    }
+    return next;
 }
 
 }  // namespace lockstep::harness
