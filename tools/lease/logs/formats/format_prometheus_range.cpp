@@ -7,7 +7,9 @@
 #include "tools/lease/logs/formats/range_outages.hpp"
 #include "tools/lease/logs/series/format.hpp"
 #include "tools/lease/logs/series/table_rows.hpp"
+#include "tools/lease/logs/tables/missing_answers.hpp"
 #include "tools/lease/logs/tables/running_totals.hpp"
+#include "tools/lease/logs/tables/statistic_names.hpp"
 #include "tools/lease/logs/tables/table_names.hpp"
 
 #include <nlohmann/json.hpp>
@@ -129,16 +131,19 @@ private:
     }
 
     void add_lengths(const std::vector<RangeSeries>& all, const std::string& name, Sink& sink) {
-        if (const std::string why = table::why_no_length(name, measure_); !why.empty())
-            return sink.refuse(why);
+        const table::NameDoubt doubt = table::doubt_about(name, measure_, name == options_.column);
+        if (doubt.refuses) return sink.refuse(doubt.text);
+        if (!doubt.text.empty()) sink.note(doubt.text);
         const std::int64_t unit = unit_of(all, name, sink);
         if (unit == 0) return;
         sink.note("each new value counts as one event; a query for an average hides the longest");
         RunningTotals totals(options_, measure_, name, name.empty() ? "the value" : name,
                              RunningTotals::Rows::Samples);
+        table::MissingAnswers missing;
         for (std::size_t i = 0; i < all.size(); ++i)
             for (const RangeSample& sample : all[i].samples) {
                 sink.stamp_in_any_order(sample.at);
+                if (measure_ == Measure::RoundTrip) missing.see(sample.at, sample.value != "NaN");
                 std::string_view rest = sample.value;
                 if (const auto number = take_decimal(rest, false); number && rest.empty())
                     totals.add(std::to_string(i), scaled(*number, unit), sink);
@@ -148,6 +153,7 @@ private:
                     sink.unreadable("samples that are not a finite number");
             }
         totals.finish(sink);
+        missing.finish(sink);
     }
 
     const ReadOptions& options_;

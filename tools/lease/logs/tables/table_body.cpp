@@ -44,34 +44,39 @@ Body::Body(const Layout& layout, Columns columns, Selection selection, const Rea
 
 /// A table names its metric in the header, or in each row. One length is enough, as among the
 /// quantiles of a summary, because the longest events decide.
-std::string Body::why_no_lengths(const Layout& layout) const {
-    const auto why_none = [this](const std::vector<std::string_view>& names) {
-        const auto is_length = [this](std::string_view name) {
-            return why_no_length(name, measure_).empty();
-        };
-        return names.empty() || std::ranges::any_of(names, is_length)
-                   ? std::string()
-                   : why_no_length(names.front(), measure_);
+NameDoubt Body::doubt_about_lengths(const Layout& layout) const {
+    const auto least_doubt = [this](const std::vector<std::string_view>& names) {
+        NameDoubt least;
+        for (const std::string_view name : names) {
+            NameDoubt doubt = doubt_about(name, measure_, columns_.is_asked_for);
+            if (doubt.text.empty()) return doubt;
+            if (least.text.empty() || (least.refuses && !doubt.refuses)) least = std::move(doubt);
+        }
+        return least;
     };
     std::vector<std::string_view> names;
     names.reserve(columns_.lengths.size());
     for (const std::size_t column : columns_.lengths) names.emplace_back(header_[column]);
-    if (std::string why = why_none(names); !why.empty() || names.empty()) return why;
-    for (std::size_t column = 0; column < width_; ++column) {
+    if (names.empty()) return {};
+    NameDoubt doubt = least_doubt(names);
+    for (std::size_t column = 0; column < width_ && !doubt.refuses; ++column) {
         if (!is_one_of(folded(header_[column]),
                        "metric series query stat statistic __name__ _field"))
             continue;
         names.clear();
         for (const Row& row : layout.rows)
             if (selection_.selects(row)) names.emplace_back(row[column]);
-        if (std::string why = why_none(names); !why.empty()) return why;
+        if (NameDoubt more = least_doubt(names); !more.text.empty()) doubt = std::move(more);
     }
-    return "";
+    return doubt;
 }
 
 void Body::check_sample(const Layout& layout, Sink& sink) {
-    if (const std::string why = why_no_lengths(layout); !why.empty())
-        return sink.refuse_at(why, header_.line != 0 ? header_.line : layout.rows.front().line);
+    const NameDoubt doubt = doubt_about_lengths(layout);
+    if (doubt.refuses)
+        return sink.refuse_at(doubt.text,
+                              header_.line != 0 ? header_.line : layout.rows.front().line);
+    if (!doubt.text.empty()) sink.note(doubt.text);
     Sink unused(false);
     for (const Row& row : layout.rows) {
         if (ends_at(row)) break;
@@ -225,6 +230,8 @@ bool Body::read(const Entry& entry, Sink& sink) {
     }
     if (!start.later) sink.stamp_in_any_order(*start.value);
     if (!entry.selected) return !start.later;
+    if (measure_ == Measure::RoundTrip && !start.later && !sink.refused())
+        missing_.see(*start.value, !is_blank(entry.value));
     return columns_.end ? read_end(entry, *start.value, start.later, sink)
                         : read_length(entry, start.later, sink);
 }
@@ -282,6 +289,7 @@ void Body::finish(Sink& sink) {
         read(entry, sink);
     }
     for (RunningTotals& totals : totals_) totals.finish(sink);
+    missing_.finish(sink);
     if (waiting_.empty()) return;
     for (Found& found : sink.all()) std::ranges::stable_sort(found.points, {}, &Point::line);
 }

@@ -1,6 +1,8 @@
 #pragma once
 
+#include "tools/lease/logs/tables/missing_answers.hpp"
 #include "tools/lease/logs/tables/running_totals.hpp"
+#include "tools/lease/logs/tables/statistic_names.hpp"
 #include "tools/lease/logs/tables/table_columns.hpp"
 #include "tools/lease/logs/tables/table_kinds.hpp"
 #include "tools/lease/logs/tables/table_notation.hpp"
@@ -41,7 +43,7 @@ private:
         bool selected = true;  ///< false: only the time of the row counts
     };
 
-    std::string why_no_lengths(const Layout& layout) const;
+    NameDoubt doubt_about_lengths(const Layout& layout) const;
     bool skips(const Row& row, Sink& sink) const;
     bool has_value(const Row& row) const;
     bool fits(const Row& row, Sink& sink) const;
@@ -62,6 +64,7 @@ private:
     std::size_t padded_width_;         ///< more than width_ if all rows end in separators
     std::vector<std::int64_t> units_;  ///< for each of Columns::lengths, or for Columns::undated
     std::vector<Entry> waiting_;
+    MissingAnswers missing_;
 };
 
 }  // namespace lockstep::data::table

@@ -93,6 +93,7 @@ public:
             all_[*named].kind = Holds::Length;
             find_times({});
             made_.lengths = {*named};
+            made_.is_asked_for = find_column(layout_, wanted).has_value();
         } else if (wanted.empty() || wanted == "all") {
             find_times({});
             if (wanted.empty() && find_undated()) return made_;

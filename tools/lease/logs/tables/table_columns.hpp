@@ -33,6 +33,7 @@ struct Columns {
     std::optional<UndatedColumns> undated;  ///< only without `start` and `lengths`
     std::optional<std::size_t> unit;        ///< a column that gives each row its own unit
     std::vector<std::string> notes;         ///< choices that the user should check
+    bool is_asked_for = false;              ///< --column names the column of lengths
 };
 
 /// Finds a column by its name, or by its number from 1.

@@ -2,7 +2,6 @@
 
 #include "core/base/format.hpp"
 #include "support/input/words.hpp"
-#include "support/text/text.hpp"
 #include "tools/lease/logs/series/line_search.hpp"
 #include "tools/lease/logs/series/table_lengths.hpp"
 #include "tools/lease/logs/series/table_rows.hpp"
@@ -46,7 +45,14 @@ std::int64_t unit_within(const std::vector<std::string>& words) {
     return 0;
 }
 
-/// Removes what stands in braces: a label may have any value.
+/// True for "x_seconds * 1000" and "x_ms / 1e3", whose values no longer have the name's unit.
+bool is_scaled(std::string_view name) {
+    const std::string query = tightened(without_labels(name));
+    return mentions_any(query, {"*10", "00*", "*1e", "*0.0", "*60", "/100", "/1e", "/60"});
+}
+
+}  // namespace
+
 std::string without_labels(std::string_view name) {
     std::string rest;
     int depth = 0;
@@ -58,73 +64,11 @@ std::string without_labels(std::string_view name) {
     return rest;
 }
 
-bool has_any(const std::vector<std::string>& words, std::string_view list) {
-    return std::ranges::any_of(words, [list](const auto& word) { return is_one_of(word, list); });
-}
-
-/// Returns the name in lower case, without spaces and quotes.
 std::string tightened(std::string_view name) {
     std::string tight = folded(name);
     std::erase_if(tight, [](char c) { return c == ' ' || c == '"' || c == '\''; });
     return tight;
 }
-
-/// True for "x_seconds * 1000" and "x_ms / 1e3", whose values no longer have the name's unit.
-bool is_scaled(std::string_view name) {
-    const std::string query = tightened(without_labels(name));
-    return mentions_any(query, {"*10", "00*", "*1e", "*0.0", "*60", "/100", "/1e", "/60"});
-}
-
-/// "avg_over_time(...)", "Mean pause (ms)", or a metric's sum divided by its count.
-bool names_average(const std::string& query, const std::vector<std::string>& words) {
-    const auto begins_with_avg = [](const std::string& word) { return word.starts_with("avg"); };
-    // "Greenwich Mean Time" is none.
-    return (has_any(words, "mean average averages ewma ø Ø durchschnitt mittelwert") &&
-            !has_any(words, "greenwich")) ||
-           std::ranges::any_of(words, begins_with_avg) ||
-           (mentions(query, "/") && mentions(query, "_sum") && mentions(query, "_count"));
-}
-
-/// "Median pause", "min_over_time(...)", or a quantile of at most a half. Like an average, these
-/// say nothing about the long events.
-bool names_usual_value(std::string_view name, const std::vector<std::string>& words) {
-    const std::string tight = tightened(name);
-    for (const std::string_view before : {"quantile=", "quantile(", "quantile_over_time("}) {
-        const std::size_t at = tight.find(before);
-        if (at == std::string::npos) continue;
-        std::string_view number = std::string_view(tight).substr(at + before.size());
-        const auto quantile = take_decimal(number, false);
-        if (quantile && scaled(*quantile, 1'000).ns <= 500) return true;
-    }
-    // "min pause" is a minimum, but in "pause (min)" and "min down", "min" means minutes.
-    return has_any(words, "median p50 p25 minimum stddev stdev") ||
-           (words.size() > 1 && words.front() == "min" && !has_any(words, "down"));
-}
-
-/// "rate(...)", "job:gc_seconds:rate5m", "% time in GC", "GC time per minute".
-bool names_share(const std::string& query, const std::vector<std::string>& words, Measure measure) {
-    // A quantile of a histogram is a length, although its query has a rate.
-    if (mentions(query, "histogram_quantile")) return false;
-    const std::string tight = tightened(query);
-    const std::size_t percent = tight.find('%');
-    const bool is_percentile =
-        percent != std::string::npos && percent > 0 && is_digit(tight[percent - 1]);
-    // "Longest pause per hour" is a length, and the downtime of a day may be a single outage.
-    const bool is_per_time = measure == Measure::Pause &&
-                             !has_any(words, "max maximum longest worst") &&
-                             std::ranges::adjacent_find(words, [](const auto& a, const auto& b) {
-                                 return a == "per" && unit_of_word(b) != 0;
-                             }) != words.end();
-    return (percent != std::string::npos && !is_percentile) || is_per_time ||
-           mentions_any(tight, {"rate（", ":rate", ":irate", "persec", "per_sec"}) ||
-           (has_any(words, "rate") && !mentions(tight, "limit")) ||
-           has_any(words,
-                   "irate deriv derivative ms/s ms/sec ms/min s/s percent percentage pct "
-                   "ratio fraction overhead utilization utilisation") ||
-           (!words.empty() && words.back() == "share");
-}
-
-}  // namespace
 
 std::vector<std::string> words_of_name(std::string_view name) {
     std::string spaced;
@@ -220,27 +164,6 @@ std::int64_t unit_under(std::string_view name, const ReadOptions& options,
             : fmt::format("'{}' names another unit, but its numbers are read as {}, as you asked",
                           name, options.unit));
     return options.unit_is_shared ? own : given;
-}
-
-std::string why_no_length(std::string_view name, Measure measure) {
-    if (measure == Measure::RoundTrip) return "";  // the usual answer matters, not the slowest
-    const std::string query = without_labels(name);
-    const auto words = words_of_name(query);
-    const bool is_average = names_average(query, words);
-    const bool is_usual = measure == Measure::Pause && names_usual_value(name, words);
-    if (!is_average && !is_usual && !names_share(query, words, measure)) return "";
-    return fmt::format(
-        "'{}' is {}, and no length of {}; export the longest of each step, {}",
-        harness::printable(name.substr(0, 100)),
-        is_average ? "an average"
-        : is_usual ? "a statistic that hides the long events"
-                   : "a share of time",
-        measure == Measure::Pause      ? "a pause"
-        : measure == Measure::DiskSync ? "a sync"
-                                       : "an outage",
-        measure == Measure::Pause
-            ? "with a query such as max_over_time(jvm_gc_pause_seconds_max[1h]), or give the GC log"
-            : "with max_over_time() of a gauge, or give a table of the single events");
 }
 
 bool is_state_metric(std::string_view name) {

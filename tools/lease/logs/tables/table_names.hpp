@@ -38,9 +38,10 @@ std::string metric_topics(std::string_view name);
 std::int64_t unit_under(std::string_view name, const ReadOptions& options,
                         std::vector<std::string>& notes);
 
-/// If the name or query gives a share of time or an average, returns an error that says what to
-/// export instead. Otherwise returns "". Both hide the longest stop, which decides the lease.
-std::string why_no_length(std::string_view name, Measure measure);
+/// Removes what stands in braces: a label may have any value.
+std::string without_labels(std::string_view name);
+/// Returns the name in lower case, without spaces and quotes.
+std::string tightened(std::string_view name);
 
 /// True for a metric that is 1 while a service works, and 0 during an outage. Ignores labels.
 bool is_state_metric(std::string_view name);
