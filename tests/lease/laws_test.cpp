@@ -1,4 +1,10 @@
-// The laws that the advice of `lease` obeys for all inputs (docs/lease-model.md).
+// The laws that the advice of `lease` obeys for all inputs:
+// 1. No setting with the same safety margin and renewal saves over a tenth of the lost time.
+// 2. The best setting does not depend on --now, except that it renews at least as often.
+// 3. Advice moves the right way. For example, more crashes never lead to a slower takeover.
+// 4. The safety margin is there, unless a target forbids it.
+// 5. No figure is impossible, such as more lost time than a month has.
+// 6. Terminal, JSON and HTML page agree.
 #include "tests/lease/plain_grid.hpp"
 
 #include <regex>

@@ -125,7 +125,7 @@ class PageTest(unittest.TestCase):
         self.assertEqual(chosen, ["5", "5", "60", "60"])
 
     def test_after_any_change_the_page_says_what_the_program_says_to_the_same_prices(self) -> None:
-        """The sixth law of docs/lease-model.md. LOCKSTEP_LAW_CASES sets the number of changes."""
+        """The sixth law of laws_test.cpp. LOCKSTEP_LAW_CASES sets the number of changes."""
         luck = random.Random(os.environ.get("LOCKSTEP_PROPERTY_SEED", "1"))
         changes_of_a_page = 5
         for _ in range(int(os.environ.get("LOCKSTEP_LAW_CASES", "20")) // changes_of_a_page):

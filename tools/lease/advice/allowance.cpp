@@ -24,8 +24,7 @@ constexpr double daring_factor = 10;
 
 /// The chance that a stop of at least `least_s` costs the lease. The share of stops that are x
 /// times as long is 1 / x^power.
-double chance_of_longer(const Tolerance& tolerance, double least_s, int power) {
-    const std::vector<double> fatal = tolerance.fatal_lengths();
+double chance_of_longer(const std::vector<double>& fatal, double least_s, int power) {
     double sum = 0;
     for (const double length : fatal) {
         double share = 1;
@@ -38,8 +37,19 @@ double chance_of_longer(const Tolerance& tolerance, double least_s, int power) {
 }  // namespace
 
 double unseen_losses(const Setting& setting, const Sweep& sweep) {
-    const Tolerance of_pauses(setting, Harm::Kind::Pause, sweep.drift);
-    const Tolerance of_outages(setting, Harm::Kind::Outage, sweep.drift);
+    return unseen_losses(Tolerance(setting, Harm::Kind::Pause, sweep.drift).fatal_lengths(),
+                         Tolerance(setting, Harm::Kind::Outage, sweep.drift).fatal_lengths(),
+                         in_seconds(setting.lease), sweep);
+}
+
+double unseen_by_margin(double losses, double losses_with_margin) {
+    // Half of the stops count as longer. If all did, a setting that survives a stop narrowly would
+    // be no better than one that never does.
+    return (losses_with_margin - losses) / 2;
+}
+
+double unseen_losses(const std::vector<double>& of_pauses, const std::vector<double>& of_outages,
+                     double lease_s, const Sweep& sweep) {
     double losses = chance_of_longer(of_pauses, monthly_stop_s, 1) * in_months(halving_log) /
                     in_months(sweep.observed + halving_log);
     for (const Input& input : sweep.inputs) {
@@ -54,7 +64,8 @@ double unseen_losses(const Setting& setting, const Sweep& sweep) {
             a_month * chance_of_longer(input.kind() == Input::Kind::Pauses ? of_pauses : of_outages,
                                        in_seconds(input.longest), 3);
     }
-    const bool is_daring = sweep.observed < telling_log && setting.lease < shortest_usual_lease;
+    const bool is_daring =
+        sweep.observed < telling_log && lease_s < in_seconds(shortest_usual_lease);
     return is_daring ? losses * daring_factor : losses;
 }
 

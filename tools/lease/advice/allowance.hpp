@@ -3,6 +3,7 @@
 #include "tools/lease/model/sweep.hpp"
 
 #include <cstdint>
+#include <vector>
 
 /// A log is not the whole truth. The allowance stands for the stops that it has not seen.
 /// `script/bench lease` measures how good the advice is with these constants.
@@ -19,5 +20,12 @@ inline constexpr Duration usual_lease = seconds(15);
 /// - for each log, one stop that is longer than its longest, in the time that the log covers.
 /// - the values in the open bucket of a histogram, whose lengths are unknown.
 double unseen_losses(const Setting& setting, const Sweep& sweep);
+/// The same for any lock. The lists have the seconds from which a stop costs the lock, at equally
+/// likely moments.
+double unseen_losses(const std::vector<double>& of_pauses, const std::vector<double>& of_outages,
+                     double lease_s, const Sweep& sweep);
+
+/// Returns the rest of the allowance: the further losses because stated lengths are seldom exact.
+double unseen_by_margin(double losses, double losses_with_margin);
 
 }  // namespace lockstep::lease

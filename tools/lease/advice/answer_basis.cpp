@@ -137,9 +137,10 @@ std::vector<AnswerLine> basis_lines(const Sweep& sweep, const Conclusions& concl
     if (std::string text = assumed_inputs_text(sweep, priced); !text.empty())
         lines.push_back(basis_line("assumed", std::move(text), Rank::Basis));
     if (priced && conclusions.answer.prices.allowance)
-        lines.push_back(basis_line(
-            "assumed", "unseen losses come from pauses or outages longer than any in your inputs",
-            Rank::Comparison));
+        lines.push_back(basis_line("assumed",
+                                   "unseen losses: half of the pauses and outages are 25% longer, "
+                                   "and rare ones far longer",
+                                   Rank::Comparison));
     // Reports up to release 0.4.0 took such a log for a rate.
     const bool is_spread = std::ranges::any_of(
         sweep.results, [](const SettingResult& one) { return one.expected.has_value(); });

@@ -12,6 +12,8 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
+#include <map>
+#include <utility>
 
 namespace lockstep::lease {
 namespace {
@@ -74,6 +76,30 @@ std::vector<const SettingResult*> listed_rows(const Sweep& sweep) {
     return rows;
 }
 
+/// Returns the recommended setting, today's, and settings in round steps over the user's range.
+/// With a second range, each step has its cheapest setting.
+std::vector<const SettingResult*> range_rows(const SettingResult* recommended,
+                                             const Chooser& chooser, const Sweep& sweep) {
+    constexpr std::size_t steps = 7;
+    std::vector<const SettingResult*> rows = listed_rows(sweep);
+    if (sweep.results.size() <= steps + 1) return rows;
+    const auto value = [&sweep](const SettingResult& one) {
+        return std::max(parameter(one.setting, sweep.axes.front()), milliseconds(1));
+    };
+    const auto [low, high] = std::ranges::minmax_element(sweep.results, {}, value);
+    const Choice range{Choice::Kind::Range, value(*low), value(*high), {}, {}};
+    std::vector<const SettingResult*> shown{recommended};
+    for (const Duration step : range.round_values({}, steps))
+        shown.push_back(
+            &*std::ranges::min_element(sweep.results, {}, [&](const SettingResult& one) {
+                return std::pair{std::abs((value(one) - step).ns), chooser.cost(one)};
+            }));
+    std::erase_if(rows, [&](const SettingResult* row) {
+        return !is_now(*row, sweep) && std::ranges::count(shown, row) == 0;
+    });
+    return rows;
+}
+
 /// Returns why the setting is not allowed, or an empty text.
 std::string objection_to(const SettingResult& row, const Chooser& chooser, const Sweep& sweep,
                          const std::vector<Want>& wants) {
@@ -82,7 +108,7 @@ std::string objection_to(const SettingResult& row, const Chooser& chooser, const
     for (const Want& want : wants)
         if (judge(want, row.figures, sweep.observed).met == Met::No) return "misses a target";
     if (!qualifies(row, sweep, wants)) return "may miss a target";
-    return chooser.allows(row) ? "" : "too little margin";
+    return std::string(chooser.margins().objection_to(chooser.candidate(row)));
 }
 
 std::string renewals_text(const Setting& setting) {
@@ -107,33 +133,42 @@ std::size_t widest_line(std::string_view text) {
     return widest;
 }
 
-/// Unless `is_roomy`, a row says only that it is ruled out, and the reasons follow the table.
+struct TableLayout {
+    const char* first_head;
+    bool has_renewals;  ///< applies only to a list of leases
+    bool
+        has_reasons;  ///< false: a row says only that it is ruled out, and the reason follows below
+};
+/// The first layout that fits the screen is used.
+constexpr std::array<TableLayout, 5> table_layouts{{{"lease/deadline/renewal", true, true},
+                                                    {"setting", true, true},
+                                                    {"setting", true, false},
+                                                    {"setting", false, true},
+                                                    {"setting", false, false}}};
+
 std::string comparison_table(const std::vector<const SettingResult*>& rows,
                              const SettingResult* recommended, const Chooser& chooser,
-                             const Sweep& sweep, const Conclusions& conclusions, bool is_roomy) {
+                             const Sweep& sweep, const Conclusions& conclusions,
+                             const TableLayout& layout) {
     using Table = harness::Table;
-    std::vector<Table::Cell> head{{is_roomy ? "lease/deadline/renewal" : "setting"},
-                                  {"pause"},
-                                  {"outage"},
-                                  {"takeover"},
-                                  {"losses/mo"},
-                                  {"unseen"},
-                                  {"lost/mo"}};
-    if (sweep.is_list) head.push_back({"renewals"});
-    head.push_back({""});
-    std::vector<Table::Align> columns(head.size(), Table::Align::Right);
+    const bool has_renewals = sweep.is_list && layout.has_renewals;
+    std::vector<Table::Cell> head{{layout.first_head}, {"pause"},     {"outage"},
+                                  {"takeover"},        {"losses/mo"}, {"unseen"}};
+    if (has_renewals) head.insert(head.end(), {{"time lost/mo"}, {"renewals"}});
+    std::vector<Table::Align> columns(has_renewals ? 9 : 8, Table::Align::Right);
     columns.front() = columns.back() = Table::Align::Left;
+    head.resize(columns.size());
     Table table(columns);
     table.row(head);
-    std::vector<std::string> reasons;
+    std::map<std::string, std::vector<std::string>> ruled_out;  // the rows' names, by reason
     for (const SettingResult* row : rows) {
-        std::string remark = objection_to(*row, chooser, sweep, conclusions.wants);
-        if (!is_roomy && !remark.empty() && row != recommended &&
-            std::ranges::count(reasons, remark) == 0)
-            reasons.push_back(remark);
-        if (!is_roomy && !remark.empty()) remark = is_now(*row, sweep) ? "out" : "ruled out";
-        if (row == recommended) remark = is_now(*row, sweep) ? "chosen" : "<- chosen";
-        if (is_now(*row, sweep)) remark.insert(0, remark.empty() ? "<- now" : "<- now, ");
+        std::string remark =
+            row == recommended ? "" : objection_to(*row, chooser, sweep, conclusions.wants);
+        if (!layout.has_reasons && !remark.empty())
+            ruled_out[std::exchange(remark, "ruled out")].push_back(row_name(row->setting, sweep));
+        if (is_now(*row, sweep))
+            remark = remark.empty() ? "<- now" : fmt::format("<- now ({})", remark);
+        if (row == recommended) remark += remark.empty() ? "<- chosen" : ", chosen";
         const Candidate one = chooser.candidate(*row);
         std::vector<Table::Cell> cells{
             {row_name(row->setting, sweep)},
@@ -143,12 +178,35 @@ std::string comparison_table(const std::vector<const SettingResult*>& rows,
             {number_text(one.losses) + (open_ended_input(sweep) != nullptr ? "+" : "")},
             {number_text(one.unseen)},
             {cost_text(lost_time(*row, sweep, conclusions.answer.prices))}};
-        if (sweep.is_list) cells.push_back({renewals_text(row->setting)});
+        if (has_renewals) cells.push_back({renewals_text(row->setting)});
         cells.push_back({remark});
         table.row(cells);
     }
-    return table.text({}) +
-           (reasons.empty() ? "" : "  ruled out: " + joined(reasons, ", or ") + "\n");
+    std::string text = table.text({});
+    // As the last head, this one may reach over the remarks, which leaves them more room.
+    if (!has_renewals) text.insert(text.find('\n'), "  time lost/mo");
+    for (const auto& [reason, names] : ruled_out)
+        text += fmt::format(
+            "  ruled out: {}\n",
+            harness::wrapped(
+                ruled_out.size() == 1 ? reason : fmt::format("{} ({})", reason, joined(names)), 13,
+                screen_columns));
+    return text;
+}
+
+/// Unseen losses usually shrink as the lease grows. Explains the row in which they do not.
+std::string unseen_jump_text(const std::vector<const SettingResult*>& rows,
+                             const Chooser& chooser) {
+    for (const SettingResult* row : rows) {
+        const Candidate one = chooser.candidate(*row);
+        const double by_margin = unseen_by_margin(one.losses, one.losses_with_margin);
+        if (one.unseen >= 1 && by_margin > one.unseen / 2 && by_margin > one.losses)
+            return fmt::format(
+                "Unseen losses jump at {} s, because that lease survives your pauses or outages "
+                "only narrowly.",
+                length_text(row->setting.lease));
+    }
+    return "";
 }
 
 std::string break_even_text(const SettingResult& winner, const Sweep& sweep,
@@ -190,10 +248,9 @@ std::string setting_label(const Setting& setting, const Sweep& sweep) {
     return fmt::format("{}, delay {} s", setting_text(setting), length_text(setting.lock_delay));
 }
 
-std::string lost_time_text(const SettingResult& result, const Sweep& sweep, const Prices& prices) {
-    const double lost_s = lost_time(result, sweep, prices);
+std::string lost_time_text(const Candidate& one, const Prices& prices) {
+    const double lost_s = choice_cost(one, prices);
     if (lost_s >= whole_month_s) return "Lost time: the whole month.";
-    const Candidate one = candidate_of(result, sweep, prices.allowance);
     const double losses_s = one.losses * prices.loss_cost_s;
     const double unseen_s = one.unseen * prices.loss_cost_s;
     const std::string waits = cost_text(std::max(lost_s - losses_s - unseen_s, 0.0));
@@ -244,14 +301,17 @@ std::vector<AnswerLine> unlisted_lines(const Sweep& sweep, const Conclusions& co
 std::vector<AnswerLine> comparison_lines(const SettingResult* recommended, const Sweep& sweep,
                                          const Conclusions& conclusions) {
     const Chooser chooser(sweep, conclusions.wants, conclusions.answer.prices);
+    const bool is_range = !sweep.searched && !sweep.axes.empty();
     if (!sweep.is_list && recommended == nullptr) return {};
-    const auto rows = sweep.is_list
-                          ? listed_rows(sweep)
-                          : compared_rows(*recommended, chooser, sweep, conclusions.answer);
+    const auto rows = sweep.is_list ? listed_rows(sweep)
+                      : is_range    ? range_rows(recommended, chooser, sweep)
+                                 : compared_rows(*recommended, chooser, sweep, conclusions.answer);
     if (rows.size() < 2) return {};
-    std::string text = comparison_table(rows, recommended, chooser, sweep, conclusions, true);
-    if (widest_line(text) > screen_columns)
-        text = comparison_table(rows, recommended, chooser, sweep, conclusions, false);
+    std::string text;
+    for (const TableLayout& layout : table_layouts) {
+        text = comparison_table(rows, recommended, chooser, sweep, conclusions, layout);
+        if (widest_line(text) <= screen_columns) break;
+    }
     if (!sweep.searched && rows.size() < sweep.results.size())
         text += fmt::format(
             "  This table has {} of {} settings. --html FILE draws all, and --verbose lists "
@@ -260,10 +320,19 @@ std::vector<AnswerLine> comparison_lines(const SettingResult* recommended, const
                                   [&](const SettingResult* row) { return !is_now(*row, sweep); }),
             sweep.results.size());
     text.pop_back();
-    // A long list needs more than one screen.
-    const auto rank = sweep.is_list && rows.size() > 4 ? AnswerLine::Rank::Essential
-                                                       : AnswerLine::Rank::Comparison;
-    return {{AnswerLine::Kind::Verbatim, text, {}, false, rank}};
+    using Rank = AnswerLine::Rank;
+    // A long table needs more than one screen.
+    const std::size_t extra_rows = std::max<std::size_t>(rows.size(), 4) - 4;
+    std::vector<AnswerLine> lines{{AnswerLine::Kind::Verbatim,
+                                   text,
+                                   {},
+                                   false,
+                                   extra_rows > 0 ? Rank::Essential : Rank::Comparison,
+                                   "",
+                                   extra_rows}};
+    if (std::string jump = unseen_jump_text(rows, chooser); !jump.empty())
+        lines.push_back({AnswerLine::Kind::Plain, std::move(jump), {}, true, Rank::Detail});
+    return lines;
 }
 
 std::vector<AnswerLine> lines_without_inputs(const Sweep& sweep) {

@@ -41,8 +41,8 @@ std::vector<AnswerLine> remedy_lines(const SettingResult& recommended, const Swe
 bool makes_choice(const Sweep& sweep, const Conclusions& conclusions);
 /// Names a lease outside the user's list, if one is clearly better.
 std::vector<AnswerLine> unlisted_lines(const Sweep& sweep, const Conclusions& conclusions);
-/// Returns a table of the user's list, or of the recommended setting and two others. Today's
-/// setting is among them.
+/// Returns a table of the user's list or range, or of the recommended setting and two others.
+/// Today's setting is among them.
 std::vector<AnswerLine> comparison_lines(const SettingResult* recommended, const Sweep& sweep,
                                          const Conclusions& conclusions);
 /// The answer without pauses and outages: a table of the figures that need none, and no advice.
@@ -51,7 +51,7 @@ std::vector<AnswerLine> lines_without_inputs(const Sweep& sweep);
 std::vector<AnswerLine> weighing_lines(const SettingResult& recommended, const Sweep& sweep,
                                        const Conclusions& conclusions);
 /// Says how much time the setting loses in a month, and by what.
-std::string lost_time_text(const SettingResult& result, const Sweep& sweep, const Prices& prices);
+std::string lost_time_text(const Candidate& one, const Prices& prices);
 /// Says what was assumed, what was read, and what was not read. `priced`: costs chose a setting.
 std::vector<AnswerLine> basis_lines(const Sweep& sweep, const Conclusions& conclusions,
                                     bool priced);

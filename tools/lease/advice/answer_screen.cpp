@@ -43,8 +43,9 @@ std::vector<bool> lines_that_fit(const std::vector<AnswerLine>& lines, std::size
                             Rank::Basis, Rank::Spacing, Rank::Detail})
         for (std::size_t i = 0; i < lines.size(); ++i) {
             if (lines[i].rank != rank) continue;
-            const auto needed = static_cast<std::size_t>(
-                std::ranges::count(printed_line(lines[i], {}, screen_columns), '\n'));
+            const auto needed = static_cast<std::size_t>(std::ranges::count(
+                                    printed_line(lines[i], {}, screen_columns), '\n')) -
+                                lines[i].extra_rows;
             // An indented detail makes sense only below the line that it explains.
             const bool orphan = rank == Rank::Detail && lines[i].indented && i > 0 && !fits[i - 1];
             fits[i] = rank == Rank::Essential || (used + needed <= rows && !orphan);

@@ -51,6 +51,7 @@ public:
                  Kind::Checked, Tone::Good);
         space();
         if (advises) tell_warnings(recommended);
+        add(client_lines(sweep_, conclusions_.command));
         add(basis_lines(sweep_, conclusions_, recommended != nullptr));
         if (advises) add(doubt_lines(sweep_, conclusions_.wants));
         return std::move(out_);
@@ -198,8 +199,9 @@ private:
         const bool doubts_first = support.short_log && covers_an_excerpt(sweep_.observed);
         if (doubts_first) add(support_lines(support, sweep_));
         add(head_lines(of, sweep_, conclusions_));
+        const Prices& prices = conclusions_.answer.prices;
         if (conclusions_.wants.empty() && support.open_ended == nullptr)
-            line(lost_time_text(of, sweep_, conclusions_.answer.prices));
+            line(lost_time_text(candidate_of(of, sweep_, prices.allowance), prices));
         if (!doubts_first) add(support_lines(support, sweep_));
         add(unlisted_lines(sweep_, conclusions_));
         for (const Want& want : conclusions_.wants)

@@ -16,9 +16,8 @@ Candidate candidate_of(const SettingResult& result, const Sweep& sweep, bool all
     const double losses =
         result.simulated.ns > 0 || !result.expected ? result.figures.losses.value : expected.losses;
     const double with_margin = losses + expected.losses_with_margin - expected.losses;
-    // Half of the stops count as longer. If all did, a setting that survives a stop narrowly would
-    // be no better than one that never does.
-    const double unseen = unseen_losses(result.setting, sweep) + (with_margin - losses) / 2;
+    const double unseen =
+        unseen_losses(result.setting, sweep) + unseen_by_margin(losses, with_margin);
     return {&result,
             losses,
             allowance ? unseen : 0,

@@ -103,7 +103,8 @@ const Input* input_without_rate(const Sweep& sweep, const std::vector<Want>& wan
     const Input* found = nullptr;
     for (const Input& input : sweep.inputs) {
         const bool adds_nothing =
-            costs_leases(input) && input.longest <= longest_with_rate(sweep, wants);
+            (costs_leases(input) && input.longest <= longest_with_rate(sweep, wants)) ||
+            (input.kind() == Input::Kind::Pauses && input.longest <= pause_to_survive(wants));
         if (may_be_one_incident(input) && !adds_nothing &&
             (found == nullptr || found->kind() == Input::Kind::Pauses))
             found = &input;

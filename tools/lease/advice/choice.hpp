@@ -23,6 +23,7 @@ public:
     double cost(const SettingResult& result) const;
     /// True if the setting works, meets all targets, and leaves room.
     bool allows(const SettingResult& result) const;
+    const Margins& margins() const { return margins_; }
 
     /// Returns the cheapest of Sweep::results, or null if none is allowed. Today's setting has no
     /// part in this.

@@ -50,7 +50,8 @@ bool is_only_described(const Sweep& sweep) {
 }
 
 bool has_trouble(const Sweep& sweep, const std::vector<Want>& wants) {
-    if (says_something(sweep) || outage_to_survive(wants).ns > 0) return true;
+    if (says_something(sweep) || outage_to_survive(wants).ns > 0 || pause_to_survive(wants).ns > 0)
+        return true;
     // Without any stop, each setting would meet a target for losses or their effects.
     const auto is_about_losses = [](const Want& want) {
         return want.metric->rare || want.metric->figure == &Figures::double_belief;

@@ -152,17 +152,18 @@ std::vector<Input> inputs_of(const Conditions& world) {
                                        {&world.failovers, Input::Kind::Failovers},
                                        {&world.crashes, Input::Kind::Crashes},
                                        {&world.deploys, Input::Kind::Deploys}}) {
-        const bool never_pauses = source == &world.pauses && !source->said.empty();
-        if (!source->any() && !source->logged() && !never_pauses) continue;
-        Input& input = inputs.emplace_back();
-
-        input.name = name_of(kind);
-        input.said = source->said;
-        if (source->logged() && !source->rate_assumed)
-            measure(input, source->series);
-        else
-            input.about = source->rate_assumed ? "assumed rate, simulated lengths" : "assumed";
-        if (source == &world.disk) add_stalls(input, source->series);
+        for (const Source* part : parts_of(*source)) {
+            const bool never_pauses = kind == Input::Kind::Pauses && !part->said.empty();
+            if (!part->any() && !part->logged() && !never_pauses) continue;
+            Input& input = inputs.emplace_back();
+            input.name = name_of(kind);
+            input.said = part->said;
+            if (part->logged() && !part->rate_assumed)
+                measure(input, part->series);
+            else
+                input.about = part->rate_assumed ? "assumed rate, simulated lengths" : "assumed";
+            if (kind == Input::Kind::Disk) add_stalls(input, part->series);
+        }
     }
     return inputs;
 }

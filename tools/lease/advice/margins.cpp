@@ -43,6 +43,8 @@ std::vector<StatedStop> stated_stops(const Sweep& sweep, const std::vector<Want>
     }
     if (const Duration wanted = outage_to_survive(wants); wanted.ns > 0)
         stops.push_back({false, in_seconds(wanted)});
+    if (const Duration wanted = pause_to_survive(wants); wanted.ns > 0)
+        stops.push_back({true, in_seconds(wanted)});
     return stops;
 }
 
@@ -88,13 +90,18 @@ Margins::Margins(const Sweep& sweep, const std::vector<Want>& wants,
     remove_others();
 }
 
-bool Margins::admit(const Candidate& one) const {
-    if (middle_losses(one) > most_losses_ || one.losses_with_margin > most_losses_with_margin_)
-        return false;
-    return std::ranges::none_of(demands_, [&](const Demand& demand) {
+std::string_view Margins::objection_to(const Candidate& one) const {
+    constexpr std::string_view narrow = "too little margin";
+    for (const Demand& demand : demands_) {
         const double survived = demand.stop.survived_by(one);
-        return survived >= demand.stop.length_s && survived < demand.enough_s;
-    });
+        if (survived < demand.stop.length_s || survived >= demand.enough_s) continue;
+        if (demand.stop.length_s > 0) return narrow;
+        return one.result->setting.accepts_slow_release ? "survives less than OpenShift's times"
+                                                        : "does not survive an election";
+    }
+    const bool loses_more =
+        middle_losses(one) > most_losses_ || one.losses_with_margin > most_losses_with_margin_;
+    return loses_more ? narrow : "";
 }
 
 }  // namespace lockstep::lease

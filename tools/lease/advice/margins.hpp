@@ -2,6 +2,7 @@
 
 #include "tools/lease/advice/candidate.hpp"
 
+#include <string_view>
 #include <vector>
 
 /// The room that a recommended setting leaves, whatever the prices are.
@@ -11,7 +12,7 @@ namespace lockstep::lease {
 /// that takes up to 1.9 s, and then the holder has to find the new leader.
 inline constexpr Duration election_outage = milliseconds(2'500);
 
-/// The longest stop of an input, or the outage of a target.
+/// The longest stop of an input, or the stop that a target wants to be survived.
 struct StatedStop {
     bool is_pause = false;
     double length_s = 0;
@@ -35,7 +36,9 @@ public:
     /// room, but never all.
     Margins(const Sweep& sweep, const std::vector<Want>& wants, std::vector<Candidate>& candidates);
 
-    bool admit(const Candidate& one) const;
+    /// Says which demand the candidate misses, or returns an empty text.
+    std::string_view objection_to(const Candidate& one) const;
+    bool admit(const Candidate& one) const { return objection_to(one).empty(); }
     /// True if no demand had to be lowered.
     bool are_full() const { return full_; }
 

@@ -76,6 +76,8 @@ struct AnswerLine {
         Verbose
     } rank = Rank::Essential;
     std::string label = {};  ///< a word in the margin: "assumed", "read", "note"
+    std::size_t extra_rows =
+        0;  ///< of a long table: by so many rows, the answer may exceed the screen
 };
 /// Returns the answer: which setting to use, what it costs, how its alternatives compare, and what
 /// all this rests on. If no setting meets all targets, it says how close the nearest one comes.

@@ -2,6 +2,7 @@
 #include "harness/services.hpp"
 #include "support/input/document.hpp"
 #include "support/text/text.hpp"
+#include "tools/lease/advice/candidate.hpp"
 #include "tools/lease/advice/report.hpp"
 #include "tools/lease/model/account.hpp"
 #include "tools/lease/model/expected_losses.hpp"
@@ -142,6 +143,7 @@ SettingResult result(const Json& json) {
         made.expected = {amount(expected->at("losses")), amount(expected->at("losses_with_margin")),
                          amount(expected->at("crash_wait_s")),
                          amount(expected->at("deploy_wait_s")), amount(json.at("pause_borne_s"))};
+    made.figures.pause_borne_s = pause_survived(made);
     for (const Json& one : json.at("harms")) made.harms.push_back(harm(one));
     for (const Json& one : json.at("causes"))
         made.causes.push_back(

@@ -260,7 +260,7 @@ private:
             if (!(choices_.*axis).is_range()) continue;
             std::vector<Choices> more;
             for (const Choices& shape : all)
-                for (const Duration value : (choices_.*axis).values({}, points))
+                for (const Duration value : (choices_.*axis).round_values({}, points))
                     more.emplace_back(shape).*axis = exactly(value);
             all = std::move(more);
         }

@@ -51,7 +51,8 @@ Support support_of(const Sweep& sweep, const Conclusions& conclusions) {
     support.open_ended = open_ended_input(sweep);
     support.short_log = !has_limit && sweep.observed.ns > 0 && sweep.observed < telling_log;
     support.without_rate = input_without_rate(sweep, conclusions.wants, prices);
-    support.hangs_on_pauses = !says_enough(Input::Kind::Pauses);
+    support.hangs_on_pauses =
+        !says_enough(Input::Kind::Pauses) && pause_to_survive(conclusions.wants).ns == 0;
     support.hangs_on_outages = !says_enough(Input::Kind::Outages) &&
                                !says_enough(Input::Kind::Partitions) &&
                                outage_to_survive(conclusions.wants).ns == 0;

@@ -54,17 +54,45 @@ void add_notes_of_own_clients(const Sweep& sweep, std::vector<AnswerLine>& notes
             "renewals hold for a client that retries as they do."));
 }
 
+/// Old reports name their system only in their command.
+bool names_other_system(std::string_view command) {
+    const auto has = [command](std::string_view option) {
+        return command.find(option) != command.npos;
+    };
+    return has(" --emit ") || (has(" --preset ") && !has(" --preset embedded"));
+}
+
 }  // namespace
+
+std::vector<AnswerLine> client_lines(const Sweep& sweep, std::string_view command) {
+    using Rank = AnswerLine::Rank;
+    const Setting& setting = sweep.results.front().setting;
+    std::vector<AnswerLine> lines;
+    const auto assume = [&lines](std::string text, Rank rank) {
+        lines.push_back({AnswerLine::Kind::Basis, std::move(text), {}, false, rank, "assumed"});
+    };
+    if (setting.system.empty() && !names_other_system(command))
+        assume(
+            "the embedded client (core/client), as in scenarios; HTTP clients: --preset lockstep",
+            Rank::Comparison);
+    if (!is_of_own_clients(setting)) return lines;
+    assume("Lockstep's HTTP client (C++, Python, lockstepctl); scenarios match --preset embedded",
+           Rank::Comparison);
+    const Setting usual = own_client_defaults();
+    if (!has_own_deadline(setting))
+        assume(fmt::format("its deadline is up to {}% early, to let running work end and to allow "
+                           "for slow clocks",
+                           (usual.lease - usual.stops_working_after()).ns * 100 / usual.lease.ns),
+               Rank::Detail);
+    return lines;
+}
 
 std::vector<AnswerLine> system_notes(const Sweep& sweep, std::string_view command) {
     using Rank = AnswerLine::Rank;
     if (sweep.results.empty()) return {};
     const systems::System* system = system_named(sweep.results.front().setting.system);
     if (system == nullptr) {
-        const auto has = [command](std::string_view option) {
-            return command.find(option) != command.npos;
-        };
-        if (!has(" --emit ") && (!has(" --preset ") || has(" --preset embedded"))) return {};
+        if (!names_other_system(command)) return {};
         return {warning_line(
             "An earlier version made this report, without the limits and deadlines of the real "
             "system. Simulate again before you rely on its figures.",

@@ -13,4 +13,8 @@ namespace lockstep::lease {
 /// is empty for a sweep that was made without --preset and --emit.
 std::vector<AnswerLine> system_notes(const Sweep& sweep, std::string_view command);
 
+/// Says which of Lockstep's two kinds of clients the figures are for, because their deadlines
+/// differ. Empty for other systems, whose clients system_notes() names.
+std::vector<AnswerLine> client_lines(const Sweep& sweep, std::string_view command);
+
 }  // namespace lockstep::lease

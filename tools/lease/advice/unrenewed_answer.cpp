@@ -1,10 +1,15 @@
 #include "tools/lease/advice/unrenewed_answer.hpp"
 
 #include "core/base/format.hpp"
+#include "tools/lease/advice/allowance.hpp"
 #include "tools/lease/advice/answer_parts.hpp"
+#include "tools/lease/advice/choice.hpp"
 #include "tools/lease/advice/costs.hpp"
+#include "tools/lease/advice/grid.hpp"
 #include "tools/lease/model/expectation.hpp"
+#include "tools/lease/model/own_clients.hpp"
 #include "tools/lease/model/statistics.hpp"
+#include "tools/lease/model/system_rules.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -15,12 +20,9 @@ namespace lockstep::lease {
 namespace {
 
 /// The price of one TTL. Losses and lost time are those of a month.
-struct TtlPrice {
+struct TtlPrice : Candidate {
     double ttl_s = 0;
     double chance = 0;  ///< that a job outlasts it
-    double losses = 0;
-    double unseen = 0;
-    double wait_s = 0;
     double lost_s = 0;
 };
 
@@ -56,31 +58,32 @@ public:
           longest_job_s_(in_seconds(question.jobs.longest)),
           jobs_a_month_(question.jobs_a_day
                             ? *question.jobs_a_day * 30
-                            : 2 / in_months(question.jobs.shortest + question.jobs.longest)) {}
+                            : 2 / in_months(question.jobs.shortest + question.jobs.longest)),
+          holders_(jobs_a_month_ * in_months(question.jobs.shortest + question.jobs.longest) / 2) {}
 
     std::vector<AnswerLine> lines() const {
         std::vector<TtlPrice> rows;
         rows.reserve(question_.listed.size() + 4);
         for (const Duration ttl : question_.listed) rows.push_back(price_of(in_seconds(ttl)));
-        const TtlPrice best = search();
-        TtlPrice chosen = best;
-        if (rows.empty())
-            rows = {price_of(longest_job_s_), best, price_of(2 * best.ttl_s)};
-        else
-            chosen = std::ranges::min(rows, {}, [this](const TtlPrice& row) {
-                return std::pair(std::max(longest_job_s_ - row.ttl_s, 0.0), row.lost_s);
-            });
-        if (question_.now) {
-            rows.push_back(price_of(in_seconds(*question_.now)));
-            constexpr double worth_a_change = 0.92;
-            // --now needs no margin if the best TTL of --lease is no longer than it.
-            const TtlPrice& now = rows.back();
-            if (now.ttl_s >= std::min(least_ttl_s(), chosen.ttl_s) &&
-                (is_too_short(chosen) || chosen.lost_s >= now.lost_s * worth_a_change))
-                chosen = now;
-        }
+        const std::vector<TtlPrice> searched = search();
+        const TtlPrice best = cheapest(searched);
+        const std::vector<TtlPrice> rivals = rows.empty() ? searched : rows;
+        const TtlPrice rival = cheapest(rivals);
+        if (rows.empty()) rows = {price_of(longest_job_s_), best, price_of(2 * best.ttl_s)};
+        if (question_.now) rows.push_back(price_of(in_seconds(*question_.now)));
+        const TtlPrice chosen = question_.now && stays(rows.back(), rivals) ? rows.back() : rival;
         std::vector<AnswerLine> lines = head(chosen);
-        if (best.lost_s < chosen.lost_s * 0.8 || is_too_short(chosen))
+        if (rival.lost_s < chosen.lost_s * (1 - least_saving) && !is_too_short(rival))
+            lines.push_back(
+                {Kind::Plain, fmt::format("{} is not worth a change: it saves too little if unseen "
+                                          "losses come twice as often.",
+                                          ttl_text(rival.ttl_s))});
+        if (std::string hint = renewal_hint(std::min(best.lost_s, chosen.lost_s)); !hint.empty())
+            lines.push_back({Kind::Plain, std::move(hint), harness::Tone::Warn});
+        if (question_.prices.crashes_a_month == 0 && question_.listed.empty())
+            lines.push_back({Kind::Plain, "Without crashes, no TTL is too long."});
+        if ((best.lost_s < chosen.lost_s * 0.8 && !question_.listed.empty()) ||
+            is_too_short(chosen))
             lines.push_back(
                 {Kind::Unlisted,
                  fmt::format("Better, outside your list: {} ({} lost a month). Omit --lease.",
@@ -103,32 +106,89 @@ private:
     }
     bool only_describes() const { return question_.listed.size() == 1 && !question_.now; }
     bool is_too_short(const TtlPrice& row) const { return row.ttl_s < longest_job_s_; }
+    /// However cheap a loss is, a job survives the stop that each renewed lease has to survive.
     double least_ttl_s() const {
-        return longest_job_s_ * (question_.prices.allowance ? stop_margin : 1);
+        if (!question_.prices.allowance) return longest_job_s_;
+        return std::max(longest_job_s_ * stop_margin, longest_job_s_ + in_seconds(election_outage));
     }
 
     TtlPrice price_of(double ttl_s) const {
-        const Prices& prices = question_.prices;
-        TtlPrice price{ttl_s, times_.chance_beyond(ttl_s)};
-        price.losses = without_dust(price.chance * jobs_a_month_);
-        if (price.losses == 0) price.chance = 0;
-        if (prices.allowance)
-            price.unseen = without_dust(
-                (longer_times_.chance_beyond(ttl_s) * jobs_a_month_ - price.losses) / 2);
-        price.wait_s = wait_after_crash_s(question_.jobs, ttl_s);
-        price.lost_s = prices.crashes_a_month * price.wait_s +
-                       (price.losses + price.unseen) * prices.loss_cost_s;
+        TtlPrice price;
+        price.ttl_s = ttl_s;
+        price.losses = without_dust(times_.chance_beyond(ttl_s) * jobs_a_month_);
+        price.chance = price.losses / jobs_a_month_;
+        if (question_.prices.allowance) {
+            // Like the crashes, the rare long pauses are assumed to come during a job.
+            const double rare =
+                std::max(holders_, 1.0) * unseen_losses(times_.fatal_lengths(ttl_s), {unbounded},
+                                                        ttl_s - longest_job_s_, question_.read);
+            const double longer = longer_times_.chance_beyond(ttl_s) * jobs_a_month_;
+            price.unseen = without_dust(std::min(rare + unseen_by_margin(price.losses, longer),
+                                                 jobs_a_month_ - price.losses));
+        }
+        price.crash_wait = wait_after_crash_s(question_.jobs, ttl_s);
+        price.lost_s = choice_cost(price, question_.prices);
         return price;
     }
 
-    /// Never returns a TTL that the work alone can outlast, however cheap a loss is.
-    TtlPrice search() const {
-        TtlPrice best = price_of(round_ttl_above(least_ttl_s()));
-        for (double ttl_s = best.ttl_s; ttl_s < longer_times_.longest_s();) {
-            ttl_s = round_ttl_above(ttl_s);
-            if (const TtlPrice next = price_of(ttl_s); next.lost_s < best.lost_s) best = next;
+    /// Returns the round TTLs that have a margin, as far as one of them may be the cheapest.
+    std::vector<TtlPrice> search() const {
+        const double limit_s = std::max(longer_times_.longest_s(), 2 * longest_job_s_) + 3'600;
+        std::vector<TtlPrice> all{price_of(round_ttl_above(least_ttl_s()))};
+        double least_s = all.back().lost_s;
+        while (all.back().ttl_s < limit_s &&
+               question_.prices.crashes_a_month * all.back().crash_wait < least_s) {
+            all.push_back(price_of(round_ttl_above(all.back().ttl_s)));
+            least_s = std::min(least_s, all.back().lost_s);
         }
-        return best;
+        return all;
+    }
+
+    TtlPrice cheapest(const std::vector<TtlPrice>& all) const {
+        return std::ranges::min(all, {}, [this](const TtlPrice& row) {
+            return std::pair(std::max(longest_job_s_ - row.ttl_s, 0.0), row.lost_s);
+        });
+    }
+
+    /// True if no rival is worth a change from today's TTL.
+    bool stays(const TtlPrice& now, const std::vector<TtlPrice>& rivals) const {
+        // --now needs no margin if the best TTL of --lease is no longer than it.
+        if (now.ttl_s < std::min(least_ttl_s(), cheapest(rivals).ttl_s)) return false;
+        return std::ranges::none_of(rivals, [&](const TtlPrice& rival) {
+            // The allowance is a guess, and a job is not told when its lock expires. So a shorter
+            // TTL has to pay even if the unseen losses come twice as often.
+            const double again_s = rival.ttl_s < now.ttl_s ? question_.prices.loss_cost_s : 0;
+            return !is_too_short(rival) &&
+                   rival.lost_s + rival.unseen * again_s <
+                       (1 - least_saving) * (now.lost_s + now.unseen * again_s);
+        });
+    }
+
+    /// Names a renewed lease that would save most of `lost_s`, or returns an empty text.
+    std::string renewal_hint(double lost_s) const {
+        Conditions world;
+        world.pauses = question_.pauses;
+        const Setting base = own_client_defaults();
+        const Expectation expectation(world, base.retry_every);
+        std::string hint;
+        double to_beat_s = std::min(lost_s / 2, whole_month_s);
+        for (const Duration lease : grid_leases(seconds(7'200))) {
+            if (!is_round(lease) || lease < base.lease) continue;
+            SettingResult renewed;
+            renewed.setting = with_times(base, lease, {}, usual_renewal(base, lease));
+            renewed.expected = expectation.of(renewed.setting);
+            Candidate one = candidate_of(renewed, question_.read, question_.prices.allowance);
+            one.losses *= holders_;
+            one.unseen *= std::max(holders_, 1.0);
+            const double cost_s = choice_cost(one, question_.prices);
+            if (cost_s >= to_beat_s) continue;
+            to_beat_s = cost_s;
+            hint = fmt::format(
+                "Renewals would save most of this time: a renewed lease of {} loses about {} a "
+                "month. If your lock can be renewed, omit --renew and --job.",
+                ttl_text(in_seconds(lease)), cost_text(cost_s));
+        }
+        return hint;
     }
 
     std::string headline(const TtlPrice& chosen) const {
@@ -151,8 +211,6 @@ private:
 
     std::vector<AnswerLine> head(const TtlPrice& chosen) const {
         const double spare_s = chosen.ttl_s - longest_job_s_;
-        const double waits_s = question_.prices.crashes_a_month * chosen.wait_s;
-        const double cost_s = question_.prices.loss_cost_s;
         return {{Kind::Headline, headline(chosen),
                  spare_s < 0 ? harness::Tone::Warn : harness::Tone::Good},
                 {Kind::Plain,
@@ -162,16 +220,10 @@ private:
                      " Any TTL needs fencing."},
                 {Kind::Plain,
                  fmt::format("After a crash, the takeover takes {} on average (at most {}).",
-                             cost_text(chosen.wait_s), ttl_text(chosen.ttl_s))},
+                             cost_text(chosen.crash_wait), ttl_text(chosen.ttl_s))},
                 {Kind::Plain, fmt::format("Expect {} losses a month from your inputs.",
                                           number_text(chosen.losses))},
-                {Kind::Plain, chosen.lost_s >= whole_month_s
-                                  ? "Lost time: the whole month."
-                                  : fmt::format("Lost time: {} a month ({} after crashes, {} by "
-                                                "losses, {} by unseen losses).",
-                                                cost_text(chosen.lost_s), cost_text(waits_s),
-                                                cost_text(chosen.losses * cost_s),
-                                                cost_text(chosen.unseen * cost_s))}};
+                {Kind::Plain, lost_time_text(chosen, question_.prices)}};
     }
 
     std::string table(std::vector<TtlPrice> rows, const TtlPrice& chosen) const {
@@ -179,22 +231,30 @@ private:
         std::ranges::stable_sort(rows, {}, &TtlPrice::ttl_s);
         rows.erase(std::ranges::unique(rows, {}, &TtlPrice::ttl_s).begin(), rows.end());
         harness::Table table({Left, Right, Right, Right, Right, Right, Left});
-        table.row(
-            {{"TTL"}, {"takeover"}, {"jobs lost"}, {"losses/mo"}, {"unseen"}, {"lost/mo"}, {""}});
+        table.row({{"TTL"},
+                   {"takeover"},
+                   {"jobs lost"},
+                   {"losses/mo"},
+                   {"unseen"},
+                   {"time lost/mo"},
+                   {""}});
         for (const TtlPrice& row : rows) {
             const bool is_chosen =
                 row.ttl_s == chosen.ttl_s && !only_describes() && !is_too_short(row);
             const bool lacks_margin = row.ttl_s < least_ttl_s() && row.lost_s < chosen.lost_s;
+            const std::string objection = !lacks_margin       ? ""
+                                          : is_too_short(row) ? "jobs outlast it"
+                                                              : "too little margin";
             table.row({{ttl_text(row.ttl_s)},
-                       {cost_text(row.wait_s)},
+                       {cost_text(row.crash_wait)},
                        {number_text(row.chance * 100) + "%"},
                        {number_text(row.losses)},
                        {number_text(row.unseen)},
                        {cost_text(shown(row.lost_s))},
-                       {is_now(row)    ? (is_chosen ? "<- now, chosen" : "<- now")
-                        : is_chosen    ? "<- chosen"
-                        : lacks_margin ? "too little margin"
-                                       : ""}});
+                       {is_chosen           ? (is_now(row) ? "<- now, chosen" : "<- chosen")
+                        : !is_now(row)      ? objection
+                        : objection.empty() ? "<- now"
+                                            : "<- now (" + objection + ")"}});
         }
         std::string text = table.text({});
         text.pop_back();
@@ -215,9 +275,12 @@ private:
                 cost_text(prices.loss_cost_s), prices.loss_cost_stated ? "" : " (--loss-cost)")};
         if (prices.allowance)
             all.emplace_back(
-                "half of the jobs and pauses may be a quarter longer, which causes the unseen "
-                "losses");
-        if (question_.pauses.said.empty()) all.emplace_back("the holder never pauses (--pauses)");
+                "unseen losses: half of the jobs and pauses are 25% longer, and rare pauses far "
+                "longer");
+        if (question_.pauses.said.empty())
+            all.emplace_back(prices.allowance
+                                 ? "apart from those, the holder never pauses (--pauses)"
+                                 : "the holder never pauses (--pauses)");
         return all;
     }
 
@@ -226,6 +289,7 @@ private:
     JobTimes longer_times_;
     double longest_job_s_;
     double jobs_a_month_;
+    double holders_;  ///< how many jobs run at once, on average
 };
 
 }  // namespace

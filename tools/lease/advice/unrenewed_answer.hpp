@@ -13,6 +13,7 @@ struct UnrenewedQuestion {
     Jobs jobs;
     std::optional<double> jobs_a_day;  ///< absent: one job follows the other
     Source pauses;
+    Sweep read;  ///< describes the pauses and crashes, and has no results
     Prices prices;
     std::vector<Duration> listed;  ///< the TTLs to compare; empty: search
     std::optional<Duration> now;

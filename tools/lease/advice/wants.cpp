@@ -3,6 +3,7 @@
 #include "core/base/format.hpp"
 #include "support/input/words.hpp"
 #include "support/text/text.hpp"
+#include "tools/lease/advice/answer_parts.hpp"
 #include "tools/lease/advice/choice.hpp"
 #include "tools/lease/advice/costs.hpp"
 #include "tools/lease/advice/report.hpp"
@@ -19,6 +20,21 @@ namespace {
 
 constexpr double month_s = 30.0 * 86'400;
 constexpr double year_s = 365.0 * 86'400;
+
+constexpr Metric survived_outage{"outage survived", "s", nullptr};
+constexpr Metric survived_pause{"pause survived", "s", nullptr};
+
+/// Tables and the manual have other names for some figures than JSON and Metric::name.
+struct ShortName {
+    std::string_view in_tables;
+    std::string_view name;
+    bool is_suggested = false;  ///< by the error for an unknown figure
+};
+constexpr ShortName short_names[] = {{"no holder", "without holder"},
+                                     {"stopped working", "stood down", true},
+                                     {"graceful", "release takeover", true},
+                                     {"crash", "crash takeover"},
+                                     {"release", "release takeover"}};
 
 /// Leaves one space between words, and turns hyphens into spaces.
 std::string squeezed(std::string_view text) {
@@ -44,9 +60,14 @@ bool is_worst_case(const Metric& metric) {
 
 std::string names() {
     std::string all;
-    for (const Metric& metric : metrics())
-        if (!is_worst_case(metric)) all += (all.empty() ? "" : ", ") + std::string(metric.name);
-    return all + ", outage survived";
+    for (const Metric& metric : metrics()) {
+        std::string name(metric.name);
+        for (const ShortName& known : short_names)
+            if (known.is_suggested && name.starts_with(known.name))
+                name.replace(0, known.name.size(), known.in_tables);
+        if (!is_worst_case(metric)) all += name + ", ";
+    }
+    return all + "pause survived, outage survived";
 }
 
 Error refused(std::string_view text, const std::string& why) {
@@ -158,16 +179,7 @@ namespace {
 
 /// Expands the short names that tables use because they have less room.
 std::string full_name(std::string name) {
-    struct Short {
-        std::string_view in_tables;
-        std::string_view name;
-    };
-    static constexpr Short shorts[] = {{"no holder", "without holder"},
-                                       {"stopped working", "stood down"},
-                                       {"graceful", "release takeover"},
-                                       {"crash", "crash takeover"},
-                                       {"release", "release takeover"}};
-    for (const Short& known : shorts) {
+    for (const ShortName& known : short_names) {
         const bool already = name.starts_with(known.name);
         if (!already && name.starts_with(known.in_tables))
             return std::string(known.name) + name.substr(known.in_tables.size());
@@ -176,23 +188,32 @@ std::string full_name(std::string name) {
 }
 
 /// `sign` is the position of the '<' or '>'.
-Result<Want> parse_outage_want(std::string_view text, std::size_t sign) {
-    static constexpr Metric survived{"outage survived", "s", nullptr};
+Result<Want> parse_survival(std::string_view text, std::size_t sign, const Metric& survived) {
     std::string_view bound = text.substr(sign + 1);
     const bool or_equal = bound.starts_with('=');
     if (or_equal) bound.remove_prefix(1);
     const double length = bound_of(bound, survived).value_or(0);
     if (text[sign] != '>' || length <= 0)
-        return refused(text, "expected a least length; write 'outage survived > 60s'");
+        return refused(text,
+                       fmt::format("expected a least length; write '{} > 60s'", survived.name));
     return Want{std::string(data::trimmed(text)), &survived, unbounded, "", length, or_equal};
+}
+
+Duration longest_wanted(const std::vector<Want>& wants, const Metric& survived) {
+    double longest = 0;
+    for (const Want& want : wants)
+        if (want.metric == &survived) longest = std::max(longest, want.at_least);
+    return {std::llround(longest * 1e9)};
 }
 
 }  // namespace
 
 Duration outage_to_survive(const std::vector<Want>& wants) {
-    double longest = 0;
-    for (const Want& want : wants) longest = std::max(longest, want.at_least);
-    return {std::llround(longest * 1e9)};
+    return longest_wanted(wants, survived_outage);
+}
+
+Duration pause_to_survive(const std::vector<Want>& wants) {
+    return longest_wanted(wants, survived_pause);
 }
 
 bool limits_losses(const std::vector<Want>& wants) {
@@ -206,7 +227,9 @@ Result<Want> parse_want(std::string_view text) {
     if (const std::size_t sign = text.find_first_of("<>"); sign < text.size()) {
         const std::string name = squeezed(text.substr(0, sign));
         if (name == "outage survived" || name == "outages survived")
-            return parse_outage_want(text, sign);
+            return parse_survival(text, sign, survived_outage);
+        if (name == "pause survived" || name == "pauses survived")
+            return parse_survival(text, sign, survived_pause);
     }
     const std::size_t less = text.find('<');
     if (less == std::string_view::npos)
@@ -240,6 +263,7 @@ Result<Want> parse_want(std::string_view text) {
 
 std::string amount_text(const Want& want, double value) {
     const std::string_view unit = want.metric->unit;
+    if (want.at_least > 0) return survived_text(value);
     if (unit == "s") return seconds_text(value);
     if (unit == "share") return fmt::format("{:.3g}%", value * 100);
     const double period = seconds_of(want.period);
@@ -256,7 +280,8 @@ bool works(const Figures& figures) {
 
 Judged judge(const Want& want, const Figures& figures, Duration observed) {
     if (want.at_least > 0) {
-        const double survived = in_seconds(figures.outage_borne);
+        const double survived = want.metric == &survived_pause ? figures.pause_borne_s
+                                                               : in_seconds(figures.outage_borne);
         const bool met = survived > want.at_least || (want.or_equal && survived == want.at_least);
         return {met ? Met::Yes : Met::No, survived, survived};
     }

@@ -24,17 +24,19 @@ struct Metric {
 const std::vector<Metric>& metrics();
 
 /// A target: an upper bound for one figure, such as 'losses < 1/month' or 'crash takeover p99 <
-/// 20s'. Only 'outage survived > 60s' is a lower bound. Its metric has no Metric::figure.
+/// 20s'. Only 'outage survived > 60s' and 'pause survived > 20s' are lower bounds. Their metrics
+/// have no Metric::figure.
 struct Want {
     std::string text;  ///< as the user wrote it
     const Metric* metric = nullptr;
     double at_most = 0;     ///< in the unit of the figure
     std::string period;     ///< the period in the text, such as "year"; else empty
-    double at_least = 0;    ///< seconds; above zero only for the outage to survive
+    double at_least = 0;    ///< seconds; above zero only for an outage or pause to survive
     bool or_equal = false;  ///< exactly `at_least` is enough
 };
-/// Returns the longest outage that a target wants to be survived, or zero.
+/// Return the longest outage, or pause, that a target wants to be survived, or zero.
 Duration outage_to_survive(const std::vector<Want>& wants);
+Duration pause_to_survive(const std::vector<Want>& wants);
 /// True if a target says how many losses are acceptable. It takes the place of their default price.
 bool limits_losses(const std::vector<Want>& wants);
 /// If the text is invalid, the error says what was found and what was expected.

@@ -105,9 +105,17 @@ std::optional<Error> parse_said(const std::string& option, std::string text, Sai
     return std::nullopt;
 }
 
+bool means_none(const std::string& word) {
+    return (word == "0" || word == "none" || word == "never") && ::access(word.c_str(), F_OK) != 0;
+}
+
+bool is_assumption(const std::string& word) {
+    return means_none(word) || lease::looks_like_rate(word);
+}
+
 bool has_several_file_inputs(const LeaseArguments& arguments) {
     const auto names_files = [&](std::string LeaseArguments::* input) {
-        return !(arguments.*input).empty() && !lease::looks_like_rate(arguments.*input);
+        return !std::ranges::all_of(words_of_list(arguments.*input), is_assumption);
     };
     const auto inputs = {&LeaseArguments::pauses,     &LeaseArguments::rtt,
                          &LeaseArguments::disk,       &LeaseArguments::outages,
@@ -117,10 +125,10 @@ bool has_several_file_inputs(const LeaseArguments& arguments) {
 }
 
 /// Names the files in reports. A shell may have expanded a pattern to hundreds of them.
-std::string list_text(const std::string& list) {
-    const auto words = words_of_list(list);
+std::string list_text(const std::vector<std::string>& words) {
     if (words.size() == 2) return words[0] + " " + words[1];
-    return words.size() < 2 ? list : fmt::format("{} and {} more", words[0], words.size() - 1);
+    return words.size() < 2 ? words.at(0)
+                            : fmt::format("{} and {} more", words[0], words.size() - 1);
 }
 
 /// Adds to the error how to give the column and the unit of a table.
@@ -195,36 +203,8 @@ Result<LeaseSource> read_files(const std::string& option, Said& said, data::Meas
     return sources_in(std::move(read).value(), measure);
 }
 
-}  // namespace
-
-std::vector<std::string> words_of_list(const std::string& list) {
-    return words_of(list, LeaseArguments::list_separator);
-}
-
-std::string shell_words(const std::string& list) {
-    std::string text;
-    for (const std::string& word : words_of_list(list)) text += " " + harness::shell_word(word);
-    return text;
-}
-
-Result<LeaseSource> lease_source(const std::string& option, const std::string& text,
-                                 data::Measure measure, Duration otherwise,
-                                 const LeaseArguments& arguments) {
-    if (text.empty()) return LeaseSource{};
-    if ((text == "0" || text == "none" || text == "never") && ::access(text.c_str(), F_OK) != 0) {
-        const bool has_rate = measure == data::Measure::Pause || measure == data::Measure::Outage;
-        return lease_source(option, has_rate ? "0/month" : "0s", measure, otherwise, arguments);
-    }
-    const auto words = words_of_list(text);
-    if (std::ranges::any_of(words, lease::looks_like_rate)) {
-        if (words.size() > 1)
-            return Error{option + ": expected files, or one rate in quotes: '2/month x 5s..90s'",
-                         "", 0, 0};
-        auto rate = lease::parse_rate(option, text, otherwise);
-        if (!rate) return rate.error();
-        rate.value().said = text;
-        return LeaseSource{std::move(rate).value()};
-    }
+Result<LeaseSource> logged_source(const std::string& option, const std::vector<std::string>& words,
+                                  data::Measure measure, const LeaseArguments& arguments) {
     Said said;
     said.options = {arguments.format,  arguments.column, arguments.unit, {}, {},
                     arguments.decimal, arguments.dates};
@@ -239,7 +219,7 @@ Result<LeaseSource> lease_source(const std::string& option, const std::string& t
     auto read = read_files(option, said, measure);
     if (!read) return read;
     lease::Source& source = read.value().source;
-    source.said = read.value().unanswered.said = list_text(text);
+    source.said = read.value().unanswered.said = list_text(words);
     if (!source.from_series()) source.series.timed = false;  // a quiet log has nothing to replay
     if (observed.ns == 0 && !source.logged())
         return Error{fmt::format("{}: this log has no event, and does not say how long it covers; "
@@ -259,6 +239,57 @@ Result<LeaseSource> lease_source(const std::string& option, const std::string& t
     return read;
 }
 
+}  // namespace
+
+std::vector<std::string> words_of_list(const std::string& list) {
+    return words_of(list, LeaseArguments::list_separator);
+}
+
+std::string shell_words(const std::string& list) {
+    std::string text;
+    for (const std::string& word : words_of_list(list)) text += " " + harness::shell_word(word);
+    return text;
+}
+
+Result<LeaseSource> lease_source(const std::string& option, const std::string& text,
+                                 data::Measure measure, Duration otherwise,
+                                 const LeaseArguments& arguments) {
+    const bool has_rate = measure == data::Measure::Pause || measure == data::Measure::Outage;
+    const auto words = words_of_list(text);
+    std::vector<std::string> files;
+    std::vector<lease::Source> rates;
+    for (std::string word : words) {
+        if (!is_assumption(word)) {
+            files.push_back(word);
+            continue;
+        }
+        if (means_none(word)) word = has_rate ? "0/month" : "0s";
+        if (words.size() > 1 && !has_rate)
+            return error_of(option +
+                            ": lengths apply to every request, so they do not add up; give either "
+                            "files, or one range such as 1ms..5ms");
+        if (words.size() > 1 && word.find('/') == std::string::npos)
+            return error_of(fmt::format(
+                "{}: found '{}'; expected a file, or one rate in quotes: '2/month x 5s..90s'",
+                option, harness::printable(word)));
+        auto rate = lease::parse_rate(option, word, otherwise);
+        if (!rate) return rate.error();
+        rate.value().said = word;
+        rates.push_back(std::move(rate).value());
+    }
+    auto made = files.empty() ? Result<LeaseSource>(LeaseSource{})
+                              : logged_source(option, files, measure, arguments);
+    if (!made) return made;
+    lease::Source& source = made.value().source;
+    for (lease::Source& rate : rates) {
+        if (files.empty() && !source.happens())
+            source = std::move(rate);
+        else if (rate.happens())
+            source.added.push_back(std::move(rate));
+    }
+    return made;
+}
+
 std::optional<Error> add_unanswered(lease::Conditions& world, lease::Source unanswered,
                                     bool with_slow_answers) {
     std::string what = "unanswered pings";
@@ -276,10 +307,13 @@ std::optional<Error> add_unanswered(lease::Conditions& world, lease::Source unan
     if (!unanswered.from_series()) return std::nullopt;
     auto& notes = world.round_trip.series.notes;
     const Duration longest = lease::longest_of(unanswered);
+    const auto is_as_long = [longest](const lease::Source* part) {
+        return part->happens() && lease::longest_of(*part) >= longest;
+    };
     const std::pair<lease::Source*, const char*> places[] = {{&world.outages, "outages"},
                                                              {&world.partitions, "partitions"}};
     for (const auto& [source, name] : places) {
-        if (!source->happens() || lease::longest_of(*source) < longest) continue;
+        if (std::ranges::none_of(lease::parts_of(*source), is_as_long)) continue;
         notes.push_back(fmt::format("the {1} are not added, because --{0} has {0} at least as long",
                                     name, what));
         return std::nullopt;
@@ -300,7 +334,7 @@ std::optional<Error> add_unanswered(lease::Conditions& world, lease::Source unan
 
 Result<lease::Observed> lease_observed(const std::string& text, lease::Input& log) {
     Said files{words_of_list(text), {}, {}};
-    auto said = lease::parse_observed(list_text(text));
+    auto said = lease::parse_observed(list_text(files.files));
     if (said || ::access(files.files.front().c_str(), R_OK) != 0) return said;
     const auto read = read_files("--observed", files, data::Measure::LeadershipLost);
     if (!read) return read.error();
@@ -310,7 +344,7 @@ Result<lease::Observed> lease_observed(const std::string& text, lease::Input& lo
             "--observed: this log does not say how long it covers; write the number "
             "instead: '3 losses in 90d'",
             files.files.front(), 0, 0};
-    log.said = list_text(text);
+    log.said = list_text(files.files);
     log.about =
         fmt::format("{} in {}", series.points.size(), harness::long_span_text(series.observed));
     log.observed = series.observed;

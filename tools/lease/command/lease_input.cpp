@@ -95,6 +95,16 @@ std::optional<Error> refuse_half_used(const std::string& option, const lease::So
     return std::nullopt;
 }
 
+/// Gives each rate of failovers that has no lengths those of a simulated cluster.
+void simulate_lengths(lease::Source& failovers, std::uint64_t seed) {
+    for (lease::Source& part : failovers.added) simulate_lengths(part, seed);
+    if (failovers.per_day <= 0 || failovers.said.find('x') != std::string::npos) return;
+    failovers.series = lease::measure_failovers(seed, 100);
+    failovers.series.observed = {std::llround(static_cast<double>(failovers.series.points.size()) /
+                                              failovers.per_day * 86'400e9)};
+    failovers.rate_assumed = true;
+}
+
 /// Without --preset, starts from the settings of the system that --emit names.
 Result<lease::Setting> base_setting(const LeaseArguments& arguments) {
     const std::string& name = arguments.preset.empty() ? arguments.emit : arguments.preset;
@@ -298,19 +308,13 @@ std::optional<Error> read_lease_sources(const LeaseArguments& arguments, lease::
             lease_source(wanted.option, wanted.text, wanted.measure, wanted.otherwise, arguments);
         if (!source) return source.error();
         wanted.source = std::move(source.value().source);
-        if (auto error = refuse_half_used(wanted.option, wanted.source)) return error;
+        for (const lease::Source* part : lease::parts_of(wanted.source))
+            if (auto error = refuse_half_used(wanted.option, *part)) return error;
         if (wanted.measure == Measure::RoundTrip) unanswered = std::move(source.value().unanswered);
     }
     if (auto error = add_unanswered(world, std::move(unanswered), arguments.fidelity == "lease"))
         return error;
-    // Measure the length of failovers in a simulated cluster.
-    lease::Source& failovers = world.failovers;
-    if (failovers.per_day > 0 && arguments.failovers.find('x') == std::string::npos) {
-        failovers.series = lease::measure_failovers(arguments.seed, 100);
-        failovers.series.observed = {std::llround(
-            static_cast<double>(failovers.series.points.size()) / failovers.per_day * 86'400e9)};
-        failovers.rate_assumed = true;
-    }
+    simulate_lengths(world.failovers, arguments.seed);
     return std::nullopt;
 }
 
@@ -326,6 +330,10 @@ Result<lease::SweepPlan> lease_plan(const LeaseArguments& arguments,
         failovers.shortest = failovers.longest = lease::usual_failover;
         failovers.said = sim::to_string(lease::usual_failover);
     }
+    for (const lease::Want& want : wants)
+        if (want.metric->figure == &lease::Figures::release_p50 ||
+            want.metric->figure == &lease::Figures::release_p99)
+            plan.release_limit_s = std::max(plan.release_limit_s, want.at_most);
     lease::Choices choices;
     if (const auto error = read_settings(arguments, choices, plan)) return *error;
     plan.span = lease::default_span(plan.world);

@@ -37,7 +37,7 @@ struct LeaseSource {
     lease::Source source;
     lease::Source unanswered = {};  ///< outages that a log of round trips shows
 };
-/// Reads files, or parses a rate with lengths ("2/month x 5s..90s"). If the rate has no lengths,
+/// Reads files, and adds rates with lengths ("2/month x 5s..90s"). If a rate has no lengths,
 /// each event takes `otherwise`. An empty text means that there are no such events.
 Result<LeaseSource> lease_source(const std::string& option, const std::string& text,
                                  data::Measure measure, Duration otherwise,

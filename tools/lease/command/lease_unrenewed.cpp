@@ -10,7 +10,6 @@
 #include "tools/lease/advice/unrenewed_answer.hpp"
 #include "tools/lease/command/lease_input.hpp"
 #include "tools/lease/model/account.hpp"
-#include "tools/lease/model/excerpts.hpp"
 #include "tools/lease/model/rate.hpp"
 #include "tools/lease/model/statistics.hpp"
 
@@ -100,7 +99,7 @@ std::optional<Error> read_ttls(const LeaseArguments& arguments,
     using Kind = lease::Choice::Kind;
     const auto choice = lease::parse_choice("--lease", arguments.lease);
     if (!choice) return choice.error();
-    question.listed = choice.value().values({}, arguments.points);
+    question.listed = choice.value().round_values({}, arguments.points);
     const Kind kind = choice.value().kind;
     if ((kind != Kind::Unset && kind != Kind::Fixed && kind != Kind::Range) ||
         std::ranges::count(question.listed, Duration()) > 0)
@@ -113,12 +112,9 @@ std::optional<Error> read_ttls(const LeaseArguments& arguments,
                                 harness::printable(arguments.now)));
 }
 
-std::optional<Error> read_prices(const LeaseArguments& arguments, const lease::Source& crashes,
+std::optional<Error> read_prices(const LeaseArguments& arguments, const lease::Sweep& read,
                                  lease::Prices& prices) {
-    const data::Series& log = crashes.series;
-    prices.crashes_a_month = log.observed.ns > 0 ? static_cast<double>(log.points.size()) /
-                                                       lease::in_months(log.observed)
-                                                 : crashes.per_day * 30;
+    prices.crashes_a_month = read.crashes_a_month;
     prices.crashes_stated = arguments.crashes != LeaseArguments().crashes;
     prices.allowance = !arguments.without_allowance;
     prices.loss_cost_stated = !arguments.loss_cost.empty();
@@ -144,22 +140,20 @@ ExitCode advise_unrenewed(const LeaseArguments& arguments) {
     if (const auto error = read_ttls(arguments, question)) return bad_input(*error);
     lease::Conditions world;
     if (const auto error = read_lease_sources(arguments, world)) return bad_input(*error);
-    if (world.pauses.from_series() && world.pauses.series.observed.ns <= 0)
-        return bad_input(error_of(
-            fmt::format("--pauses: this log does not say how long it covers; write '{} in 7d'",
-                        harness::printable(world.pauses.said))));
-    const lease::Excerpts spread(world);
-    question.pauses = spread.world().pauses;
-    if (const auto error = read_prices(arguments, spread.world().crashes, question.prices))
-        return bad_input(*error);
-
-    // The account of what was read is that of a sweep.
-    lease::Sweep read;
+    lease::SweepPlan plan;
+    plan.world.pauses = std::move(world.pauses);
+    plan.world.crashes = std::move(world.crashes);
+    plan.spreads_excerpts = true;
+    auto inputs = lease::sweep_without_results(plan);
+    if (!inputs) return bad_input(inputs.error());
+    question.read = std::move(inputs).value();
+    question.pauses = lease::simulated_world(plan).pauses;
+    lease::Sweep& read = question.read;
+    if (const auto error = read_prices(arguments, read, question.prices)) return bad_input(*error);
     read.skip_unreadable = arguments.skip_unreadable;
-    read.inputs = lease::inputs_of(world);
+    // The line with the prices has the assumed crashes.
     std::erase_if(read.inputs, [](const lease::Input& input) {
-        return input.kind() != lease::Input::Kind::Pauses &&
-               !(input.kind() == lease::Input::Kind::Crashes && input.measured);
+        return input.kind() == lease::Input::Kind::Crashes && !input.measured;
     });
     const bool withholds =
         lease::withholds_advice(read) || lease::open_ended_input(read) != nullptr;
@@ -167,7 +161,6 @@ ExitCode advise_unrenewed(const LeaseArguments& arguments) {
         lease::support_lines({.open_ended = lease::open_ended_input(read)}, read);
     if (lease::unreadable_lines(read) > 0)
         lines.push_back(lease::warning_line(lease::unreadable_text(read)));
-    read.observed = world.pauses.series.observed;
     if (!withholds) {
         std::ranges::copy(
             lease::support_lines(

@@ -154,7 +154,7 @@ private:
     }
 
     void add_world() {
-        group_ = "Inputs (DATA: log files, or a rate and lengths)";
+        group_ = "Inputs (DATA: log files, or a rate and lengths; several add up)";
         list("--pauses", arguments_.pauses, "Pauses of the lock holder: gc.log, or 1/day x 2s..20s",
              "DATA");
         list("--rtt", arguments_.rtt, "Round trips to the lock service: ping.txt, or 1ms..5ms",

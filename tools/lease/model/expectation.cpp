@@ -74,7 +74,7 @@ double pause_borne_s(const Setting& setting, Ppm drift, Duration answer) {
 
 Expectation::Expectation(const Conditions& world, Duration retry_every)
     : drift_(world.drift), answer_(usual_answer(world)) {
-    for (const auto& [kind, source] : stop_sources(world)) {
+    for (const auto& [kind, source] : stop_parts(world)) {
         const bool is_pause = kind == Harm::Kind::Pause;
         const std::vector<Stops> more = stops_of(*source, is_pause ? answer_ : retry_every / 2);
         std::vector<Stops>& all = is_pause ? pauses_ : outages_;

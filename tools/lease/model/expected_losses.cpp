@@ -92,7 +92,7 @@ Figure losses_by_stops(const Setting& setting, const Conditions& world, MonthlyE
     const Duration answer = usual_answer(world);
     double assumed = 0;
     LoggedLosses logged{.largest = 0};
-    for (const auto& [kind, source] : stop_sources(world)) {
+    for (const auto& [kind, source] : stop_parts(world)) {
         const Tolerance tolerance(setting, kind, world.drift, answer);
         const data::Series& series = source->series;
         FatalStops fatal(setting, kind);

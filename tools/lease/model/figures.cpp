@@ -1,5 +1,7 @@
 #include "tools/lease/model/figures.hpp"
 
+#include "tools/lease/model/expectation.hpp"
+#include "tools/lease/model/occurrences.hpp"
 #include "tools/lease/model/resampling.hpp"
 #include "tools/lease/model/statistics.hpp"
 #include "tools/lease/model/system_rules.hpp"
@@ -51,10 +53,12 @@ public:
             std::map<std::uint32_t, double> by_index;
             for (const Loss& loss : raw_.losses)
                 if (loss.kind == kind) by_index[loss.index] += effect(loss);
-            if (!measured(source)) {
-                for (const auto& [index, effects] : by_index) assumed += effects / span();
-                continue;
-            }
+            const auto first_assumed =
+                by_index.lower_bound(measured(source) ? first_added_index(*source) : 0);
+            for (auto it = first_assumed; it != by_index.end(); ++it)
+                assumed += it->second / span();
+            by_index.erase(first_assumed, by_index.end());
+            if (!measured(source)) continue;
             const double observed = in_seconds(source->series.observed);
             double largest = unseen_;
             if (with_lucky) add_lucky(kind, source->series, by_index);
@@ -119,7 +123,9 @@ private:
     /// others must count more.
     double not_all(const data::Series& series, const std::vector<std::uint32_t>& happened) const {
         if (series.timed) return std::max(1.0, in_seconds(series.observed) / span());
-        const auto some = std::ranges::count_if(happened, [](std::uint32_t n) { return n > 0; });
+        const auto logged = std::min(std::ssize(happened), std::ssize(series.points));
+        const auto some = std::count_if(happened.begin(), happened.begin() + logged,
+                                        [](std::uint32_t n) { return n > 0; });
         return static_cast<double>(series.points.size()) /
                static_cast<double>(std::max<std::ptrdiff_t>(some, 1));
     }
@@ -226,8 +232,10 @@ std::vector<Harm> harms_of(const RawResult& raw, const Conditions& conditions) {
     std::map<std::pair<Harm::Kind, std::uint32_t>, Harm> by_place;
     for (const Loss& loss : raw.losses) {
         const Source* source = source_of(conditions, loss.kind);
-        const bool known = source != nullptr && source->from_series() && !source->rate_assumed;
-        Harm& harm = by_place[{loss.kind, known ? loss.index : 0}];
+        const bool is_added = source != nullptr && loss.index >= first_added_index(*source);
+        const bool known =
+            source != nullptr && !is_added && source->from_series() && !source->rate_assumed;
+        Harm& harm = by_place[{loss.kind, known || is_added ? loss.index : 0}];
         harm.kind = loss.kind;
         harm.length = harm.losses == 0 || loss.length < harm.length ? loss.length : harm.length;
         ++harm.losses;
@@ -341,6 +349,7 @@ void fill_in(SettingResult& result, const RawResult& raw, const Conditions& cond
     f.skew_ratio = skew.ratio;
     f.skew = skew.time;
     f.outage_borne = outage_borne(setting);
+    f.pause_borne_s = pause_borne_s(setting, conditions.drift, usual_answer(conditions));
 }
 
 }  // namespace lockstep::lease

@@ -67,6 +67,7 @@ void add(Hash& hash, const Source& source) {
         hash.add(bucket.up_to);
         hash.add(bucket.count);
     }
+    for (const Source& part : source.added) add(hash, part);
 }
 
 }  // namespace

@@ -70,7 +70,7 @@ Duration longest_event(const Input& input);
 /// Counts the values in the open bucket of a histogram. They are longer than Input::longest.
 std::uint64_t open_ended(const Input& input);
 
-/// Returns one Input for each source that is present.
+/// Returns one Input for each source that is present, and for each rate that is added to one.
 std::vector<Input> inputs_of(const Conditions& world);
 
 /// Returns file, line and time of a point of the series.

@@ -7,6 +7,7 @@
 #include <bit>
 #include <cmath>
 #include <iterator>
+#include <utility>
 
 namespace lockstep::lease {
 namespace {
@@ -80,8 +81,15 @@ bool replayed(const Source& source) {
 
 }  // namespace
 
+std::uint32_t first_added_index(const Source& source) {
+    return static_cast<std::uint32_t>(
+        std::max({source.series.points.size(), source.series.buckets.size(), std::size_t{1}}));
+}
+
 Occurrences::Occurrences(const Source& source, std::uint64_t seed, Duration least)
     : source_(source), prng_(seed), seed_(seed), below_(counts_below(source.series)) {
+    for (const Source& part : source.added)
+        added_.emplace_back(part, hash_words(seed, hash_name("added") + added_.size()));
     const data::Series& series = source.series;
     if (replayed(source)) {
         Duration sum{};
@@ -124,6 +132,19 @@ void Occurrences::begin_round() {
 }
 
 Occurrence Occurrences::next() {
+    if (added_.empty()) return next_own();
+    const auto next_of = [this](std::size_t part) {
+        if (part == 0) return next_own();
+        Occurrence one = added_[part - 1].next();
+        one.index = first_added_index(source_) + static_cast<std::uint32_t>(part - 1);
+        return one;
+    };
+    while (coming_.size() <= added_.size()) coming_.push_back(next_of(coming_.size()));
+    const auto first = std::ranges::min_element(coming_, {}, &Occurrence::at);
+    return std::exchange(*first, next_of(static_cast<std::size_t>(first - coming_.begin())));
+}
+
+Occurrence Occurrences::next_own() {
     if (!replayed(source_)) return drawn();
     if (kept_.empty()) return {sim::SimTime::never(), Duration{}, 0};
     if (given_ == kept_.size()) {

@@ -11,11 +11,14 @@
 namespace lockstep::lease {
 
 /// One event, such as a stop. `index` is the position of its point or bucket in the series.
+/// The parts of Source::added have one index each, from first_added_index() on.
 struct Occurrence {
     sim::SimTime at;
     Duration length;
     std::uint32_t index = 0;
 };
+
+std::uint32_t first_added_index(const Source& source);
 
 /// Determines when the events of a source happen in simulated time, and how long they take. This
 /// depends only on the seed and the source, so all settings meet the same events at the same times.
@@ -38,6 +41,7 @@ public:
     std::vector<Duration> phases(std::size_t rounds) const;
 
 private:
+    Occurrence next_own();
     void begin_round();
     Duration phase_of(std::int64_t round) const;
     Duration left_out_before(Duration place) const;
@@ -58,6 +62,9 @@ private:
     // For other sources.
     Duration mean_gap_{};
     std::vector<std::uint64_t> below_;  ///< for each bucket, how many lengths lie before it
+    // For Source::added.
+    std::vector<Occurrences> added_;
+    std::vector<Occurrence> coming_;  ///< the next event of each of parts_of()
 };
 
 /// Returns the longest length that an event of the source can have.

@@ -28,6 +28,18 @@ Duration rounded(double ns) {
     return {std::llround(std::round(ns / place) * place)};
 }
 
+/// Returns the roundest length that differs from this one by less than the factor `room`.
+Duration roundest_near(Duration length, double room) {
+    for (const std::int64_t ms : {86'400'000, 21'600'000, 3'600'000, 1'800'000, 600'000, 300'000,
+                                  60'000, 30'000, 10'000, 5'000, 1'000, 500, 100, 50, 10, 5, 1}) {
+        const Duration step = milliseconds(ms);
+        const Duration near = step * ((length + step / 2).ns / step.ns);
+        const double ratio = static_cast<double>(near.ns) / static_cast<double>(length.ns);
+        if (ratio < room && ratio * room > 1) return near;
+    }
+    return length;
+}
+
 std::vector<Preset> make_presets() {
     const auto usual = [](const systems::System& system) {
         return defaults_of(system, system.granted(system.lease));
@@ -106,6 +118,13 @@ std::string why_not(const Setting& setting) {
     if (setting.jitter_percent < 0 || setting.jitter_percent >= 100)
         return "the jitter of renewals must be 0% to 99%";
     return "";
+}
+
+Duration parameter(const Setting& setting, std::string_view axis) {
+    if (axis == "renew") return setting.renew_every;
+    if (axis == "deadline") return setting.stops_working_after();
+    if (axis == "lock-delay") return setting.lock_delay;
+    return setting.lease;
 }
 
 Result<Duration> parse_length(std::string_view option, std::string_view text) {
@@ -218,6 +237,19 @@ std::vector<Duration> Choice::values(Duration lease, std::size_t points) const {
     return values;
 }
 
+std::vector<Duration> Choice::round_values(Duration lease, std::size_t points) const {
+    const std::vector<Duration> exact = values(lease, points);
+    std::vector<Duration> round = exact;
+    const auto ratio = [&exact](std::size_t i) {
+        return static_cast<double>(exact[i + 1].ns) / static_cast<double>(exact[i].ns);
+    };
+    // A length moves less than half of the way to its neighbours, so no two become equal.
+    for (std::size_t i = 1; listed.empty() && i + 1 < exact.size(); ++i)
+        round[i] =
+            roundest_near(exact[i], std::pow(std::min({ratio(i - 1), ratio(i), 1.5}), 0.499));
+    return round;
+}
+
 namespace {
 
 /// Returns the leases to try. A range ends at the limits of the system, and has only leases that
@@ -235,10 +267,10 @@ std::vector<Duration> leases_to_try(const Choices& choices, std::size_t points) 
     if (system == nullptr || !choices.emit.empty() || !choice.is_range() ||
         !choice.listed.empty() || choice.high < system->shortest_lease ||
         choice.low > system->longest_lease)
-        return choice.values(choices.base.lease, points);
+        return choice.round_values(choices.base.lease, points);
     choice.low = system->granted(choice.low);
     choice.high = system->granted(choice.high);
-    std::vector<Duration> leases = choice.values(choices.base.lease, points);
+    std::vector<Duration> leases = choice.round_values(choices.base.lease, points);
     for (Duration& lease : leases) lease = system->granted(lease);
     return leases;
 }
@@ -313,7 +345,7 @@ Result<Setting> candidate_of(const Setting& setting, const std::string& emit_for
 /// reason why the first impossible setting was left out.
 std::vector<Setting> grid(const Choices& choices, std::size_t points, std::string& why) {
     const auto of = [points](const Choice& choice, Duration lease, Duration otherwise) {
-        const auto values = choice.values(lease, points);
+        const auto values = choice.round_values(lease, points);
         return values.empty() ? std::vector<Duration>{otherwise} : values;
     };
     const Setting& base = choices.base;

@@ -62,6 +62,9 @@ struct Setting {
 /// lease of 60 s; ...", or an empty text if it is possible.
 std::string why_not(const Setting& setting);
 
+/// Returns a parameter of a setting by its name in Sweep::axes.
+Duration parameter(const Setting& setting, std::string_view axis);
+
 /// The default settings of a known system. They copy its times and limits, not its protocol.
 struct Preset {
     std::string_view name;
@@ -90,6 +93,8 @@ struct Choice {
     /// else `points` lengths at equal ratios, rounded to three digits. All other kinds give one
     /// length, or none if nothing is set.
     std::vector<Duration> values(Duration lease, std::size_t points) const;
+    /// Like values(), but moves the lengths between the ends of a range to round ones nearby.
+    std::vector<Duration> round_values(Duration lease, std::size_t points) const;
 };
 /// Returns a choice in proportion to the lease: `length` belongs to the lease of `base`.
 Choice scaled(Duration length, const Setting& base);

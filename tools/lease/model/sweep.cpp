@@ -10,6 +10,7 @@
 #include "tools/lease/model/full.hpp"
 #include "tools/lease/model/identity.hpp"
 #include "tools/lease/model/model.hpp"
+#include "tools/lease/model/rate.hpp"
 #include "tools/lease/model/statistics.hpp"
 
 #include <algorithm>
@@ -27,6 +28,9 @@ namespace lockstep::lease {
 namespace {
 
 using Clock = std::chrono::steady_clock;
+
+/// With fewer takeovers, the confidence interval of their p99 has no upper end.
+constexpr std::size_t enough_releases = 600;
 
 /// Returns the length of a bin: one hour, or less for a short log, so that a bin is not longer than
 /// a 24th of the log.
@@ -117,8 +121,8 @@ std::string why_not(const SweepPlan& plan) {
                                                  {&world.failovers, "failovers", true},
                                                  {&world.crashes, "crashes", true},
                                                  {&world.deploys, "deploys", true}}) {
-        std::string why = why_not(*source, name, has_rate);
-        if (!why.empty()) return why;
+        for (const Source* part : parts_of(*source))
+            if (std::string why = why_not(*part, name, has_rate); !why.empty()) return why;
     }
     return "";
 }
@@ -132,14 +136,6 @@ Duration shortest_observed(const Conditions& world) {
         if (shortest.ns == 0 || observed < shortest) shortest = observed;
     }
     return shortest;
-}
-
-double a_month(const Source& source) {
-    if (!source.from_series()) return source.per_day * 30;
-    std::uint64_t count = source.series.points.size();
-    for (const data::Bucket& bucket : source.series.buckets) count += bucket.count;
-    const double days = static_cast<double>(source.series.observed.ns) / 86'400e9;
-    return static_cast<double>(count) / days * 30;
 }
 
 /// Joins its threads in the destructor, also after an exception.
@@ -314,13 +310,45 @@ private:
         if (plan_.fidelity == Fidelity::Full) return;
         expect_losses(result, raw, plan_.world);
         result.expected = expectation_.of(result.setting);
+        if (raw.releases.size() < enough_releases &&
+            result.figures.release_p50.value < plan_.release_limit_s)
+            time_releases(result);
+    }
+
+    /// Deploys disturb the other figures, so the additional ones get a simulation of their own.
+    void time_releases(SettingResult& result) const {
+        const Setting& setting = result.setting;
+        const Duration handover =
+            setting.lease + setting.expires_late + setting.lock_delay + usual_outage;
+        // Up to half of the deploys may find the holder without the lock.
+        constexpr std::int64_t deploys = 2 * enough_releases;
+        const Duration span =
+            std::max(result.simulated, std::min(handover, seconds(3'600)) * 2 * deploys);
+        Conditions world = plan_.world;
+        world.deploys = {};
+        world.deploys.per_day = deploys * 86'400 / in_seconds(span);
+        world.deploys.shortest = world.deploys.longest = usual_outage;
+        Model model(setting, world, plan_.seed, bin_);
+        model.use_fast_forward();
+        model.hurry(span);
+        for (Duration done{}; done < span; done += bin_) {
+            if (must_stop()) return;
+            model.run_bin();
+        }
+        SettingResult timed = result;
+        fill_in(timed, model.take(), world, plan_.seed);
+        for (const auto figure :
+             {&Figures::release_p50, &Figures::release_p99, &Figures::release_worst})
+            result.figures.*figure = timed.figures.*figure;
     }
 
     /// Called after each bin. Returns false to end the simulation of the setting.
     bool go_on() {
         ++done_;
-        if (plan_.stop && plan_.stop()) return false;
-        return !until_ || Clock::now() < *until_;
+        return !must_stop();
+    }
+    bool must_stop() const {
+        return (plan_.stop && plan_.stop()) || (until_ && Clock::now() >= *until_);
     }
 
     const SweepPlan& plan_;
@@ -343,12 +371,39 @@ private:
 
 }  // namespace
 
+std::vector<const Source*> parts_of(const Source& source) {
+    std::vector<const Source*> parts{&source};
+    for (const Source& part : source.added) parts.push_back(&part);
+    return parts;
+}
+
+double a_month(const Source& source) {
+    if (!source.from_series()) return source.per_day * 30;
+    std::uint64_t count = source.series.points.size();
+    for (const data::Bucket& bucket : source.series.buckets) count += bucket.count;
+    const double days = static_cast<double>(source.series.observed.ns) / 86'400e9;
+    return static_cast<double>(count) / days * 30;
+}
+
+double all_in_a_month(const Source& source) {
+    double sum = 0;
+    for (const Source* part : parts_of(source)) sum += a_month(*part);
+    return sum;
+}
+
 std::array<std::pair<Harm::Kind, const Source*>, 5> stop_sources(const Conditions& world) {
     return {{{Harm::Kind::Pause, &world.pauses},
              {Harm::Kind::Outage, &world.outages},
              {Harm::Kind::Partition, &world.partitions},
              {Harm::Kind::Failover, &world.failovers},
              {Harm::Kind::DiskStall, &world.disk_stalls}}};
+}
+
+std::vector<std::pair<Harm::Kind, const Source*>> stop_parts(const Conditions& world) {
+    std::vector<std::pair<Harm::Kind, const Source*>> all;
+    for (const auto& [kind, source] : stop_sources(world))
+        for (const Source* part : parts_of(*source)) all.emplace_back(kind, part);
+    return all;
 }
 
 bool computes_renewals(const SweepPlan& plan) {
@@ -389,8 +444,8 @@ Result<Sweep> sweep_without_results(const SweepPlan& plan) {
     result.observed = shortest_observed(with_disk_stalls(plan.world));
     result.crashes_by_default = plan.crashes_by_default;
     result.deploys_by_default = plan.deploys_by_default;
-    result.crashes_a_month = a_month(world.crashes);
-    result.deploys_a_month = a_month(world.deploys);
+    result.crashes_a_month = all_in_a_month(world.crashes);
+    result.deploys_a_month = all_in_a_month(world.deploys);
     result.searched = plan.searched;
     result.now_is_scaled = plan.now_is_scaled;
     result.is_list = plan.is_list;

@@ -28,15 +28,24 @@ struct Source {
     /// The lengths were measured, but the user assumes how often the events come.
     bool rate_assumed = false;
     std::string said;  ///< as the user gave it: files, or "2/month x 5s..90s"
+    /// Further assumed rates, whose events come on top. Of the other members, only happens()
+    /// counts them.
+    std::vector<Source> added = {};
 
     bool from_series() const { return !series.points.empty() || !series.buckets.empty(); }
     /// True if the event ever happens.
-    bool happens() const { return from_series() || per_day > 0; }
+    bool happens() const { return from_series() || per_day > 0 || !added.empty(); }
     /// True if it comes from a log, which may show that nothing happened.
     bool logged() const { return from_series() || series.observed.ns > 0; }
     /// True if at least its lengths are known.
     bool any() const { return from_series() || per_day > 0 || longest.ns > 0; }
 };
+
+/// Returns the source itself, and then each of Source::added.
+std::vector<const Source*> parts_of(const Source& source);
+/// Return how often the events of one such part come, and those of all parts.
+double a_month(const Source& source);
+double all_in_a_month(const Source& source);
 
 /// The world around the lock service, measured or assumed.
 struct Conditions {
@@ -105,6 +114,9 @@ struct SweepPlan {
     /// The user gave only the lease of `now`. Its other times are in proportion to the preset's.
     bool now_is_scaled = false;
     bool is_list = false;  ///< the user has named each lease, and expects a row for it
+    /// The limit of a target for takeovers after a release; zero: none. A setting that may meet it
+    /// gets as many simulated releases as its p99 needs.
+    double release_limit_s = 0;
 };
 
 /// True if the plan allows computing the renewals that cannot fail.
@@ -170,6 +182,7 @@ struct Figures {
     Duration skew;
     /// An outage up to this long costs no lease, whenever it comes.
     Duration outage_borne;
+    double pause_borne_s = 0;  ///< the same for a pause
 };
 
 /// An event of a log, or a kind of assumed event, that cost leases.
@@ -190,6 +203,8 @@ struct Harm {
 
 /// The sources of the events that stop the holder or its renewals.
 std::array<std::pair<Harm::Kind, const Source*>, 5> stop_sources(const Conditions& world);
+/// The same, with an entry for each of their parts.
+std::vector<std::pair<Harm::Kind, const Source*>> stop_parts(const Conditions& world);
 
 /// All losses that one kind of event caused.
 struct Cause {

@@ -5,21 +5,26 @@
 #include <algorithm>
 #include <cmath>
 #include <cstddef>
+#include <iterator>
+#include <numbers>
 
 namespace lockstep::lease {
 namespace {
 
 constexpr int job_slices = 32;
-/// With more, the chance of a job without a pause could underflow.
-constexpr std::size_t pause_steps = 640;
+/// The time that a job has to spare is cut into so many steps, and a half.
+constexpr std::size_t pause_steps = 256;
+
+double step_of(double spare_s) {
+    return spare_s / (pause_steps + 0.5);
+}
 
 struct PauseRate {
     double length_s = 0;
     double a_second = 0;
 };
 
-std::vector<PauseRate> pause_rates(const Source& pauses, double stretch) {
-    std::vector<PauseRate> all;
+void add_pause_rates(const Source& pauses, double stretch, std::vector<PauseRate>& all) {
     const auto add = [&](Duration from, Duration to, double a_second) {
         const int parts = from == to ? 1 : 128;
         for (int i = 0; i < parts; ++i)
@@ -29,7 +34,7 @@ std::vector<PauseRate> pause_rates(const Source& pauses, double stretch) {
     const data::Series& series = pauses.series;
     if (series.observed.ns <= 0) {
         if (pauses.per_day > 0) add(pauses.shortest, pauses.longest, pauses.per_day / 86'400);
-        return all;
+        return;
     }
     const double once = 1 / in_seconds(series.observed);
     for (const data::Point& point : series.points) add(point.length, point.length, once);
@@ -37,75 +42,113 @@ std::vector<PauseRate> pause_rates(const Source& pauses, double stretch) {
         if (bucket.count > 0)
             add(bucket.above, bucket.up_to == Duration::max() ? bucket.above : bucket.up_to,
                 static_cast<double>(bucket.count) * once);
-    return all;
 }
 
-/// Returns a sum of pauses that a job of this length practically never exceeds.
-double most_paused_s(const std::vector<PauseRate>& pauses, double work_s) {
-    double mean = 0;
-    double variance = 0;
-    double longest = 0;
-    for (const PauseRate& pause : pauses) {
-        mean += pause.a_second * work_s * pause.length_s;
-        variance += pause.a_second * work_s * pause.length_s * pause.length_s;
-        longest = std::max(longest, pause.length_s);
+/// Returns the chance that a normal variable with this deviation stays below a limit, which is
+/// evenly spread from `low` to `high` above its mean.
+double chance_below(double low, double high, double deviation) {
+    if (low >= 8 * deviation) return 1;
+    if (high <= -8 * deviation) return 0;
+    if (deviation == 0) return high / (high - low);
+    const auto below = [](double z) { return std::erfc(-z / std::numbers::sqrt2) / 2; };
+    if (high - low < deviation / 1'000) return below(low / deviation);
+    const auto integral = [&below](double z) {
+        return z * below(z) + std::exp(-z * z / 2) / std::sqrt(2 * std::numbers::pi);
+    };
+    return (integral(high / deviation) - integral(low / deviation)) * deviation / (high - low);
+}
+
+}  // namespace
+
+JobTimes::JobTimes(const Jobs& jobs, const Source& pauses, double stretch)
+    : shortest_s_(in_seconds(jobs.shortest) * stretch),
+      longest_s_(in_seconds(jobs.longest) * stretch),
+      sums_(1) {
+    std::vector<PauseRate> all;
+    for (const Source* part : parts_of(pauses)) add_pause_rates(*part, stretch, all);
+    std::ranges::stable_sort(all, {}, &PauseRate::length_s);
+    for (const auto& [length_s, a_second] : all) {
+        const Sums last = sums_.back();
+        sums_.push_back({length_s, last.count + a_second, last.lengths + a_second * length_s,
+                         last.squares + a_second * length_s * length_s});
     }
-    return mean + 6 * std::sqrt(variance) + 4 * longest;
 }
 
-/// `rates[k]` is how often in a second a pause of k steps comes.
-std::vector<double> sum_of_pauses(const std::vector<double>& rates, double work_s) {
+const JobTimes::Sums& JobTimes::up_to(double length_s) const {
+    return *std::prev(std::ranges::upper_bound(sums_, length_s, {}, &Sums::length_s));
+}
+
+/// Returns the chances that the pauses of more than one step add up to 0, 1, 2, ... steps. In all
+/// other cases, they outlast `spare_s`.
+std::vector<double> JobTimes::sum_of_pauses(double work_s, double spare_s) const {
+    const double step_s = step_of(spare_s);
+    std::vector<double> rates(pause_steps + 1);  // of pauses of k steps
+    std::size_t longest = 0;
+    for (std::size_t k = 1; k <= pause_steps; ++k) {
+        const Sums& from = up_to(static_cast<double>(k) * step_s);
+        const Sums& to = up_to(std::min(static_cast<double>(k + 1) * step_s, spare_s));
+        if (&from == &to) continue;
+        // A pause counts in part for the step below and for the step above, which keeps the mean.
+        const double count = to.count - from.count;
+        const double above = (to.lengths - from.lengths) / step_s - static_cast<double>(k) * count;
+        longest = std::min(k + 1, pause_steps);
+        rates[k] += count - above;
+        rates[longest] += above;
+    }
     std::vector<double> chances(pause_steps + 1);
-    double expected = 0;
-    for (std::size_t k = 1; k < rates.size(); ++k) expected += rates[k] * work_s;
-    chances[0] = std::exp(-expected);
+    chances[0] = std::exp((up_to(step_s).count - sums_.back().count) * work_s);
     for (std::size_t n = 1; n <= pause_steps; ++n) {
-        for (std::size_t k = 1; k <= n && k < rates.size(); ++k)
+        for (std::size_t k = 1; k <= std::min(n, longest); ++k)
             chances[n] += static_cast<double>(k) * rates[k] * chances[n - k];
         chances[n] *= work_s / static_cast<double>(n);
     }
     return chances;
 }
 
-}  // namespace
-
-JobTimes::JobTimes(const Jobs& jobs, const Source& pauses, double stretch) {
-    const double shortest_s = in_seconds(jobs.shortest) * stretch;
-    const double longest_s = in_seconds(jobs.longest) * stretch;
-    const std::vector<PauseRate> all = pause_rates(pauses, stretch);
-    step_s_ = most_paused_s(all, longest_s) / pause_steps;
-    // A pause counts in part for the step below and for the step above, which keeps the mean.
-    std::vector<double> rates;
-    for (const PauseRate& pause : all) {
-        if (pause.length_s <= 0) continue;
-        const double steps = pause.length_s / step_s_;
-        const auto below = static_cast<std::size_t>(steps);
-        rates.resize(std::max(rates.size(), below + 2));
-        rates[below + 1] += pause.a_second * (steps - std::floor(steps));
-        rates[below] += pause.a_second * (1 - (steps - std::floor(steps)));
+/// Returns the chance that a job ends in time, for work from `from_s` to `to_s`, at most the TTL.
+double JobTimes::chance_within(double from_s, double to_s, double ttl_s) const {
+    const double work_s = (from_s + to_s) / 2;
+    const double step_s = step_of(ttl_s - from_s);
+    const std::vector<double> paused = sum_of_pauses(work_s, ttl_s - from_s);
+    // Pauses below one step matter only if they are many, and then their sum is nearly normal.
+    const Sums& brief = up_to(step_s);
+    double chance = 0;
+    for (std::size_t n = 0; n < paused.size(); ++n) {
+        const double left_s = ttl_s - static_cast<double>(n) * step_s;
+        chance += paused[n] * chance_below(left_s - to_s * (1 + brief.lengths),
+                                           left_s - from_s * (1 + brief.lengths),
+                                           std::sqrt(brief.squares * work_s));
     }
-    const int count = jobs.shortest == jobs.longest ? 1 : job_slices;
-    const double width_s = (longest_s - shortest_s) / count;
-    for (int i = 0; i < count; ++i) {
-        const double from_s = shortest_s + width_s * i;
-        const double to_s = i + 1 == count ? longest_s : from_s + width_s;
-        slices_.push_back({from_s, to_s, sum_of_pauses(rates, (from_s + to_s) / 2)});
-    }
+    return std::min(chance, 1.0);
 }
 
 double JobTimes::chance_beyond(double ttl_s) const {
-    double sum = 0;
-    for (const Slice& slice : slices_)
-        for (std::size_t n = 0; n < slice.paused.size(); ++n) {
-            const double excess_s = slice.to_s + static_cast<double>(n) * step_s_ - ttl_s;
-            if (excess_s > 0)
-                sum += slice.paused[n] * excess_s / std::max(excess_s, slice.to_s - slice.from_s);
-        }
-    return std::min(sum / static_cast<double>(slices_.size()), 1.0);
+    if (ttl_s < shortest_s_) return 1;
+    if (shortest_s_ == longest_s_) return 1 - chance_within(longest_s_, longest_s_, ttl_s);
+    const double last_s = std::min(longest_s_, ttl_s);
+    const double width_s = (last_s - shortest_s_) / job_slices;
+    double lost_s = longest_s_ - last_s;
+    for (int i = 0; i < job_slices; ++i)
+        lost_s +=
+            width_s * (1 - chance_within(last_s - width_s * (i + 1), last_s - width_s * i, ttl_s));
+    return std::min(lost_s / (longest_s_ - shortest_s_), 1.0);
 }
 
 double JobTimes::longest_s() const {
-    return slices_.back().to_s + step_s_ * pause_steps;
+    const Sums& all = sums_.back();
+    return longest_s_ * (1 + all.lengths) + 6 * std::sqrt(all.squares * longest_s_) +
+           4 * all.length_s;
+}
+
+std::vector<double> JobTimes::fatal_lengths(double ttl_s) const {
+    std::vector<double> lengths;
+    for (int i = 0; i < job_slices; ++i) {
+        // A pause hits a long job more often than a short one.
+        const double work_s = std::sqrt(
+            std::lerp(shortest_s_ * shortest_s_, longest_s_ * longest_s_, (i + 0.5) / job_slices));
+        lengths.push_back(std::max(ttl_s - work_s * (1 + sums_.back().lengths), 1e-6));
+    }
+    return lengths;
 }
 
 double wait_after_crash_s(const Jobs& jobs, double ttl_s) {

@@ -25,17 +25,24 @@ public:
     double chance_beyond(double ttl_s) const;
     /// Returns a time that practically no job exceeds.
     double longest_s() const;
+    /// Returns the seconds from which one more pause costs the lock, at equally likely moments.
+    std::vector<double> fatal_lengths(double ttl_s) const;
 
 private:
-    /// The jobs with nearly the same work.
-    struct Slice {
-        double from_s = 0;
-        double to_s = 0;
-        std::vector<double> paused;  ///< the chances that pauses add 0, 1, 2, ... times `step_s_`
+    /// Sums over the pauses of up to `length_s` that come in one second of work.
+    struct Sums {
+        double length_s = 0;
+        double count = 0;
+        double lengths = 0;
+        double squares = 0;
     };
+    const Sums& up_to(double length_s) const;
+    std::vector<double> sum_of_pauses(double work_s, double spare_s) const;
+    double chance_within(double from_s, double to_s, double ttl_s) const;
 
-    std::vector<Slice> slices_;
-    double step_s_ = 0;
+    double shortest_s_;
+    double longest_s_;
+    std::vector<Sums> sums_;  ///< by ascending length; the first has no pause
 };
 
 /// Returns the mean time from a crash during a job to the end of its TTL. A long job is hit more

@@ -76,13 +76,6 @@ std::vector<TableRow> table_rows(const Sweep& sweep, const Conclusions& conclusi
     return rows;
 }
 
-Duration parameter(const Setting& setting, std::string_view axis) {
-    if (axis == "renew") return setting.renew_every;
-    if (axis == "deadline") return setting.stops_working_after();
-    if (axis == "lock-delay") return setting.lock_delay;
-    return setting.lease;
-}
-
 std::string main_axis(const Sweep& sweep) {
     const auto& axes = sweep.axes;
     if (axes.empty() || std::ranges::find(axes, "lease") != axes.end()) return "lease";

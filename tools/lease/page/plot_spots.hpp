@@ -50,8 +50,6 @@ struct TableRow {
 /// Returns all settings that the tables show, sorted by their leases.
 std::vector<TableRow> table_rows(const Sweep& sweep, const Conclusions& conclusions);
 
-/// Returns a parameter of a setting by its name in Sweep::axes.
-Duration parameter(const Setting& setting, std::string_view axis);
 /// Returns the parameter on the x axis of plots: the lease if it was swept, otherwise the first
 /// parameter that was.
 std::string main_axis(const Sweep& sweep);
