@@ -65,6 +65,8 @@ Result<scenario::Scenario> from_catalogue(const std::string& name, const Surroun
     std::string next = scenario::did_you_mean(name, names);
     if (std::filesystem::exists(file_of_that_name, unreadable))
         next = fmt::format("; to use the file of this name, type {}", file_of_that_name);
+    if (!name.empty() && name.find_first_not_of("0123456789") == std::string::npos)
+        next = fmt::format("; did you mean --seeds {0}, or `run SCENARIO --seed {0}`?", name);
     return Error{
         fmt::format("no scenario is called '{}'; expected a name that `{} list scenarios` prints, "
                     "or the path of a file that ends in .toml{}",

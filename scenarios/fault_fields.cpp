@@ -1,5 +1,6 @@
 // Reads and writes the keys of a fault.
 #include "core/base/joined.hpp"
+#include "scenarios/fault_aliases.hpp"
 #include "scenarios/scenario_spelling.hpp"
 #include "sim/fault_traits.hpp"
 
@@ -53,6 +54,10 @@ const char* trigger_key(sim::Trigger::On on) {
 /// Keys that need more than an assignment to one member are handled after visit_fault.
 std::optional<std::string> spelling::set_in_fault(sim::Fault& fault, Setter& set) {
     visit_fault(fault, set);
+    if (set.key == "kind" && set.text == failover.name) {
+        fault.aim = aim_of("leader");
+        if (fault.duration == Duration{}) fault.duration = usual_failover;
+    }
     if (set.key == "peers" && !set.error && fault.peers.empty())
         set.error = fmt::format(
             "found {}; expected at least one name. Without \"peers\", the fault "

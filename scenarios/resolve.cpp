@@ -4,6 +4,7 @@
 #include "core/base/format.hpp"
 #include "scenarios/choices.hpp"
 #include "scenarios/drawer.hpp"
+#include "scenarios/listed_faults.hpp"
 #include "scenarios/operated_services.hpp"
 #include "scenarios/operations.hpp"
 #include "scenarios/pinned_check.hpp"
@@ -255,6 +256,21 @@ Resolved resolve(const Scenario& scenario, std::uint64_t seed, const Vocabulary&
     r.expected_violations = expected_violations(scenario);
     r.expected_to_hold = expected_to_hold(scenario);
     return r;
+}
+
+std::vector<std::size_t> listed_positions(const Scenario& scenario, const Resolved& run) {
+    std::vector<std::string> notes;
+    const auto changes_targets = [](const Choice& choice) {
+        return choice.key.ends_with("].aim") || choice.key.ends_with("].kind");
+    };
+    if (std::ranges::any_of(scenario.draws, changes_targets))
+        return listed_positions(choose(scenario, run.seed, notes), run);
+    Drawer draw(run.seed, notes);
+    std::vector<std::size_t> positions;
+    for (std::size_t i = 0; i < scenario.faults.size(); ++i)
+        positions.insert(positions.end(), single_faults(scenario.faults[i], i, draw, run).size(),
+                         i);
+    return positions;
 }
 
 Scenario pinned(const Scenario& scenario, const Resolved& resolved) {

@@ -6,11 +6,51 @@
 #include "scenarios/scenario_values.hpp"
 
 #include <algorithm>
+#include <array>
 #include <numeric>
 
 namespace lockstep::scenario {
+namespace {
+
+/// Returns the candidate that says the name's last word in another way, or "". For example,
+/// `cluster.nodes` means `cluster.servers`, although it looks more like `cluster.zones`.
+std::string synonym_among(std::string_view name, const std::vector<std::string>& candidates) {
+    struct Synonyms {
+        std::string_view ours;
+        std::string_view others;
+    };
+    static constexpr std::array table{
+        Synonyms{"for", "duration,length,lasts,lasting"},
+        Synonyms{"faults_for", "duration,length,time"},
+        Synonyms{"at", "start,starts,begin,time,after"},
+        Synonyms{"aim", "target,targets,victim,node,process,role,who"},
+        Synonyms{"kind", "type"},
+        Synonyms{"when.event", "trigger"},
+        Synonyms{"chance", "probability"},
+        Synonyms{"rate", "drift"},
+        Synonyms{"extra", "delay,latency"},
+        Synonyms{"delay", "latency,rtt"},
+        Synonyms{"servers", "nodes,replicas,members,voters,size"},
+        Synonyms{"clients", "workers"},
+        Synonyms{"ttl", "lease,duration,length,timeout"},
+        Synonyms{"lease", "ttl"},
+        Synonyms{"renew_every", "renew,renewal,keepalive"},
+        Synonyms{"renew", "keepalive,heartbeat"},
+        Synonyms{"jobs", "threads,parallel"}};
+    const std::size_t begin = name.starts_with("--") ? 2 : name.rfind('.') + 1;
+    for (const auto& [ours, others] : table) {
+        std::string meant = std::string(name.substr(0, begin)).append(ours);
+        if (std::ranges::count(split(others), name.substr(begin)) > 0 &&
+            std::ranges::count(candidates, meant) > 0)
+            return meant;
+    }
+    return "";
+}
+
+}  // namespace
 
 std::string nearest(std::string_view name, const std::vector<std::string>& candidates) {
+    if (std::string synonym = synonym_among(name, candidates); !synonym.empty()) return synonym;
     // "fencing" is short for "resource.fencing".
     for (const std::string& candidate : candidates)
         if (candidate.ends_with("." + std::string(name))) return candidate;
@@ -29,6 +69,8 @@ std::string nearest(std::string_view name, const std::vector<std::string>& candi
                 row[j + 1] = std::min({change, row[j] + 1, row[j + 1] + 1});
             }
         }
+        // Two swapped letters, as in "gaet", are one slip.
+        if (row.back() == 2 && std::ranges::is_permutation(name, candidate)) row.back() = 1;
         if (row.back() < least) {
             least = row.back();
             best = candidate;

@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
+#include "scenarios/fault_aliases.hpp"
 #include "scenarios/fault_file.hpp"
 #include "scenarios/repro_layout.hpp"
 #include "scenarios/run_length.hpp"
@@ -244,7 +245,18 @@ std::optional<Error> refuse_incomplete(const Scenario& scenario, const Flattener
     for (std::size_t i = 1; i <= scenario.faults.size(); ++i) {
         const std::string table = fmt::format("fault[{}]", i);
         if (auto error = lacks(table, "kind", "a kind of fault")) return error;
-        if (auto error = lacks(table, "aim", "a process, a role or a group")) return error;
+        const bool is_failover = std::ranges::any_of(file.entries, [&](const Entry& entry) {
+            return entry.field.value == failover.name && entry.field.key == table + ".kind";
+        });
+        if (auto error = lacks(table, "aim", "a process, a role or a group"); error && !is_failover)
+            return error;
+        if (const std::string aim = sim::to_string(scenario.faults[i - 1].aim);
+            is_failover && aim != "leader")
+            return Error{fmt::format("{}.aim: found \"{}\", but a failover hits the leader; leave "
+                                     "the aim out, or use kind = \"crash-kill\"",
+                                     table, aim),
+                         {},
+                         line_for(file.lines, table + ".aim")};
         const auto waits = [&](const char* key) {
             return file.lines.contains(table + ".when." + key) ? 1 : 0;
         };
@@ -257,7 +269,7 @@ std::optional<Error> refuse_incomplete(const Scenario& scenario, const Flattener
                 {},
                 line_for(file.lines, table + ".aim")};
         for (const auto& key : needed_fault_keys(scenario.faults[i - 1].kind))
-            if (auto error = lacks(table, key.name, key.what)) return error;
+            if (auto error = lacks(table, key.name, key.what); error && !is_failover) return error;
         if (file.lines.contains(table + ".when") &&
             waits("event") + waits("point") + waits("message") + waits("disk") != 1)
             return Error{table + ".when: expected exactly one of event, point, message and disk",

@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
+#include "scenarios/fault_aliases.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "scenarios/toml_hints.hpp"
 #include "support/text/lengths.hpp"
@@ -192,6 +193,8 @@ Wrong parse(std::string_view text, sim::ClockMode& to) {
 }
 
 Wrong parse(std::string_view text, sim::FaultKind& to) {
+    for (const FaultAlias& alias : fault_aliases)
+        if (text == alias.name) text = sim::to_string(alias.kind);
     std::array<std::string_view, sim::fault_kinds> names;
     for (std::size_t i = 0; i < names.size(); ++i)
         names[i] = sim::to_string(static_cast<sim::FaultKind>(i));

@@ -176,16 +176,14 @@ std::optional<std::string> fault_meant_by(std::string_view word) {
     };
     // The first row that fits wins, so "leader-crash" is a failover.
     static constexpr std::array hints{
-        Hint{{"failover", "election", "leader"},
-             R"(for a failover, use "crash-kill" with aim = "leader")"},
+        Hint{{"failover", "election", "leader"}, R"(use "failover" to kill the leader)"},
         Hint{{"zone", "region", "datacenter"}, R"(use "zone-loss", and set cluster.zones)"},
         Hint{
             {"disk", "fsync"},
             R"(use "disk-slow", "disk-stall", "disk-full", "disk-error", "disk-rot" or "disk-lies")"},
         Hint{{"clock", "drift", "skew", "ntp", "jump"},
              R"(use "clock-drift" for a wrong rate, or "clock-step" for a jump of the wall clock)"},
-        Hint{{"partition", "split", "isolat", "disconnect", "outage"},
-             R"(use "cut" for a partition)"},
+        Hint{{"partition", "split", "isolat", "disconnect", "outage"}, R"(use "partition")"},
         Hint{{"pause", "gc", "freeze", "suspend", "stall", "hang"},
              R"(use "pause" if the whole process stops, or "stall-fiber" if renewals go on)"},
         Hint{

@@ -6,6 +6,8 @@ namespace lockstep::world {
 
 std::optional<sim::ProcessId> GuestService::who_is(std::string_view role) const {
     if (role == "leader" && leader_) return leader_;
+    if (role == "follower" && leader_ && settings_.servers.size() > 1)
+        return servers().at(leader_.value % settings_.servers.size());  // the next after the leader
     if (role == "holder" && !holders_.empty()) return holders_.back().client;
     if (role == "next-waiter")
         for (const Party& waiter : waiters_)

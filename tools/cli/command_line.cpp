@@ -1,6 +1,7 @@
 #include "tools/cli/command_line.hpp"
 
 #include "core/base/format.hpp"
+#include "core/base/joined.hpp"
 #include "harness/explore/worker.hpp"
 #include "harness/services.hpp"
 #include "scenarios/scenario_fields.hpp"
@@ -49,11 +50,14 @@ constexpr const char* first_steps =
     "property was violated, 2 bad input, 3 undecided (interrupted, out of time),\n"
     "4 inconclusive (the run did not exercise what it must, or digests differ).";
 
-std::string command_names(const CLI::App& app) {
-    std::string names;
+std::string about_unknown_command(const CLI::App& app, const std::string& word) {
+    std::vector<std::string> names;
     for (const CLI::App* command : app.get_subcommands([](const CLI::App*) { return true; }))
-        names += (names.empty() ? "" : ", ") + command->get_name();
-    return names;
+        names.push_back(command->get_name());
+    const std::string guess = lockstep::scenario::nearest(word, names);
+    return fmt::format("no command is called '{}'; {} one of {}", word,
+                       guess.empty() ? "expected" : "did you mean " + guess + "? Expected",
+                       lockstep::joined(names));
 }
 
 /// Prints the reason and returns the exit code for bad input. `command` is the command whose help
@@ -74,7 +78,7 @@ std::string command_in(const CLI::App& app) {
 /// options of the command.
 std::string advice_for(const std::string& option, const std::vector<std::string>& known) {
     const auto has = [&](const char* name) { return std::ranges::count(known, name) > 0; };
-    if (!has("--set")) return "";
+    if (!has("--set") || (option == "--ttl" && has("--lease"))) return "";
     if (option == "--seed")
         return fmt::format("to run one seed, type: {} run SCENARIO --seed N{}",
                            harness::program_name(),
@@ -94,14 +98,23 @@ std::string about_extras(const CLI::App& app) {
     const auto extras = app.remaining(true);
     const auto option = std::find_if(extras.begin(), extras.end(),
                                      [](const auto& word) { return word.starts_with('-'); });
-    if (option == extras.end())
-        return fmt::format("'{}' was not expected", extras.empty() ? "" : extras.front());
     std::vector<std::string> names;
     std::vector<const CLI::App*> asked{&app};
     for (const CLI::App* command : app.get_subcommands()) asked.push_back(command);
     for (const CLI::App* at : asked)
         for (const CLI::Option* known : at->get_options())
             for (const auto& name : known->get_lnames()) names.push_back("--" + name);
+    if (option == extras.end()) {
+        const std::string extra = extras.empty() ? "" : extras.front();
+        const bool is_number =
+            !extra.empty() && extra.find_first_not_of("0123456789") == std::string::npos;
+        for (const auto& [meant, fits] : {std::pair{"--seeds", is_number},
+                                          {"--seed", is_number},
+                                          {"--set", extra.find('=') != std::string::npos}})
+            if (fits && std::ranges::count(names, meant) > 0)
+                return fmt::format("'{0}' was not expected; did you mean {1} {0}?", extra, meant);
+        return fmt::format("'{}' was not expected", extra);
+    }
     const std::string word = option->substr(0, option->find('='));
     // The user wrote an option of the command before the command.
     if (const auto command = command_in(app);
@@ -143,8 +156,7 @@ int dispatch(const cli::Program& program, int argc, char** argv) {
         argv = about_command.data();
     }
     if (argv[1][0] != '-' && line.find(argv[1]) == nullptr)
-        return refuse(fmt::format("no command is called '{}'; expected one of {}", argv[1],
-                                  command_names(app)));
+        return refuse(about_unknown_command(app, argv[1]));
     try {
         app.parse(argc, argv);
     } catch (const CLI::ParseError& e) {

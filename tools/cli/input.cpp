@@ -56,12 +56,29 @@ std::vector<std::string> or_catalogue(const std::vector<std::string>& names) {
     return all;
 }
 
+namespace {
+
+/// Whoever sets a list of leases wants to compare them.
+std::string about_several_leases(const std::string& scenario,
+                                 const std::vector<std::string>& sets) {
+    constexpr std::string_view key = "lease.ttl=";
+    for (const std::string& set : sets)
+        if (set.starts_with(key) && set.find(',') != std::string::npos)
+            return fmt::format(". To compare leases, type: {} lease {} --lease {}",
+                               harness::program_name(), harness::shell_word(scenario),
+                               harness::shell_word(set.substr(key.size())));
+    return "";
+}
+
+}  // namespace
+
 Result<scenario::Scenario> load_scenario(const std::string& name, const Selection& selection) {
     auto scenario = harness::load_scenario(name, selection.sets);
     if (scenario || !scenario.error().file.empty()) return scenario;
     const bool about_sets = scenario.error().message.starts_with("--set");
     const Origin& from = about_sets ? selection.sets_from : selection.names_from;
-    if (from.file.empty()) return scenario;
+    if (from.file.empty())
+        return Error{scenario.error().message + about_several_leases(name, selection.sets), {}};
     // In a settings file, the key is `set` without dashes.
     std::string message = scenario.error().message;
     if (about_sets) message.erase(0, std::string_view("--set").size());

@@ -16,7 +16,8 @@ namespace {
 using scenario::Setting;
 using scenario::Shape;
 
-constexpr const char* not_for_files[] = {"help", "help-all", "version", "config", "no-config"};
+constexpr const char* not_for_files[] = {"help",   "help-all",  "version",
+                                         "config", "no-config", "scenario"};
 
 /// Returns the command's option with this name, or null if a settings file may not set it.
 CLI::Option* option_of(CLI::App& command, const std::string& name) {

@@ -40,7 +40,7 @@ void add_consensus(world::ServiceFace& face) {
     for (const char* name : scenario::raft_messages)
         face.messages.push_back(
             {name, world::message_kind(name), world::MessageKind::Way::BetweenServers});
-    face.roles.emplace_back("leader");
+    face.roles.insert(face.roles.end(), {"leader", "follower"});
     face.reports_leaders = true;
     if (face.keys)
         face.keys->insert(face.keys->end(),

@@ -138,7 +138,7 @@ world::ServiceFace redis_failover_face() {
     with_failover.messages.push_back(world::between_servers<kv::Replicate>());
     with_failover.messages.push_back(world::between_servers<kv::Beat>());
     with_failover.messages.push_back(world::between_servers<kv::Vote>());
-    with_failover.roles.emplace_back("leader");
+    with_failover.roles.insert(with_failover.roles.end(), {"leader", "follower"});
     with_failover.reports_leaders = true;
     with_failover.least_servers = 3;  // two of them must agree that the primary is down
     return with_failover;

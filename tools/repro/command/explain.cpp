@@ -5,6 +5,7 @@
 #include "harness/services.hpp"
 #include "properties/facts/named_promises.hpp"
 #include "properties/facts/property.hpp"
+#include "scenarios/fault_aliases.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "support/text/program_word.hpp"
 #include "support/text/text.hpp"
@@ -171,6 +172,9 @@ std::vector<Term> all_terms() {
         terms.push_back({std::string(sim::to_string(kind)),
                          {fmt::format("A kind of fault: {}.", sim::meaning(kind))}});
     }
+    for (const scenario::FaultAlias& alias : scenario::fault_aliases)
+        terms.push_back(
+            {std::string(alias.name), {fmt::format("A kind of fault: {}.", alias.meaning)}});
     for (std::size_t i = 0; i < harness::mark_count; ++i) {
         const auto mark = static_cast<harness::Mark>(i);
         terms.push_back({std::string(harness::to_string(mark)),

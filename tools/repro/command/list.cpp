@@ -8,6 +8,7 @@
 #include "harness/variants.hpp"
 #include "properties/facts/named_promises.hpp"
 #include "properties/facts/property.hpp"
+#include "scenarios/fault_aliases.hpp"
 #include "scenarios/scenario_toml.hpp"
 #include "sim/fault.hpp"
 #include "support/text/program_word.hpp"
@@ -153,6 +154,8 @@ Result<std::string> faults_text(const Paint& paint) {
         const auto kind = static_cast<sim::FaultKind>(i);
         table.row({{std::string(sim::to_string(kind))}, {std::string(sim::meaning(kind))}});
     }
+    for (const scenario::FaultAlias& alias : scenario::fault_aliases)
+        table.row({{std::string(alias.name)}, {std::string(alias.meaning)}});
     return table.text(paint, "  ", harness::width_for(STDOUT_FILENO));
 }
 
