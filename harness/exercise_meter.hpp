@@ -52,6 +52,7 @@ public:
 
     void on(const world::Stamp& stamp, const events::Event& event);
     void report(Exercise& exercise) const;
+    bool contended() const { return contended_; }
 
 private:
     const scenario::Resolved& settings_;
@@ -66,6 +67,7 @@ public:
 
     /// The run must have finished.
     Exercise exercise() const;
+    bool had_rivals() const { return contention_.contended(); }
     const StallCheck& stalls() const { return stalls_; }
 
     void on_event(const world::Stamp& stamp, const events::Event& event) override;

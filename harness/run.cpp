@@ -3,6 +3,7 @@
 #include "harness/crash_trap.hpp"
 #include "harness/debugger.hpp"
 #include "harness/downtime_meter.hpp"
+#include "harness/effect_meter.hpp"
 #include "harness/exercise_meter.hpp"
 #include "harness/figure_meter.hpp"
 #include "harness/run_witness.hpp"
@@ -33,7 +34,9 @@ Outcome build_and_run(const scenario::Scenario& scenario, std::uint64_t seed,
     WatchedRun watched(&scenario, seed);
     std::optional<FigureMeter> figures;  // an observer must outlive the simulation
     DowntimeMeter downtime(settings);
+    EffectMeter effects(settings);
     Simulation simulation(settings, metered);
+    simulation.observe(effects);
     // The models of other services need no majority, or report too little of it.
     const bool has_downtime = is_own_service(settings.service);
     if (has_downtime) simulation.observe(downtime);
@@ -65,6 +68,8 @@ Outcome build_and_run(const scenario::Scenario& scenario, std::uint64_t seed,
     if (draws_hasty_workers(scenario, settings)) outcome.exercise.idle = {};
     if (outcome.end == End::Crashed) return outcome;
     outcome.figures = figures->finish();
+    effects.report(scenario, outcome);
+    if (!meter.had_rivals()) outcome.effects.add(Effect::RunsWithoutRival);
     if (has_downtime) outcome.downtime = downtime.finish(sim::SimTime{} + outcome.simulated);
     return outcome;
 }

@@ -16,8 +16,9 @@ enum class ResultsLayout : std::uint8_t {
     Third,   ///< version 3: adds Violation::kind and Outcome::exercise
     Fourth,  ///< version 4: adds the properties AUDIT-1, HTTP-1 and OWN-1
     Fifth,   ///< version 5: adds Outcome::figures and Demands::held
+    Sixth,   ///< version 6: adds Outcome::effects, takeovers and written_faults
 };
-inline constexpr ResultsLayout current_layout = ResultsLayout::Fifth;
+inline constexpr ResultsLayout current_layout = ResultsLayout::Sixth;
 
 /// Writes a number for the property that stays the same when PropertyId gets more members.
 void put_property(Writer& out, properties::PropertyId id);

@@ -1,5 +1,7 @@
 #include "harness/explore/summary.hpp"
 
+#include "harness/effects.hpp"
+
 #include <algorithm>
 #include <span>
 
@@ -155,6 +157,45 @@ Figures get_figures(Reader& in, std::uint64_t seed) {
     return figures;
 }
 
+void put(Writer& out, const std::vector<FaultCount>& faults) {
+    out.varint(faults.size());
+    for (const auto& fault : faults) {
+        out.text(fault.kind);
+        out.varint(fault.planned);
+        out.varint(fault.started);
+        out.varint(fault.missed);
+    }
+}
+
+std::vector<FaultCount> get_faults(Reader& in) {
+    std::vector<FaultCount> faults;
+    for (auto n = in.count(); n > 0 && !in.failed(); --n) {
+        FaultCount& fault = faults.emplace_back();
+        fault.kind = in.text();
+        fault.planned = in.varint();
+        fault.started = in.varint();
+        fault.missed = in.varint();
+    }
+    return faults;
+}
+
+void put_effects(Writer& out, const Outcome& outcome) {
+    out.varint(outcome.effects.counts.size());
+    for (const std::uint64_t count : outcome.effects.counts) out.varint(count);
+    out.varint(outcome.takeovers.size());
+    for (const Duration takeover : outcome.takeovers) out.duration(takeover);
+    put(out, outcome.written_faults);
+}
+
+void get_effects(Reader& in, Outcome& outcome) {
+    for (auto n = in.count(); n > 0 && !in.failed(); --n)
+        outcome.effects.counts.push_back(in.varint());
+    if (outcome.effects.counts.size() > effect_count) in.fail();
+    for (auto n = in.count(); n > 0 && !in.failed(); --n)
+        outcome.takeovers.push_back(in.duration());
+    outcome.written_faults = get_faults(in);
+}
+
 /// A run of an earlier release has not exercised the properties that were added later.
 void add_missing_reports(std::vector<Report>& reports) {
     if (reports.empty()) return;  // the run crashed
@@ -186,13 +227,7 @@ void encode_summary(const Outcome& outcome, Writer& out) {
         out.text(mark.mark);
         out.varint(mark.reached);
     }
-    out.varint(outcome.faults.size());
-    for (const auto& fault : outcome.faults) {
-        out.text(fault.kind);
-        out.varint(fault.planned);
-        out.varint(fault.started);
-        out.varint(fault.missed);
-    }
+    put(out, outcome.faults);
     out.varint(outcome.roles.size());
     for (const auto& role : outcome.roles) {
         out.text(role.role);
@@ -204,6 +239,7 @@ void encode_summary(const Outcome& outcome, Writer& out) {
     for (const std::uint64_t checkpoint : outcome.checkpoints) out.u64(checkpoint);
     put(out, outcome.exercise);
     put(out, outcome.figures);
+    put_effects(out, outcome);
     // At the end and only if there are any, so that explorations store no bytes for them.
     for (const std::int64_t number : outcome.measured) out.i64(number);
 }
@@ -228,14 +264,7 @@ bool decode_summary(std::span<const std::byte> bytes, Outcome& outcome, ResultsL
         mark.reached = in.varint();
         outcome.marks.push_back(mark);
     }
-    for (auto n = in.count(); n > 0 && !in.failed(); --n) {
-        FaultCount fault;
-        fault.kind = in.text();
-        fault.planned = in.varint();
-        fault.started = in.varint();
-        fault.missed = in.varint();
-        outcome.faults.push_back(fault);
-    }
+    outcome.faults = get_faults(in);
     for (auto n = in.count(); n > 0 && !in.failed(); --n) {
         RoleCount role;
         role.role = in.text();
@@ -247,6 +276,7 @@ bool decode_summary(std::span<const std::byte> bytes, Outcome& outcome, ResultsL
     for (auto n = in.count(); n > 0 && !in.failed(); --n) outcome.checkpoints.push_back(in.u64());
     if (layout >= ResultsLayout::Third) outcome.exercise = get_exercise(in);
     if (layout >= ResultsLayout::Fifth) outcome.figures = get_figures(in, outcome.seed);
+    if (layout >= ResultsLayout::Sixth) get_effects(in, outcome);
     while (!in.done() && !in.failed()) outcome.measured.push_back(in.i64());
     return in.done();
 }

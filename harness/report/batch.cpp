@@ -4,6 +4,7 @@
 #include "core/base/joined.hpp"
 #include "harness/report/batch_unchecked.hpp"
 #include "harness/report/kind_list.hpp"
+#include "harness/report/unfired_faults.hpp"
 #include "harness/verdict/exercise.hpp"
 #include "harness/verdict/failure_kinds.hpp"
 #include "harness/verdict/figure_lines.hpp"
@@ -225,6 +226,7 @@ std::string overview(const Batch& batch, const Printing& how, const std::string&
     for (const ResultLine& line : held_lines(batch.tallies)) out += overview_line(line, how);
     if (batch.tallies.size() > 1) out += overview_line(intended_line(batch.tallies), how);
     out += overview_line(excused_line(batch.tallies), how);
+    out += overview_line(price_line(batch.tallies), how);
     // A sum over different workloads and services would mean nothing.
     if (!how.verbose && batch.tallies.size() == 1) out += figures_text(batch.tallies.front(), how);
     return out;
@@ -376,6 +378,8 @@ std::string batch_text(const Batch& batch, const Printing& how, const std::strin
         if (const std::string warning = warning_of(tally); !warning.empty())
             out += how.paint(Tone::Warn, "warning  ") +
                    wrapped(fmt::format("{}: {}", tally.scenario(), warning), 9, how.width) + "\n";
+    for (const std::string& warning : unfired_warnings(batch))
+        out += how.paint(Tone::Warn, "warning  ") + wrapped(warning, 9, how.width) + "\n";
     return out;
 }
 

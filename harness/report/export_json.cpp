@@ -2,6 +2,8 @@
 
 #include "core/base/format.hpp"
 #include "harness/report/batch_unchecked.hpp"
+#include "harness/report/counts_json.hpp"
+#include "harness/report/unfired_faults.hpp"
 #include "harness/verdict/crash_kind.hpp"
 #include "harness/verdict/describe.hpp"
 #include "harness/verdict/failure_kinds.hpp"
@@ -169,6 +171,7 @@ void add_answers(Json& json, const Tally& tally) {
         json["kept"].push_back(
             {{"property", properties::code_of(id)}, {"promise", words}, {"runs", runs}});
     json["figures"] = figures_json(tally.figures());
+    json["counts"] = Json::parse(counts_json({&tally, 1}));
 }
 
 Json scenario_json(const Tally& tally, const Repeat& repeat) {
@@ -291,6 +294,8 @@ std::string batch_json(const Batch& batch, const Provenance& provenance) {
                 {"not_as_expected", sum.failed},
                 {"steps", sum.steps},
                 {"simulated_ns", sum.simulated.ns}}}};
+    json["counts"] = Json::parse(counts_json(batch.tallies));
+    json["unfired_faults"] = unfired_warnings(batch);
     Json scenarios = Json::array();
     for (std::size_t i = 0; i < batch.tallies.size(); ++i)
         scenarios.push_back(scenario_json(batch.tallies[i], batch.repeats[i]));

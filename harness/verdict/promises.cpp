@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
+#include "harness/effects.hpp"
 #include "harness/marks.hpp"
 #include "harness/verdict/exercise.hpp"
 #include "properties/facts/named_promises.hpp"
@@ -28,10 +29,7 @@ struct PromiseRisk {
     bool (*arose)(const Outcome&) = nullptr;
 };
 
-constexpr PromiseRisk risk_of_rivals{
-    "two workers that want the same lock", [](const Outcome& outcome) {
-        return outcome.figures.runs > 0 && outcome.exercise.weakness != Weakness::NoRival;
-    }};
+constexpr PromiseRisk risk_of_rivals{"two workers that want the same lock", had_rivals};
 // The first of them may get the lock at once.
 constexpr PromiseRisk risk_of_queue{
     "three workers that wait for one lock",
@@ -90,6 +88,12 @@ bool is_spoilt(const Tally& tally, const properties::NamedPromise& promise) {
 }
 
 }  // namespace
+
+bool had_rivals(const Outcome& outcome) {
+    // The stored results of earlier releases have only the weakness.
+    return outcome.figures.runs > 0 && outcome.exercise.weakness != Weakness::NoRival &&
+           outcome.effects[Effect::RunsWithoutRival] == 0;
+}
 
 bool shows_promise(const Outcome& outcome, const properties::Report& report) {
     if (outcome.end != End::Finished || report.verdict != properties::Verdict::Held ||

@@ -10,6 +10,9 @@
 /// Decides which promises a report may call kept.
 namespace lockstep::harness {
 
+/// True if two workers wanted one lock at the same time.
+bool had_rivals(const Outcome& outcome);
+
 /// True if the run finished, judged the property, and kept it. A main promise must also have been
 /// at risk: QUORUM-1 checks every answer, but says nothing of a minority unless there was one.
 bool shows_promise(const Outcome& outcome, const properties::Report& report);

@@ -2,10 +2,12 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
+#include "harness/effects.hpp"
 #include "harness/marks.hpp"
 #include "harness/services.hpp"
 #include "harness/verdict/promises.hpp"
 #include "properties/facts/named_promises.hpp"
+#include "scenarios/scenario_fields.hpp"
 #include "sim/fault_traits.hpp"
 
 #include <algorithm>
@@ -39,54 +41,67 @@ std::string in_a_sentence(std::vector<std::string> parts, std::string_view word 
 
 // Faults
 
-struct FaultWords {
-    std::string_view one;
-    std::string_view many;
+/// The words in which reports count faults, in their order.
+enum FaultFamily : std::uint8_t {
+    Pauses,
+    ClockDrifts,
+    Partitions,
+    Crashes,
+    MessageFaults,
+    ClockJumps,
+    StoppedClocks,
+    DiskFaults,
+    LostZones,
+    GroupPowerLosses,
+    OtherFaults
 };
-constexpr std::array fault_words{
-    FaultWords{"pause", "pauses"},
-    FaultWords{"crash", "crashes"},
-    FaultWords{"partition", "partitions"},
-    FaultWords{"message fault", "message faults"},
-    FaultWords{"clock fault", "clock faults"},
-    FaultWords{"disk fault", "disk faults"},
-    FaultWords{"lost zone", "lost zones"},
-    FaultWords{"power loss of a whole group", "power losses of whole groups"},
-    FaultWords{"other fault", "other faults"},
-};
+constexpr std::array<FiredFaults, OtherFaults + 1> fault_words{{
+    {"pause", "pauses"},
+    {"clock drift", "clock drifts"},
+    {"partition", "partitions"},
+    {"crash", "crashes"},
+    {"message fault", "message faults"},
+    {"clock jump", "clock jumps"},
+    {"stopped clock", "stopped clocks"},
+    {"disk fault", "disk faults"},
+    {"lost zone", "lost zones"},
+    {"power loss of a whole group", "power losses of whole groups"},
+    {"other fault", "other faults"},
+}};
 
-/// Returns a place in `fault_words`.
-std::size_t family_of(sim::FaultEffect effect) {
+FaultFamily family_of(sim::FaultEffect effect) {
     using enum sim::FaultEffect;
     switch (effect) {
         case Pause:
-            return 0;
+            return Pauses;
         case Crash:
-            return 1;
+            return Crashes;
         case Cut:
-            return 2;
+            return Partitions;
         case Loss:
         case Delay:
         case Disorder:
         case Mishap:
-            return 3;
+            return MessageFaults;
         case ClockRate:
+            return ClockDrifts;
         case WallClock:
-            return 4;
+            return ClockJumps;
         case SlowDisk:
         case BadDisk:
-            return 5;
+            return DiskFaults;
     }
-    return fault_words.size() - 1;
+    return OtherFaults;
 }
 
 /// Stored results may name a kind that this program does not have.
-std::size_t family_of(std::string_view name) {
+FaultFamily family_of(std::string_view name) {
     const auto kind = sim::fault_kind(name);
-    if (!kind) return fault_words.size() - 1;
+    if (!kind) return OtherFaults;
+    if (kind == sim::FaultKind::ClockFreeze) return StoppedClocks;
     // These crash several processes.
-    if (kind == sim::FaultKind::ZoneLoss) return 6;
-    if (kind == sim::FaultKind::RestartAll) return 7;
+    if (kind == sim::FaultKind::ZoneLoss) return LostZones;
+    if (kind == sim::FaultKind::RestartAll) return GroupPowerLosses;
     return family_of(sim::effect_of(*kind));
 }
 
@@ -133,23 +148,21 @@ Showing showing_of(std::span<const Tally> tallies, std::span<const PropertyId> p
     return all;
 }
 
-/// `is_tested` says whether the runs of a scenario count at all.
-Showing showing_of(std::span<const Tally> tallies, PromiseId id,
-                   bool (*is_tested)(const Tally&) = nullptr) {
+Showing showing_of(std::span<const Tally> tallies, PromiseId id) {
     const properties::NamedPromise& promise = named_promise(id);
     std::vector<PropertyId> parts(promise.parts.begin(), promise.parts.end());
     parts.insert(parts.end(), promise.spoilt_by.begin(), promise.spoilt_by.end());
-    return showing_of(tallies, parts, [&](const Tally& tally) {
-        return is_tested == nullptr || is_tested(tally) ? counts_of(tally, promise.shown_by).shown
-                                                        : 0;
+    // No run that counts as held is an excused one, so one is enough.
+    Showing showing = showing_of(tallies, parts, [id](const Tally& tally) {
+        return tally.promise(id)[PromiseResult::Held] > 0 ? UINT64_MAX : 0;
     });
+    showing.has_excuses &= promise_counts(tallies, id)[PromiseResult::Excused] > 0;
+    return showing;
 }
 
 Showing exclusion_under_fencing(std::span<const Tally> tallies) {
     using enum PropertyId;
-    Showing showing = showing_of(tallies, PromiseId::ExclusionUnderFencing, [](const Tally& tally) {
-        return counts_of(tally, Fence1).judged > 0;
-    });
+    Showing showing = showing_of(tallies, PromiseId::ExclusionUnderFencing);
     // Beside a failure of two holders, these words would mislead.
     for (const Tally& tally : tallies)
         if (counts_of(tally, Belief1).violated > 0 && !tally.demands().expects(Belief1))
@@ -224,10 +237,8 @@ std::string property_counts(std::span<const Tally> tallies) {
         const auto conclusive = [id](const Tally& tally) { return counts_of(tally, id).judged; };
         if (showing_of(tallies, std::span(&id, 1), conclusive).held()) ++held;
     }
-    std::string text = fmt::format("{} of {} properties", held, properties::property_count);
-    if (not_exercised > 0)
-        text +=
-            fmt::format("; nothing happened that could violate {} of the others", not_exercised);
+    std::string text = fmt::format("of all properties, {} held", held);
+    if (not_exercised > 0) text += "; " + count_of(not_exercised, "was", "were") + " not tested";
     return text;
 }
 
@@ -292,18 +303,56 @@ std::vector<scenario::Scenario> those_that_ran(std::span<const scenario::Scenari
     return ran;
 }
 
-ResultLine faults_line(std::span<const Tally> tallies) {
-    std::array<std::uint64_t, fault_words.size()> counts{};
+std::string client_text(const scenario::Scenario& scenario) {
+    const ServiceEntry* service = find_service(scenario.service);
+    if (service == nullptr) return "";
+    if (service->built_in_as == "raft") return "the embedded client";
+    if (service->built_in_as != "lockstepd") return "";
+    constexpr const char* key = "service_settings.client";
+    if (std::ranges::count(scenario.draws, key, &scenario::Choice::key) > 0)
+        return "several clients of lockstepd";
+    const auto client = scenario::value_of(scenario, key);
+    if (client == "library") return "the C++ client of lockstepd";
+    return client == "wrapper" ? "lockstepctl as its client" : "plain HTTP clients";
+}
+
+std::string subject_and_client(std::span<const scenario::Scenario> scenarios) {
+    const std::string client = scenarios.size() == 1 ? client_text(scenarios.front()) : "";
+    return subject_text(scenarios) + (client.empty() ? "" : ", with " + client);
+}
+
+std::vector<FiredFaults> fired_faults(std::span<const Tally> tallies) {
+    std::vector<FiredFaults> all(fault_words.begin(), fault_words.end());
     for (const Tally& tally : tallies)
         for (const auto& [kind, fault] : tally.faults())
-            counts.at(family_of(kind)) += fault.started;
+            all[family_of(kind)].count += fault.started;
+    return all;
+}
+
+ResultLine faults_line(std::span<const Tally> tallies) {
     std::vector<std::string> parts;
-    for (std::size_t i = 0; i < counts.size(); ++i)
-        if (counts.at(i) > 0)
-            parts.push_back(count_of(counts.at(i), fault_words.at(i).one, fault_words.at(i).many));
+    for (const auto& [one, many, count] : fired_faults(tallies))
+        if (count > 0) parts.push_back(count_of(count, one, many));
     if (std::ranges::any_of(tallies, &Tally::has_adversary))
         parts.emplace_back("the adversary's moves");
-    return {"faults", parts.empty() ? "none" : joined(parts)};
+    std::string text = parts.empty() ? "none" : joined(parts);
+    // Whoever aims at the leader wants to know if no other server took over.
+    const auto hit_leader = [](const Tally& tally) {
+        return tally.roles().contains("leader") && tally.effects()[Effect::Runs] > 0 &&
+               tally.marks().contains(std::string(to_string(Mark::LeaderElected)));
+    };
+    if (const std::uint64_t failovers = effects_of(tallies)[Effect::Failovers];
+        failovers > 0 || std::ranges::any_of(tallies, hit_leader))
+        text += "; " + count_of(failovers, "leader failover", "leader failovers");
+    return {"faults", text};
+}
+
+ResultLine price_line(std::span<const Tally> tallies) {
+    const Effects effects = effects_of(tallies);
+    if (effects[Effect::Grants] == 0) return {};
+    return {"price",
+            count_of(effects[Effect::LeasesLost], "lease was lost while its holder was alive",
+                     "leases were lost while their holders were alive")};
 }
 
 std::vector<ResultLine> held_lines(std::span<const Tally> tallies) {
@@ -311,8 +360,7 @@ std::vector<ResultLine> held_lines(std::span<const Tally> tallies) {
     for (std::string text : {two_promises(tallies), further_promises(tallies)})
         if (!text.empty())
             lines.push_back({lines.empty() ? "held" : "", std::move(text), Tone::Good});
-    lines.push_back({lines.empty() ? "held" : "",
-                     (lines.empty() ? "" : "in all, ") + property_counts(tallies), Tone::Good});
+    lines.push_back({lines.empty() ? "held" : "", property_counts(tallies), Tone::Good});
     if (std::string text = unproven_text(tallies); !text.empty())
         lines.push_back({"note", std::move(text)});
     if (exclusion_under_fencing(tallies).held() && !showing_of(tallies, PropertyId::Fence1).held())

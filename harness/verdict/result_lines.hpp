@@ -4,8 +4,10 @@
 #include "scenarios/scenario.hpp"
 #include "support/text/text.hpp"
 
+#include <cstdint>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 /// Says in a few lines what runs have shown. `run`, `explore` and `gate` all use these words.
@@ -20,12 +22,30 @@ struct ResultLine {
 /// Names the code that the scenarios test: "Lockstep's own lock service", "your worker payments".
 std::string subject_text(std::span<const scenario::Scenario> scenarios);
 
+/// Names the client of Lockstep's own service. Each has its own deadline, so one may survive a
+/// pause that costs another its lease. Returns "" for other services.
+std::string client_text(const scenario::Scenario& scenario);
+/// Adds that to subject_text(), if there is only one scenario.
+std::string subject_and_client(std::span<const scenario::Scenario> scenarios);
+
 /// `tallies` has one tally for each scenario.
 std::vector<scenario::Scenario> those_that_ran(std::span<const scenario::Scenario> scenarios,
                                                std::span<const Tally> tallies);
 
-/// Counts the faults that happened: "3 pauses, 1 crash".
+/// The faults that a report counts under one word.
+struct FiredFaults {
+    std::string_view one;   ///< "crash"
+    std::string_view many;  ///< "crashes"
+    std::uint64_t count = 0;
+};
+/// Also returns the words whose count is zero.
+std::vector<FiredFaults> fired_faults(std::span<const Tally> tallies);
+
+/// Counts the faults that happened: "3 pauses, 1 crash; 1 leader failover".
 ResultLine faults_line(std::span<const Tally> tallies);
+
+/// Counts the leases that living holders lost. The text is empty if no run has counted a grant.
+ResultLine price_line(std::span<const Tally> tallies);
 
 /// Names the promises that held, and counts the properties that were not exercised. A promise needs
 /// a run in which it could have broken. If only some scenarios have shown it, the line says so.

@@ -54,6 +54,16 @@ void Tally::add(const Outcome& outcome) {
     ++runs_;
     exercise_.add(outcome);
     figures_ += outcome.figures;
+    effects_ += outcome.effects;
+    for (const properties::PromiseId id : counted_promises)
+        promises_.at(static_cast<std::size_t>(id)).add(id, outcome);
+    for (std::size_t i = 0; i < outcome.written_faults.size(); ++i) {
+        const FaultCount& fault = outcome.written_faults[i];
+        if (i == written_faults_.size()) written_faults_.push_back({fault.kind});
+        written_faults_[i].planned += fault.planned;
+        written_faults_[i].started += fault.started;
+        written_faults_[i].missed += fault.missed;
+    }
     steps_ += outcome.steps;
     simulated_ += outcome.simulated;
     digest_ = fold(digest_, outcome.digest);

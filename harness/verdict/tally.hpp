@@ -2,6 +2,7 @@
 
 #include "harness/judge.hpp"
 #include "harness/run.hpp"
+#include "harness/verdict/promise_counts.hpp"
 
 #include <array>
 #include <cstdint>
@@ -133,6 +134,13 @@ public:
     const ExerciseTally& exercise() const { return exercise_; }
     const Figures& figures() const { return figures_; }
     bool has_adversary() const { return has_adversary_; }
+    const Effects& effects() const { return effects_; }
+    /// For each [[fault]] of the scenario, the runs that planned it and those in which it fired.
+    const std::vector<FaultCount>& written_faults() const { return written_faults_; }
+    /// `id` must be among counted_promises.
+    const PromiseCounts& promise(properties::PromiseId id) const {
+        return promises_.at(static_cast<std::size_t>(id));
+    }
 
 private:
     void add_failure(Failure failure);
@@ -158,6 +166,9 @@ private:
     ExerciseTally exercise_;
     Figures figures_;
     bool has_adversary_ = false;
+    Effects effects_;
+    std::vector<FaultCount> written_faults_;
+    std::array<PromiseCounts, counted_promises.size()> promises_{};
 };
 
 /// "clock-rate(server)"

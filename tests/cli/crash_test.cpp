@@ -130,7 +130,7 @@ TEST_CASE("crash: regressions cannot damage the processes of later runs", "[long
     REQUIRE(bench.crashing("", "accept a.toml --to kept").code == 0);
     const std::string repro = as_of_another_build("kept/a.toml");
     for (const char* name : {"kept/a.toml", "kept/b.toml"}) bench.write(name, repro);
-    const std::string gate = "gate s.toml --regressions kept --corpus 1 --seeds 0 --jobs 1";
+    const std::string gate = "gate -v s.toml --regressions kept --corpus 1 --seeds 0 --jobs 1";
     const Answer passes = bench.crashing("CRASH=entry CRASH_IN_RUN=2", gate);
     CHECK(passes.code == 0);
     CHECK(says(passes, "2 of 2 passed"));

@@ -45,17 +45,18 @@ TEST_CASE("screen: a green gate says what it tested, and what weakens that") {
     const Folder folder;
     folder.lockstep_says("shrink fencing-none --out r.toml");
     folder.lockstep_says("accept r.toml");
-    const Answer gate = folder.lockstep_says("gate pause-past-lease --corpus 2 --seeds 0");
+    const Answer gate = folder.lockstep_says("gate -v pause-past-lease --corpus 2 --seeds 0");
     INFO(gate.out);
     CHECK(gate.code == 0);
     for (const char* text :
          {"Lockstep's own lock service (not your code)", "2 pauses",
           "1 of 1 passed, including 1 whose scenario must keep showing a failure",
-          "mutual exclusion under fencing held and no grant was lost", "  note "})
+          "held       mutual exclusion under fencing", "not checked  "})
         CHECK(says(gate, text));
     const Answer unfenced = folder.lockstep_says("gate fencing-none --corpus 2 --seeds 0");
     CHECK(says(unfenced, "on purpose in fencing-none"));
-    CHECK_FALSE(says(unfenced, "mutual exclusion"));
+    CHECK(says(unfenced, "not tested mutual exclusion under fencing"));
+    CHECK_FALSE(says(unfenced, "never two holders"));
 }
 
 TEST_CASE("screen: a regression that fails on purpose hides no other one") {
@@ -65,7 +66,7 @@ TEST_CASE("screen: a regression that fails on purpose hides no other one") {
     folder.lockstep_says("shrink " + cut + " --set resource.fencing=none --out b.toml");
     folder.lockstep_says("accept a.toml");
     folder.write("scenarios/regressions/b.toml", folder.read("b.toml"));
-    const Answer gate = folder.lockstep_says("gate calm --corpus 1 --seeds 0");
+    const Answer gate = folder.lockstep_says("gate -v calm --corpus 1 --seeds 0");
     INFO(gate.out);
     CHECK(gate.code == 1);
     CHECK(says(gate, "1 of 2 passed, including 1 whose"));
@@ -94,7 +95,7 @@ TEST_CASE("screen: a promise that a broken assumption leaves unproven is named")
     for (const char* command : {"run disks-that-lie", "explore disks-that-lie --seeds 1"}) {
         const Answer answer = folder.lockstep_says(command);
         CHECK(says(answer, "24 more properties unproven, including \"no lost grant\""));
-        CHECK(says(answer, "; nothing happened that could violate 17 of the others"));
+        CHECK(says(answer, " held; 17 were not tested"));
     }
     CHECK_FALSE(says(lockstep_says("run calm"), "unproven"));
 }

@@ -31,7 +31,7 @@ TEST_CASE("gate: the summary counts the planned runs, and the progress names eac
         folder.lockstep_says("gate -v calm storm --corpus 1 --seeds 2 --swarm-seeds 3" + all_files);
     INFO(gate.out);
     CHECK(last_line(gate.out).starts_with("gate: passed after 9 of 9 planned runs in "));
-    CHECK(last_line(gate.out).ends_with(" was enough\n"));
+    CHECK_FALSE(says(gate, "budget"));
     CHECK(says(gate, "  fresh seeds   4 of 4 runs\n  swarm seeds   3 of 3 runs\n"));
     for (const std::string stage : {"corpus", "fresh seeds", "swarm seeds"})
         CHECK(says(gate, "\ngate: running " + stage + "; in total: "));
@@ -76,13 +76,13 @@ TEST_CASE("gate: a failure of several stages and scenarios is told once") {
     REQUIRE(json["summary"]["failures"].size() == 1);
     CHECK(json["summary"]["failures"][0]["runs"] == 4);
     CHECK(lines_with(gate.out, "FAIL ") == 1);
-    CHECK(lines_with(gate.out, "  failure       blocks: AVAIL-1/") == 1);
+    CHECK(lines_with(gate.out, "AVAIL-1/") == 1);
     CHECK(says(gate, "found in the corpus: blocks\n"));
-    CHECK(says(gate, " in a (seed 1) and b\n"));
+    CHECK(says(gate, "also in b\n"));
     CHECK(lines_with(folder.read("g.md"), "| blocks |") == 1);
     CHECK(last_line(gate.out).starts_with("gate: FAILED after "));
-    CHECK(lines_with(last_line(gate.out), ": 4 of 4 runs failed; ") == 1);
-    CHECK(lines_with(gate.out, " runs") == 1);
+    CHECK(lines_with(last_line(gate.out), ": 4 of 4 runs failed\n") == 1);
+    CHECK(says(gate, "FAILED  4 of 4 runs (2 new seeds, 2 fixed)"));
 }
 
 }  // namespace

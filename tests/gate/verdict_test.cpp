@@ -1,5 +1,7 @@
 // What a gate tells its user, and whether the user can act on it.
+#include "core/base/joined.hpp"
 #include "harness/catalogue.hpp"
+#include "harness/effects.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/harness/fixtures.hpp"
@@ -22,9 +24,6 @@ using program::Answer;
 using program::Folder;
 using program::says;
 
-constexpr const char* both_promises =
-    " within its assumptions, mutual exclusion under fencing held and no grant was lost.";
-
 /// Two workers wanted the lock, and all properties held.
 Outcome with_rivals() {
     Outcome outcome = held_outcome(1);
@@ -35,53 +34,68 @@ Outcome with_rivals() {
 class CountedRuns {
 public:
     /// Counts a run of a new scenario, whose name says nothing about it.
-    CountedRuns& add(const Outcome& outcome, const std::string& like = "calm",
+    CountedRuns& add(Outcome outcome, const std::string& like = "calm",
                      const std::string& worker = "") {
         scenarios_.push_back(harness::load_scenario(like, {}).value());
         const harness::Demands demands = harness::demands_of(scenarios_.back(), 1).value();
         scenarios_.back().name = "adversary-redis";
         scenarios_.back().workload.worker = worker;
+        if (scenarios_.back().resource.fencing != scenario::Fencing::Fenced)
+            outcome.effects.add(harness::Effect::RunsWithoutFencing);
+        report_.all.tallies.emplace_back(like, demands).add(outcome);
         count_run(report_.run_counts, scenarios_, scenarios_.size() - 1, demands, outcome);
         return *this;
     }
-    std::vector<std::string> sentences() const { return verdict_sentences(report_); }
+    Answer verdict() const { return {0, joined(verdict_sentences(report_), "\n")}; }
 
 private:
     std::vector<scenario::Scenario> scenarios_;
     harness::GateReport report_;
 };
 
-TEST_CASE("verdict: the first sentence counts only runs that could have broken its promises") {
+TEST_CASE("verdict: a promise counts only the runs that could have broken it") {
     Outcome lying_disk = with_rivals();
     violate(lying_disk, PropertyId::Grant1, {}, "lost");
     Report& grants = report_of(lying_disk, PropertyId::Grant1);
     grants.verdict = Verdict::Excused;
     grants.needs = {{sim::Assumption::DiskHonest, sim::ProcessKind::Server}};
+    report_of(lying_disk, PropertyId::Lock2).excusable = true;
+    lying_disk.effects.add(harness::Effect::RunsWithDamagedDisk);
     Outcome lost_update = with_rivals();
     violate(lost_update, PropertyId::Fence2, {}, "lost");
 
     CountedRuns runs;
     runs.add(lying_disk, "redis-calm").add(with_rivals()).add(with_rivals());
     runs.add(held_outcome(1)).add(with_rivals(), "lock-delay");
-    runs.add(lying_disk).add(lost_update, "fencing-none").add(lost_update);
-    const std::vector<std::string> told = runs.sentences();
-    REQUIRE(told.size() == 6);
-    CHECK(told[0] == std::string("In 2 runs of Lockstep's own lock service") + both_promises);
-    CHECK(told[1].starts_with("But 1 run of Lockstep's own lock service FAILED"));
-    CHECK(told[2].starts_with("2 more runs broke no promise either"));
-    CHECK(told[3].starts_with(
-        "2 more runs broke its assumptions on purpose (disks that lie or rot, no fencing)"));
-    CHECK(told[4].starts_with("1 run of a model of redis went as expected"));
+    const Answer told = runs.add(lying_disk).add(lost_update, "fencing-none").verdict();
+    INFO(told.out);
+    CHECK(told.out.starts_with("PASSED  7 runs"));
+    CHECK(says(told, "held       mutual exclusion under fencing   tested in 2 runs"));
+    CHECK(says(told, "held       no lost grant                    tested in 5 runs"));
+    CHECK(says(told, "In 1 run, a disk lost or changed"));
+    CHECK(says(told, "excused    lost grant in 1 run"));
+    CHECK(says(told, "on purpose in fencing-none"));
+    CHECK(says(told, "a model of redis, in 1 run. That says nothing about"));
+
+    const Answer known = runs.add(lost_update).verdict();
+    INFO(known.out);
+    CHECK(says(known, "broken     mutual exclusion under fencing   in 1 run"));
+    CHECK(says(known, "known or pre-existing"));
+    CHECK_FALSE(says(known, "held       mutual exclusion"));
 }
 
 TEST_CASE("verdict: a user's worker comes first, and no run is credited to other code") {
-    const std::vector<std::string> told =
-        CountedRuns().add(with_rivals()).add(held_outcome(1), "calm", "orders").sentences();
-    REQUIRE(told.size() == 3);
-    CHECK(told[0].starts_with(
-        "In 1 run of your worker orders within the assumptions of a lock, no grant was lost. None "
-        "of them tested fencing"));
-    CHECK(told[1] == std::string("In 1 run of Lockstep's own lock service") + both_promises);
+    const std::string told =
+        CountedRuns().add(with_rivals()).add(held_outcome(1), "calm", "orders").verdict().out;
+    INFO(told);
+    std::size_t at = 0;
+    for (const char* next : {"your worker orders, in 1 run",
+                             "not tested mutual exclusion under fencing   no two workers",
+                             "Lockstep's own lock service, in 1 run",
+                             "held       mutual exclusion under fencing   tested in 1 run"}) {
+        at = told.find(next, at);
+        CHECK(at != std::string::npos);
+    }
 }
 
 TEST_CASE("verdict: a green gate begins with it in each format, and its counts add up") {
@@ -90,12 +104,10 @@ TEST_CASE("verdict: a green gate begins with it in each format, and its counts a
         "gate pause-past-lease fencing-none disks-that-lie redis-calm adversary-raft --corpus 2 "
         "--seeds 0 --jobs 1 --json g.json --summary g.md 2>/dev/null");
     INFO(gate.out);
-    const std::string first =
-        std::string("In 2 runs of Lockstep's own lock service") + both_promises;
-    CHECK(gate.out.starts_with(first + "\n"));
-    CHECK_FALSE(says(gate, "excused"));
-    CHECK(says(gate, "That makes 10 runs: 0 with new seeds, and 10 with the fixed seeds"));
-    CHECK(folder.read("g.md").starts_with("## Lockstep gate: passed\n\nIn 2 runs of "));
+    const std::string first = gate.out.substr(0, gate.out.find('\n'));
+    CHECK(first.starts_with("PASSED  10 runs (0 new seeds, 10 fixed) of Lockstep's own lock"));
+    CHECK(says(gate, "mutual exclusion under fencing   tested in 2 runs"));
+    CHECK(says({0, folder.read("g.md")}, first));
     const auto summary = nlohmann::json::parse(folder.read("g.json"))["summary"];
     CHECK(summary["verdict"][0] == first);
     REQUIRE(summary["subjects"].size() == 2);

@@ -16,6 +16,9 @@ int main(int argc, char** argv) {
     if (argc > 1) {
         if (const char* only = std::getenv("ONLY"))
             lockstep::add_workload("bank", test, lockstep::Holds(only));
+        else if (std::getenv("TWO_PROMISES") != nullptr)
+            lockstep::add_workload("bank", test,
+                                   lockstep::MutualExclusion() && lockstep::NoLostGrant());
         else
             lockstep::add_workload("bank", test);
         return lockstep::cli_main(argc, argv);

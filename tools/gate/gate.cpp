@@ -43,6 +43,12 @@ std::uint64_t fewest_runs(const Batch& batch) {
     return batch.tallies.empty() ? 0 : fewest;
 }
 
+std::string unfired_text(const GateReport& report, const UnfiredKind& fault) {
+    const Tally& tally = report.all.tallies[fault.subject];
+    return fmt::format("{}: fault {} was planned {} times and never fired", tally.scenario(),
+                       fault.kind, grouped(tally.faults().at(fault.kind).planned));
+}
+
 void add_missing_runs(const GateReport& report, std::vector<std::string>& all) {
     if (const auto runs = fewest_runs(report.corpus); runs < report.corpus_seeds)
         all.push_back(
@@ -54,6 +60,9 @@ void add_missing_runs(const GateReport& report, std::vector<std::string>& all) {
             fmt::format("a scenario ran only {} fresh seeds; expected at least {} (--min-seeds); "
                         "increase --budget or --jobs",
                         fresh, report.min_seeds));
+    for (const UnfiredKind& fault : report.unfired)
+        if (!fault.has_tried_all)
+            all.push_back(unfired_text(report, fault) + "; increase --budget to try further seeds");
     for (const RandomSearch& search : report.searches)
         if (search.runs < search.least)
             all.push_back(
@@ -210,6 +219,8 @@ std::vector<std::string> gate_doubts(const GateReport& report) {
             all.push_back(
                 fmt::format("{}: the program that wrote this file now computes another digest",
                             regression.file));
+    for (const UnfiredKind& fault : report.unfired)
+        if (fault.has_tried_all) all.push_back(unfired_text(report, fault));
     for (const Minimum& minimum : report.minimums)
         if (!minimum.met()) all.push_back(missed_text(minimum));
     for (const Tally& tally : report.all.tallies)

@@ -119,6 +119,13 @@ struct RandomSearch {
     std::chrono::microseconds time{0};  ///< processor time
 };
 
+/// A kind of fault that a scenario has planned often, and that has never fired.
+struct UnfiredKind {
+    std::size_t subject = 0;
+    std::string kind;
+    bool has_tried_all = false;  ///< false if the gate ended among the further fixed seeds
+};
+
 struct GateReport {
     std::string base;  ///< the text from which the fresh seeds are computed
     std::uint64_t fresh_from = 0;
@@ -164,6 +171,9 @@ struct GateReport {
     /// For each scenario, what else its commands need on another machine. May be empty.
     std::vector<std::string> reproduce_needs = {};
     std::vector<std::string> unused_settings = {};  ///< a sentence for each that has no effect
+    std::string client = {};  ///< see client_text(); empty for several scenarios
+    std::vector<UnfiredKind> unfired = {};
+    std::uint64_t further_fixed_runs = 0;  ///< that looked for such faults; a part of `corpus`
 };
 
 /// Returns the reasons why the gate is undecided, such as an unfinished corpus. Empty if there are

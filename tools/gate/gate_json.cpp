@@ -1,4 +1,5 @@
 #include "core/base/format.hpp"
+#include "harness/report/counts_json.hpp"
 #include "harness/report/export_json.hpp"
 #include "scenarios/resolve.hpp"
 #include "tools/gate/gate_totals.hpp"
@@ -68,7 +69,7 @@ Json stage_json(const Batch& batch, std::uint64_t first, std::uint64_t seeds) {
             {"elapsed_ms", batch.exploration.elapsed.count()}};
 }
 
-Json run_counts_json(const RunCounts& counts) {
+Json run_counts_json(const GateReport& report, const RunCounts& counts) {
     const auto both = counts.sound.find({KeptPromises::Exclusion::UnderFencing, true});
     return {{"code", to_string(counts.code)},
             {"subject", counts.subject},
@@ -77,7 +78,8 @@ Json run_counts_json(const RunCounts& counts) {
             {"tested_both_promises", both == counts.sound.end() ? 0 : both->second},
             {"beyond_assumptions", counts.beyond_assumptions},
             {"intended_failure", counts.intended},
-            {"not_as_expected", counts.failed}};
+            {"not_as_expected", counts.failed},
+            {"counts", Json::parse(counts_json(tallies_of(report, counts)))}};
 }
 
 Json summary_json(const GateReport& report) {
@@ -109,7 +111,8 @@ Json summary_json(const GateReport& report) {
                             {"processor_ms", one.time.count() / 1'000}});
     const StageCount all = all_stages(report);
     Json subjects = Json::array();
-    for (const RunCounts& counts : report.run_counts) subjects.push_back(run_counts_json(counts));
+    for (const RunCounts& counts : report.run_counts)
+        subjects.push_back(run_counts_json(report, counts));
     return {{"verdict", verdict_sentences(report)},
             {"subjects", subjects},
             {"runs", all.runs},
@@ -132,6 +135,7 @@ std::string gate_json(const GateReport& report, const Provenance& provenance) {
                 {"plan_epoch", scenario::plan_epoch}}},
               {"exit_code", static_cast<int>(exit_code(report))},
               {"summary", summary_json(report)},
+              {"counts", Json::parse(counts_json(report.all.tallies))},
               {"base", report.base},
               {"base_from", report.base_from},
               {"pr", report.pr},
@@ -159,6 +163,7 @@ std::string gate_json(const GateReport& report, const Provenance& provenance) {
     json["minimums"] = std::move(minimums);
     json["not_checked"] = unchecked_demands(report);
     json["unused_settings"] = report.unused_settings;
+    json["warnings"] = gate_warnings(report);
     json["short"] = too_little(report);
     json["doubts"] = gate_doubts(report);
     return json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";

@@ -8,6 +8,7 @@
 #include "harness/verdict/failure_kinds.hpp"
 #include "tools/gate/seed_order.hpp"
 #include "tools/gate/turns.hpp"
+#include "tools/gate/unfired_kinds.hpp"
 
 #include <algorithm>
 #include <array>
@@ -30,6 +31,7 @@ constexpr std::chrono::milliseconds least_watchdog{10'000};
 /// Percentages of the budget after which no new seed starts. A failure needs time for its cause,
 /// the baseline and its repro.
 constexpr int seeds_until = 92;
+constexpr int further_seeds_until = 98;
 constexpr int seeds_until_after_failure = 60;
 /// A turn takes about this part of the budget, within these limits.
 constexpr int turns_in_budget = 60;
@@ -138,6 +140,8 @@ public:
             if (const auto error = begin_batch(*batch)) return *error;
         plan_stages();
         take_turns();
+        look_for_unfired_faults();
+        std::erase_if(report_.unfired, [&](const UnfiredKind& fault) { return has_fired(fault); });
         count_searches();
         if (!report_.interrupted) run_twice();
         std::ranges::stable_sort(report_.service_times, std::greater(), &ServiceTime::time);
@@ -181,6 +185,7 @@ private:
         Exploration* extra = nullptr;
         std::uint64_t* extra_failed = nullptr;
         bool comes_last = false;
+        std::function<bool()> is_enough = {};  ///< may end the stage before its last seed
         std::uint64_t done = 0;
         Clock::duration time{};  ///< of the runs that are done
     };
@@ -306,6 +311,9 @@ private:
                 runs = runs_in(length, own.front());
             }
             Stage& stage = own.front();
+            // Such a stage may take all that is left of the budget.
+            if (stage.extra != nullptr) look_for_unfired_faults();
+            if (report_.interrupted) break;
             const auto began = Clock::now();
             const bool whole = take_turn(stage, std::min(runs, stage.order.size() - stage.done));
             const auto time = Clock::now() - began;
@@ -314,6 +322,39 @@ private:
             if (!whole) own.pop_front();
         }
         report_.stopped_at_failure = is_decided() && plan_.min_random_runs > 0;
+    }
+
+    bool has_fired(const UnfiredKind& fault) const {
+        return report_.all.tallies[fault.subject].faults().at(fault.kind).started > 0;
+    }
+
+    /// Goes on behind the corpus of each scenario that lacks a kind of fault, until that fires.
+    void look_for_unfired_faults() {
+        for (std::size_t i = 0; i < plan_.scenarios.size(); ++i) {
+            if (report_.interrupted || (failed_ && plan_.every_failure_blocks)) return;
+            if (report_.corpus.tallies[i].runs() < plan_.corpus) continue;
+            for (std::string& kind : unfired_kinds(report_.all, i, plan_.scenarios[i])) {
+                const auto is_same = [&](const UnfiredKind& old) {
+                    return old.subject == i && old.kind == kind;
+                };
+                if (std::ranges::none_of(report_.unfired, is_same)) look_for({i, std::move(kind)});
+            }
+        }
+    }
+
+    void look_for(UnfiredKind fault) {
+        const std::uint64_t tried = report_.corpus.tallies[fault.subject].runs();
+        Stage stage{"corpus",
+                    {{fault.subject}, tried + 1, plan_.corpus + further_fixed_seeds - tried},
+                    &report_.corpus,
+                    true};
+        stage.is_enough = [&] { return has_fired(fault); };
+        report_.all.exploration.total += stage.order.size();
+        if (stage.order.size() > 0 && !has_fired(fault)) take_turn(stage, stage.order.size());
+        report_.all.exploration.total -= stage.order.size() - stage.done;
+        report_.further_fixed_runs += stage.done;
+        fault.has_tried_all = stage.done == stage.order.size();
+        report_.unfired.push_back(std::move(fault));
     }
 
     void count_searches() {
@@ -391,11 +432,12 @@ private:
         const SeedOrder& order = stage.order;
         const std::uint64_t first = stage.done;
         // The "seeds" of this exploration are the places in the order.
-        ExplorePlan plan = plan_until(seeds_until);
+        ExplorePlan plan = plan_until(stage.is_enough ? further_seeds_until : seeds_until);
         plan.first_seed = first;
         plan.seeds = runs;
         if (!stage.needed || plan_.min_random_runs > 0)
             plan.enough = [&] { return yields_to_failures(stage); };
+        if (stage.is_enough) plan.enough = stage.is_enough;
         Exploration ran = explore(
             plan,
             [&](std::size_t, std::uint64_t place) {
@@ -421,7 +463,7 @@ private:
             sum->elapsed += ran.elapsed;
         }
         if (done < runs && !is_decided() &&
-            (ran.out_of_time || (ran.ended_early && ran.given_up.empty())))
+            (ran.out_of_time || (ran.ended_early && ran.given_up.empty() && !stage.is_enough)))
             note_out_of_time(stage);
         return done == runs;
     }

@@ -1,5 +1,6 @@
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
+#include "harness/report/unfired_faults.hpp"
 #include "harness/services.hpp"
 #include "support/text/html.hpp"
 #include "support/text/markdown.hpp"
@@ -123,8 +124,8 @@ std::string gate_markdown(const GateReport& report) {
     std::string out = fmt::format("## Lockstep gate: {}\n\n", headline(exit_code(report)));
     for (const std::string& warning : report.unused_settings)
         out += "**Warning:** " + markdown_escaped(warning) + "\n\n";
-    for (const std::string& sentence : verdict_sentences(report))
-        out += markdown_escaped(sentence) + "\n\n";
+    if (const auto verdict = verdict_sentences(report); !verdict.empty())
+        out += markdown_block(joined(verdict, "\n") + "\n") + "\n";
     out += fmt::format("After {}.\n\n", runs_sentence(report));
     out += "| stage | runs | planned | not as expected |\n|---|---|---|---|\n";
     out += fmt::format("| regressions | {} | {} | {} |\n", replayed, report.regressions.size(),
@@ -141,6 +142,7 @@ std::string gate_markdown(const GateReport& report) {
     if (const std::string shares = shares_sentence(report); !shares.empty())
         out += fmt::format("Services: {}.\n", shares);
     out += failures_table(report) + regressions_table(report) + unchecked_list(report);
+    out += list("Warnings", gate_warnings(report));
     out += list("Undecided", too_little(report));
     return out + list("Inconclusive", gate_doubts(report));
 }
@@ -149,6 +151,8 @@ std::string gate_annotations(const GateReport& report) {
     std::string out;
     for (const std::string& warning : report.unused_settings)
         out += annotation(false, "a setting has no effect", warning);
+    for (const std::string& warning : unfired_warnings(report.all))
+        out += annotation(false, "a fault never fired", warning);
     for (const DistinctFailure& distinct : distinct_failures(report)) {
         const GateFailure& one = report.failures[distinct.shown];
         out += annotation(

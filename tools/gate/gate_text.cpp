@@ -1,4 +1,5 @@
 #include "core/base/format.hpp"
+#include "harness/report/unfired_faults.hpp"
 #include "harness/verdict/result_lines.hpp"
 #include "tools/gate/gate_totals.hpp"
 #include "tools/gate/gate_verdict.hpp"
@@ -41,63 +42,51 @@ std::string summary_line(std::string_view label, const std::string& text, std::s
     return fmt::format("  {:<13} {}\n", label, wrapped(printable(text), column, width));
 }
 
-/// Names the violations that are no failures. Each line is about one subject, so that nobody takes
-/// the fault of another lock for one of the tested code.
-void add_permitted_violations(const GateReport& report, bool with_excused,
-                              std::vector<ResultLine>& lines) {
-    for (const RunCounts& counts : report.run_counts) {
-        std::vector<Tally> own;
-        own.reserve(counts.scenarios.size());
-        for (const std::size_t i : counts.scenarios) own.push_back(report.all.tallies[i]);
-        for (ResultLine line :
-             {intended_line(own), with_excused ? excused_line(own) : ResultLine()}) {
-            if (!line.text.empty() && report.run_counts.size() > 1)
-                line.text = fmt::format("{}: {}", counts.subject, line.text);
-            lines.push_back(std::move(line));
-        }
+/// The verdict, the warnings, and the way to repeat the seeds.
+std::string verdict_block(const GateReport& report, const Printing& how) {
+    std::vector<ResultLine> lines = verdict_lines(report);
+    // In the built-in catalogue, most faults are meant to cost a lock.
+    if (exit_code(report) != ExitCode::Violated && (how.verbose || !report.all.whole_catalogue))
+        lines.push_back(losses_line(report.all.tallies));
+    const std::vector<std::string> warnings = gate_warnings(report);
+    const std::size_t named =
+        std::min(warnings.size(), how.verbose ? SIZE_MAX : unfired_warnings(report.all).size() + 2);
+    for (std::size_t i = 0; i < named; ++i) lines.push_back({"warning", warnings[i], Tone::Warn});
+    if (named < warnings.size())
+        lines.push_back(
+            {"", fmt::format("and {} more, which --verbose lists", warnings.size() - named)});
+    if (report.fresh.exploration.total > 0)
+        lines.push_back({"seeds", seeds_sentence(report.base, report.base_from)});
+
+    std::string out =
+        wrapped(printable(verdict_headline(report)), 0, how.width, how.paint, Tone::Strong) + "\n";
+    std::string_view above;
+    for (const ResultLine& line : lines) {
+        if (line.text.empty()) continue;
+        const bool repeats = std::exchange(above, line.label) == line.label && above != "warning";
+        out += fmt::format("  {} {}\n",
+                           how.paint(line.tone, fmt::format("{:<10}", repeats ? "" : line.label)),
+                           wrapped(printable(line.text), 13, how.width));
     }
+    return out;
 }
 
-/// Says what the runs tested.
-std::string result_lines(const GateReport& report, const Printing& how) {
+std::string bookkeeping_lines(const GateReport& report, std::size_t width) {
     const std::vector<Tally>& tallies = report.all.tallies;
     const std::size_t ran =
         tallies.size() - static_cast<std::size_t>(std::ranges::count(tallies, 0U, &Tally::runs));
     const std::string where = tallies.size() == 1
                                   ? "the scenario " + tallies.front().scenario()
                                   : fmt::format("{} scenario{}", ran, ran == 1 ? "" : "s");
-    std::vector<ResultLine> lines{
-        {"tested",
-         ran == 0 ? "nothing" : report.subject + (report.subject.empty() ? "" : ", in ") + where}};
-    const ExitCode code = exit_code(report);
-    if (code != ExitCode::Violated && ran > 0) {
-        lines.push_back(faults_line(tallies));
-        if (code == ExitCode::AsExpected) lines.push_back({"also held", also_held_text(report)});
-        // In the built-in catalogue, most faults are meant to cost a lock.
-        if (how.verbose || !report.all.whole_catalogue) lines.push_back(losses_line(tallies));
-        if (how.verbose || tallies.size() == 1)
-            add_permitted_violations(report, how.verbose, lines);
-    }
-    if (report.fresh.exploration.total > 0)
-        lines.push_back({"seeds", seeds_sentence(report.base, report.base_from)});
-    lines.push_back({"regressions", regressions_sentence(report)});
     std::string out;
-    for (const ResultLine& line : lines)
-        if (!line.text.empty()) out += summary_line(line.label, line.text, how.width);
+    for (const ResultLine& line :
+         {ResultLine{"tested",
+                     ran == 0 ? "nothing"
+                              : report.subject + (report.subject.empty() ? "" : ", in ") + where},
+          {"also held", exit_code(report) == ExitCode::AsExpected ? also_held_text(report) : ""},
+          {"regressions", regressions_sentence(report)}})
+        if (!line.text.empty()) out += summary_line(line.label, line.text, width);
     return out;
-}
-
-std::string warning_lines(const GateReport& report, const Printing& how) {
-    constexpr std::size_t named = 2;
-    std::string out;
-    std::size_t count = 0;
-    for (const Tally& tally : report.all.tallies)
-        if (const std::string warning = warning_of(tally);
-            !warning.empty() && (++count <= named || how.verbose))
-            out += how.paint(Tone::Warn, "warning  ") +
-                   wrapped(tally.scenario() + ": " + warning, 9, how.width) + "\n";
-    if (count <= named || how.verbose) return out;
-    return out + fmt::format("         and {} more, which --verbose lists\n", count - named);
 }
 
 std::string stage_lines(const GateReport& report, std::size_t width) {
@@ -169,6 +158,11 @@ std::string failure_lines(const GateReport& report, const DistinctFailure& disti
     out += fmt::format("      {}{}\n      found in the {}: {}\n", to_string(failure.why), also,
                        failure.stage == GateStage::Corpus ? "corpus" : "fresh seeds",
                        standing_line(failure));
+    if (distinct.scenarios.size() > 1)
+        out += fmt::format("      also in {}{}\n", distinct.scenarios[1],
+                           distinct.scenarios.size() > 2
+                               ? fmt::format(" and {} more", distinct.scenarios.size() - 2)
+                               : "");
     if (const std::string needs = reproduce_needs(report, failure); !needs.empty())
         out += fmt::format("      {}\n", printable(needs));
     if (!failure.unmatched_known.empty())
@@ -201,29 +195,20 @@ std::string gate_text(const GateReport& report, const Paint& paint, std::size_t 
 std::string gate_result_text(const GateReport& report, const Printing& how) {
     const Paint& paint = how.paint;
     const std::size_t width = how.width;
-    std::string out;
-    for (const std::string& sentence : verdict_sentences(report))
-        out += wrapped(printable(sentence), 0, width, paint,
-                       out.empty() ? Tone::Strong : Tone::Plain) +
-               "\n";
-    if (how.verbose) out += unchecked_text(report, width);
-    out += warning_lines(report, how) + regression_lines(report, paint, width);
+    std::string out = verdict_block(report, how);
+    std::string failures = regression_lines(report, paint, width);
     bool is_first = true;
     for (const DistinctFailure& distinct : distinct_failures(report))
-        out += failure_lines(report, distinct, paint, width,
-                             std::exchange(is_first, false) || how.verbose);
-
-    out += "\n" + result_lines(report, how);
-    if (how.verbose) out += stage_lines(report, width);
+        failures += failure_lines(report, distinct, paint, width,
+                                  std::exchange(is_first, false) || how.verbose);
+    if (!failures.empty()) out += "\n" + failures + "\n";
+    if (how.verbose)
+        out += unchecked_text(report, width) + bookkeeping_lines(report, width) +
+               stage_lines(report, width) + minimums_line(report, width);
     const bool has_failed = exit_code(report) == ExitCode::Violated;
-    if (how.verbose || !has_failed) out += minimums_line(report, width);
-    if (!how.verbose && !has_failed && !unchecked_demands(report).empty())
-        out += summary_line("note",
-                            "rarer faults and marks are required only with more --seeds, or with "
-                            "--rates (--verbose lists them)",
-                            width);
-    for (const std::string& line : failure_sentences(report))
-        out += summary_line("failure", line, width);
+    // A list of one failure would only repeat the lines above.
+    if (const auto list = failure_sentences(report); how.verbose || list.size() > 1)
+        for (const std::string& line : list) out += summary_line("failure", line, width);
     if (report.not_looked_at > 0 && (how.verbose || !has_failed))
         out += summary_line(
             "not examined",

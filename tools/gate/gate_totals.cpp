@@ -34,8 +34,8 @@ std::vector<StageCount> stage_counts(const GateReport& report) {
     const Totals fresh = totals(report.fresh);
     const std::uint64_t scenarios = report.all.tallies.size();
     std::vector<StageCount> stages{
-        {"corpus", corpus.runs, report.corpus_seeds * scenarios, corpus.failed,
-         report.corpus.exploration.out_of_time},
+        {"corpus", corpus.runs, report.corpus_seeds * scenarios + report.further_fixed_runs,
+         corpus.failed, report.corpus.exploration.out_of_time},
         {"fresh seeds", fresh.runs - report.swarm.done - report.adversary.done,
          report.fresh_seeds * scenarios,
          fresh.failed - report.swarm_failed - report.adversary_failed,
@@ -63,16 +63,18 @@ StageCount all_stages(const GateReport& report) {
 
 std::string runs_sentence(const GateReport& report) {
     const StageCount all = all_stages(report);
+    const bool is_whole = !report.interrupted && !all.out_of_time && all.runs >= all.planned;
+    const std::string why = is_whole ? "" : "; " + why_it_ended(report);
     if (exit_code(report) == ExitCode::Violated)
         return fmt::format(
-            "{}: {} of {} failed{}; {}", wall_text(report.elapsed), grouped(all.failed),
+            "{}: {} of {} failed{}{}", wall_text(report.elapsed), grouped(all.failed),
             runs_text(all.runs),
             std::ranges::any_of(report.regressions, failed)
                 ? all.failed > 0 ? ", and so did a regression" : ", but a regression did"
                 : "",
-            why_it_ended(report));
-    return fmt::format("{} of {} planned runs in {}; {}", grouped(all.runs), grouped(all.planned),
-                       wall_text(report.elapsed), why_it_ended(report));
+            why);
+    return fmt::format("{} of {} planned runs in {}{}", grouped(all.runs), grouped(all.planned),
+                       wall_text(report.elapsed), why);
 }
 
 std::string seeds_sentence(const std::string& base, const std::string& base_from) {

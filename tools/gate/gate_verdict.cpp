@@ -2,146 +2,191 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
+#include "harness/effects.hpp"
+#include "harness/report/unfired_faults.hpp"
 #include "harness/verdict/promises.hpp"
 #include "tools/gate/gate_totals.hpp"
 
-#include <array>
+#include <algorithm>
+#include <span>
 #include <string_view>
+#include <utility>
 
 namespace lockstep::harness {
 namespace {
 
-using Exclusion = KeptPromises::Exclusion;
+using properties::PromiseId;
 
-constexpr std::string_view fencing_and_its_needs =
-    "fencing, which needs two workers that want the same lock, and a store that checks all tokens";
-
-std::string kept_clause(const KeptPromises& kept) {
-    std::vector<std::string_view> parts;
-    if (kept.exclusion == Exclusion::UnderFencing)
-        parts.emplace_back("mutual exclusion under fencing held");
-    if (kept.exclusion == Exclusion::OfBeliefs)
-        parts.emplace_back("two clients never held the lock at once");
-    if (kept.no_lost_grant) parts.emplace_back("no grant was lost");
-    return parts.empty() ? "no promise was broken" : joined(parts, " and ");
+std::string with_noun(std::uint64_t count, std::string_view noun) {
+    return fmt::format("{} {}{}", grouped(count), noun, count == 1 ? "" : "s");
 }
 
-/// Names the main promises that are missing from `kept`.
-std::string untested_sentence(const KeptPromises& kept, const RunCounts& counts) {
-    std::string text;
-    if (kept.exclusion != Exclusion::UnderFencing)
-        text = counts.held.contains(properties::PropertyId::Fence1)
-                   ? " The store checks only the tokens of writes, so an update can still be lost."
-                   : fmt::format(" None of them tested {}.", fencing_and_its_needs);
-    if (!kept.no_lost_grant) text += " None of them could have shown a lost grant.";
-    return text;
+std::string simulated_text(Duration time) {
+    const auto [unit, name] = time >= seconds(3'600) ? std::pair(seconds(3'600), "hours")
+                                                     : std::pair(seconds(60), "minutes");
+    const auto tenths = static_cast<std::uint64_t>((time + unit / 20).ns / (unit / 10).ns);
+    return fmt::format("{}.{} simulated {}", grouped(tenths / 10), tenths % 10, name);
 }
 
-std::string broken_words(const std::set<BrokenOnPurpose>& broken) {
-    constexpr std::array<std::string_view, 5> words{"clocks that drift or stop",
-                                                    "disks that lie or rot", "a lost majority",
-                                                    "no fencing", "other faults"};
-    std::vector<std::string_view> parts;
-    parts.reserve(broken.size());
-    for (const BrokenOnPurpose one : broken)
-        parts.push_back(words.at(static_cast<std::size_t>(one)));
-    return joined(parts);
-}
+/// Writes the verdict on one piece of code.
+class SubjectVerdict {
+public:
+    SubjectVerdict(const GateReport& report, const RunCounts& counts,
+                   std::vector<ResultLine>& lines)
+        : counts_(counts),
+          client_(report.client),
+          tallies_(tallies_of(report, counts)),
+          effects_(effects_of(tallies_)),
+          lines_(lines) {}
 
-/// "1 more run", or "2 runs" if no sentence before has counted any.
-std::string further_runs(std::uint64_t runs, std::uint64_t& counted) {
-    const bool is_first = counted == 0;
-    counted += runs;
-    return fmt::format("{} {}run{}", grouped(runs), is_first ? "" : "more ", runs == 1 ? "" : "s");
-}
-
-void add_failed_sentence(const RunCounts& counts, std::vector<std::string>& all) {
-    if (counts.failed == 0) return;
-    all.push_back(
-        fmt::format("But {} of {} FAILED. The gate lets that pass only because the failure is "
-                    "known or pre-existing.",
-                    runs_text(counts.failed), counts.subject));
-}
-
-/// Counts the runs that broke nothing, but show less than the best ones.
-void add_weaker_runs(const RunCounts& counts, std::uint64_t& counted,
-                     std::vector<std::string>& all) {
-    if (counts.sound.empty()) return;
-    const KeptPromises& best = counts.sound.rbegin()->first;
-    std::uint64_t less_exclusion = 0;
-    std::uint64_t no_grants = 0;
-    for (const auto& [kept, runs] : counts.sound)
-        if (kept != best) (kept.exclusion < best.exclusion ? less_exclusion : no_grants) += runs;
-    if (less_exclusion > 0)
-        all.push_back(
-            fmt::format("{} broke no promise either, but did not test {}.",
-                        further_runs(less_exclusion, counted),
-                        best.exclusion == Exclusion::UnderFencing
-                            ? fencing_and_its_needs
-                            : "exclusion, which needs two workers that want the same lock"));
-    if (no_grants > 0)
-        all.push_back(
-            fmt::format("{} broke no promise either, but could not have shown a lost grant.",
-                        further_runs(no_grants, counted)));
-}
-
-std::string sum_sentence(const GateReport& report) {
-    const std::uint64_t all = all_stages(report).runs;
-    const std::uint64_t fixed = totals(report.corpus).runs;
-    return fmt::format("That makes {}: {} with new seeds, and {} with the fixed seeds of --corpus.",
-                       runs_text(all), grouped(all - fixed), grouped(fixed));
-}
-
-void add_sentences(const RunCounts& counts, std::vector<std::string>& all) {
-    const char* assumptions = counts.code == TestedCode::Worker || counts.code == TestedCode::Models
-                                  ? "the assumptions of a lock"
-                                  : "its assumptions";
-    std::uint64_t counted = 0;
-    if (counts.sound.empty()) {
-        all.push_back(fmt::format("No run of {} shows that the lock is safe.", counts.subject));
-    } else {
-        const auto& [kept, runs] = *counts.sound.rbegin();
-        all.push_back(fmt::format("In {} of {} within {}, {}.{}", runs_text(runs), counts.subject,
-                                  assumptions, kept_clause(kept), untested_sentence(kept, counts)));
-        counted = runs;
+    void write(bool has_passed) {
+        lines_.push_back({"injected", faults_line(tallies_).text});
+        if (has_passed) {
+            add_promises();
+            ResultLine& price = lines_.emplace_back(price_line(tallies_));
+            if (!price.text.empty() && !client_.empty()) price.text += ", with " + client_;
+            lines_.push_back(intended_line(tallies_));
+        } else {
+            for (const PromiseId id : {PromiseId::ExclusionUnderFencing, PromiseId::NoLostGrant})
+                if (has_failed(id)) add_promise(id);
+        }
+        add_assumptions(has_passed);
+        lines_.push_back(excused_line(tallies_));
     }
-    add_failed_sentence(counts, all);
-    add_weaker_runs(counts, counted, all);
-    if (counts.beyond_assumptions > 0)
-        all.push_back(fmt::format(
-            "{} broke {} on purpose ({}), and kept every promise that does not rest on them.",
-            further_runs(counts.beyond_assumptions, counted), assumptions,
-            broken_words(counts.broken)));
-    if (counts.intended > 0) {
-        std::vector<std::string> failures;
-        failures.reserve(counts.violated.size());
-        for (const auto id : counts.violated) failures.push_back(failure_name(id));
-        all.push_back(fmt::format("{} showed a failure that the scenario intends: {}.",
-                                  further_runs(counts.intended, counted), joined(failures)));
-    }
-}
 
-/// Beside other code, the faults of other locks are no part of the answer.
-void add_models_sentence(const RunCounts& counts, const RunCounts& main,
-                         std::vector<std::string>& all) {
-    if (const std::uint64_t runs = counts.runs() - counts.failed; runs > 0)
-        all.push_back(fmt::format("{} of {} went as expected, and {} nothing about {}.",
-                                  runs_text(runs), counts.subject, runs == 1 ? "says" : "say",
-                                  main.subject));
-    add_failed_sentence(counts, all);
-}
+private:
+    std::uint64_t runs(PromiseId id, PromiseResult result) const {
+        return promise_counts(tallies_, id)[result];
+    }
+
+    /// False if only scenarios that intend it have broken the promise.
+    bool has_failed(PromiseId id) const {
+        return std::ranges::any_of(tallies_, [id](const Tally& tally) {
+            return tally.failed() > 0 && tally.promise(id)[PromiseResult::Broken] > 0;
+        });
+    }
+    bool has_held(PromiseId id) const {
+        return runs(id, PromiseResult::Held) > 0 && !has_failed(id);
+    }
+
+    /// The two main promises always get a line. The weaker two stand in for fencing.
+    void add_promises() {
+        std::vector<PromiseId> ids{PromiseId::ExclusionUnderFencing, PromiseId::NoLostGrant};
+        const bool is_fenced = has_held(PromiseId::ExclusionUnderFencing);
+        if (!is_fenced && has_held(PromiseId::Exclusion)) ids.push_back(PromiseId::Exclusion);
+        if (counts_.code == TestedCode::Worker || (!is_fenced && has_held(PromiseId::NoLostUpdate)))
+            ids.push_back(PromiseId::NoLostUpdate);
+        for (const bool held : {true, false})
+            for (const PromiseId id : ids)
+                if (has_held(id) == held) add_promise(id);
+    }
+
+    std::string evidence_for(PromiseId id) const {
+        if (id == PromiseId::Exclusion) return "; never two holders at once";
+        if (id == PromiseId::NoLostGrant)
+            return effects_[Effect::Runs] > 0 ? "; " + with_noun(effects_[Effect::Grants], "grant")
+                                              : "";
+        const std::uint64_t late = effects_[Effect::LateWritesRefused];
+        if (id == PromiseId::NoLostUpdate &&
+            (late == 0 || has_held(PromiseId::ExclusionUnderFencing)))
+            return "";
+        return fmt::format("; {} refused", with_noun(late, "late write"));
+    }
+
+    void add_promise(PromiseId id) {
+        ResultLine line{"not tested", why_not_tested(promise_counts(tallies_, id), id), Tone::Warn};
+        if (has_held(id))
+            line = {"held",
+                    "tested in " + runs_text(runs(id, PromiseResult::Held)) + evidence_for(id),
+                    Tone::Good};
+        else if (const std::uint64_t broken = runs(id, PromiseResult::Broken); broken > 0)
+            line = {"broken", "in " + runs_text(broken), Tone::Bad};
+        else if (const std::uint64_t excused = runs(id, PromiseResult::Excused); excused > 0)
+            line = {"excused", "broken in " + runs_text(excused), Tone::Warn};
+        line.text = fmt::format("{:<32} {}", properties::named_promise(id).words, line.text);
+        lines_.push_back(std::move(line));
+    }
+
+    void add_assumptions(bool has_passed) {
+        const auto add = [&](Effect effect, std::string_view what) {
+            if (effects_[effect] > 0)
+                lines_.push_back(
+                    {"note", fmt::format("In {}, {}.", runs_text(effects_[effect]), what)});
+        };
+        std::string clocks = "clocks broke the drift bound";
+        const std::uint64_t held =
+            promise_counts(tallies_, PromiseId::ExclusionUnderFencing).held_beyond_drift_bound;
+        if (has_passed && held > 0 && has_held(PromiseId::ExclusionUnderFencing)) {
+            clocks += ". Mutual exclusion under fencing still held";
+            if (held < effects_[Effect::RunsBeyondDriftBound])
+                clocks += fmt::format(" in the {} that tested it", grouped(held));
+        }
+        add(Effect::RunsBeyondDriftBound, clocks);
+        add(Effect::RunsWithDamagedDisk, "a disk lost or changed what it had stored");
+    }
+
+    const RunCounts& counts_;
+    const std::string& client_;
+    const std::vector<Tally> tallies_;
+    const Effects effects_;
+    std::vector<ResultLine>& lines_;
+};
 
 }  // namespace
 
-std::vector<std::string> verdict_sentences(const GateReport& report) {
-    std::vector<std::string> all;
-    if (exit_code(report) != ExitCode::AsExpected) return all;
-    for (const RunCounts& counts : report.run_counts)
-        if (counts.code == TestedCode::Models && !all.empty())
-            add_models_sentence(counts, report.run_counts.front(), all);
+std::vector<Tally> tallies_of(const GateReport& report, const RunCounts& counts) {
+    std::vector<Tally> own;
+    own.reserve(counts.scenarios.size());
+    for (const std::size_t i : counts.scenarios) own.push_back(report.all.tallies.at(i));
+    return own;
+}
+
+std::string verdict_headline(const GateReport& report) {
+    const ExitCode code = exit_code(report);
+    const Totals all = totals(report.all);
+    std::string result = code == ExitCode::Undecided ? "UNDECIDED  " : "INCONCLUSIVE  ";
+    if (code == ExitCode::AsExpected) result = "PASSED  ";
+    if (code == ExitCode::Violated)
+        result = all.failed > 0 ? fmt::format("FAILED  {} of ", grouped(all.failed))
+                                : "FAILED  a regression, but none of ";
+    std::vector<std::string> subjects;
+    subjects.reserve(report.run_counts.size());
+    for (const RunCounts& counts : report.run_counts) subjects.push_back(counts.subject);
+    const std::uint64_t fixed = totals(report.corpus).runs;
+    return fmt::format("{}{} ({}, {} fixed){}{}, {}", result, runs_text(all.runs),
+                       with_noun(all.runs - fixed, "new seed"), grouped(fixed),
+                       subjects.empty() ? "" : " of ", joined(subjects, " and "),
+                       simulated_text(all.simulated));
+}
+
+std::vector<ResultLine> verdict_lines(const GateReport& report) {
+    const bool has_passed = exit_code(report) == ExitCode::AsExpected;
+    std::vector<ResultLine> lines;
+    for (const RunCounts& counts : report.run_counts) {
+        const RunCounts& main = report.run_counts.front();
+        if (report.run_counts.size() > 1)
+            lines.push_back(
+                {"tested", fmt::format("{}, in {}", counts.subject, runs_text(counts.runs()))});
+        // Beside other code, the faults of other locks are no part of the answer.
+        if (counts.code == TestedCode::Models && &counts != &main)
+            lines.back().text += ". That says nothing about " + main.subject;
         else
-            add_sentences(counts, all);
-    if (all.size() > 1) all.push_back(sum_sentence(report));
+            SubjectVerdict(report, counts, lines).write(has_passed);
+        if (has_passed && counts.failed > 0)
+            lines.push_back({"failed",
+                             runs_text(counts.failed) + ". The gate lets that pass only because "
+                                                        "the failure is known or pre-existing",
+                             Tone::Warn});
+    }
+    std::erase_if(lines, [](const ResultLine& line) { return line.text.empty(); });
+    return lines;
+}
+
+std::vector<std::string> verdict_sentences(const GateReport& report) {
+    if (exit_code(report) != ExitCode::AsExpected) return {};
+    std::vector<std::string> all{verdict_headline(report)};
+    for (const ResultLine& line : verdict_lines(report))
+        all.push_back(fmt::format("  {:<10} {}", line.label, line.text));
     return all;
 }
 
@@ -154,6 +199,14 @@ std::string also_held_text(const GateReport& report) {
             report.run_counts.front().held.contains(id))
             parts.push_back(promise_words(id));
     return joined(parts);
+}
+
+std::vector<std::string> gate_warnings(const GateReport& report) {
+    std::vector<std::string> all = unfired_warnings(report.all);
+    for (const Tally& tally : report.all.tallies)
+        if (const std::string warning = warning_of(tally); !warning.empty())
+            all.push_back(tally.scenario() + ": " + warning);
+    return all;
 }
 
 }  // namespace lockstep::harness

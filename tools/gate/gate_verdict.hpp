@@ -1,18 +1,32 @@
 #pragma once
 
+#include "harness/verdict/result_lines.hpp"
 #include "tools/gate/gate.hpp"
 
 #include <string>
 #include <vector>
 
+/// The verdict with which a gate begins: its result, what happened in its runs, and what held.
 namespace lockstep::harness {
 
-/// Says what the runs of a gate prove, the answer first. Each run is in exactly one sentence.
-/// Returns nothing unless the gate has passed, because no other gate vouches for anything.
+/// "PASSED  70 runs (50 new seeds, 20 fixed) of your worker orders, 2.1 simulated hours"
+std::string verdict_headline(const GateReport& report);
+
+/// The lines below the headline. Only a gate that has passed says that a promise held. If the gate
+/// has tested several pieces of code, each gets its own lines.
+std::vector<ResultLine> verdict_lines(const GateReport& report);
+
+/// The headline and its lines as plain text. Empty unless the gate has passed.
 std::vector<std::string> verdict_sentences(const GateReport& report);
 
-/// Names the further main promises that the runs of the first sentence's subject have kept within
-/// its assumptions: "no lost update, no herd". Returns "" if there are none.
+/// Returns the tallies of the scenarios that have tested this code.
+std::vector<Tally> tallies_of(const GateReport& report, const RunCounts& counts);
+
+/// Names the further main promises that the runs of the first subject have kept within its
+/// assumptions: "no lost update, no herd". Returns "" if there are none.
 std::string also_held_text(const GateReport& report);
+
+/// Returns the warnings about scenarios that have tested less than they seem to.
+std::vector<std::string> gate_warnings(const GateReport& report);
 
 }  // namespace lockstep::harness

@@ -59,17 +59,15 @@ std::set<BrokenOnPurpose> assumptions_broken_in(const Outcome& outcome) {
 
 void count_sound_run(RunCounts& counts, const Outcome& outcome, bool is_fenced) {
     std::set<PropertyId> shown;
-    bool checked_tokens = false;
-    for (const properties::Report& report : outcome.reports) {
-        if (report.id == PropertyId::Fence1)
-            checked_tokens = is_fenced && report.verdict == properties::Verdict::Held;
+    for (const properties::Report& report : outcome.reports)
         if (std::ranges::count(main_promise_ids(), report.id) > 0 && shows_promise(outcome, report))
             shown.insert(report.id);
-    }
     using enum KeptPromises::Exclusion;
     KeptPromises kept{NotTested, shown.contains(PropertyId::Grant1)};
     if (shown.contains(PropertyId::Belief1)) kept.exclusion = OfBeliefs;
-    if (checked_tokens && shown.contains(PropertyId::Fence2)) kept.exclusion = UnderFencing;
+    if (is_fenced &&
+        result_of(properties::PromiseId::ExclusionUnderFencing, outcome) == PromiseResult::Held)
+        kept.exclusion = UnderFencing;
     ++counts.sound[kept];
     counts.held.merge(shown);
 }

@@ -76,6 +76,7 @@ Result<StoredResults> StoredResults::open(const std::string& directory) {
             results.identity_.plan_epoch <= 2 ? ResultsLayout::First : ResultsLayout::Second;
     if (version == 3) results.layout_ = ResultsLayout::Third;
     if (version == 4) results.layout_ = ResultsLayout::Fourth;
+    if (version == 5) results.layout_ = ResultsLayout::Fifth;
     results.salt_ = hash_bytes(body);
     results.begin_ = at;
     results.subjects_.resize(results.identity_.scenarios.size());

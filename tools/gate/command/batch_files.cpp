@@ -37,7 +37,7 @@ Result<BatchFiles> BatchFiles::open(const std::string& json, const std::string& 
 
 void BatchFiles::name_subject(const harness::Batch& batch,
                               const std::vector<scenario::Scenario>& scenarios) {
-    subject_ = harness::subject_text(harness::those_that_ran(scenarios, batch.tallies));
+    subject_ = harness::subject_and_client(harness::those_that_ran(scenarios, batch.tallies));
 }
 
 ExitCode BatchFiles::write(const harness::Batch& batch, const std::string& build, bool verbose,

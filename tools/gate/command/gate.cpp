@@ -256,8 +256,7 @@ Result<Inputs> read_inputs(const GateArguments& arguments) {
 /// Prints what the gate does with a failure after all runs have finished.
 void say(const std::string& what, const std::string& scenario,
          const harness::GateFailure& failure) {
-    fmt::print(stderr, "gate: {} {} seed {} ({})\n", what, harness::printable(scenario),
-               failure.seed, to_string(failure.why));
+    fmt::print(stderr, "gate: {} {} seed {}\n", what, harness::printable(scenario), failure.seed);
 }
 
 bool out_of_budget(const harness::GatePlan& plan, GateTime begin) {
@@ -370,6 +369,7 @@ ExitCode gate(const GateArguments& arguments) {
     };
     if (!tested.empty() && std::ranges::none_of(report.run_counts, is_users))
         report.subject += " (not your code)";
+    if (tested.size() == 1) report.client = harness::client_text(tested.front());
     report.interrupted = report.interrupted || harness::StopSignals::caught();
     // Remove expired entries. Otherwise an expired failure could be hidden behind a known one in
     // the same run.

@@ -1,8 +1,10 @@
 #include "tools/testing/explore/application.hpp"
 
 #include "core/base/format.hpp"
+#include "harness/effects.hpp"
 #include "harness/marks.hpp"
 #include "harness/worker_run.hpp"
+#include "properties/facts/named_promises.hpp"
 #include "scenarios/world/fingerprint_words.hpp"
 #include "scenarios/world/payloads.hpp"
 #include "sim/disk.hpp"
@@ -85,6 +87,24 @@ void add_marks(const Run& run, std::vector<harness::MarkCount>& marks) {
     }
     for (const std::size_t promise : run.evidence.promises)
         marks.push_back({mark_of_promise(run.plan.promises[promise].name), 1});
+}
+
+/// A violation of a property that the matcher does not ask for would be dropped. So the run has
+/// not tested that property, and no report may say that it held.
+void drop_undemanded(const std::vector<std::string>& demands, const Evidence& evidence,
+                     harness::Outcome& outcome) {
+    for (properties::Report& one : outcome.reports)
+        if (!is_demanded(demands, one.id, one.first ? one.first->kind : "", evidence))
+            one = {one.id, properties::Verdict::NotExercised, {}, 0, 0, one.needs, false};
+    using harness::Effect, properties::PromiseId;
+    for (const auto& [promise, left_out] :
+         {std::pair{PromiseId::ExclusionUnderFencing, Effect::ExclusionLeftOut},
+          {PromiseId::NoLostGrant, Effect::NoLostGrantLeftOut},
+          {PromiseId::NoLostUpdate, Effect::NoLostUpdateLeftOut}})
+        if (!std::ranges::all_of(properties::named_promise(promise).parts, [&](PropertyId id) {
+                return is_demanded(demands, id, "", evidence);
+            }))
+            outcome.effects.add(left_out);
 }
 
 std::string kind_of(const Journal::Objection& objection) {
@@ -210,10 +230,9 @@ void Application::report(harness::Outcome& outcome) const {
             name_locks_in(text->text, outcome.lock_names);
     add_marks(*this, outcome.marks);
     report_objections(outcome);
-    if (!job_->demands.empty())
-        for (properties::Report& one : outcome.reports)
-            if (one.first && !is_demanded(job_->demands, one.id, one.first->kind, evidence))
-                one = {one.id, properties::Verdict::NotExercised, {}, 0, 0, one.needs, false};
+    if (!job_->demands.empty()) drop_undemanded(job_->demands, evidence, outcome);
+    if (!evidence.has(Evidence::UsedToken))
+        outcome.effects.add(harness::Effect::RunsWithoutFencing);
     job_->evidence.add(evidence);
     const auto failed = std::ranges::find(objections(), failed_assertion, &Objection::kind);
     if (failed != objections().end())

@@ -1,0 +1,149 @@
+#include "harness/effect_meter.hpp"
+
+#include "harness/marks.hpp"
+#include "harness/services.hpp"
+#include "scenarios/listed_faults.hpp"
+
+#include <algorithm>
+#include <variant>
+
+namespace lockstep::harness {
+namespace {
+
+void count_once(Effects& effects, Effect effect) {
+    if (effects[effect] == 0) effects.add(effect);
+}
+
+void count_broken(Effects& effects, sim::Assumption assumption) {
+    using enum sim::Assumption;
+    if (assumption == ClockRate || assumption == ClockRuns)
+        count_once(effects, Effect::RunsBeyondDriftBound);
+    if (assumption == DiskHonest) count_once(effects, Effect::RunsWithDamagedDisk);
+}
+
+}  // namespace
+
+EffectMeter::EffectMeter(const scenario::Resolved& settings)
+    : settings_(settings),
+      has_locks_(find_service(settings.service)->face.excludes),
+      fired_(settings.plan.size()) {
+    effects_.add(Effect::Runs);
+}
+
+bool EffectMeter::is_worker(sim::ProcessId process) const {
+    return process.value > settings_.servers.size() &&
+           process.value <= settings_.servers.size() + settings_.clients.size();
+}
+
+void EffectMeter::on_elected(const world::Stamp& stamp, Term term) {
+    Leader& last = leaders_[stamp.group];
+    if (last.server && term <= last.term) return;  // it has counted its votes too late
+    if (last.server && last.server != stamp.process) effects_.add(Effect::Failovers);
+    last = {stamp.process, term};
+}
+
+void EffectMeter::on_grant(const world::Stamp& stamp, const events::GrantTold& grant) {
+    effects_.add(Effect::Grants);
+    if (const sim::SimTime* crash = holder_crashed_at_.find(grant.lock)) {
+        if (!stopping_) takeovers_.push_back(stamp.at - *crash);
+        holder_crashed_at_.erase(grant.lock);
+    }
+    if (!is_worker(stamp.process) || !has_locks_) return;
+    if (const Hold* other = holds_.find(grant.lock);
+        other != nullptr && other->session != grant.session) {
+        effects_.add(Effect::LeasesLost);
+        if (other->token > grant.token) return;  // this grant is the old one, and was told late
+        end_holds(other->session, other->group);
+    }
+    holds_[grant.lock] = {stamp.process, grant.session, stamp.group, grant.token};
+}
+
+void EffectMeter::on_crash(const world::Stamp& stamp) {
+    holds_.erase_if([&](const auto& held) {
+        if (held.second.worker != stamp.process) return false;
+        effects_.add(Effect::HolderCrashes);
+        holder_crashed_at_[held.first] = stamp.at;
+        return true;
+    });
+}
+
+void EffectMeter::end_hold(LockId lock, SessionId session) {
+    const Hold* hold = holds_.find(lock);
+    if (hold != nullptr && hold->session == session) holds_.erase(lock);
+}
+
+bool EffectMeter::end_holds(SessionId session, std::uint32_t group) {
+    const std::size_t before = holds_.size();
+    holds_.erase_if([&](const auto& held) {
+        return held.second.session == session &&
+               (held.second.group == group ||
+                std::max(held.second.group, group) == world::no_group);
+    });
+    return holds_.size() < before;
+}
+
+bool EffectMeter::ignores_kind(std::size_t kind) const {
+    return [kind](auto... counted) {
+        return ((events::Event(counted).index() != kind) && ...);
+    }(events::GrantTold{}, events::ReleaseCalled{}, events::RenewalSent{}, events::LossTold{},
+           events::SessionEnded{}, events::HoldEnded{}, events::CloseCalled{},
+           events::BecameLeader{});
+}
+
+void EffectMeter::on_event(const world::Stamp& stamp, const events::Event& event) {
+    if (const auto* grant = std::get_if<events::GrantTold>(&event)) {
+        on_grant(stamp, *grant);
+    } else if (const auto* release = std::get_if<events::ReleaseCalled>(&event)) {
+        end_hold(release->lock, release->session);
+    } else if (std::holds_alternative<events::RenewalSent>(event)) {
+        if (!stopping_ && is_worker(stamp.process)) effects_.add(Effect::Renewals);
+    } else if (const auto* loss = std::get_if<events::LossTold>(&event)) {
+        if (loss->reason == events::LossReason::HoldEnded)  // by lease.hold_max; the lease goes on
+            end_hold(loss->lock, loss->session);
+        else if (end_holds(loss->session, stamp.group))
+            effects_.add(Effect::LeasesLost);
+    } else if (const auto* end = std::get_if<events::SessionEnded>(&event)) {
+        if (end->reason == events::EndReason::Expired && end_holds(end->session, stamp.group))
+            effects_.add(Effect::LeasesLost);
+    } else if (const auto* limit = std::get_if<events::HoldEnded>(&event)) {
+        end_hold(limit->lock, limit->session);
+    } else if (const auto* close = std::get_if<events::CloseCalled>(&event)) {
+        end_holds(close->session, stamp.group);
+    } else if (const auto* elected = std::get_if<events::BecameLeader>(&event)) {
+        on_elected(stamp, elected->term);
+    }
+}
+
+void EffectMeter::on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) {
+    if (const auto* started = std::get_if<sim::FaultStarted>(&event))
+        fired_.at(started->fault) = true;
+    else if (const auto* broken = std::get_if<sim::AssumptionBroken>(&event))
+        count_broken(effects_, broken->assumption);
+    else if (std::holds_alternative<sim::ProcessStopped>(event))
+        on_crash(stamp);
+    else if (std::holds_alternative<sim::Stopping>(event))
+        stopping_ = true;
+}
+
+void EffectMeter::report(const scenario::Scenario& scenario, Outcome& outcome) const {
+    outcome.effects += effects_;
+    outcome.takeovers = takeovers_;
+    // The store of a user's worker reports its refusals only through this mark.
+    for (const MarkCount& mark : outcome.marks)
+        if (mark.mark == to_string(Mark::StaleWriteRefused))
+            outcome.effects.add(Effect::LateWritesRefused, mark.reached);
+    if (settings_.resource != scenario::ResourceKind::Store ||
+        settings_.fencing != scenario::Fencing::Fenced)
+        count_once(outcome.effects, Effect::RunsWithoutFencing);
+
+    for (const sim::Fault& fault : scenario.faults)
+        outcome.written_faults.push_back({std::string(sim::to_string(fault.kind)), 1, 0, 1});
+    const std::vector<std::size_t> listed = scenario::listed_positions(scenario, settings_);
+    for (std::size_t i = 0; i < std::min(listed.size(), fired_.size()); ++i) {
+        if (!fired_[i]) continue;
+        outcome.written_faults[listed[i]].started = 1;
+        outcome.written_faults[listed[i]].missed = 0;
+    }
+}
+
+}  // namespace lockstep::harness

@@ -1,0 +1,61 @@
+#pragma once
+
+#include "core/base/flat_map.hpp"
+#include "harness/effects.hpp"
+#include "scenarios/resolve.hpp"
+#include "scenarios/world/recorder.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+namespace lockstep::harness {
+
+/// Counts which faults of one run fired, and what they did to leaders and holders.
+///
+/// A worker holds a lock from the moment it learns of its grant until it releases the lock or
+/// crashes. It has lost its lease at the first of three events: its client says so, the service
+/// ends its session, or another worker gets the lock. Some services report only one of the three.
+class EffectMeter final : public world::Observer {
+public:
+    explicit EffectMeter(const scenario::Resolved& settings);
+
+    /// Adds to the effects, takeovers and written faults of an outcome that has its marks.
+    void report(const scenario::Scenario& scenario, Outcome& outcome) const;
+
+    void on_event(const world::Stamp& stamp, const events::Event& event) override;
+    void on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) override;
+    bool ignores_kind(std::size_t kind) const override;
+
+private:
+    struct Hold {
+        sim::ProcessId worker;
+        SessionId session;
+        std::uint32_t group = world::no_group;  ///< each Raft group numbers its own sessions
+        FencingToken token;
+    };
+    struct Leader {
+        sim::ProcessId server;
+        Term term;
+    };
+
+    bool is_worker(sim::ProcessId process) const;
+    void on_elected(const world::Stamp& stamp, Term term);
+    void on_grant(const world::Stamp& stamp, const events::GrantTold& grant);
+    void on_crash(const world::Stamp& stamp);
+    void end_hold(LockId lock, SessionId session);
+    /// Returns true if the session held a lock.
+    bool end_holds(SessionId session, std::uint32_t group);
+
+    const scenario::Resolved& settings_;
+    const bool has_locks_;  ///< false for the service `none`, which lets everybody in
+    FlatMap<LockId, Hold> holds_;
+    FlatMap<LockId, sim::SimTime> holder_crashed_at_;  ///< until the lock's next grant
+    FlatMap<std::uint32_t, Leader> leaders_;           ///< the latest of each group
+    std::vector<bool> fired_;                          ///< by position in the plan of faults
+    bool stopping_ = false;
+    Effects effects_;
+    std::vector<Duration> takeovers_;
+};
+
+}  // namespace lockstep::harness

@@ -1,0 +1,32 @@
+#pragma once
+
+#include "harness/run.hpp"
+
+#include <cstddef>
+#include <cstdint>
+
+namespace lockstep::harness {
+
+/// The counts in Outcome::effects. Results store them by position, so add new ones at the end.
+enum class Effect : std::uint8_t {
+    Runs,       ///< that have these counts; runs of the adversary and of earlier releases have none
+    Failovers,  ///< a server became the leader of a group that another server had led last
+    Grants,     ///< of which a client has learned
+    LateWritesRefused,
+    LeasesLost,     ///< by workers that held a lock, and had not crashed
+    HolderCrashes,  ///< counts once for each lock that the worker held
+    Renewals,       ///< sent by workers, until they were told to finish
+    // Each of the following is 0 or 1 for one run.
+    RunsWithoutRival,    ///< no two workers wanted one lock at the same time
+    RunsWithoutFencing,  ///< not all reads and writes had a token that the store checked
+    RunsBeyondDriftBound,
+    RunsWithDamagedDisk,
+    // The matcher of a user's worker does not ask for this promise.
+    ExclusionLeftOut,
+    NoLostGrantLeftOut,
+    NoLostUpdateLeftOut,
+};
+inline constexpr std::size_t effect_count =
+    static_cast<std::size_t>(Effect::NoLostUpdateLeftOut) + 1;
+
+}  // namespace lockstep::harness

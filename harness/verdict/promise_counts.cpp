@@ -1,0 +1,85 @@
+#include "harness/verdict/promise_counts.hpp"
+
+#include "harness/effects.hpp"
+#include "harness/verdict/promises.hpp"
+#include "harness/verdict/tally.hpp"
+
+#include <algorithm>
+
+namespace lockstep::harness {
+namespace {
+
+bool is_left_out(properties::PromiseId id, const Effects& effects) {
+    if (id == properties::PromiseId::NoLostGrant) return effects[Effect::NoLostGrantLeftOut] > 0;
+    if (id == properties::PromiseId::NoLostUpdate) return effects[Effect::NoLostUpdateLeftOut] > 0;
+    return effects[Effect::ExclusionLeftOut] > 0;
+}
+
+}  // namespace
+
+PromiseResult result_of(properties::PromiseId id, const Outcome& outcome) {
+    using properties::PromiseId, properties::Report, properties::Verdict;
+    const properties::NamedPromise& promise = properties::named_promise(id);
+    const auto any = [&](std::span<const properties::PropertyId> ids, auto is_so) {
+        return std::ranges::any_of(outcome.reports, [&](const Report& report) {
+            return is_so(report) && std::ranges::count(ids, report.id) > 0;
+        });
+    };
+    const auto is = [](Verdict verdict) {
+        return [verdict](const Report& report) { return report.verdict == verdict; };
+    };
+    if (is_left_out(id, outcome.effects)) return PromiseResult::LeftOut;
+    if (id == PromiseId::ExclusionUnderFencing && outcome.effects[Effect::RunsWithoutFencing] > 0)
+        return PromiseResult::NoFencing;
+    if (any(promise.parts, is(Verdict::Violated)) || any(promise.spoilt_by, is(Verdict::Violated)))
+        return PromiseResult::Broken;
+    if (any(promise.parts, is(Verdict::Excused))) return PromiseResult::Excused;
+    if (outcome.end != End::Finished || !any({&promise.shown_by, 1}, is(Verdict::Held)))
+        return PromiseResult::NotExercised;
+    if (id != PromiseId::NoLostGrant && !had_rivals(outcome)) return PromiseResult::NoRival;
+    if (any(promise.parts, [](const Report& report) { return report.excusable; }))
+        return PromiseResult::WouldBeExcused;
+    return PromiseResult::Held;
+}
+
+void PromiseCounts::add(properties::PromiseId id, const Outcome& outcome) {
+    const PromiseResult result = result_of(id, outcome);
+    ++runs.at(static_cast<std::size_t>(result));
+    if (result == PromiseResult::Held)
+        held_beyond_drift_bound += outcome.effects[Effect::RunsBeyondDriftBound];
+}
+
+PromiseCounts promise_counts(std::span<const Tally> tallies, properties::PromiseId id) {
+    PromiseCounts sum;
+    for (const Tally& tally : tallies) {
+        PromiseCounts one = tally.promise(id);
+        if (one[PromiseResult::Broken] > 0)
+            one.runs[static_cast<std::size_t>(PromiseResult::Held)] = one.held_beyond_drift_bound =
+                0;
+        for (std::size_t i = 0; i < sum.runs.size(); ++i) sum.runs.at(i) += one.runs.at(i);
+        sum.held_beyond_drift_bound += one.held_beyond_drift_bound;
+    }
+    return sum;
+}
+
+Effects effects_of(std::span<const Tally> tallies) {
+    Effects sum;
+    for (const Tally& tally : tallies) sum += tally.effects();
+    return sum;
+}
+
+std::string why_not_tested(const PromiseCounts& counts, properties::PromiseId id) {
+    using enum PromiseResult;
+    const PromiseResult commonest =
+        std::ranges::max({NotExercised, Excused, LeftOut, NoFencing, NoRival, WouldBeExcused}, {},
+                         [&](PromiseResult result) { return counts[result]; });
+    if (commonest == LeftOut) return "the matcher in add_workload() leaves it out";
+    if (commonest == NoFencing)
+        return "it needs a token in each read and write, and a store that checks it";
+    if (commonest == NoRival) return "no two workers wanted the same lock";
+    if (commonest != NotExercised) return "faults broke an assumption that it needs";
+    return id == properties::PromiseId::NoLostGrant ? "no server reported a grant"
+                                                    : "no two holders used the same data";
+}
+
+}  // namespace lockstep::harness

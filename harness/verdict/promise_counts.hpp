@@ -1,0 +1,55 @@
+#pragma once
+
+#include "harness/run.hpp"
+#include "properties/facts/named_promises.hpp"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string>
+
+/// Counts the runs that have tested a promise. A run has tested it only if it could have broken it.
+namespace lockstep::harness {
+
+class Tally;
+
+/// The promises whose runs a Tally counts. Each has its PromiseId as its position.
+inline constexpr std::array counted_promises{
+    properties::PromiseId::ExclusionUnderFencing, properties::PromiseId::Exclusion,
+    properties::PromiseId::NoLostGrant, properties::PromiseId::NoLostUpdate};
+
+/// What one run says about one promise.
+enum class PromiseResult : std::uint8_t {
+    Held,
+    Broken,
+    Excused,  ///< broken after a fault had broken one of its assumptions
+    // The reasons why the run has not tested the promise.
+    LeftOut,  ///< of the matcher of a user's worker
+    NoFencing,
+    NoRival,
+    WouldBeExcused,
+    NotExercised,
+};
+PromiseResult result_of(properties::PromiseId id, const Outcome& outcome);
+
+struct PromiseCounts {
+    /// By PromiseResult.
+    std::array<std::uint64_t, static_cast<std::size_t>(PromiseResult::NotExercised) + 1> runs{};
+    std::uint64_t held_beyond_drift_bound = 0;  ///< among those in which it held
+
+    std::uint64_t operator[](PromiseResult result) const {
+        return runs.at(static_cast<std::size_t>(result));
+    }
+    void add(properties::PromiseId id, const Outcome& outcome);
+};
+
+/// Sums up several scenarios. If a scenario has broken the promise, its other runs were only lucky,
+/// and do not count as held.
+PromiseCounts promise_counts(std::span<const Tally> tallies, properties::PromiseId id);
+Effects effects_of(std::span<const Tally> tallies);
+
+/// Gives the commonest reason why the runs have not tested the promise.
+std::string why_not_tested(const PromiseCounts& counts, properties::PromiseId id);
+
+}  // namespace lockstep::harness
