@@ -128,7 +128,7 @@ tool_tests(gate quick gate gate)
 target_link_libraries(tests_gate PRIVATE rapidcheck)
 tool_tests(testing quick testing testing)
 target_link_libraries(tests_testing PRIVATE rapidcheck)
-tool_tests(lease quick lease input logs lease lease_known)
+tool_tests(lease quick lease input logs lease lease_known lease_scenario)
 target_link_libraries(tests_lease PRIVATE rapidcheck)
 # One test holds the advice of `lease` against the models of `compare`.
 tool_tests(compare quick compare compare lease)

@@ -31,6 +31,30 @@ TEST_CASE("commands: the printed line repeats a test's failure", "[long]") {
     bank.expect(1, "LOCKSTEP_SEED=x", "", "expected a whole number");
 }
 
+TEST_CASE("commands: the gate names what held, and what the matcher leaves out") {
+    const Bank bank;
+    const std::string gate = "gate --corpus 4 --seeds 0 --twice 0";
+    const Answer two{0,
+                     bank.expect(0, "REPAIRED=1 TWO_PROMISES=1", gate,
+                                 "held       mutual exclusion under fencing   tested in 4 runs")};
+    CHECK(says(two, "no lost grant                    tested in 4 runs"));
+    CHECK(says(two, "not tested no lost update                   the matcher"));
+    const Answer updates{
+        0, bank.expect(0, "REPAIRED=1 ONLY=FENCE-2", gate,
+                       "held       no lost update                   tested in 4 runs")};
+    CHECK(says(updates, "not tested mutual exclusion under fencing   the matcher"));
+    CHECK(says(updates, "no lost grant                    the matcher"));
+    CHECK_FALSE(says({0, bank.expect(0, "REPAIRED=1", gate, "PASSED")}, "not tested"));
+}
+
+TEST_CASE("commands: lease compares leases with the program's worker") {
+    const Bank bank;
+    const std::string sweep = "lease four-faults --lease 2s,60s --seeds 6";
+    bank.expect(0, "REPAIRED=1", sweep, "on your worker bank");
+    bank.expect(1, "", sweep, "BROKEN");
+    bank.expect(0, "REPAIRED=1", "lease bank --lease 10s --seeds 3", "  held\n");
+}
+
 TEST_CASE("commands: explore and gate test the program's worker and its promises", "[long]") {
     const Bank bank;
     bank.expect(1, "", "explore --seeds 50 --no-shrink --no-out", "FENCE-2");

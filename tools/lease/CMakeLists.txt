@@ -12,3 +12,4 @@ lockstep_embed_text(lockstep_lease tools/lease/page/page_choice.js tools/lease/p
   lease::choice_script)
 
 lockstep_library(lease_known COLD FOLDERS known LINKS lockstep::lease)
+lockstep_library(lease_scenario COLD FOLDERS scenario LINKS lockstep::lease)

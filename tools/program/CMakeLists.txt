@@ -12,7 +12,8 @@ endfunction()
 
 # The commands of the three uses.
 command_library(uses "cli;gate/command;repro/command;lease/command"
-  LINKS lockstep::timeline lockstep::gate lockstep::lease_known lockstep::history_export)
+  LINKS lockstep::timeline lockstep::gate lockstep::lease_known lockstep::lease_scenario
+        lockstep::history_export)
 target_compile_definitions(lockstep_uses PRIVATE LOCKSTEP_VERSION="${PROJECT_VERSION}")
 lockstep_embed_text(lockstep_uses docs/properties.md tools/repro/command/commands.hpp
   cli::properties_page)

@@ -127,6 +127,7 @@ private:
         const auto leads = [&] { return holds(lock) != nullptr && lead.session == session; };
         while (leads()) {
             const LocalTime sent = process().now();
+            report_renewal();
             if (lead.elector.renew(session, gives_up)) {
                 if (leads()) extend(lock, stops_at(sent));
                 return leads();

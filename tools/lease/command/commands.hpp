@@ -73,6 +73,12 @@ struct LeaseArguments {
     bool without_allowance = false;  ///< take the inputs for the whole truth
     std::string job =
         {};  ///< lengths of jobs under a lock that is not renewed, perhaps with a rate
+    // For a sweep over a scenario.
+    std::string scenario = {};  ///< empty: give advice from logs
+    std::uint64_t seeds = 400;  ///< enough for an upper bound of a p99
+    std::vector<std::string> sets = {};
+    Origin sets_from = {};
+    bool reproduce_without_config = false;
 };
 ExitCode lease(const LeaseArguments& arguments);
 

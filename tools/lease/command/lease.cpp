@@ -3,7 +3,6 @@
 #include "harness/services.hpp"
 #include "support/text/text.hpp"
 #include "tools/cli/input.hpp"
-#include "tools/cli/output.hpp"
 #include "tools/cli/status_line.hpp"
 #include "tools/lease/advice/answer_parts.hpp"
 #include "tools/lease/advice/costs.hpp"
@@ -11,8 +10,10 @@
 #include "tools/lease/advice/upper_bounds.hpp"
 #include "tools/lease/command/commands.hpp"
 #include "tools/lease/command/lease_emit.hpp"
+#include "tools/lease/command/lease_files.hpp"
 #include "tools/lease/command/lease_input.hpp"
 #include "tools/lease/command/lease_notes.hpp"
+#include "tools/lease/command/lease_scenario.hpp"
 #include "tools/lease/command/lease_tables.hpp"
 #include "tools/lease/command/lease_unrenewed.hpp"
 #include "tools/lease/known/comparison.hpp"
@@ -22,15 +23,10 @@
 #include "tools/lease/page/page.hpp"
 
 #include <algorithm>
-#include <array>
-#include <cerrno>
 #include <cmath>
 #include <cstdio>
-#include <cstring>
-#include <filesystem>
 #include <new>
 #include <string>
-#include <system_error>
 #include <unistd.h>
 #include <vector>
 
@@ -51,22 +47,13 @@ void show_share(StatusLine& line, double done) {
         line.show(fmt::format("lease: {:.0f}%", done * 100));
 }
 
-/// Writes the plot as an SVG file. Returns the error, or "".
-std::string write_plot(const std::string& folder, const lease::Plot& plot) {
-    auto file = OutputFile::open("--plots", folder + "/" + plot.name + ".svg");
-    if (!file) return file.error().file + ": " + file.error().message;
-    file.value().write(plot.svg);
-    return file.value().close();
-}
-
 ExitCode compare_with_known(const lease::SweepPlan& plan, const std::string& plots) {
     const auto all = lease::all_comparisons(plan.world.pauses.series, plan.seed);
     for (const lease::Comparison& one : all) {
         fmt::print("{}", lease::comparison_text(one));
         if (plots.empty() || one.name.empty()) continue;
-        const std::string why =
-            write_plot(plots, {one.name, one.title, lease::comparison_svg(one)});
-        if (!why.empty()) return bad_input({why, {}});
+        if (const auto error = write_plot(plots, {one.name, one.title, lease::comparison_svg(one)}))
+            return bad_input(*error);
     }
     return std::ranges::all_of(all, &lease::Comparison::agrees) ? ExitCode::AsExpected
                                                                 : ExitCode::Inconclusive;
@@ -163,87 +150,6 @@ std::vector<std::string> files_read(const LeaseArguments& arguments, const lease
           &world.failovers, &world.crashes, &world.deploys})
         files.insert(files.end(), source->series.files.begin(), source->series.files.end());
     return files;
-}
-
-/// The output files of a report.
-struct Files {
-    OutputFile csv;
-    OutputFile json;
-    OutputFile html;
-    std::string plots;  ///< a folder
-
-    /// The options that name an output file, with the paths.
-    using Named = std::array<std::pair<const char*, const std::string*>, 3>;
-    static Named named_by(const LeaseArguments& arguments) {
-        return {
-            {{"--csv", &arguments.csv}, {"--json", &arguments.json}, {"--html", &arguments.html}}};
-    }
-
-    /// Checks the output paths before the simulation starts. `inputs` are files that are read and
-    /// must not be overwritten. Existing files keep their contents.
-    static std::optional<Error> check(const LeaseArguments& arguments,
-                                      const std::vector<std::string>& inputs) {
-        const Named named = named_by(arguments);
-        for (const auto& [option, path] : named)
-            for (const std::string& input : inputs)
-                if (same_file(*path, input))
-                    return Error{
-                        fmt::format("{}: this file is also an input; write to another one", option),
-                        *path, 0, 0};
-        for (const auto& [option, path] : named)
-            for (const auto& [other, taken] : named)
-                if (option != other && !path->empty() &&
-                    (same_file(*path, *taken) || (*path == "-" && *taken == "-")))
-                    return Error{
-                        fmt::format("{}: this file is also given to {}; write to another one",
-                                    option, other),
-                        *path, 0, 0};
-        for (const auto& [option, path] : named) {
-            if (path->empty() || *path == "-") continue;
-            std::FILE* file = std::fopen(path->c_str(), "ab");
-            if (file == nullptr)
-                return Error{fmt::format("{}: cannot be written: {}", option, std::strerror(errno)),
-                             *path, 0, 0};
-            std::fclose(file);
-        }
-        if (!arguments.plots.empty()) {
-            std::error_code error;
-            std::filesystem::create_directories(arguments.plots, error);
-            if (error)
-                return Error{"--plots: cannot create this folder: " + error.message(),
-                             arguments.plots, 0, 0};
-        }
-        return std::nullopt;
-    }
-
-    static Result<Files> open(const LeaseArguments& arguments) {
-        std::vector<OutputFile> opened;
-        for (const auto& [option, path] : named_by(arguments)) {
-            auto file = OutputFile::open(option, *path);
-            if (!file) return file.error();
-            opened.push_back(std::move(file).value());
-        }
-        return Files{std::move(opened[0]), std::move(opened[1]), std::move(opened[2]),
-                     arguments.plots};
-    }
-
-    /// Writes all files. Returns the first error, or "".
-    std::string write(const lease::Sweep& sweep, const lease::Conclusions& conclusions) {
-        if (csv) csv.write(lease::sweep_csv(sweep));
-        if (json) json.write(lease::sweep_json(sweep, conclusions));
-        if (html) html.write(lease::sweep_page(sweep, conclusions));
-        for (OutputFile* file : {&csv, &json, &html})
-            if (std::string why = file->close(); !why.empty()) return why;
-        if (plots.empty()) return "";
-        for (const lease::Plot& plot : lease::plots(sweep, conclusions)) {
-            if (std::string why = write_plot(plots, plot); !why.empty()) return why;
-        }
-        return "";
-    }
-};
-
-bool to_standard_output(const LeaseArguments& arguments) {
-    return arguments.csv == "-" || arguments.json == "-" || arguments.html == "-";
 }
 
 std::vector<lease::AnswerLine> shard_lines(const lease::Sweep& sweep,
@@ -361,7 +267,7 @@ ExitCode advise(const LeaseArguments& arguments) {
                 {"--observed: add --now with the setting under which you counted these losses", "",
                  0, 0});
     }
-    if (const auto error = Files::check(arguments, files_read(arguments, plan)))
+    if (const auto error = check_lease_files(arguments, files_read(arguments, plan)))
         return bad_input(*error);
     if (arguments.compare) {
         fmt::print(stderr, "{}", notes_text(unused_by_compare(arguments)));
@@ -388,10 +294,11 @@ ExitCode advise(const LeaseArguments& arguments) {
         settings = std::move(emitted).value();
         conclusions.emitted = settings.text;
     }
-    auto files = Files::open(arguments);
-    if (!files) return bad_input(files.error());
-    if (const std::string why = files.value().write(sweep, conclusions); !why.empty())
-        return bad_input({why, {}});
+    const LeaseContents contents{[&] { return lease::sweep_csv(sweep); },
+                                 [&] { return lease::sweep_json(sweep, conclusions); },
+                                 [&] { return lease::sweep_page(sweep, conclusions); },
+                                 [&] { return lease::plots(sweep, conclusions); }};
+    if (const auto error = write_lease_files(arguments, contents)) return bad_input(*error);
     print(arguments, plan, sweep, conclusions, settings);
     if (part) return ExitCode::AsExpected;
     if (lease::withholds_advice(sweep)) return ExitCode::Undecided;
@@ -401,6 +308,7 @@ ExitCode advise(const LeaseArguments& arguments) {
 }  // namespace
 
 ExitCode lease(const LeaseArguments& arguments) {
+    if (is_about_scenario(arguments)) return sweep_leases(arguments);
     try {
         return is_unrenewed(arguments) ? advise_unrenewed(arguments) : advise(arguments);
     } catch (const std::bad_alloc&) {

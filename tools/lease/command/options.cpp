@@ -109,6 +109,7 @@ public:
         : command_(command), arguments_(arguments) {}
 
     void add() {
+        add_scenario();
         add_world();
         add_reading();
         reading_group_ = group_;
@@ -151,6 +152,15 @@ private:
         option->group(group_);
         if (of_the_sweep_) sweep_.push_back(option);
         return option;
+    }
+
+    void add_scenario() {
+        command_.add_option("scenario", arguments_.scenario,
+                            "Compares leases in this scenario, without logs");
+        group_ = "With a scenario (also --lease, --points, --jobs, --html, --plots, --json)";
+        number("--seeds", arguments_.seeds, "Runs of each lease (default 400)");
+        add_sets(&command_, arguments_.sets);
+        command_.get_option("--set")->group(group_);
     }
 
     void add_world() {
@@ -295,16 +305,24 @@ private:
 }  // namespace
 
 void add_lease(CommandLine& line) {
-    auto& arguments = line.add("lease", "Recommends a lease, from your own logs", lease);
+    auto& arguments =
+        line.add("lease", "Compares leases in a scenario, or recommends one from your logs", lease);
     Command& added = line.last();
     CLI::App* command = added.options;
+    added.origins = {{"--set", &arguments.sets_from}};
+    added.prepare = [&line, &arguments] {
+        arguments.reproduce_without_config = line.repeats_need_no_config(&arguments.sets);
+    };
     added.completions = {
+        .scenarios = true,
+        .files = "!*.toml",
         .file_options = {"--pauses", "--rtt", "--disk", "--outages", "--partitions", "--observed"}};
     LeaseOptions(*command, arguments).add();
     std::vector<std::string_view> presets;
     for (const lease::Preset& known : lease::presets()) presets.push_back(known.name);
     command->footer(
-        "Simulates months of one lock for each setting, with the same pauses and outages.\n"
+        "With a scenario: runs it for each lease (default 2s..60s), with the same faults.\n"
+        "With logs: simulates months of each setting, with the same pauses and outages.\n"
         "Recommends the setting that loses the least time: lost leases, and waits after\n"
         "crashes and deploys. Without --lease, it searches lease, deadline and renewal.\n"
         "The column `unseen` has the losses by longer pauses or outages than yours; they count,\n"
@@ -313,10 +331,11 @@ void add_lease(CommandLine& line) {
         harness::wrapped("--preset: " + joined(presets), 0, 80) +
         "\n--emit: " + joined(lease::emit_names()) +
         "\n"
-        "Exit codes: 0 done, 2 bad input, 3 no setting meets the targets, a value cannot\n"
-        "be read, or --observed contradicts the model.\n"
+        "Exit codes: 0 done, 1 a run of the scenario failed, 2 bad input, 3 no setting\n"
+        "meets the targets, a value cannot be read, or --observed contradicts the model.\n"
         "\n"
         "Examples:\n"
+        "  lockstep lease four-faults --lease 2s..60s --html leases.html\n"
         "  lockstep lease --pauses '1/day x 14s'\n"
         "  lockstep lease --pauses gc.log --outages '2/month x 5s..90s' --html lease.html\n"
         "  lockstep lease --pauses gc.log --preset kubernetes --now 15s/10s/2s\n"

@@ -101,15 +101,7 @@ private:
     }
 
     void put_head() {
-        out_ +=
-            "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\"/>\n"
-            "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\"/>\n"
-            "<title>What each length of a lease costs</title>\n<style>\n";
-        out_ += harness::palette();
-        out_ += plot_style();
-        out_ += harness::page_basics();
-        out_ += page_style();
-        out_ += "</style>\n</head>\n<body>\n<header>\n<h1>What each length of a lease costs</h1>\n";
+        out_ += page_head("What each length of a lease costs");
         const std::size_t count = sweep_.results.size();
         std::string facts =
             fmt::format("{} {}, each simulated for up to {}, seed {}. ", count,

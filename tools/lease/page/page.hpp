@@ -19,5 +19,7 @@ struct Plot {
 };
 /// Returns the plots that make sense for this sweep.
 std::vector<Plot> plots(const Sweep& sweep, const Conclusions& conclusions);
+struct Drawing;
+std::vector<Plot> plots_of(const std::vector<Drawing>& drawings);
 
 }  // namespace lockstep::lease

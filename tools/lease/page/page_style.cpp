@@ -1,5 +1,8 @@
 #include "tools/lease/page/page_style.hpp"
 
+#include "core/base/format.hpp"
+#include "support/text/html.hpp"
+
 namespace lockstep::lease {
 
 std::string_view page_style() {
@@ -85,6 +88,16 @@ main p { max-width: 90ch; overflow-wrap: anywhere; }
   svg { print-color-adjust: exact; -webkit-print-color-adjust: exact; }
 }
 )";
+}
+
+std::string page_head(std::string_view title) {
+    return fmt::format(
+        "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\"/>\n"
+        "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\"/>\n"
+        "<title>{0}</title>\n<style>\n{1}{2}{3}{4}</style>\n</head>\n<body>\n<header>\n<h1>{0}</"
+        "h1>\n",
+        harness::escaped(title), harness::palette(), plot_style(), harness::page_basics(),
+        page_style());
 }
 
 }  // namespace lockstep::lease

@@ -55,8 +55,12 @@ std::vector<Drawing> drawings(const Sweep& whole, const Conclusions& conclusions
 }
 
 std::vector<Plot> plots(const Sweep& sweep, const Conclusions& conclusions) {
+    return plots_of(drawings(sweep, conclusions));
+}
+
+std::vector<Plot> plots_of(const std::vector<Drawing>& drawings) {
     std::vector<Plot> all;
-    for (const Drawing& drawing : drawings(sweep, conclusions))
+    for (const Drawing& drawing : drawings)
         all.push_back({drawing.name, drawing.title,
                        svg_of(drawing.canvas, drawing.width, drawing.height, drawing.title, true)});
     return all;

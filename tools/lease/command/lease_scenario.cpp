@@ -1,0 +1,180 @@
+#include "tools/lease/command/lease_scenario.hpp"
+
+#include "core/base/format.hpp"
+#include "harness/catalogue.hpp"
+#include "harness/services.hpp"
+#include "harness/verdict/verdict.hpp"
+#include "support/text/paths.hpp"
+#include "tools/cli/input.hpp"
+#include "tools/cli/progress.hpp"
+#include "tools/lease/command/lease_files.hpp"
+#include "tools/lease/model/setting.hpp"
+#include "tools/lease/scenario/scenario_report.hpp"
+#include "tools/repro/repro.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cstdio>
+#include <filesystem>
+#include <string_view>
+#include <system_error>
+#include <unistd.h>
+#include <utility>
+
+namespace lockstep::cli {
+namespace {
+
+constexpr const char* usual_leases = "2s..60s";
+constexpr std::uint64_t leases_in_a_range = 9;
+constexpr const char* folder_of_sweep_repros = ".lockstep/lease";
+
+bool has_typed(const LeaseArguments& arguments, std::string_view option) {
+    return std::ranges::count(arguments.given, option) > 0;
+}
+
+std::optional<Error> option_of_logs(const LeaseArguments& arguments) {
+    constexpr std::array<std::string_view, 10> own{"scenario", "--lease",  "--points", "--seeds",
+                                                   "--set",    "--jobs",   "--json",   "--html",
+                                                   "--plots",  "--verbose"};
+    using Advice = std::pair<std::string_view, std::string_view>;
+    constexpr std::array<Advice, 10> instead{{{"--renew", "--set lease.renew_every=2s"},
+                                              {"--deadline", "--set lease.margin=1s"},
+                                              {"--lock-delay", "--set lease.lock_delay=15s"},
+                                              {"--preset", "--set service=NAME"},
+                                              {"--rtt", "--set network.delay=1ms..5ms"},
+                                              {"--disk", "--set disk.sync=1ms..5ms"},
+                                              {"--job", "--set workload.hold=1s..5s"},
+                                              {"--seed", "--seeds N"},
+                                              {"--span", "--seeds N"},
+                                              {"--csv", "--json FILE"}}};
+    for (const std::string& option : arguments.given) {
+        if (std::ranges::count(own, option) > 0) continue;
+        const auto* advice = std::ranges::find(instead, option, &Advice::first);
+        return error_of(fmt::format(
+            "{} belongs to the advice from logs, but a scenario has its own faults and settings; "
+            "{}",
+            option,
+            advice != instead.end()
+                ? fmt::format("with a scenario, type {}", advice->second)
+                : fmt::format("leave out {}, or leave out {}", option, arguments.scenario)));
+    }
+    return std::nullopt;
+}
+
+Result<std::vector<Duration>> leases_of_sweep(const LeaseArguments& arguments) {
+    const auto choice =
+        lease::parse_choice("--lease", arguments.lease.empty() ? usual_leases : arguments.lease);
+    if (!choice) return choice.error();
+    if (!choice.value().is_range() && choice.value().kind != lease::Choice::Kind::Fixed)
+        return error_of(fmt::format("--lease: found '{}'; expected 15s, 5s,10s,30s or 2s..60s",
+                                    arguments.lease));
+    return choice.value().round_values(
+        {}, has_typed(arguments, "--points") ? arguments.points : leases_in_a_range);
+}
+
+Result<scenario::Scenario> scenario_of_sweep(const LeaseArguments& arguments) {
+    if (arguments.scenario.empty())
+        return error_of(
+            "--seeds and --set need a scenario, as in `lease four-faults --seeds 100`; "
+            "for logs, --span sets the simulated time");
+    auto loaded = load_scenario(arguments.scenario, {{}, arguments.sets, {}, arguments.sets_from});
+    std::error_code code;
+    if (!loaded && !arguments.scenario.ends_with(".toml") &&
+        std::filesystem::is_regular_file(arguments.scenario, code))
+        return error_of(fmt::format("{0} is no scenario; to read it as a log, type --pauses {0}",
+                                    arguments.scenario));
+    if (auto error = option_of_logs(arguments); loaded && error) return *std::move(error);
+    return loaded;
+}
+
+/// Returns a command for the failing run. If `--set lease.ttl` would draw other faults, this writes
+/// the run to a file.
+std::string command_for_failure(const LeaseArguments& arguments, const scenario::Scenario& original,
+                                Duration lease, const harness::Outcome& failure) {
+    const auto written_out = [&](const scenario::Scenario& scenario) {
+        return scenario::pinned(scenario, harness::resolve(scenario, failure.seed));
+    };
+    const scenario::Scenario ran = written_out(lease::with_lease(original, failure.seed, lease));
+    harness::Repeat repeat{arguments.scenario, arguments.sets, arguments.reproduce_without_config};
+    std::erase_if(repeat.sets,
+                  [](const std::string& set) { return set.starts_with("lease.ttl="); });
+    repeat.sets.push_back("lease.ttl=" + sim::to_string(lease));
+    if (const auto typed = harness::load_scenario(repeat.scenario, repeat.sets);
+        typed && written_out(typed.value()) == ran)
+        return repeat_command(repeat, failure.seed);
+
+    const std::string path = fmt::format("{}/{}-{:016x}.toml", folder_of_sweep_repros, ran.name,
+                                         harness::repro_content(ran));
+    std::error_code code;
+    std::filesystem::create_directories(folder_of_sweep_repros, code);
+    auto file = OutputFile::open("the repro", path);
+    if (!file) return "none, because " + harness::error_text(file.error());
+    file.value().write(
+        to_toml(harness::make_repro(ran, failure, harness::fingerprints(failure).at(0))));
+    if (const std::string why = file.value().close(); !why.empty()) return "none, because " + why;
+    return harness::repeat_command(
+        {path, {}, std::filesystem::exists(harness::settings_file, code)}, failure.seed);
+}
+
+std::string command_of_sweep(const LeaseArguments& arguments) {
+    return fmt::format(
+        "{} lease {} --lease {} --seeds {}{}{}{}", harness::program_name(),
+        harness::shell_path(arguments.scenario),
+        harness::shell_word(arguments.lease.empty() ? usual_leases : arguments.lease),
+        arguments.seeds,
+        has_typed(arguments, "--points") ? fmt::format(" --points {}", arguments.points) : "",
+        arguments.sets.empty() ? "" : " ", sets_text(arguments.sets));
+}
+
+ExitCode report_sweep(const LeaseArguments& arguments, const lease::ScenarioSweep& sweep) {
+    if (!to_standard_output(arguments))
+        fmt::print("{}",
+                   scenario_text(sweep, harness::printing_for(STDOUT_FILENO, arguments.verbose)));
+    const auto error = write_lease_files(
+        arguments, {.json = [&] { return scenario_json(sweep, version_number()); },
+                    .html = [&] { return scenario_page(sweep); },
+                    .plots = [&] { return lease::plots_of(scenario_drawings(sweep)); }});
+    return error ? bad_input(*error) : exit_code(sweep);
+}
+
+}  // namespace
+
+bool is_about_scenario(const LeaseArguments& arguments) {
+    return !arguments.scenario.empty() || has_typed(arguments, "--seeds") ||
+           has_typed(arguments, "--set");
+}
+
+ExitCode sweep_leases(const LeaseArguments& arguments) {
+    const auto loaded = scenario_of_sweep(arguments);
+    if (!loaded) return bad_input(loaded.error());
+    const scenario::Scenario& scenario = loaded.value();
+    const auto leases = leases_of_sweep(arguments);
+    if (!leases) return bad_input(leases.error());
+    if (const auto fits = check_seeds(1, arguments.seeds); !fits) return bad_input(fits.error());
+    if (const auto error = check_lease_files(arguments, {path_of(arguments.scenario)}))
+        return bad_input(*error);
+    warn_of_unused({&scenario, 1}, arguments.sets, to_standard_output(arguments) ? stderr : stdout);
+    for (const std::string& set : arguments.sets)
+        if (set.starts_with("lease.ttl=") && !scenario.swarm)
+            fmt::print(stderr, "lease: --set {} has no effect, because --lease names the leases\n",
+                       set);
+
+    Progress progress("lease");
+    auto swept =
+        lease::sweep_scenario(scenario, leases.value(), arguments.seeds, jobs_of(arguments.jobs),
+                              [&](const harness::ExploreProgress& now) { progress.show(now); });
+    progress.finish();
+    if (!swept) return bad_input(swept.error());
+    lease::ScenarioSweep& sweep = swept.value();
+    if (sweep.exploration.interrupted) {
+        fmt::print(stderr, "lease: interrupted; nothing was written\n");
+        return ExitCode::Undecided;
+    }
+    sweep.command = command_of_sweep(arguments);
+    for (lease::LeaseRow& row : sweep.rows)
+        if (row.failure)
+            row.reproduce = command_for_failure(arguments, scenario, row.lease, *row.failure);
+    return report_sweep(arguments, sweep);
+}
+
+}  // namespace lockstep::cli

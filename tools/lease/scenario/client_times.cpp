@@ -1,0 +1,94 @@
+#include "tools/lease/scenario/client_times.hpp"
+
+#include "harness/services.hpp"
+#include "scenarios/world/recorder.hpp"
+
+#include <algorithm>
+#include <variant>
+
+namespace lockstep::lease {
+namespace {
+
+class ClientWatch final : public world::Observer {
+public:
+    void on_event(const world::Stamp& stamp, const events::Event& event) override {
+        if (deadline_ > Duration{}) return;
+        if (std::holds_alternative<events::GrantTold>(event)) {
+            granted_ = stamp.at;
+        } else if (std::holds_alternative<events::LossTold>(event)) {
+            deadline_ = stamp.at - renewed_.value_or(granted_.value_or(stamp.at));
+        } else if (std::holds_alternative<events::RenewalSent>(event) && granted_ && !is_cut_off_) {
+            if (renewed_) longest_gap_ = std::max(longest_gap_, stamp.at - *renewed_);
+            renewed_ = stamp.at;
+        }
+    }
+    void on_world_event(const world::Stamp& /*stamp*/, const sim::WorldEvent& event) override {
+        is_cut_off_ = is_cut_off_ || std::holds_alternative<sim::FaultStarted>(event);
+    }
+
+    /// Both are zero if the run has not shown them.
+    Duration longest_gap() const { return longest_gap_; }
+    Duration deadline() const { return deadline_; }
+
+private:
+    std::optional<sim::SimTime> granted_;
+    std::optional<sim::SimTime> renewed_;  ///< the last time before the cut
+    bool is_cut_off_ = false;
+    Duration longest_gap_;
+    Duration deadline_;
+};
+
+scenario::Scenario lone_holder_of(const scenario::Scenario& pinned) {
+    scenario::Scenario lone;
+    lone.name = pinned.name;
+    lone.service = pinned.service;
+    lone.service_settings = pinned.service_settings;
+    lone.cluster.servers = std::min(pinned.cluster.servers, scenario::limits::servers);
+    lone.cluster.clients = 1;
+    lone.lease = pinned.lease;
+    lone.lease.hold_max.reset();
+    lone.raft = pinned.raft;
+    // With so fast a service, no renewal is under way when the cut begins.
+    lone.network.delay = lone.disk.sync = {microseconds(1), microseconds(1)};
+
+    const Duration lease = pinned.lease.ttl.max;
+    sim::Fault cut;
+    cut.kind = sim::FaultKind::BlackHole;
+    cut.aim.name = scenario::client_names(lone).front();
+    cut.peers = {"servers"};
+    cut.start = pinned.raft.election_max.max * 5 + lease * 2 + seconds(5);
+    cut.duration = lease * 2 + seconds(60);
+    lone.faults = {cut};
+    lone.run.faults_for = cut.start + cut.duration;
+    lone.workload.kind = scenario::WorkloadKind::Election;
+    lone.workload.hold = {lone.run.faults_for, lone.run.faults_for};
+    return lone;
+}
+
+}  // namespace
+
+harness::Outcome watch_client(const scenario::Scenario& pinned) {
+    const scenario::Scenario lone = lone_holder_of(pinned);
+    ClientWatch watch;
+    harness::Outcome outcome =
+        harness::run(lone, 1,
+                     {.until = sim::SimTime{} + lone.run.faults_for,
+                      .stop = [&watch] { return watch.deadline() > Duration{}; },
+                      .observer = &watch});
+    // Clients renew a little early at random, so that they do not all come at once.
+    const Duration setting = harness::resolve(pinned, 1).renew_every;
+    const bool follows_setting =
+        watch.longest_gap() <= setting && watch.longest_gap() >= setting * 4 / 5;
+    outcome.measured = {(follows_setting ? setting : watch.longest_gap()).ns, watch.deadline().ns};
+    return outcome;
+}
+
+ClientTimes client_times_in(const harness::Outcome& watched) {
+    const auto time = [&](std::size_t i) -> std::optional<Duration> {
+        if (i >= watched.measured.size() || watched.measured[i] == 0) return std::nullopt;
+        return milliseconds((watched.measured[i] + million / 2) / million);
+    };
+    return {time(0), time(1)};
+}
+
+}  // namespace lockstep::lease

@@ -1,0 +1,23 @@
+#pragma once
+
+#include "harness/run.hpp"
+#include "scenarios/scenario.hpp"
+
+#include <optional>
+
+/// Each client derives its times from the lease by its own rules, and nobody knows those of a
+/// user's service. So a run measures them: one worker takes the lock, keeps it, and is then cut
+/// off.
+namespace lockstep::lease {
+
+struct ClientTimes {
+    std::optional<Duration> renewal;  ///< the interval; absent if the client reported no renewal
+    /// From its last renewal until it gave the lock up. Absent if it went on working.
+    std::optional<Duration> deadline;
+};
+
+/// Makes that run with the service and the lease of the scenario, which must draw nothing.
+harness::Outcome watch_client(const scenario::Scenario& pinned);
+ClientTimes client_times_in(const harness::Outcome& watched);
+
+}  // namespace lockstep::lease

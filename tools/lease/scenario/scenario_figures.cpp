@@ -1,0 +1,180 @@
+#include "tools/lease/scenario/scenario_figures.hpp"
+
+#include "core/base/format.hpp"
+#include "harness/effects.hpp"
+#include "harness/verdict/exercise.hpp"
+#include "harness/verdict/failure_kinds.hpp"
+#include "harness/verdict/result_lines.hpp"
+#include "sim/fault_traits.hpp"
+#include "tools/lease/model/statistics.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+#include <numeric>
+
+namespace lockstep::lease {
+namespace {
+
+using harness::Effect;
+using harness::PromiseResult;
+using properties::PromiseId;
+
+constexpr std::array both_promises{PromiseId::ExclusionUnderFencing, PromiseId::NoLostGrant};
+
+std::uint64_t in_all_rows(const ScenarioSweep& sweep, Effect effect) {
+    std::uint64_t sum = 0;
+    for (const LeaseRow& row : sweep.rows) sum += row.tally.effects()[effect];
+    return sum;
+}
+
+/// Without a fault that keeps a holder from renewing, a zero would say nothing about the lease.
+bool can_lose_leases(const ScenarioSweep& sweep) {
+    using enum sim::FaultEffect;
+    for (const LeaseRow& row : sweep.rows) {
+        for (const auto& [name, fault] : row.tally.faults()) {
+            const auto kind = sim::fault_kind(name);
+            if (kind && fault.started > 0 &&
+                std::ranges::count(std::array{Pause, Cut, Loss, Delay}, sim::effect_of(*kind)) > 0)
+                return true;
+        }
+    }
+    return in_all_rows(sweep, Effect::LeasesLost) + in_all_rows(sweep, Effect::Failovers) > 0;
+}
+
+bool can_refuse_writes(const ScenarioSweep& sweep) {
+    return in_all_rows(sweep, Effect::LateWritesRefused) > 0 ||
+           (can_lose_leases(sweep) &&
+            in_all_rows(sweep, Effect::RunsWithoutFencing) < in_all_rows(sweep, Effect::Runs));
+}
+
+/// The losses of one run are not independent, so a run is the unit of the sample.
+Estimate mean_of_runs(const std::vector<double>& losses) {
+    constexpr double enough_for_normal = 30;
+    const auto runs = static_cast<double>(losses.size());
+    const double sum = std::accumulate(losses.begin(), losses.end(), 0.0);
+    if (sum < enough_for_normal) {
+        const Interval all = weighted_interval(
+            sum, std::inner_product(losses.begin(), losses.end(), losses.begin(), 0.0),
+            std::max(1.0, std::ranges::max(losses)));
+        return {sum / runs, {all.low / runs, all.high / runs}};
+    }
+    // If all runs agree, three in as many other runs could still differ (the rule of three).
+    const Interval usual = mean_interval(losses);
+    return {sum / runs,
+            {std::min(usual.low, (sum - 3) / runs), std::max(usual.high, (sum + 3) / runs)}};
+}
+
+std::optional<Estimate> takeover_quantile(const LeaseRow& row, double share) {
+    if (row.takeovers.empty() || std::isinf(quantile(row.takeovers, share))) return std::nullopt;
+    return Estimate{quantile(row.takeovers, share), quantile_interval(row.takeovers, share)};
+}
+
+std::string promises_text(const LeaseRow& row) {
+    if (row.broken_runs > 0)
+        return fmt::format("BROKEN in {} run{}", harness::grouped(row.broken_runs),
+                           row.broken_runs == 1 ? "" : "s");
+    const auto with = [&](PromiseResult result) {
+        return std::ranges::count_if(
+            both_promises, [&](PromiseId id) { return row.tally.promise(id)[result] > 0; });
+    };
+    constexpr std::array by_held{"not tested", "one not tested", "held"};
+    std::string text = with(PromiseResult::Excused) > 0
+                           ? "excused"
+                           : by_held.at(static_cast<std::size_t>(with(PromiseResult::Held)));
+    return row.failure ? text + ", but a run FAILED" : text;
+}
+
+void add_notes_on(const LeaseRow& row, std::vector<std::string>& notes) {
+    const auto add = [&](const std::string& what) {
+        if (!what.empty())
+            notes.push_back(
+                fmt::format("With a lease of {}: {}.", harness::span_text(row.lease), what));
+    };
+    add(progress_doubt(row.tally.exercise(), row.tally.demands()));
+    for (const harness::StrayCrash& crash : row.tally.stray_crashes()) add(stray_crash_text(crash));
+    if (const auto open = std::ranges::count(row.takeovers, unbounded); open > 0)
+        add(fmt::format("after {} of {} crashes, no worker got the lock before the run ended", open,
+                        row.takeovers.size()));
+    if (row.tally.runs() == 0 || row.broken_runs > 0) return;
+    for (const PromiseId id : both_promises) {
+        const harness::PromiseCounts& counts = row.tally.promise(id);
+        const std::string note =
+            fmt::format("\"{}\" was not tested: {}.", properties::named_promise(id).words,
+                        why_not_tested(counts, id));
+        if (counts[PromiseResult::Held] == 0 && std::ranges::count(notes, note) == 0)
+            notes.push_back(note);
+    }
+}
+
+}  // namespace
+
+RowFigures figures_of(const ScenarioSweep& sweep, const LeaseRow& row) {
+    RowFigures figures;
+    if (row.tally.runs() == 0) return figures;
+    const harness::Effects& effects = row.tally.effects();
+    if (can_lose_leases(sweep)) {
+        figures.leases_lost = effects[Effect::LeasesLost];
+        figures.losses_in_a_run = mean_of_runs(row.losses);
+    }
+    if (can_refuse_writes(sweep)) figures.late_writes = effects[Effect::LateWritesRefused];
+    figures.takeover_median = takeover_quantile(row, 0.5);
+    figures.takeover_p99 = takeover_quantile(row, 0.99);
+    if (const double time = in_seconds(row.tally.figures().measured); time > 0)
+        figures.renewals_a_minute = static_cast<double>(effects[Effect::Renewals]) * 60 / time;
+    figures.promises = promises_text(row);
+    return figures;
+}
+
+std::vector<std::string> sweep_notes(const ScenarioSweep& sweep) {
+    std::vector<std::string> notes;
+    if (in_all_rows(sweep, Effect::LeasesLost) == 0)
+        notes.emplace_back(
+            "No living holder lost its lease. That needs a \"gc-pause\" or \"partition\" with aim "
+            "= "
+            "\"holder\", which outlasts the deadline.");
+    else if (!can_refuse_writes(sweep))
+        notes.emplace_back(
+            "No late write was refused. That needs fencing tokens, and a store that checks them.");
+    else if (in_all_rows(sweep, Effect::LateWritesRefused) == 0)
+        notes.emplace_back(
+            "No write came late. That needs a second worker, and a \"gc-pause\" with aim = "
+            "\"holder\", "
+            "which outlasts the lease.");
+    if (in_all_rows(sweep, Effect::HolderCrashes) == 0)
+        notes.emplace_back(
+            "No holder crashed, so there was no takeover. That needs a \"crash-kill\" with aim = "
+            "\"holder\".");
+    if (std::ranges::any_of(sweep.scenario.draws, [](const scenario::Choice& drawn) {
+            return drawn.key != "lease.ttl" &&
+                   (drawn.key.starts_with("lease.") || drawn.key.starts_with("service_settings."));
+        }))
+        notes.emplace_back(
+            "The seeds draw settings of the client. Renewal and deadline are those of seed 1.");
+    std::vector<harness::Tally> tallies;
+    for (const LeaseRow& row : sweep.rows) {
+        add_notes_on(row, notes);
+        tallies.push_back(row.tally);
+    }
+    if (const std::string excused = excused_line(tallies).text; !excused.empty())
+        notes.push_back("Excused: " + excused + ".");
+    for (const harness::GivenUp& run : sweep.exploration.given_up)
+        notes.push_back(
+            fmt::format("A run with seed {} had no result within the time limit.", run.seed));
+    return notes;
+}
+
+std::string failure_text(const LeaseRow& row) {
+    if (!row.failure) return "";
+    const properties::Report* report = broken_promise(*row.failure);
+    if (report == nullptr && !row.tally.failures().front().violated.empty())
+        report = &row.tally.failures().front().violated.front();
+    return fmt::format(
+        "With a lease of {}, seed {} {}", harness::span_text(row.lease), row.failure->seed,
+        report == nullptr || !report->first
+            ? "did not finish: " + row.failure->end_detail
+            : fmt::format("violates {} {}: {}", properties::code_of(report->id),
+                          properties::describe(report->id).name, report->first->evidence));
+}
+
+}  // namespace lockstep::lease

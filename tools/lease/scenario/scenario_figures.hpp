@@ -1,0 +1,37 @@
+#pragma once
+
+#include "tools/lease/model/sweep.hpp"
+#include "tools/lease/scenario/scenario_sweep.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+/// The figures of a sweep over a scenario. Its text, JSON and page all take them from here.
+namespace lockstep::lease {
+
+struct Estimate {
+    double value = 0;
+    Interval interval;  ///< with 95% confidence, for other seeds
+};
+
+/// A figure is absent if the scenario cannot give it. A note then says why.
+struct RowFigures {
+    std::optional<std::uint64_t> leases_lost;
+    std::optional<Estimate> losses_in_a_run;
+    std::optional<std::uint64_t> late_writes;
+    std::optional<Estimate> takeover_median;  ///< in seconds, like the next
+    std::optional<Estimate> takeover_p99;
+    std::optional<double> renewals_a_minute;
+    std::string promises;  ///< "held", "BROKEN in 3 runs"
+};
+RowFigures figures_of(const ScenarioSweep& sweep, const LeaseRow& row);
+
+/// Says what is missing from the table, and what to change for it.
+std::vector<std::string> sweep_notes(const ScenarioSweep& sweep);
+
+/// Describes LeaseRow::failure, or returns "".
+std::string failure_text(const LeaseRow& row);
+
+}  // namespace lockstep::lease

@@ -1,0 +1,88 @@
+#include "core/base/format.hpp"
+#include "core/base/joined.hpp"
+#include "harness/explore/explore_store.hpp"
+#include "harness/report/counts_json.hpp"
+#include "harness/verdict/result_lines.hpp"
+#include "support/text/json_writer.hpp"
+#include "tools/lease/model/statistics.hpp"
+#include "tools/lease/scenario/scenario_figures.hpp"
+#include "tools/lease/scenario/scenario_report.hpp"
+
+#include <cmath>
+
+namespace lockstep::lease {
+namespace {
+
+using history::JsonObject;
+
+std::string json_of(double number) {
+    return std::isfinite(number) ? fmt::format("{}", number) : "null";
+}
+std::string json_of(std::uint64_t count) {
+    return std::to_string(count);
+}
+std::string json_of(Duration time) {
+    return json_of(in_seconds(time));
+}
+std::string json_of(const std::string& text) {
+    return text.empty() ? "null" : history::quoted(harness::printable(text));
+}
+std::string json_of(const Estimate& estimate) {
+    return JsonObject()
+        .raw("value", json_of(estimate.value))
+        .raw("low", json_of(estimate.interval.low))
+        .raw("high", json_of(estimate.interval.high))
+        .str();
+}
+template <class T>
+std::string json_of(const std::optional<T>& figure) {
+    return figure ? json_of(*figure) : "null";
+}
+
+std::string row_json(const ScenarioSweep& sweep, const LeaseRow& row) {
+    const RowFigures figures = figures_of(sweep, row);
+    return JsonObject()
+        .raw("lease_s", json_of(row.lease))
+        .raw("refused", json_of(row.refusal))
+        .number("runs", row.tally.runs())
+        .raw("renewal_s", json_of(row.client.renewal))
+        .raw("deadline_s", json_of(row.client.deadline))
+        .raw("leases_lost", json_of(figures.leases_lost))
+        .raw("leases_lost_per_run", json_of(figures.losses_in_a_run))
+        .raw("late_writes_refused", json_of(figures.late_writes))
+        .number("holder_crashes", std::uint64_t{row.takeovers.size()})
+        .raw("takeover_median_s", json_of(figures.takeover_median))
+        .raw("takeover_p99_s", json_of(figures.takeover_p99))
+        .raw("renewals_per_minute", json_of(figures.renewals_a_minute))
+        .raw("promises", json_of(figures.promises))
+        .number("broken_runs", row.broken_runs)
+        .raw("failure", json_of(failure_text(row)))
+        .raw("again", json_of(row.reproduce))
+        .raw("counts", harness::counts_json({&row.tally, 1}))
+        .str();
+}
+
+}  // namespace
+
+std::string scenario_json(const ScenarioSweep& sweep, const std::string& version) {
+    std::vector<std::string> rows;
+    rows.reserve(sweep.rows.size());
+    for (const LeaseRow& row : sweep.rows) rows.push_back(row_json(sweep, row));
+    std::vector<std::string> notes = sweep_notes(sweep);
+    for (std::string& note : notes) note = json_of(note);
+    return JsonObject()
+               .raw("lockstep",
+                    JsonObject().text("version", version).text("build", harness::build_id()).str())
+               .raw("scenario_sweep", "1")
+               .number("exit_code", static_cast<std::int64_t>(exit_code(sweep)))
+               .text("scenario", sweep.scenario.name)
+               .raw("tested", json_of(harness::subject_and_client({&sweep.scenario, 1})))
+               .number("seeds", sweep.seeds)
+               .raw("again", json_of(sweep.command))
+               .raw("notes", "[" + joined(notes, ",") + "]")
+               .raw("rows", "[\n" + joined(rows, ",\n") + "\n]")
+               .str() +
+           "\n";
+}
+
+}  // namespace lockstep::lease

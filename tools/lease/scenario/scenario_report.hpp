@@ -1,0 +1,21 @@
+#pragma once
+
+#include "support/text/text.hpp"
+#include "tools/lease/page/plot.hpp"
+#include "tools/lease/scenario/scenario_sweep.hpp"
+
+#include <string>
+#include <vector>
+
+/// Reports a sweep over a scenario. No report recommends a lease, because a scenario does not say
+/// how often its faults really happen.
+namespace lockstep::lease {
+
+std::string scenario_text(const ScenarioSweep& sweep, const harness::Printing& how);
+std::string scenario_page(const ScenarioSweep& sweep);
+std::string scenario_json(const ScenarioSweep& sweep, const std::string& version);
+
+/// Plots losses and takeovers against the lease. Leaves out a plot that would have no figure.
+std::vector<Drawing> scenario_drawings(const ScenarioSweep& sweep);
+
+}  // namespace lockstep::lease

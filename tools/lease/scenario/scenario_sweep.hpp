@@ -1,0 +1,60 @@
+#pragma once
+
+#include "core/base/result.hpp"
+#include "harness/explore/explore.hpp"
+#include "harness/verdict/tally.hpp"
+#include "scenarios/scenario.hpp"
+#include "tools/lease/scenario/client_times.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+/// `lockstep lease SCENARIO` runs the whole simulator for several leases, each with the same seeds
+/// and faults. The other folders of tools/lease use a model of the service instead.
+namespace lockstep::lease {
+
+/// The runs with one lease.
+struct LeaseRow {
+    Duration lease;
+    harness::Tally tally;
+    std::string refusal = {};  ///< why this lease has no runs
+    ClientTimes client = {};
+    std::vector<double> losses = {};  ///< of living holders, for each run
+    /// The seconds after each crash of a holder, in ascending order. Infinite if the run ended
+    /// first.
+    std::vector<double> takeovers = {};
+    std::uint64_t broken_runs = 0;  ///< that broke one of the two promises
+    /// The first of these, or else the first run that failed in another way.
+    std::optional<harness::Outcome> failure = {};
+    std::string reproduce = {};  ///< the command for `failure`; the caller of the sweep sets it
+};
+
+struct ScenarioSweep {
+    scenario::Scenario scenario;
+    std::uint64_t seeds = 0;  ///< each lease has the seeds 1 to this
+    std::vector<LeaseRow> rows = {};
+    harness::Exploration exploration = {};
+    std::string command = {};  ///< that repeats the sweep; its caller sets it
+};
+
+/// Returns the run of this seed with another lease, and with all that the seed draws written out.
+/// `--set lease.ttl` would not do: random faults, and the time for them, grow with the lease. So
+/// they are drawn for the scenario's own lease.
+scenario::Scenario with_lease(const scenario::Scenario& scenario, std::uint64_t seed,
+                              Duration lease);
+
+/// Returns the report of a violated property that belongs to mutual exclusion under fencing or to
+/// "no lost grant", or null. It also counts if the scenario intends it, or has no fencing.
+const properties::Report* broken_promise(const harness::Outcome& outcome);
+
+/// Returns an error if the service has no lease, or refuses all of these.
+Result<ScenarioSweep> sweep_scenario(
+    const scenario::Scenario& scenario, const std::vector<Duration>& leases, std::uint64_t seeds,
+    unsigned jobs, const std::function<void(const harness::ExploreProgress&)>& on_progress);
+
+harness::ExitCode exit_code(const ScenarioSweep& sweep);
+
+}  // namespace lockstep::lease
