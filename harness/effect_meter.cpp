@@ -1,10 +1,10 @@
 #include "harness/effect_meter.hpp"
 
-#include "harness/marks.hpp"
 #include "harness/services.hpp"
 #include "scenarios/listed_faults.hpp"
 
 #include <algorithm>
+#include <set>
 #include <variant>
 
 namespace lockstep::harness {
@@ -44,25 +44,27 @@ void EffectMeter::on_elected(const world::Stamp& stamp, Term term) {
 
 void EffectMeter::on_grant(const world::Stamp& stamp, const events::GrantTold& grant) {
     effects_.add(Effect::Grants);
-    if (const sim::SimTime* crash = holder_crashed_at_.find(grant.lock)) {
-        if (!stopping_) takeovers_.push_back(stamp.at - *crash);
-        holder_crashed_at_.erase(grant.lock);
+    if (const Crash* crash = crashed_holders_.find(grant.lock); crash != nullptr && !stopping_) {
+        takeovers_.push_back(stamp.at - crash->at);
+        if (crash->first_to_ask == grant.session &&
+            (stamp.at - crash->asked_at) * 10 < takeovers_.back())
+            effects_.add(Effect::UnwantedTakeovers);
+        crashed_holders_.erase(grant.lock);
     }
     if (!is_worker(stamp.process) || !has_locks_) return;
     if (const Hold* other = holds_.find(grant.lock);
         other != nullptr && other->session != grant.session) {
-        effects_.add(Effect::LeasesLost);
-        if (other->token > grant.token) return;  // this grant is the old one, and was told late
-        end_holds(other->session, other->group);
+        if (other->token > grant.token) return count_loss(stamp.at);  // an old grant, told late
+        end_holds(other->session, other->group, true);
     }
-    holds_[grant.lock] = {stamp.process, grant.session, stamp.group, grant.token};
+    holds_[grant.lock] = {stamp.process, grant.session, stamp.group, grant.token, stamp.at};
 }
 
 void EffectMeter::on_crash(const world::Stamp& stamp) {
     holds_.erase_if([&](const auto& held) {
         if (held.second.worker != stamp.process) return false;
         effects_.add(Effect::HolderCrashes);
-        holder_crashed_at_[held.first] = stamp.at;
+        crashed_holders_[held.first] = {stamp.at};
         return true;
     });
 }
@@ -72,14 +74,28 @@ void EffectMeter::end_hold(LockId lock, SessionId session) {
     if (hold != nullptr && hold->session == session) holds_.erase(lock);
 }
 
-bool EffectMeter::end_holds(SessionId session, std::uint32_t group) {
-    const std::size_t before = holds_.size();
+void EffectMeter::end_holds(SessionId session, std::uint32_t group, bool is_lost) {
+    sim::SimTime since = sim::SimTime::never();
     holds_.erase_if([&](const auto& held) {
-        return held.second.session == session &&
-               (held.second.group == group ||
-                std::max(held.second.group, group) == world::no_group);
+        const Hold& hold = held.second;
+        const bool ends =
+            hold.session == session &&
+            (hold.group == group || hold.group == world::no_group || group == world::no_group);
+        if (ends) since = std::min(since, hold.since);
+        return ends;
     });
-    return holds_.size() < before;
+    if (is_lost && since != sim::SimTime::never()) count_loss(since);
+}
+
+void EffectMeter::count_loss(sim::SimTime held_since) {
+    effects_.add(Effect::LeasesLost);
+    if (held_since.ns <= settings_.faults_for.ns) effects_.add(Effect::LeasesLostOfFaultTime);
+}
+
+std::uint64_t EffectMeter::late_writes() const {
+    std::set<Write> late(refused_.begin(), refused_.end());
+    for (const Write& write : accepted_) late.erase(write);
+    return late.size();
 }
 
 bool EffectMeter::ignores_kind(std::size_t kind) const {
@@ -87,7 +103,8 @@ bool EffectMeter::ignores_kind(std::size_t kind) const {
         return ((events::Event(counted).index() != kind) && ...);
     }(events::GrantTold{}, events::ReleaseCalled{}, events::RenewalSent{}, events::LossTold{},
            events::SessionEnded{}, events::HoldEnded{}, events::CloseCalled{},
-           events::BecameLeader{});
+           events::BecameLeader{}, events::AcquireCalled{}, events::WriteAccepted{},
+           events::WriteRejected{});
 }
 
 void EffectMeter::on_event(const world::Stamp& stamp, const events::Event& event) {
@@ -95,20 +112,27 @@ void EffectMeter::on_event(const world::Stamp& stamp, const events::Event& event
         on_grant(stamp, *grant);
     } else if (const auto* release = std::get_if<events::ReleaseCalled>(&event)) {
         end_hold(release->lock, release->session);
+    } else if (const auto* call = std::get_if<events::AcquireCalled>(&event)) {
+        if (Crash* crash = crashed_holders_.find(call->lock);
+            crash != nullptr && !crash->first_to_ask)
+            *crash = {crash->at, call->session, stamp.at};
+    } else if (const auto* write = std::get_if<events::WriteAccepted>(&event)) {
+        accepted_.emplace_back(stamp.process, write->op);
+    } else if (const auto* refusal = std::get_if<events::WriteRejected>(&event)) {
+        if (refusal->token < refusal->held_token) refused_.emplace_back(stamp.process, refusal->op);
     } else if (std::holds_alternative<events::RenewalSent>(event)) {
         if (!stopping_ && is_worker(stamp.process)) effects_.add(Effect::Renewals);
     } else if (const auto* loss = std::get_if<events::LossTold>(&event)) {
         if (loss->reason == events::LossReason::HoldEnded)  // by lease.hold_max; the lease goes on
             end_hold(loss->lock, loss->session);
-        else if (end_holds(loss->session, stamp.group))
-            effects_.add(Effect::LeasesLost);
+        else
+            end_holds(loss->session, stamp.group, true);
     } else if (const auto* end = std::get_if<events::SessionEnded>(&event)) {
-        if (end->reason == events::EndReason::Expired && end_holds(end->session, stamp.group))
-            effects_.add(Effect::LeasesLost);
+        if (end->reason == events::EndReason::Expired) end_holds(end->session, stamp.group, true);
     } else if (const auto* limit = std::get_if<events::HoldEnded>(&event)) {
         end_hold(limit->lock, limit->session);
     } else if (const auto* close = std::get_if<events::CloseCalled>(&event)) {
-        end_holds(close->session, stamp.group);
+        end_holds(close->session, stamp.group, false);
     } else if (const auto* elected = std::get_if<events::BecameLeader>(&event)) {
         on_elected(stamp, elected->term);
     }
@@ -128,10 +152,7 @@ void EffectMeter::on_world_event(const world::Stamp& stamp, const sim::WorldEven
 void EffectMeter::report(const scenario::Scenario& scenario, Outcome& outcome) const {
     outcome.effects += effects_;
     outcome.takeovers = takeovers_;
-    // The store of a user's worker reports its refusals only through this mark.
-    for (const MarkCount& mark : outcome.marks)
-        if (mark.mark == to_string(Mark::StaleWriteRefused))
-            outcome.effects.add(Effect::LateWritesRefused, mark.reached);
+    outcome.effects.add(Effect::LateWritesRefused, late_writes());
     if (settings_.resource != scenario::ResourceKind::Store ||
         settings_.fencing != scenario::Fencing::Fenced)
         count_once(outcome.effects, Effect::RunsWithoutFencing);

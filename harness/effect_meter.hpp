@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 #include <vector>
 
 namespace lockstep::harness {
@@ -20,7 +21,7 @@ class EffectMeter final : public world::Observer {
 public:
     explicit EffectMeter(const scenario::Resolved& settings);
 
-    /// Adds to the effects, takeovers and written faults of an outcome that has its marks.
+    /// Adds to the effects, takeovers and written faults of the outcome.
     void report(const scenario::Scenario& scenario, Outcome& outcome) const;
 
     void on_event(const world::Stamp& stamp, const events::Event& event) override;
@@ -33,7 +34,15 @@ private:
         SessionId session;
         std::uint32_t group = world::no_group;  ///< each Raft group numbers its own sessions
         FencingToken token;
+        sim::SimTime since;
     };
+    struct Crash {
+        sim::SimTime at;
+        SessionId first_to_ask = {};  ///< after the crash
+        sim::SimTime asked_at = {};
+    };
+    /// A resource, and the number that all copies of one write have in common.
+    using Write = std::pair<sim::ProcessId, std::uint64_t>;
     struct Leader {
         sim::ProcessId server;
         Term term;
@@ -44,15 +53,18 @@ private:
     void on_grant(const world::Stamp& stamp, const events::GrantTold& grant);
     void on_crash(const world::Stamp& stamp);
     void end_hold(LockId lock, SessionId session);
-    /// Returns true if the session held a lock.
-    bool end_holds(SessionId session, std::uint32_t group);
+    void end_holds(SessionId session, std::uint32_t group, bool is_lost);
+    void count_loss(sim::SimTime held_since);
+    std::uint64_t late_writes() const;
 
     const scenario::Resolved& settings_;
     const bool has_locks_;  ///< false for the service `none`, which lets everybody in
     FlatMap<LockId, Hold> holds_;
-    FlatMap<LockId, sim::SimTime> holder_crashed_at_;  ///< until the lock's next grant
-    FlatMap<std::uint32_t, Leader> leaders_;           ///< the latest of each group
-    std::vector<bool> fired_;                          ///< by position in the plan of faults
+    FlatMap<LockId, Crash> crashed_holders_;  ///< until the lock's next grant
+    FlatMap<std::uint32_t, Leader> leaders_;  ///< the latest of each group
+    std::vector<bool> fired_;                 ///< by position in the plan of faults
+    std::vector<Write> accepted_;
+    std::vector<Write> refused_;
     bool stopping_ = false;
     Effects effects_;
     std::vector<Duration> takeovers_;

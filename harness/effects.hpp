@@ -12,10 +12,14 @@ enum class Effect : std::uint8_t {
     Runs,       ///< that have these counts; runs of the adversary and of earlier releases have none
     Failovers,  ///< a server became the leader of a group that another server had led last
     Grants,     ///< of which a client has learned
-    LateWritesRefused,
-    LeasesLost,     ///< by workers that held a lock, and had not crashed
-    HolderCrashes,  ///< counts once for each lock that the worker held
-    Renewals,       ///< sent by workers, until they were told to finish
+    LateWritesRefused,  ///< copies of a write count once, and not at all if one was accepted
+    LeasesLost,         ///< by workers that held a lock, and had not crashed
+    /// The same for the grants before the end of `run.faults_for`. The rest of a run grows with the
+    /// lease, so only this count can be compared between leases.
+    LeasesLostOfFaultTime,
+    UnwantedTakeovers,  ///< in which no worker asked for the lock until just before its grant
+    HolderCrashes,      ///< counts once for each lock that the worker held
+    Renewals,           ///< sent by workers, until they were told to finish
     // Each of the following is 0 or 1 for one run.
     RunsWithoutRival,    ///< no two workers wanted one lock at the same time
     RunsWithoutFencing,  ///< not all reads and writes had a token that the store checked

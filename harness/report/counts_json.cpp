@@ -42,13 +42,16 @@ std::string counts_json(std::span<const Tally> tallies) {
     JsonObject promises;
     for (const properties::PromiseId id : counted_promises) {
         const PromiseCounts counts = promise_counts(tallies, id);
-        promises.raw(key_of(properties::named_promise(id).words),
-                     JsonObject()
-                         .number("held", counts[PromiseResult::Held])
-                         .number("held_beyond_drift_bound", counts.held_beyond_drift_bound)
-                         .number("broken", counts[PromiseResult::Broken])
-                         .number("excused", counts[PromiseResult::Excused])
-                         .str());
+        promises.raw(
+            key_of(properties::named_promise(id).words),
+            JsonObject()
+                .number("held", counts[PromiseResult::Held])
+                .number("held_beyond_drift_bound", counts.of_held[Effect::RunsBeyondDriftBound])
+                .number("grants", counts.of_held[Effect::Grants])
+                .number("late_writes_refused", counts.of_held[Effect::LateWritesRefused])
+                .number("broken", counts[PromiseResult::Broken])
+                .number("excused", counts[PromiseResult::Excused])
+                .str());
     }
     const bool has_promises = is_known || std::ranges::any_of(tallies, &Tally::has_adversary);
     return json.raw("promises", has_promises ? promises.str() : "null").str();

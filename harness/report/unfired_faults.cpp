@@ -10,9 +10,11 @@ namespace lockstep::harness {
 
 bool is_users_scenario(const Repeat& repeat) {
     if (is_scenario_path(repeat.scenario) || own_worker(repeat.scenario) != nullptr) return true;
-    return tests_only_lockstep() && !repeat.sets.empty() &&
-           std::ranges::none_of(repeat.sets,
-                                [](const std::string& set) { return set.starts_with("service="); });
+    const auto sets = [&](std::string_view key) {
+        return std::ranges::any_of(repeat.sets,
+                                   [key](const std::string& set) { return set.starts_with(key); });
+    };
+    return sets("fault[") || (tests_only_lockstep() && !repeat.sets.empty() && !sets("service="));
 }
 
 std::vector<std::string> unfired_warnings(const Batch& batch) {

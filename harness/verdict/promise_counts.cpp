@@ -45,8 +45,7 @@ PromiseResult result_of(properties::PromiseId id, const Outcome& outcome) {
 void PromiseCounts::add(properties::PromiseId id, const Outcome& outcome) {
     const PromiseResult result = result_of(id, outcome);
     ++runs.at(static_cast<std::size_t>(result));
-    if (result == PromiseResult::Held)
-        held_beyond_drift_bound += outcome.effects[Effect::RunsBeyondDriftBound];
+    if (result == PromiseResult::Held) of_held += outcome.effects;
 }
 
 PromiseCounts promise_counts(std::span<const Tally> tallies, properties::PromiseId id) {
@@ -54,10 +53,10 @@ PromiseCounts promise_counts(std::span<const Tally> tallies, properties::Promise
     for (const Tally& tally : tallies) {
         PromiseCounts one = tally.promise(id);
         if (one[PromiseResult::Broken] > 0)
-            one.runs[static_cast<std::size_t>(PromiseResult::Held)] = one.held_beyond_drift_bound =
-                0;
+            one.runs[static_cast<std::size_t>(PromiseResult::Held)] = 0;
+        else
+            sum.of_held += one.of_held;
         for (std::size_t i = 0; i < sum.runs.size(); ++i) sum.runs.at(i) += one.runs.at(i);
-        sum.held_beyond_drift_bound += one.held_beyond_drift_bound;
     }
     return sum;
 }

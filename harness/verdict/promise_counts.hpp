@@ -36,7 +36,7 @@ PromiseResult result_of(properties::PromiseId id, const Outcome& outcome);
 struct PromiseCounts {
     /// By PromiseResult.
     std::array<std::uint64_t, static_cast<std::size_t>(PromiseResult::NotExercised) + 1> runs{};
-    std::uint64_t held_beyond_drift_bound = 0;  ///< among those in which it held
+    Effects of_held;  ///< of the runs in which it held
 
     std::uint64_t operator[](PromiseResult result) const {
         return runs.at(static_cast<std::size_t>(result));

@@ -207,6 +207,7 @@ Block block_at(const Lines& page, std::size_t at) {
 bool is_run(const Example& example) {
     static const bool all = std::getenv("LOCKSTEP_SLOW_EXAMPLES") != nullptr;
     return all || !example.command.starts_with("lockstep lease ") ||
+           example.command.starts_with("lockstep lease four-faults ") ||
            example.command == "lockstep lease --pauses '1/day x 14s'";
 }
 

@@ -143,6 +143,13 @@ TEST_CASE("counts: a run that could not have broken fencing has not tested it") 
     }
 }
 
+TEST_CASE("counts: copies of a write are no further late writes") {
+    CHECK(says(
+        gate_of_three(
+            "pause-past-lease --set network.client_links=datagram --set network.duplicate=50%"),
+        "; 3 late writes refused"));
+}
+
 TEST_CASE("counts: a lease that a pause costs is counted, and that of a dead holder is not") {
     const std::string paused = file("pause-14s");
     CHECK(says(gate_of_three(paused),

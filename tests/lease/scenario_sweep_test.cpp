@@ -101,6 +101,17 @@ TEST_CASE("leases: a takeover takes what is left of the dead holder's lease") {
     CHECK(says({0, report.at("notes").dump()}, "gc-pause"));
 }
 
+TEST_CASE("leases: a note says why a figure is missing, or says little about the lease") {
+    const auto notes = [](const std::string& sets) {
+        return Answer{0, report_of("pause.toml --lease 2s --seeds 2 " + sets).at("notes").dump()};
+    };
+    CHECK(says(notes(""), "crash-kill"));
+    CHECK(says(notes("--set 'fault[1].when.message=snapshot'"), "only 0 fired"));
+    const std::string crash = "--set 'fault[1].kind=crash-kill'";
+    CHECK(says(notes(crash + " --set cluster.clients=1"), "nobody asked"));
+    CHECK_FALSE(says(notes(crash), "nobody asked"));
+}
+
 TEST_CASE("leases: each lease gets the faults of the scenario's own, also random ones") {
     for (const char* name : {"four-faults", "chaos", "wide-chaos", "consul-trouble"}) {
         const auto scenario = harness::load_scenario(name, {}).value();

@@ -173,7 +173,7 @@ struct GateReport {
     std::vector<std::string> unused_settings = {};  ///< a sentence for each that has no effect
     std::string client = {};  ///< see client_text(); empty for several scenarios
     std::vector<UnfiredKind> unfired = {};
-    std::uint64_t further_fixed_runs = 0;  ///< that looked for such faults; a part of `corpus`
+    std::uint64_t further_fixed_runs = 0;  ///< planned for such faults, in `corpus`
 };
 
 /// Returns the reasons why the gate is undecided, such as an unfinished corpus. Empty if there are

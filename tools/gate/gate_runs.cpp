@@ -352,7 +352,7 @@ private:
         report_.all.exploration.total += stage.order.size();
         if (stage.order.size() > 0 && !has_fired(fault)) take_turn(stage, stage.order.size());
         report_.all.exploration.total -= stage.order.size() - stage.done;
-        report_.further_fixed_runs += stage.done;
+        report_.further_fixed_runs += has_fired(fault) ? stage.done : stage.order.size();
         fault.has_tried_all = stage.done == stage.order.size();
         report_.unfired.push_back(std::move(fault));
     }

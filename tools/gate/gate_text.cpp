@@ -45,9 +45,6 @@ std::string summary_line(std::string_view label, const std::string& text, std::s
 /// The verdict, the warnings, and the way to repeat the seeds.
 std::string verdict_block(const GateReport& report, const Printing& how) {
     std::vector<ResultLine> lines = verdict_lines(report);
-    // In the built-in catalogue, most faults are meant to cost a lock.
-    if (exit_code(report) != ExitCode::Violated && (how.verbose || !report.all.whole_catalogue))
-        lines.push_back(losses_line(report.all.tallies));
     const std::vector<std::string> warnings = gate_warnings(report);
     const std::size_t named =
         std::min(warnings.size(), how.verbose ? SIZE_MAX : unfired_warnings(report.all).size() + 2);

@@ -34,7 +34,7 @@ public:
     SubjectVerdict(const GateReport& report, const RunCounts& counts,
                    std::vector<ResultLine>& lines)
         : counts_(counts),
-          client_(report.client),
+          report_(report),
           tallies_(tallies_of(report, counts)),
           effects_(effects_of(tallies_)),
           lines_(lines) {}
@@ -44,11 +44,19 @@ public:
         if (has_passed) {
             add_promises();
             ResultLine& price = lines_.emplace_back(price_line(tallies_));
-            if (!price.text.empty() && !client_.empty()) price.text += ", with " + client_;
+            if (!price.text.empty() && !report_.client.empty())
+                price.text += ", with " + report_.client;
+            // In the built-in catalogue, most faults are meant to cost a lock.
+            if (const std::string healthy = losses_line(tallies_).text;
+                !healthy.empty() && !report_.all.whole_catalogue)
+                lines_.push_back({"price", "without a pause of its own, " + healthy});
             lines_.push_back(intended_line(tallies_));
         } else {
             for (const PromiseId id : {PromiseId::ExclusionUnderFencing, PromiseId::NoLostGrant})
                 if (has_failed(id)) add_promise(id);
+            if (!has_failed(PromiseId::ExclusionUnderFencing) &&
+                has_failed(PromiseId::NoLostUpdate))
+                add_promise(PromiseId::NoLostUpdate);
         }
         add_assumptions(has_passed);
         lines_.push_back(excused_line(tallies_));
@@ -83,10 +91,11 @@ private:
 
     std::string evidence_for(PromiseId id) const {
         if (id == PromiseId::Exclusion) return "; never two holders at once";
+        const Effects of_held = promise_counts(tallies_, id).of_held;
         if (id == PromiseId::NoLostGrant)
-            return effects_[Effect::Runs] > 0 ? "; " + with_noun(effects_[Effect::Grants], "grant")
-                                              : "";
-        const std::uint64_t late = effects_[Effect::LateWritesRefused];
+            return of_held[Effect::Runs] > 0 ? "; " + with_noun(of_held[Effect::Grants], "grant")
+                                             : "";
+        const std::uint64_t late = of_held[Effect::LateWritesRefused];
         if (id == PromiseId::NoLostUpdate &&
             (late == 0 || has_held(PromiseId::ExclusionUnderFencing)))
             return "";
@@ -114,8 +123,8 @@ private:
                     {"note", fmt::format("In {}, {}.", runs_text(effects_[effect]), what)});
         };
         std::string clocks = "clocks broke the drift bound";
-        const std::uint64_t held =
-            promise_counts(tallies_, PromiseId::ExclusionUnderFencing).held_beyond_drift_bound;
+        const std::uint64_t held = promise_counts(tallies_, PromiseId::ExclusionUnderFencing)
+                                       .of_held[Effect::RunsBeyondDriftBound];
         if (has_passed && held > 0 && has_held(PromiseId::ExclusionUnderFencing)) {
             clocks += ". Mutual exclusion under fencing still held";
             if (held < effects_[Effect::RunsBeyondDriftBound])
@@ -126,7 +135,7 @@ private:
     }
 
     const RunCounts& counts_;
-    const std::string& client_;
+    const GateReport& report_;
     const std::vector<Tally> tallies_;
     const Effects effects_;
     std::vector<ResultLine>& lines_;

@@ -309,6 +309,7 @@ void add_lease(CommandLine& line) {
         line.add("lease", "Compares leases in a scenario, or recommends one from your logs", lease);
     Command& added = line.last();
     CLI::App* command = added.options;
+    added.own_keys = {"seeds"};  // each lease gets that many
     added.origins = {{"--set", &arguments.sets_from}};
     added.prepare = [&line, &arguments] {
         arguments.reproduce_without_config = line.repeats_need_no_config(&arguments.sets);

@@ -1,6 +1,7 @@
 #include "tools/lease/scenario/scenario_figures.hpp"
 
 #include "core/base/format.hpp"
+#include "core/base/joined.hpp"
 #include "harness/effects.hpp"
 #include "harness/verdict/exercise.hpp"
 #include "harness/verdict/failure_kinds.hpp"
@@ -12,6 +13,7 @@
 #include <array>
 #include <cmath>
 #include <numeric>
+#include <span>
 
 namespace lockstep::lease {
 namespace {
@@ -39,13 +41,19 @@ bool can_lose_leases(const ScenarioSweep& sweep) {
                 return true;
         }
     }
-    return in_all_rows(sweep, Effect::LeasesLost) + in_all_rows(sweep, Effect::Failovers) > 0;
+    return in_all_rows(sweep, Effect::LeasesLostOfFaultTime) +
+               in_all_rows(sweep, Effect::Failovers) >
+           0;
 }
 
 bool can_refuse_writes(const ScenarioSweep& sweep) {
     return in_all_rows(sweep, Effect::LateWritesRefused) > 0 ||
            (can_lose_leases(sweep) &&
             in_all_rows(sweep, Effect::RunsWithoutFencing) < in_all_rows(sweep, Effect::Runs));
+}
+
+bool reports_renewals(const LeaseRow& row) {
+    return row.client.renewal || row.tally.effects()[Effect::Renewals] > 0;
 }
 
 /// The losses of one run are not independent, so a run is the unit of the sample.
@@ -96,15 +104,65 @@ void add_notes_on(const LeaseRow& row, std::vector<std::string>& notes) {
     if (const auto open = std::ranges::count(row.takeovers, unbounded); open > 0)
         add(fmt::format("after {} of {} crashes, no worker got the lock before the run ended", open,
                         row.takeovers.size()));
-    if (row.tally.runs() == 0 || row.broken_runs > 0) return;
-    for (const PromiseId id : both_promises) {
-        const harness::PromiseCounts& counts = row.tally.promise(id);
-        const std::string note =
-            fmt::format("\"{}\" was not tested: {}.", properties::named_promise(id).words,
-                        why_not_tested(counts, id));
-        if (counts[PromiseResult::Held] == 0 && std::ranges::count(notes, note) == 0)
-            notes.push_back(note);
+}
+
+void add_untested_promises(const ScenarioSweep& sweep, std::span<const harness::Tally> tallies,
+                           std::vector<std::string>& notes) {
+    if (std::ranges::any_of(sweep.rows, &LeaseRow::broken_runs)) return;
+    for (const PromiseId id : both_promises)
+        if (std::ranges::any_of(tallies, [id](const harness::Tally& row) {
+                return row.promise(id)[PromiseResult::Held] == 0;
+            }))
+            notes.push_back(fmt::format("\"{}\" was not tested: {}.",
+                                        properties::named_promise(id).words,
+                                        why_not_tested(promise_counts(tallies, id), id)));
+}
+
+/// All leases plan the same faults. But a fault that is aimed at the holder may find none.
+void add_missed_faults(const ScenarioSweep& sweep, std::span<const harness::Tally> tallies,
+                       std::vector<std::string>& notes) {
+    if (sweep.scenario.swarm || tallies.empty()) return;  // random faults often miss
+    for (const auto& [kind, fault] : tallies.front().faults()) {
+        std::uint64_t least = fault.started;
+        std::uint64_t most = fault.started;
+        for (const harness::Tally& row : tallies) {
+            if (!row.faults().contains(kind)) continue;
+            least = std::min(least, row.faults().at(kind).started);
+            most = std::max(most, row.faults().at(kind).started);
+        }
+        if (least * 10 < fault.planned * 9)
+            notes.push_back(fmt::format(
+                "Of {} faults \"{}\" for each lease, only {} fired. Check their aims and times.",
+                fault.planned, kind,
+                least == most ? std::to_string(least) : fmt::format("{} to {}", least, most)));
     }
+}
+
+void add_notes_on_takeovers(const ScenarioSweep& sweep, std::vector<std::string>& notes) {
+    const auto leases_where = [&](auto applies) {
+        std::vector<std::string> leases;
+        for (const LeaseRow& row : sweep.rows)
+            if (row.tally.runs() > 0 && applies(row.tally.effects()))
+                leases.push_back(harness::span_text(row.lease));
+        return joined(leases);
+    };
+    const std::string without_crash =
+        leases_where([](const harness::Effects& row) { return row[Effect::HolderCrashes] == 0; });
+    if (!without_crash.empty())
+        notes.push_back(fmt::format(
+            "No holder crashed{}, so there was no takeover. That needs a \"crash-kill\" with aim = "
+            "\"holder\", while a worker has the lock.",
+            in_all_rows(sweep, Effect::HolderCrashes) > 0 ? " with a lease of " + without_crash
+                                                          : ""));
+    // Fewer than one in a hundred do not reach the p99.
+    const std::string unwanted = leases_where([](const harness::Effects& row) {
+        return row[Effect::UnwantedTakeovers] * 100 > row[Effect::HolderCrashes];
+    });
+    if (!unwanted.empty())
+        notes.push_back(
+            fmt::format("With a lease of {}, takeovers include time in which nobody asked for the "
+                        "lock. Raise cluster.clients, or lower workload.think.",
+                        unwanted));
 }
 
 }  // namespace
@@ -114,13 +172,14 @@ RowFigures figures_of(const ScenarioSweep& sweep, const LeaseRow& row) {
     if (row.tally.runs() == 0) return figures;
     const harness::Effects& effects = row.tally.effects();
     if (can_lose_leases(sweep)) {
-        figures.leases_lost = effects[Effect::LeasesLost];
+        figures.leases_lost = effects[Effect::LeasesLostOfFaultTime];
         figures.losses_in_a_run = mean_of_runs(row.losses);
     }
     if (can_refuse_writes(sweep)) figures.late_writes = effects[Effect::LateWritesRefused];
     figures.takeover_median = takeover_quantile(row, 0.5);
     figures.takeover_p99 = takeover_quantile(row, 0.99);
-    if (const double time = in_seconds(row.tally.figures().measured); time > 0)
+    if (const double time = in_seconds(row.tally.figures().measured);
+        time > 0 && reports_renewals(row))
         figures.renewals_a_minute = static_cast<double>(effects[Effect::Renewals]) * 60 / time;
     figures.promises = promises_text(row);
     return figures;
@@ -128,11 +187,10 @@ RowFigures figures_of(const ScenarioSweep& sweep, const LeaseRow& row) {
 
 std::vector<std::string> sweep_notes(const ScenarioSweep& sweep) {
     std::vector<std::string> notes;
-    if (in_all_rows(sweep, Effect::LeasesLost) == 0)
-        notes.emplace_back(
-            "No living holder lost its lease. That needs a \"gc-pause\" or \"partition\" with aim "
-            "= "
-            "\"holder\", which outlasts the deadline.");
+    if (in_all_rows(sweep, Effect::LeasesLostOfFaultTime) == 0)
+        notes.push_back(fmt::format(
+            R"(No living holder lost its lease. That needs a {}"gc-pause" or "partition" with aim = "holder".)",
+            can_lose_leases(sweep) ? "shorter lease, or a longer " : ""));
     else if (!can_refuse_writes(sweep))
         notes.emplace_back(
             "No late write was refused. That needs fencing tokens, and a store that checks them.");
@@ -141,10 +199,9 @@ std::vector<std::string> sweep_notes(const ScenarioSweep& sweep) {
             "No write came late. That needs a second worker, and a \"gc-pause\" with aim = "
             "\"holder\", "
             "which outlasts the lease.");
-    if (in_all_rows(sweep, Effect::HolderCrashes) == 0)
-        notes.emplace_back(
-            "No holder crashed, so there was no takeover. That needs a \"crash-kill\" with aim = "
-            "\"holder\".");
+    add_notes_on_takeovers(sweep, notes);
+    if (std::ranges::none_of(sweep.rows, reports_renewals))
+        notes.emplace_back("The client never renews, or does not report its renewals.");
     if (std::ranges::any_of(sweep.scenario.draws, [](const scenario::Choice& drawn) {
             return drawn.key != "lease.ttl" &&
                    (drawn.key.starts_with("lease.") || drawn.key.starts_with("service_settings."));
@@ -154,8 +211,10 @@ std::vector<std::string> sweep_notes(const ScenarioSweep& sweep) {
     std::vector<harness::Tally> tallies;
     for (const LeaseRow& row : sweep.rows) {
         add_notes_on(row, notes);
-        tallies.push_back(row.tally);
+        if (row.tally.runs() > 0) tallies.push_back(row.tally);
     }
+    add_missed_faults(sweep, tallies, notes);
+    add_untested_promises(sweep, tallies, notes);
     if (const std::string excused = excused_line(tallies).text; !excused.empty())
         notes.push_back("Excused: " + excused + ".");
     for (const harness::GivenUp& run : sweep.exploration.given_up)

@@ -30,8 +30,9 @@ std::array<Cells, 2> headings() {
 }
 
 constexpr std::array legend{
-    "A holder that cannot renew stops at its deadline. \"Lost\" counts only living holders.",
-    "A takeover lasts from a holder's crash to the next grant.",
+    "A holder that cannot renew stops at its deadline. \"Lost\" counts living holders, in all "
+    "runs.",
+    "A takeover lasts from a holder's crash to the next grant. Renewals are those of all workers.",
     "The promises are mutual exclusion under fencing, and no lost grant."};
 
 std::string hundredths(double seconds) {
@@ -47,7 +48,7 @@ Cells cells_of(const ScenarioSweep& sweep, const LeaseRow& row) {
         return time ? fmt::format("{:.{}f} s", time->value, time->value < 1 ? 2 : 1) : "-";
     };
     return {lease,
-            row.client.renewal ? hundredths(in_seconds(*row.client.renewal)) : "never",
+            row.client.renewal ? hundredths(in_seconds(*row.client.renewal)) : "-",
             row.client.deadline ? hundredths(in_seconds(*row.client.deadline)) : "none",
             count(figures.leases_lost),
             count(figures.late_writes),

@@ -59,7 +59,7 @@ std::string refusal_of_settings(const Scenario& scenario, std::uint64_t seeds, D
 
 void count_run(LeaseRow& row, const harness::Outcome& outcome) {
     row.tally.add(outcome);
-    row.losses.push_back(static_cast<double>(outcome.effects[Effect::LeasesLost]));
+    row.losses.push_back(static_cast<double>(outcome.effects[Effect::LeasesLostOfFaultTime]));
     for (std::size_t i = 0; i < outcome.effects[Effect::HolderCrashes]; ++i)
         row.takeovers.push_back(i < outcome.takeovers.size() ? in_seconds(outcome.takeovers[i])
                                                              : unbounded);

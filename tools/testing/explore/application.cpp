@@ -65,7 +65,8 @@ void name_locks_in(std::string& text, const std::vector<std::string>& names) {
     }
 }
 
-void add_marks(const Run& run, std::vector<harness::MarkCount>& marks) {
+void add_marks(const Run& run, harness::Outcome& outcome) {
+    std::vector<harness::MarkCount>& marks = outcome.marks;
     std::uint64_t all = 0;
     std::uint64_t locked = 0;
     std::uint64_t refused = 0;
@@ -77,6 +78,7 @@ void add_marks(const Run& run, std::vector<harness::MarkCount>& marks) {
     }
     for (harness::MarkCount& mark : marks)
         if (mark.mark == to_string(harness::Mark::StaleWriteRefused)) mark.reached = refused;
+    outcome.effects.add(harness::Effect::LateWritesRefused, refused);
     marks.push_back({"worker-wrote", all});
     marks.push_back({"worker-wrote-under-lock", locked});
     if (run.evidence.has(Evidence::UsedToken)) marks.push_back({"worker-used-token", 1});
@@ -228,7 +230,7 @@ void Application::report(harness::Outcome& outcome) const {
     for (harness::LoggedEvent& logged : outcome.log)
         if (auto* text = std::get_if<harness::MessageLine>(&logged.what))
             name_locks_in(text->text, outcome.lock_names);
-    add_marks(*this, outcome.marks);
+    add_marks(*this, outcome);
     report_objections(outcome);
     if (!job_->demands.empty()) drop_undemanded(job_->demands, evidence, outcome);
     if (!evidence.has(Evidence::UsedToken))
