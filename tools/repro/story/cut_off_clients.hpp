@@ -27,14 +27,23 @@ private:
         std::uint64_t renewals = 0;
         std::uint64_t openings = 0;
         std::uint64_t grants = 0;
+        bool waited = false;  ///< for a lock, when it was cut off
+        bool lost_lock = false;
+    };
+    struct Holder {
+        sim::ProcessId client;
+        SessionId session;
     };
 
     std::string follow_link(const LoggedEvent& logged, const sim::LinkTroubled& link);
-    std::string summary(const Attempts& attempts) const;
+    void follow_locks(const LoggedEvent& logged);
+    std::string summary(sim::ProcessId client, const Attempts& attempts) const;
 
     std::size_t servers_;
     std::map<sim::ProcessId, std::set<sim::ProcessId>> out_of_reach_;
     std::map<sim::ProcessId, Attempts> cut_off_;
+    std::map<LockId, Holder> holders_;
+    std::map<sim::ProcessId, std::int64_t> open_acquires_;
 };
 
 }  // namespace lockstep::harness

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 
 namespace lockstep::harness {
@@ -20,6 +21,14 @@ bool is_main_event(const StoryLine& line) {
 
 bool is_fault(const StoryLine& line) {
     return line.topic == LineTopic::Fault;
+}
+
+bool is_election(const StoryLine& line) {
+    return line.topic == LineTopic::Election;
+}
+
+bool is_fault_or_election(const StoryLine& line) {
+    return is_fault(line) || is_election(line);
 }
 
 bool is_highlight(const StoryLine& line) {
@@ -105,6 +114,21 @@ std::vector<bool> last_lines_with_faults(const std::vector<StoryLine>& lines, st
     return keep;
 }
 
+/// Adds all faults and elections if they are few, as in a scenario that lists its faults. Otherwise
+/// adds the elections that chosen lines refer to.
+void keep_elections(const std::vector<StoryLine>& lines, std::vector<bool>& keep) {
+    constexpr std::ptrdiff_t few = 8;
+    const bool keeps_all = std::ranges::count_if(lines, is_fault_or_election) <= few;
+    std::set<sim::SimTime> referred_to;
+    for (std::size_t i = lines.size(); i-- > 0;) {
+        const StoryLine& line = lines[i];
+        if (keep[i] && line.election) referred_to.insert(*line.election);
+        if (keeps_all ? is_fault_or_election(line)
+                      : is_election(line) && referred_to.contains(line.at))
+            keep[i] = true;
+    }
+}
+
 /// Tells the first turn and the highlights. A run without any grant has only its first lines.
 ShortStory calm_story(std::vector<StoryLine> lines) {
     const bool has_turn = std::ranges::any_of(
@@ -127,7 +151,7 @@ ShortStory short_story(std::vector<StoryLine> lines, bool cut_off) {
     lines = with_expiries_together(main_events(std::move(lines)));
     const auto point = std::ranges::max_element(lines, {}, &StoryLine::point);
     if (!cut_off && point->point == StoryPoint::RefusedWrite &&
-        std::none_of(point, lines.end(), is_fault))
+        std::none_of(point, lines.end(), is_fault_or_election))
         lines.erase(point + 1, lines.end());
     if (lines.size() <= most_lines) return {std::move(lines)};
 
@@ -136,6 +160,7 @@ ShortStory short_story(std::vector<StoryLine> lines, bool cut_off) {
                                 ? lines.size()
                                 : std::clamp(to_point + 1, most_lines, lines.size());
     std::vector<bool> keep = last_lines_with_faults(lines, end);
+    keep_elections(lines, keep);
     ShortStory story;
     for (std::size_t i = 0; i < lines.size(); ++i) {
         keep[i] = keep[i] || is_highlight(lines[i]);

@@ -96,10 +96,7 @@ void StoryWriter::select(std::size_t open) {
 }
 
 void StoryWriter::shorten() {
-    std::vector<StoryLine> all;
-    all.reserve(shown_.size());
-    for (Shown& shown : shown_) all.push_back(std::move(shown.line));
-    ShortStory story = short_story(std::move(all), cut_off_);
+    ShortStory story = short_story(lines(), cut_off_);
     shown_.clear();
     for (StoryLine& line : story.lines) shown_.push_back({"", std::move(line)});
     if (story.before > 0)
@@ -138,6 +135,13 @@ std::string StoryWriter::finish() {
 
 std::string StoryWriter::summary() const {
     return "in all, " + (totals_.empty() ? "no grant" : left_out_text(totals_));
+}
+
+std::vector<StoryLine> StoryWriter::lines() const {
+    std::vector<StoryLine> all;
+    all.reserve(shown_.size());
+    for (const Shown& shown : shown_) all.push_back(shown.line);
+    return all;
 }
 
 std::string StoryWriter::point() const {

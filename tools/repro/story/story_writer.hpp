@@ -30,6 +30,8 @@ public:
     std::string finish();
     /// After finish(), returns the line that a short story leads to, or its summary.
     std::string point() const;
+    /// After finish(), returns the lines of the story.
+    std::vector<StoryLine> lines() const;
 
 private:
     /// A later event can make any of this many lines important.

@@ -44,6 +44,7 @@ void Storyteller::hear(const LoggedEvent& logged, bool raw_too) {
         },
         logged.what);
     turns_.hear(logged);
+    failovers_.hear(logged);
 }
 
 void Storyteller::note(const MessageLine& line) {
@@ -59,6 +60,7 @@ void Storyteller::note(const MessageLine& line) {
 
 void Storyteller::violation(const properties::Violation& violation) {
     at_ = violation.at;
+    process_ = {};
     const auto& property = properties::describe(violation.id);
     const bool excused = violation.excused_by.has_value();
     say(excused ? "EXCUSED" : "VIOLATED",
@@ -70,6 +72,7 @@ void Storyteller::violation(const properties::Violation& violation) {
 void Storyteller::say(std::string who, std::string text, Tone tone, Weight weight,
                       const char* counted_as) {
     lines_.push_back({at_, std::move(who), std::move(text), tone, weight, counted_as});
+    lines_.back().process = process_;
 }
 void Storyteller::ordinary(const char* counted_as, std::string text, Tone tone) {
     say(names_.process(process_), std::move(text), tone, Weight::Ordinary, counted_as);
@@ -113,10 +116,16 @@ std::string Storyteller::after_what(SessionId session) {
     if (const auto client = sessions_.find(session); client != sessions_.end())
         if (const auto stopped = stopped_at_.find(client->second); stopped != stopped_at_.end())
             text = fmt::format(" {} after its crash", span_text(at_ - stopped->second));
-    const auto renewed = renewed_.find({group_, session});
-    if (renewed == renewed_.end() || renewed->second >= elected_[group_]) return text;
+    const auto election = election_since_renewal(session);
+    if (!election) return text;
     return fmt::format("{} {} after the election", text.empty() ? "" : text + ", and",
-                       span_text(at_ - elected_[group_]));
+                       span_text(at_ - *election));
+}
+
+std::optional<sim::SimTime> Storyteller::election_since_renewal(SessionId session) {
+    const auto renewed = renewed_.find({group_, session});
+    if (renewed == renewed_.end() || renewed->second >= elected_[group_]) return std::nullopt;
+    return elected_[group_];
 }
 
 std::string Storyteller::in_group(std::string text) const {
@@ -129,7 +138,8 @@ void Storyteller::tell(const events::BecameLeader& e) {
     const bool is_first = !elected_.contains(group_);
     leaders_[group_] = process_;
     elected_[group_] = at_;
-    important(in_group(fmt::format("is elected leader, term {}", e.term.value)));
+    important(in_group(failovers_.election_text(names_, group_, process_, e.term)));
+    lines_.back().topic = LineTopic::Election;
     lines_.back().is_routine = is_first || finishing_;
     lines_.back().awaits_grant = true;
     if (!lines_.back().is_routine) begin_failover();
@@ -257,6 +267,7 @@ void Storyteller::tell(const events::SessionEnded& e) {
     if (e.reason != events::EndReason::Closed) {
         lines_.back().is_routine = finishing_;
         lines_.back().awaits_grant = !freed.empty() || !awaited.empty();
+        lines_.back().election = election_since_renewal(e.session);
         waiter_died_ = waiter_died_ || !awaited.empty();
         if (freed.empty())
             lines_.back().topic = LineTopic::Expiry;

@@ -5,6 +5,7 @@
 #include "scenarios/world/recorder.hpp"
 #include "support/text/text.hpp"
 #include "tools/repro/story/cut_off_clients.hpp"
+#include "tools/repro/story/failovers.hpp"
 #include "tools/repro/story/worker_turns.hpp"
 
 #include <deque>
@@ -42,6 +43,7 @@ enum class LineTopic : std::uint8_t {
     Fault,
     Comeback,  ///< a process runs or starts again
     World,
+    Election,
 };
 
 /// A line that shows how a promise is kept, although nothing goes wrong in it. A short story has
@@ -69,6 +71,8 @@ struct StoryLine {
     bool awaits_grant = false;  ///< the next grant shows that the service has recovered
     LineTopic topic = LineTopic::Other;
     Highlight highlight = Highlight::None;
+    sim::ProcessId process = {};                ///< that `who` names, or that a fault hits
+    std::optional<sim::SimTime> election = {};  ///< that the text refers to
 };
 
 /// Turns events into lines. Remembers who holds which lock, to recognise late writes.
@@ -190,6 +194,8 @@ private:
     /// Says how long a lease outlasted the crash of its client, or how long a new leader waited
     /// before it ended a lease that it never renewed. Otherwise "".
     std::string after_what(SessionId session);
+    /// Returns the time of the last election, if the session was last renewed before it.
+    std::optional<sim::SimTime> election_since_renewal(SessionId session);
     std::string holder_of(FencingToken token) const;
     std::string with_token(FencingToken token) const { return names_.token(token); }
     void note(const MessageLine& line);
@@ -227,6 +233,7 @@ private:
     std::map<std::uint32_t, sim::SimTime> elected_;  ///< the latest election of each group
     std::map<std::pair<std::uint32_t, SessionId>, sim::SimTime> renewed_;  ///< by group and session
     WorkerTurns turns_;
+    Failovers failovers_;
     std::map<sim::ProcessId, sim::SimTime> stopped_at_;
     std::optional<std::size_t> group_fault_line_;  ///< lists the processes that lose power now
     std::vector<std::string> group_victims_;
