@@ -34,6 +34,17 @@ TEST_CASE("timeline-page: is one page that asks for nothing from anywhere") {
     }
 }
 
+TEST_CASE("timeline-page: a run that passes has its story, and opens at the first fault") {
+    const json data =
+        data_of(page_of(run_of(std::string(places::test_dir) + "/repro/files/four.toml", 1)));
+    CHECK(data["story"].dump().find("a failover from") != std::string::npos);
+    CHECK(data["cursor"] == 2'000'000);
+    CHECK(data["window"][0] == 1'500'000);
+    CHECK(data["window"][1] > data["story"].back()[0]);
+    CHECK(data["versions"] == false);
+    CHECK(data_of(page_of(run_of("calm", 1, {"resource.kind=row"})))["versions"] == true);
+}
+
 TEST_CASE("timeline-page: what came from outside cannot leave its place") {
     const std::string evil = "</script><script>alert(1)</script><!-- \" \\ \xff \x01 \xe2\x80\xa8";
     HandMade made;

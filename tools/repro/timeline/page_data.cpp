@@ -7,6 +7,7 @@
 #include "support/text/base64.hpp"
 #include "tools/repro/explain/chronicle.hpp"
 #include "tools/repro/explain/phrases.hpp"
+#include "tools/repro/story/story_writer.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -155,6 +156,7 @@ public:
 
     std::string fitting(std::size_t room) {
         focus_ = focus_of_run();
+        if (!options_.explanation && !options_.history) story_ = short_story_lines();
         far_ = near_ = {SimTime{}, model_.end};
         if (const auto& history = options_.history) far_ = near_ = {history->from, history->to};
         std::string text = packed();
@@ -185,6 +187,37 @@ private:
         return {};
     }
 
+    std::vector<StoryLine> short_story_lines() const {
+        // Each line has its own copy of a name, so long names are cut first.
+        Outcome brief;
+        brief.end = outcome_.end;
+        brief.reports = outcome_.reports;
+        brief.traits = outcome_.traits;
+        brief.process_kinds = outcome_.process_kinds;
+        for (const auto names :
+             {&Outcome::process_names, &Outcome::lock_names, &Outcome::point_names})
+            for (const std::string& name : outcome_.*names)
+                (brief.*names).push_back(shortened(name, 80));
+        StoryWriter writer(brief, settings_.plan, {.paint = {}, .is_short = true});
+        for (const LoggedEvent& logged : outcome_.log) writer.hear(logged);
+        (void)writer.finish();
+        return writer.lines();
+    }
+
+    /// Returns what the page shows first: the way to the violation, or else the story from the
+    /// first fault on. Without either, it shows all of the run for which it has data.
+    Span first_view() const {
+        Span view = focus_;
+        if (main_violation(outcome_, options_) == nullptr) {
+            if (story_.empty() || std::ranges::all_of(model_.faults, &FaultSpan::missed))
+                return far_;
+            view.to = std::min(far_.to, std::max(story_.back().at, view.from + seconds(4)));
+            return {view.from - milliseconds(500), view.to + (view.to - view.from) / 8};
+        }
+        const Duration margin = std::max((view.to - view.from) / 8, milliseconds(500));
+        return {view.from - margin, view.to + margin};
+    }
+
     SimTime within_run(SimTime at) const { return std::clamp(at, SimTime{}, model_.end); }
 
     static double share(std::size_t part, std::size_t whole) {
@@ -211,6 +244,7 @@ private:
         head(run);
         run["violations"] = violations();
         run["explanation"] = explanation();
+        run["story"] = story();
         run["chances"] = Json::array();
         for (const FailureChance& chance : options_.chances)
             run["chances"].push_back({us(chance.from), chance.runs, chance.failed});
@@ -232,15 +266,10 @@ private:
         run["ended"] = end_text(outcome_.end);
         run["endDetail"] = shortened(outcome_.end_detail);
         run["detail"] = {us(near_.from), us(near_.to)};
-        // The page first shows the focus with a margin. If nothing was violated, it shows all
-        // of the run for which it has data.
-        if (main_violation(outcome_, options_) != nullptr) {
-            const Duration margin = std::max((focus_.to - focus_.from) / 8, milliseconds(500));
-            run["window"] = {us(within_run(focus_.from - margin)),
-                             us(within_run(focus_.to + margin))};
-        } else {
-            run["window"] = {us(within_run(far_.from)), us(within_run(far_.to))};
-        }
+        const Span view = first_view();
+        run["window"] = {us(within_run(view.from)), us(within_run(view.to))};
+        run["cursor"] = us(within_run(story_.empty() ? view.from : focus_.from));
+        run["versions"] = settings_.resource == scenario::ResourceKind::Row;
         run["tokens"] = settings_.has_tokens;
         if (settings_.shards > 1) run["groups"] = {settings_.shards, shown_group(outcome_)};
         run["facts"] = options_.history ? shortened(options_.history->facts) : "";
@@ -294,6 +323,18 @@ private:
                 {"looksLike", shortened(why.looks_like)},
                 {"fencing", shortened(why.fencing)},
                 {"steps", steps}};
+    }
+
+    Json story() const {
+        Json steps = Json::array();
+        for (const StoryLine& line : story_) {
+            // A label, such as FAULT, stands in the place of the process.
+            const bool has_label = line.who != shortened(names_.process(line.process), 80);
+            steps.push_back({us(line.at), line.process.value,
+                             shortened(has_label ? line.who + ": " + line.text : line.text, 500),
+                             false});
+        }
+        return steps;
     }
 
     Json faults() const {
@@ -531,6 +572,7 @@ private:
     const Names names_;
     const Chronicle log_;
     const Phrases phrases_;
+    std::vector<StoryLine> story_;  ///< of a run that has no explanation
     Span focus_;
     Span near_;  ///< the page has everything in this span
     Span far_;   ///< the page has everything but messages and everyday events in this span

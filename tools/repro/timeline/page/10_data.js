@@ -47,7 +47,7 @@ function queuesFrom(waits) {
   return queues;
 }
 
-const steps = run.explanation && Array.isArray(run.explanation.steps) ? run.explanation.steps : [];
+const steps = run.explanation && Array.isArray(run.explanation.steps) ? run.explanation.steps : run.story;
 const chain = new Set(run.chain);
 const explained = run.explanation && run.violations.find((v) => v.id === run.explanation.id);
 const violation = explained || run.violations.find((v) => !v.excused) || run.violations[0] || null;
@@ -62,11 +62,21 @@ function processKind(id) {
 }
 /// A short name, used where the full name does not fit: "worker-a" becomes "a".
 const clientNames = run.processes.filter((p) => p.kind === "client").map((p) => p.name);
-const commonLength = clientNames.length < 2 ? 0
-  : clientNames[0].slice(0, [...clientNames[0]].findIndex((c, i) => clientNames.some((n) => n[i] !== c))).search(/[^-_. ]*$/);
+const commonPrefix = workersPrefix();
 function shortName(id) {
   const name = processName(id);
-  return processKind(id) === "client" ? name.slice(Math.max(0, commonLength)) || name : name;
+  return (processKind(id) === "client" && name.startsWith(commonPrefix) && name.slice(commonPrefix.length)) || name;
+}
+/// The words that the first client shares with its like. Other clients, such as "probe", do not count.
+function workersPrefix() {
+  const words = (clientNames[0] || "").match(/[^-_. ]*[-_. ]/g) || [];
+  const workers = clientNames.filter((name) => name.startsWith(words[0]));
+  while (!workers.every((name) => name.startsWith(words.join("")))) words.pop();
+  return words.join("");
+}
+/// True for the client that the simulator adds to check the locks at the end of a run.
+function isProbe(id) {
+  return !run.facts && processName(id) === "probe";
 }
 function lockName(id) {
   return run.locks[id - 1] || "lock " + id;

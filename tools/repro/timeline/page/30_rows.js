@@ -116,11 +116,12 @@ function layout() {
   for (const id of idsOf("client")) {
     if (!shown(id) || (processName(id) === "operator" && choice.messages !== "all")) continue;
     const parts = clientParts(id);
-    add({ kind: "client", id, label: processName(id), sub: run.grants.length ? "believes / granted" : "believes", parts,
-          inner: parts.reduce((sum, part) => sum + part.height, 0) });
+    const sub = isProbe(id) ? "final check of locks" : run.grants.length ? "believes / granted" : "believes";
+    add({ kind: "client", id, label: processName(id), sub, parts,
+          inner: Math.max(isProbe(id) ? 28 : 0, parts.reduce((sum, part) => sum + part.height, 0)) });
   }
   for (const id of idsOf("resource")) {
-    if (shown(id)) add({ kind: "resource", id, label: processName(id), sub: run.tokens ? "tokens of writes" : "writes", inner: 46 });
+    if (shown(id)) add({ kind: "resource", id, label: processName(id), sub: run.versions ? "checks versions" : run.tokens ? "tokens of writes" : "writes", inner: 46 });
   }
   const clock = (id) => (clockOf.has(id) ? 20 : 0);
   for (const id of idsOf("server")) {

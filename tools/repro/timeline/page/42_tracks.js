@@ -26,6 +26,7 @@ function drawResource(parent, row) {
     if (!stale && what === "accepted" && Math.abs(left - lastX) < 1.5) continue;
     lastX = left;
     const tip = (client ? processName(client) + ": " : "") + withToken("write " + n, " with token ", token) + " " + what +
+        (run.versions && what === "refused" ? ": the version has changed" : "") +
         (stale ? "\nstale: the lock had already been granted to another client" : "") + (text ? "\n" + text : "") + "\nat " + seconds(at, 6);
     if (stale) svg(parent, "path", { d: "M" + left + " " + (y - 7) + "l7 7l-7 7l-7 -7z", class: "write-stale" }, null, tip);
     else if (what === "accepted") svg(parent, "circle", { cx: left, cy: y, r: 4, class: "write" }, null, tip);
@@ -36,7 +37,7 @@ function drawResource(parent, row) {
   }
   for (const write of notable.slice(0, 200)) {
     const stale = staleWrites.has(write);
-    label(x(write[1]), level(write), (stale ? "stale " : "") + (withToken("", "token ", write[3]) || "write") + (stale ? " accepted" : " refused"), stale ? "stale-text" : "refused-text");
+    label(x(write[1]), level(write), (stale ? "stale " : "") + (run.versions ? "version" : withToken("", "token ", write[3]) || "write") + (stale ? " accepted" : " refused"), stale ? "stale-text" : "refused-text");
   }
   for (const write of writes) taken.length < 700 && taken.push([x(write[1]) - 4, x(write[1]) + 4, level(write)]);
   for (const write of writes) {
@@ -48,7 +49,7 @@ function drawResource(parent, row) {
 
 function drawServer(parent, row) {
   bars(parent, rolesOf.get(row.id) || [], ([, from, to, role, term]) =>
-      [from, to, "role " + role, role + " · term " + term,
+      [from, to, "role " + role, [role + " · term " + term, role, ""],
        processName(row.id) + " is " + role + " in term " + term + "\n" + range(from, to)], row.top, 16);
   const commits = commitsOf.get(row.id);
   if (commits) {

@@ -1,7 +1,7 @@
 // Draws the axis, the map of the whole run, and the page's main drawing.
 
 let drawn = { rows: [], height: 0 };
-let cursor = violation ? violation.at : run.window ? run.window[0] : 0;
+let cursor = violation ? violation.at : run.cursor;
 
 function clear(node, width, height) {
   node.replaceChildren();

@@ -81,8 +81,8 @@ function goTo(at) {
 }
 
 function drawWhy() {
-  const why = run.explanation;
-  if (!why) return;
+  if (!run.explanation && !steps.length) return;
+  const why = run.explanation || {};
   $("why").hidden = false;
   const say = (head, text) => {
     if (text) $("prose").append(html("h2", {}, head), html("p", {}, text));
@@ -147,10 +147,11 @@ function drawLegend() {
   entry(run.commits.length, (p) => svg(p, "path", { d: "M1 16H10V11H20V5H33", class: "commit-line" }), "commit index");
   entry(run.messageChain.length, (p) => (svg(p, "path", { d: "M2 16L26 6", class: "message strong" }), svg(p, "path", { d: "M33 3l-9 0l3 6z", class: "arrow strong" })), "message that led to the violation");
   entry(run.messages.some((m) => m[3] === null), (p) => (svg(p, "path", { d: "M2 16L20 8", class: "message lost" }), svg(p, "path", { d: "M18 4l8 8m0 -8l-8 8", class: "lost-cross" })), "message that was not received");
-  entry(steps.length, (p) => { const g = svg(p, "g", { class: "badge" }); svg(g, "circle", { cx: 17, cy: 10, r: 8 }); svg(g, "text", { x: 17, y: 14 }, "1"); }, "step of the story; the decisive step is a square");
+  entry(steps.length, (p) => { const g = svg(p, "g", { class: "badge" }); svg(g, "circle", { cx: 17, cy: 10, r: 8 }); svg(g, "text", { x: 17, y: 14 }, "1"); }, "step of the story" + (run.explanation ? "; the decisive step is a square" : ""));
   entry(run.chain.length, (p) => svg(p, "path", { d: "M17 5l5 5l-5 5l-5 -5z", class: "chain" }), "event that led to the violation");
   entry(run.violations.length, (p) => svg(p, "path", { d: "M17 0V20", class: "violation" }), "violation");
   entry(run.healed, (p) => svg(p, "path", { d: "M17 0V20", class: "healed" }), "faults end");
+  entry(idsOf("client").some(isProbe), () => {}, "probe: a client that asks for every lock after the faults, to check that none is stuck");
 }
 
 /// Shows how often the run fails if everything random is drawn again from an instant on.

@@ -136,7 +136,7 @@ drawTop();
 drawFilter();
 measure();
 [view.from, view.to] = run.window && run.window[1] > run.window[0] ? run.window : [0, run.end];
-if (!involved.size || !steps.length) {
+if (!involved.size || !run.explanation || !steps.length) {
   choice.rows = "all";
   $("rows").value = "all";
 }
