@@ -211,7 +211,7 @@ TEST_CASE("verdict: a repro that its own settings make fail becomes no regressio
         const Answer shrunk = folder.lockstep_says("shrink --for 200ms --out r.toml " + failing);
         const Answer accepted = folder.lockstep_says("accept r.toml");
         INFO(shrunk.out << accepted.out);
-        CHECK(says(shrunk, "not as a regression"));
+        CHECK(says(shrunk, "the repro is"));
         CHECK_FALSE(says(shrunk, "lockstep accept"));
         CHECK(accepted.code == 2);
         CHECK(says(accepted, setting));

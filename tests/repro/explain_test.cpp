@@ -84,7 +84,7 @@ TEST_CASE("explain: a session that no leader times") {
         log.why(PropertyId::Live3, 100, "lock job was not free by 40.0 s", "", {.locks = {job}});
     CHECK(why.looks_like == "a new leader that did not restart the lease timers");
     CHECK(contains(why.cause, "no leader proposed to end the session. n2 was elected at 3.000"));
-    CHECK(decisive_step(why) == "is elected leader, term 2");
+    CHECK(decisive_step(why) == "is elected leader, term 2: a failover from n1");
 }
 
 TEST_CASE("explain: two leaders of a term, and the vote that was forgotten") {
@@ -110,7 +110,7 @@ TEST_CASE("explain: a grant that the next leader did not know of") {
     CHECK(why.harm ==
           "job was granted to worker-b at 3.500 (token 9) while worker-a held it "
           "(token 4, since 0.700)");
-    CHECK(decisive_step(why) == "is elected leader, term 2");
+    CHECK(decisive_step(why) == "is elected leader, term 2: a failover from n1");
 }
 
 TEST_CASE("explain: a violation that an assumption excuses ends with the assumption") {

@@ -4,6 +4,7 @@
 #include "harness/built_in.hpp"
 #include "properties/facts/property_traits.hpp"
 #include "tools/repro/explain/causality.hpp"
+#include "tools/repro/explain/lost_grant.hpp"
 #include "tools/repro/explain/one_group.hpp"
 #include "tools/repro/explain/tell_background.hpp"
 #include "tools/repro/explain/tell_moves.hpp"
@@ -179,6 +180,46 @@ void merge_twins(Telling& t, std::vector<Place>& shown) {
     }
 }
 
+/// A client's timer can report a loss just before the simulator reports the deadline that caused
+/// it. Tells both in one step, with the cause first.
+void put_deadlines_first(Telling& t, std::vector<Place>& shown) {
+    for (const Place told : std::vector(shown)) {
+        const auto* loss = t.log.event<events::LossTold>(told);
+        if (loss == nullptr || loss->reason != events::LossReason::DeadlinePassed) continue;
+        const auto passed = std::ranges::find_if(shown, [&](Place place) {
+            const auto* deadline = t.log.world_event<sim::DeadlinePassed>(place);
+            return place > told && deadline != nullptr &&
+                   t.log.process(place) == t.log.process(told) &&
+                   (deadline->key == loss->session.value ||
+                    deadline->key == events::grant_deadline_key(loss->lock, loss->token));
+        });
+        if (passed == shown.end()) continue;
+        t.steps[told].text.insert(0, "reaches its deadline, and ");
+        if (t.decisive == *passed) t.decisive = told;
+        shown.erase(passed);
+    }
+}
+
+/// If a step frees a lock and the story skips the next grant, the lock seems to stay free. So that
+/// step names the next holder.
+void name_next_holders(Telling& t, const std::vector<Place>& shown) {
+    const auto is_shown = [&](Place place) {
+        return place == t.at || std::ranges::count(shown, place) > 0;
+    };
+    const auto& holds = t.log.holds();
+    for (auto hold = holds.begin(); hold != holds.end(); ++hold) {
+        if (!t.focus.locks.contains(hold->lock) || !is_shown(hold->freed)) continue;
+        const auto next = std::find_if(hold + 1, holds.end(), [&](const HoldTale& later) {
+            return later.lock == hold->lock && hold->freed < later.granted && later.granted <= t.at;
+        });
+        if (next == holds.end() || is_shown(next->granted) || is_shown(next->told)) continue;
+        const bool at_once = t.log.time(next->granted) == t.log.time(hold->freed);
+        t.steps[hold->freed].text += fmt::format(
+            "; {} gets {}{}{}", t.words.client(next->session), t.words.lock(next->lock),
+            at_once ? "" : " at " + t.words.when(next->granted), t.words.token(next->token));
+    }
+}
+
 bool is_renewal(const Chronicle& log, Place place) {
     return log.event<events::RenewalSent>(place) != nullptr ||
            log.event<events::RenewalReceived>(place) != nullptr ||
@@ -327,7 +368,8 @@ void fill_up(Telling& t, const Causality& causes) {
     }
 }
 
-void tell_service(Telling& t, const Causality& causes) {
+/// Returns true if the story is complete, and needs no background.
+bool tell_service(Telling& t, const Causality& causes) {
     const properties::Violation& violation = t.violation;
     // All kinds of LIN-1 get the same explanation.
     if (has_known_kind(violation) || violation.id == PropertyId::Lin1 ||
@@ -337,12 +379,18 @@ void tell_service(Telling& t, const Causality& causes) {
     } else if (!tell_own_kind(t) && !tell_replica_kind(t)) {
         tell_facts(t);
     }
+    if (tell_lost_grant(t)) {
+        tell_excuse(t);
+        return true;
+    }
+    tell_missing_renewal(t);
     const properties::Concern concern = properties::traits_of(violation.id).concern;
     if (concern == properties::Concern::Availability || concern == properties::Concern::Liveness)
         tell_lagging_inbox(t);
     show_relied_on(t);
     tell_excuse(t);
     fill_up(t, causes);
+    return false;
 }
 
 std::string due_text(const Telling& t) {
@@ -374,9 +422,9 @@ Explanation explain(const Outcome& outcome, const scenario::Resolved& settings,
     if (log.size() == 0) return out;
     const Causality causes(log);
     const WorkerFailure* of_worker = tell_worker(t);
-    if (of_worker == nullptr) tell_service(t, causes);
+    const bool is_complete = of_worker != nullptr || tell_service(t, causes);
     auto shown = shown_steps(t);
-    if (of_worker == nullptr)
+    if (!is_complete)
         for (const std::vector<Place>& more : {tell_delays(t), tell_decisions(t)})
             shown.insert(shown.end(), more.begin(), more.end());
     std::sort(shown.begin(), shown.end());
@@ -387,6 +435,8 @@ Explanation explain(const Outcome& outcome, const scenario::Resolved& settings,
     if (!t.by_event) t.steps[t.at].text = due_text(t);
     if (t.steps[t.at].text.empty()) t.steps[t.at].text = words.text(t.at);
     if (t.decisive == nowhere && t.by_event) t.decide(t.at);
+    put_deadlines_first(t, shown);
+    name_next_holders(t, shown);
     merge_twins(t, shown);
     shown.push_back(t.at);
     for (const Place place : shown)

@@ -63,13 +63,20 @@ std::string command(std::string_view label, const std::string& text, const Paint
     return labelled(label, text, paint, 0);
 }
 
-std::string changes_text(const FailureFacts& facts) {
+std::string settings_text(std::vector<std::string> settings, bool lists_all) {
     constexpr std::size_t most_named = 6;
-    std::vector<std::string> named = facts.changed;
-    if (facts.lists_all_changes || named.size() <= most_named + 1) return joined(named);
-    named.resize(most_named);
-    return fmt::format("{}, and {} more, which `shrink --verbose` lists", joined(named),
-                       facts.changed.size() - most_named);
+    const std::size_t count = settings.size();
+    if (lists_all || count <= most_named + 1) return joined(settings);
+    settings.resize(most_named);
+    return fmt::format("{}, and {} more, which `shrink --verbose` lists", joined(settings),
+                       count - most_named);
+}
+
+std::string changes_text(const FailureFacts& facts) {
+    std::vector<std::string> changes = facts.changed;
+    if (facts.lists_all_changes)
+        changes.insert(changes.end(), facts.minor_changes.begin(), facts.minor_changes.end());
+    return settings_text(changes, facts.lists_all_changes);
 }
 
 }  // namespace
@@ -127,6 +134,8 @@ std::string failure_report(const FailureFacts& facts, const Paint& paint, std::s
     else if (!facts.before_end.story.empty())
         out += explanation_text(facts.before_end, facts.process_names, paint, width);
     out += labelled("shrunk", facts.reduction, paint, width);
+    out += labelled("needs", settings_text(facts.needed_settings, facts.lists_all_changes), paint,
+                    width);
     out += labelled("changed", changes_text(facts), paint, width);
     out += labelled("dropped", facts.dropped, paint, width, Tone::Warn);
     out += labelled("baseline", baseline_text(facts.baseline, facts.baseline_name), paint, width,
@@ -140,11 +149,7 @@ std::string failure_report(const FailureFacts& facts, const Paint& paint, std::s
                                   "--twice` that the service is deterministic.",
                               paint, width, Tone::Warn);
     out += command("timeline", facts.look, paint);
-    if (facts.never_passes.empty()) return out + command("keep", facts.keep, paint);
-    return out +
-           labelled("keep",
-                    "not as a regression: it would fail every gate, because " + facts.never_passes,
-                    paint, width);
+    return facts.never_passes.empty() ? out + command("keep", facts.keep, paint) : out;
 }
 
 }  // namespace lockstep::harness

@@ -50,6 +50,9 @@ struct FailureFacts {
     std::vector<std::string> changed = {};
     std::string dropped = {};
     bool lists_all_changes = false;  ///< otherwise the report counts the less important ones
+    /// Changes of defaults, of drawn values and of tuning. Shown only with `lists_all_changes`.
+    std::vector<std::string> minor_changes = {};
+    std::vector<std::string> needed_settings = {};  ///< see Shrunk::needed_settings
 };
 
 /// Replaces a shortened story by the whole one, for --verbose.

@@ -3,6 +3,7 @@
 #include "core/base/format.hpp"
 #include "harness/verdict/tally.hpp"
 #include "scenarios/world/decision_words.hpp"
+#include "tools/repro/story/failovers.hpp"
 #include "tools/repro/story/member_words.hpp"
 #include "tools/repro/story/worker_turns.hpp"
 
@@ -22,7 +23,16 @@ public:
         : words_(words), log_(log), place_(place) {}
 
     std::string operator()(const events::BecameLeader& e) const {
-        return fmt::format("is elected leader, term {}", e.term.value);
+        const std::uint32_t group = log_.at(place_).group;
+        Failovers failovers;
+        Place last_election = place_;
+        for (const LeaderTale& leader : log_.leaders()) {
+            if (leader.from >= place_ || log_.at(leader.from).group != group) continue;
+            failovers.hear(log_.at(leader.from));
+            last_election = leader.from;
+        }
+        for (Place place = last_election; place < place_; ++place) failovers.hear(log_.at(place));
+        return failovers.election_text(words_.names(), group, log_.process(place_), e.term);
     }
     std::string operator()(const events::SteppedDown& e) const { return world::step_down_words(e); }
     std::string operator()(const events::MembersChanged& e) const {

@@ -124,30 +124,6 @@ void server_history(Telling& t, const std::vector<sim::ProcessId>& servers, Plac
     }
 }
 
-/// Blames a restart in which one of the servers lost this entry, although it had counted as stored.
-bool blame_lost_entry(Telling& t, const std::vector<sim::ProcessId>& servers, LogIndex index) {
-    for (const sim::ProcessId server : servers) {
-        const Place stored = t.last<events::LogDurable>(t.at, [&](const auto& e, Place place) {
-            return t.log.process(place) == server && e.index >= index;
-        });
-        const Place lost = t.last<events::Recovered>(t.at, [&](const auto& e, Place place) {
-            return t.log.process(place) == server && place > stored && e.last_index < index;
-        });
-        const Place removed = t.last<events::Truncated>(lost, [&](const auto& e, Place place) {
-            return t.log.process(place) == server && place > stored && e.from <= index;
-        });
-        if (lost == nowhere || removed != nowhere) continue;
-        t.step(stored, Rank::Needed);
-        t.pivot = fmt::format(
-            "{} had reported entry {} as durable at {}, but restarted without it at {}.",
-            t.name(server), index.value, t.words.when(stored), t.words.when(lost));
-        t.looks_like = "a log entry that was counted as durable, but lost in a restart";
-        t.decide(lost);
-        return true;
-    }
-    return false;
-}
-
 /// Returns a sentence with a leading space if the server has loaded a snapshot since `from`.
 std::string about_snapshot(Telling& t, sim::ProcessId server, Place from) {
     const Place loaded = last_snapshot_load(t, server);
@@ -174,6 +150,29 @@ void tell_refusal(Telling& t, sim::ProcessId server, bool restarted) {
 }
 
 }  // namespace
+
+bool blame_lost_entry(Telling& t, const std::vector<sim::ProcessId>& servers, LogIndex index) {
+    for (const sim::ProcessId server : servers) {
+        const Place stored = t.last<events::LogDurable>(t.at, [&](const auto& e, Place place) {
+            return t.log.process(place) == server && e.index >= index;
+        });
+        const Place lost = t.last<events::Recovered>(t.at, [&](const auto& e, Place place) {
+            return t.log.process(place) == server && place > stored && e.last_index < index;
+        });
+        const Place removed = t.last<events::Truncated>(lost, [&](const auto& e, Place place) {
+            return t.log.process(place) == server && place > stored && e.from <= index;
+        });
+        if (lost == nowhere || removed != nowhere) continue;
+        t.step(stored, Rank::Needed);
+        t.pivot = fmt::format(
+            "{} had reported entry {} as durable at {}, but restarted without it at {}.",
+            t.name(server), index.value, t.words.when(stored), t.words.when(lost));
+        t.looks_like = "a log entry that was counted as durable, but lost in a restart";
+        t.decide(lost);
+        return true;
+    }
+    return false;
+}
 
 bool blame_unelected_leader(Telling& t) {
     const auto& leaders = t.log.leaders();

@@ -343,15 +343,12 @@ private:
             if (pause.process != hold.client || pause.to == nowhere) continue;
             if (pause.from > arrived || pause.to < from || pause.from < hold.told) continue;
             t_.pivot = fmt::format(
-                "{} {}was {} at {}, before its write arrived. When it ran again at {}, it did not "
-                "check again.",
-                who,
+                "{} {}was {} at {}, before its write arrived.", who,
                 asked != nowhere && asked < pause.from
                     ? fmt::format("checked at {} that it still held the lock, and ",
                                   t_.words.when(asked))
                     : "",
-                pause.strand == 0 ? "paused" : "partly stalled", t_.words.when(pause.from),
-                t_.words.when(pause.to));
+                pause.strand == 0 ? "paused" : "partly stalled", t_.words.when(pause.from));
             t_.decide(pause.from);
             t_.looks_like = why_accepted(t_);
             return true;

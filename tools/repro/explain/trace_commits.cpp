@@ -10,40 +10,6 @@
 namespace lockstep::harness {
 namespace {
 
-/// A commit, and the election of a leader of a later term who lacks the entry.
-struct LostCommit {
-    Place committed = nowhere;
-    Place elected = nowhere;
-};
-
-/// Returns the first lost commit up to the violation.
-LostCommit first_lost_commit(const Telling& t) {
-    Replicas replicas(t);
-    std::vector<Place> commits;
-    const LeaderTale* newest = nullptr;
-    const auto lacked_by = [&](const LeaderTale& leader, Place committed) {
-        const auto* commit = t.log.event<events::CommitAdvanced>(committed);
-        return commit->term < leader.term && replicas.lacks(leader.server, *commit);
-    };
-    auto leader = t.log.leaders().begin();
-    for (Place place = 0; place <= t.at; ++place) {
-        replicas.advance_to(place);
-        if (const auto* commit = t.log.event<events::CommitAdvanced>(place);
-            commit != nullptr && commit->as_leader) {
-            // A deposed leader may commit after its successor's election.
-            if (newest != nullptr && place < newest->to && lacked_by(*newest, place))
-                return {place, newest->from};
-            commits.push_back(place);
-        }
-        if (leader == t.log.leaders().end() || leader->from != place) continue;
-        for (const Place committed : commits)
-            if (lacked_by(*leader, committed)) return {committed, place};
-        if (newest == nullptr || newest->term <= leader->term) newest = &*leader;
-        ++leader;
-    }
-    return {};
-}
-
 std::string names_of(const Telling& t, const std::vector<sim::ProcessId>& servers) {
     std::vector<std::string> names;
     names.reserve(servers.size());
@@ -109,23 +75,29 @@ bool blame_old_entry(Telling& t, const Replicas::Copy* entry, Place committed) {
 }
 
 /// Blames a server that had the entry, and yet voted for a candidate without it.
-bool blame_careless_voter(Telling& t, const LostCommit& lost) {
+bool blame_careless_voter(Telling& t, const LostCommit& lost, LogIndex preferred) {
     const auto& commit = *t.log.event<events::CommitAdvanced>(lost.committed);
-    const Term term = t.log.event<events::BecameLeader>(lost.elected)->term;
+    const auto& elected = *t.log.event<events::BecameLeader>(lost.elected);
     Replicas replicas(t);
     for (Place place = 0; place < lost.elected; ++place) {
         const auto* vote = t.log.event<events::VoteCast>(place);
-        if (vote == nullptr || vote->term != term || vote->candidate != t.log.process(lost.elected))
+        if (vote == nullptr || vote->term != elected.term ||
+            vote->candidate != t.log.process(lost.elected))
             continue;
         const Replicas::Copy* entry =
             replicas.advance_to(place).copy(t.log.process(place), commit.index);
         if (entry == nullptr || entry->hash != commit.prefix_hash) continue;
         t.about(t.log.process(place));
-        t.step(entry->appended, Rank::Needed);
+        const LogIndex index =
+            replicas.copy(t.log.process(place), preferred) != nullptr ? preferred : commit.index;
         add_fact(t, fmt::format("{} had entry {}, but voted for {}, who lacked it.",
-                                t.words.who(place), commit.index.value, t.name(vote->candidate)));
+                                t.words.who(place), index.value, t.name(vote->candidate)));
         t.looks_like = "a vote for a candidate whose log is not up to date";
-        t.decide(place);
+        const std::string flaw =
+            elected.last_index < index
+                ? fmt::format("is shorter: it ends at entry {}", elected.last_index.value)
+                : fmt::format("has another entry {}", index.value);
+        t.decide(place, fmt::format("votes for {}, whose log {}", t.name(vote->candidate), flaw));
         return true;
     }
     return false;
@@ -150,6 +122,33 @@ bool blame_other_voters(Telling& t, const LostCommit& lost) {
 }
 
 }  // namespace
+
+LostCommit first_lost_commit(const Telling& t) {
+    Replicas replicas(t);
+    std::vector<Place> commits;
+    const LeaderTale* newest = nullptr;
+    const auto lacked_by = [&](const LeaderTale& leader, Place committed) {
+        const auto* commit = t.log.event<events::CommitAdvanced>(committed);
+        return commit->term < leader.term && replicas.lacks(leader.server, *commit);
+    };
+    auto leader = t.log.leaders().begin();
+    for (Place place = 0; place <= t.at; ++place) {
+        replicas.advance_to(place);
+        if (const auto* commit = t.log.event<events::CommitAdvanced>(place);
+            commit != nullptr && commit->as_leader) {
+            // A deposed leader may commit after its successor's election.
+            if (newest != nullptr && place < newest->to && lacked_by(*newest, place))
+                return {place, newest->from};
+            commits.push_back(place);
+        }
+        if (leader == t.log.leaders().end() || leader->from != place) continue;
+        for (const Place committed : commits)
+            if (lacked_by(*leader, committed)) return {committed, place};
+        if (newest == nullptr || newest->term <= leader->term) newest = &*leader;
+        ++leader;
+    }
+    return {};
+}
 
 bool blame_unsafe_commit(Telling& t, Place committed) {
     const auto* commit = t.log.event<events::CommitAdvanced>(committed);
@@ -176,8 +175,14 @@ bool blame_lost_commit(Telling& t) {
         add_fact(t,
                  fmt::format("{} became leader at {} without the committed entry {}.",
                              t.words.who(lost.elected), t.words.when(lost.elected), index.value));
+    return blame_loss_of(t, lost, index);
+}
+
+bool blame_loss_of(Telling& t, const LostCommit& lost, LogIndex preferred) {
+    const LogIndex index = t.log.event<events::CommitAdvanced>(lost.committed)->index;
     return blame_unsafe_commit(t, lost.committed) || blame_needless_cut(t, index) ||
-           blame_careless_voter(t, lost) || blame_other_voters(t, lost);
+           blame_careless_voter(t, lost, preferred) || blame_other_voters(t, lost) ||
+           blame_lost_entry(t, voters_of(t, t.log.process(lost.committed), lost.committed), index);
 }
 
 }  // namespace lockstep::harness

@@ -3,6 +3,7 @@
 #include "tools/repro/explain/telling.hpp"
 
 #include <string>
+#include <vector>
 
 /// Follows one log entry, request or process through the log of a run.
 namespace lockstep::harness {
@@ -28,6 +29,8 @@ Place last_message(const Telling& t, sim::ProcessId from, sim::ProcessId to, Pla
 void show_last_message(Telling& t, sim::ProcessId from, sim::ProcessId to);
 /// Says whom the client asked in vain, and what the leader did meanwhile.
 void tell_unanswered(Telling& t);
+/// If the lease of a holder in the story ran out, says why it was not renewed.
+void tell_missing_renewal(Telling& t);
 /// Shows how far the follower has come, and what it and its leader last said to each other.
 void tell_lagging_follower(Telling& t);
 
@@ -43,6 +46,19 @@ bool blame_different_entries(Telling& t, Place other);
 void show_last_commit(Telling& t);
 /// Returns true and says why if the leader had no right to the commit at this place.
 bool blame_unsafe_commit(Telling& t, Place committed);
+/// Blames a restart in which one of the servers lost this entry, although it had counted as stored.
+bool blame_lost_entry(Telling& t, const std::vector<sim::ProcessId>& servers, LogIndex index);
+
+/// A commit, and the election of a leader of a later term who lacks the entry.
+struct LostCommit {
+    Place committed = nowhere;
+    Place elected = nowhere;
+};
+/// Returns the first lost commit up to the violation.
+LostCommit first_lost_commit(const Telling& t);
+/// Returns true and says why if events show how the commit was lost. Where several of the lost
+/// entries show it, the story names `preferred`.
+bool blame_loss_of(Telling& t, const LostCommit& lost, LogIndex preferred);
 /// Shows the first commit that a later leader lacks. Returns true if it finds the cause.
 bool blame_lost_commit(Telling& t);
 
