@@ -98,4 +98,10 @@ std::optional<scenario::Scenario> nearby_timing(const scenario::Scenario& scenar
     return nearby;
 }
 
+void let_run_on(scenario::Scenario& scenario) {
+    if (scenario.run.budget != scenario::Budget::Unlimited) return;
+    const Duration more = std::max(seconds(30), scenario.lease.ttl.max * 3);
+    scenario.run.faults_for = std::min(scenario.run.faults_for + more, scenario::limits::longest);
+}
+
 }  // namespace lockstep::harness

@@ -14,4 +14,8 @@ namespace lockstep::harness {
 std::optional<scenario::Scenario> nearby_timing(const scenario::Scenario& scenario,
                                                 std::uint64_t number);
 
+/// Makes the run longer. A shrunk run without a quiet period ends right after its failure. A
+/// setting that only delays the failure would then look like a repair.
+void let_run_on(scenario::Scenario& scenario);
+
 }  // namespace lockstep::harness

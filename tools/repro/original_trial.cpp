@@ -52,6 +52,7 @@ OriginalTrial try_original(const Repro& repro, const std::vector<std::string>& s
     RunOptions options;
     options.stop = stop;
     OriginalTrial trial{OriginalTrial::Result::Holds};
+    bool has_grant = false;
     for (std::uint64_t steps = 0; trial.runs < most_runs && steps < most_steps; ++trial.runs) {
         trial.seed = original.seed + trial.runs;
         const Outcome outcome = run_isolated(after.value(), trial.seed, options);
@@ -59,7 +60,9 @@ OriginalTrial try_original(const Repro& repro, const std::vector<std::string>& s
         trial.text = failure_of_original(after.value(), outcome, repro.fingerprint);
         if (!trial.text.empty()) return {OriginalTrial::Result::Fails, trial.text, trial.seed};
         steps += outcome.steps;
+        has_grant = has_grant || !outcome.exercise.no_grant;
     }
+    if (repro.needs_grant && !has_grant) return not_tried("no client got the lock in its runs");
     const Outcome control = run_isolated(before.value(), original.seed, options);
     if (failure_of_original(before.value(), control, repro.fingerprint).empty())
         return not_tried("its seed no longer fails, even without this setting");

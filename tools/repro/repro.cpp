@@ -18,6 +18,7 @@
 #include "support/text/text.hpp"
 #include "tools/repro/cause_finder.hpp"
 #include "tools/repro/checksum.hpp"
+#include "tools/repro/nearby_timing.hpp"
 
 #include <algorithm>
 #include <array>
@@ -145,14 +146,6 @@ bool is_intact(const Repro& repro, const std::string& path, std::uint64_t checks
                                      repro.version) == checksum;
 }
 
-/// A shrunk run without a quiet period ends right after its failure. A setting that only delays the
-/// failure would then look like a repair.
-void let_run_on(Scenario& scenario) {
-    if (scenario.run.budget != scenario::Budget::Unlimited) return;
-    const Duration more = std::max(seconds(30), scenario.lease.ttl.max * 3);
-    scenario.run.faults_for = std::min(scenario.run.faults_for + more, scenario::limits::longest);
-}
-
 bool all_started(const Outcome& outcome) {
     return std::all_of(outcome.faults.begin(), outcome.faults.end(),
                        [](const FaultCount& count) { return count.started == count.planned; });
@@ -172,8 +165,15 @@ std::string original_command(const OriginalRun& run, const std::string& verb,
                              const std::vector<std::string>& sets) {
     std::string command =
         fmt::format("{} {} {}", program_word(program_name()), verb, shell_path(run.scenario));
+    std::vector<std::string> last_of_each_key;
     for (const auto* list : {&run.sets, &sets})
-        for (const std::string& set : *list) command += " --set " + shell_word(set);
+        for (const std::string& set : *list) {
+            const std::string key = set.substr(0, set.find('=')) + '=';
+            std::erase_if(last_of_each_key,
+                          [&](const std::string& old) { return old.starts_with(key); });
+            last_of_each_key.push_back(set);
+        }
+    for (const std::string& set : last_of_each_key) command += " --set " + shell_word(set);
     return printable(command);
 }
 

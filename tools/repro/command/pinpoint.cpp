@@ -109,9 +109,10 @@ ExitCode pinpoint(const PinpointArguments& arguments) {
     const auto paint = harness::paint_for(STDOUT_FILENO);
     const auto width = harness::width_for(STDOUT_FILENO);
     const auto& described = properties::describe(violation->id);
-    fmt::print("{}  seed {}\n{} {} violated at {}: {}\n\n", paint(Tone::Strong, scenario.name),
-               seed, described.code, described.name, harness::seconds_text(violation->at.ns),
-               harness::printable(violation->evidence));
+    if (!html.value().is_standard_output())
+        fmt::print("{}  seed {}\n{} {} violated at {}: {}\n\n", paint(Tone::Strong, scenario.name),
+                   seed, described.code, described.name, harness::seconds_text(violation->at.ns),
+                   harness::printable(violation->evidence));
     Progress progress("pinpoint");
     const auto found =
         harness::pinpoint(scenario, outcome, *violation, plan,

@@ -100,6 +100,12 @@ void print_result(const Repro& repro, const Replay& replay, const Paint& paint, 
     }
 }
 
+/// True if the code has changed, and the repro's own run holds, as do its neighbours.
+bool is_mended(const Repro& repro, const Replay& replay) {
+    return replay.result == Replay::Result::Held && is_own_run(repro, replay) &&
+           replay.other_seeds > 0;
+}
+
 void print_seeds(const Repro& repro, const Replay& replay, bool with_sets) {
     if (const auto drawn = harness::drawn_in_another_epoch(repro))
         fmt::print("  {} was drawn in plan epoch {}; the same seed may now draw another value\n",
@@ -116,6 +122,13 @@ void print_seeds(const Repro& repro, const Replay& replay, bool with_sets) {
         return fmt::print(
             "  another {} wrote this repro, so {} were tried, too; the result is that of {}\n",
             writer, tried, run);
+    if (is_mended(repro, replay)) {
+        const std::uint64_t weak = replay.other_seeds - replay.others_held;
+        return fmt::print(
+            "  it failed with another {}; also tried {}: none shows it{}\n", writer, tried,
+            weak == 0 ? ""
+                      : fmt::format(" ({} of the seeds missed a fault)", harness::grouped(weak)));
+    }
     fmt::print("  another {} wrote this repro, and its seed {} no longer shows the failure\n",
                writer, repro.seed);
     if (replay.result == Replay::Result::FailsAgain)
@@ -200,6 +213,32 @@ ExitCode print_control(const ReplayArguments& arguments, const Repro& stored,
     return print_original(arguments, stored);
 }
 
+/// The repro still fails with the settings. They may yet mend the original scenario: if three
+/// servers were shrunk to two, for example, the same cut now destroys the majority.
+void print_unmended(const ReplayArguments& arguments, const Repro& repro, bool fails_again) {
+    using enum harness::OriginalTrial::Result;
+    const std::string sets = sets_text(arguments.sets);
+    if (fails_again)
+        fmt::print("  {} does not prevent it in this repro\n", sets);
+    else
+        fmt::print("  with {}, the run has this other failure\n", sets);
+    if (!repro.original) return;
+    const auto trial = harness::try_original(repro, arguments.sets, harness::StopSignals::caught);
+    if (trial.result == NotTried)
+        fmt::print("  this says nothing about the original scenario: {}\n",
+                   harness::printable(trial.text));
+    else if (trial.result == Fails)
+        fmt::print("  the original scenario fails with it, too (seed {}): {}\n", trial.seed,
+                   trial.text);
+    else
+        fmt::print(
+            "  but the original scenario passes {} run{} with it: shrinking may have changed the "
+            "cause\n"
+            "  try more seeds: {}\n",
+            trial.runs, trial.runs == 1 ? "" : "s",
+            harness::original_command(*repro.original, "explore", arguments.sets));
+}
+
 bool sets_unused_key(const Repro& repro, const std::vector<std::string>& sets) {
     for (const harness::UnusedSetting& unused : harness::unused_settings(repro.scenario, sets))
         for (const std::string& set : sets)
@@ -218,10 +257,8 @@ ExitCode print_repair(const ReplayArguments& arguments, const Repro& tried, cons
         fmt::print("  {} changes nothing: the repro already has these values\n", sets);
     else if (replay.result != Held && sets_unused_key(tried, arguments.sets))
         fmt::print("  this run does not show whether {} is a repair; see the warning\n", sets);
-    else if (replay.result == FailsAgain)
-        fmt::print("  {} does not prevent it\n", sets);
-    else if (replay.result == FailsOtherwise)
-        fmt::print("  with {}, the run has this other failure\n", sets);
+    else if (replay.result == FailsAgain || replay.result == FailsOtherwise)
+        print_unmended(arguments, tried, replay.result == FailsAgain);
     else if (replay.result == NoLongerExercises)
         fmt::print("  so this run does not show whether {} is a repair\n", sets);
     else
@@ -308,7 +345,8 @@ ExitCode replay(const ReplayArguments& arguments) {
     print_seeds(repro, replay, !arguments.sets.empty());
     if (wants_events && !is_own_run(repro, replay))
         fmt::print("  the events are those of the repro's own seed, {}\n", repro.seed);
-    if (!fatal && is_own_run(repro, replay) && (arguments.sets.empty() || !replay.edited))
+    if (!fatal && is_own_run(repro, replay) && (arguments.sets.empty() || !replay.edited) &&
+        (arguments.verbose || replay.edited || !is_mended(repro, replay)))
         print_digest(repro, replay, paint);
     if (arguments.sets.empty() && is_own_run(repro, replay) && replay.other_seeds == 0)
         print_next_step(arguments, replay);

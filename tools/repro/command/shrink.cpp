@@ -132,7 +132,7 @@ ExitCode shrink(const ShrinkArguments& arguments) {
     if (arguments.verbose) harness::tell_whole_story(told.facts);
     fmt::print("{}", harness::failure_report(told.facts, harness::paint_for(STDOUT_FILENO),
                                              harness::width_for(STDOUT_FILENO)));
-    fmt::print("\n{} scenarios were tried in {}; the repro is {}\n",
+    fmt::print("\n{} smaller variants were tried in {}; the repro is {}\n",
                harness::grouped(told.shrunk.tried),
                harness::span_text(milliseconds(told.shrunk.elapsed.count())), path.value());
     if (harness::StopSignals::caught()) return ExitCode::Undecided;

@@ -8,8 +8,23 @@
 /// How a shrunk run differs from the user's run, besides its size and its faults.
 namespace lockstep::harness {
 
-/// Returns texts such as "lease.ttl 15s to 10s". Those of the lease and the workload come first.
-std::vector<std::string> changed_settings(const Shrunk& shrunk);
+/// Texts such as "lease.ttl 15s to 10s". Keys without an effect are left out.
+struct ChangedSettings {
+    /// What the user's scenario says about its lease, workload, resource and service.
+    std::vector<std::string> main;
+    std::vector<std::string> minor;
+};
+/// `written` is the user's scenario, before a seed has drawn its values.
+ChangedSettings changed_settings(const scenario::Scenario& written, const Shrunk& shrunk);
+
+/// A setting that has its default neither before nor after shrinking.
+struct UnusualSetting {
+    std::string text;  ///< such as "resource.fencing = none"
+    scenario::Scenario original_with_default;
+    scenario::Scenario shrunk_with_default;
+};
+/// Leaves out a setting whose default does not fit the other settings, because no run can try it.
+std::vector<UnusualSetting> unusual_settings(const Shrunk& shrunk);
 
 /// Names the violations of the original run that the shrunk run does not have. May be empty.
 std::string dropped_violations(const Shrunk& shrunk);

@@ -202,7 +202,9 @@ void with_plainer_settings(Candidates& to) {
 
 void with_simpler_numbers(Candidates& to) {
     Numbers numbers(to);
+    const WorkloadKind kind = to.origin().workload.kind;
     for (const std::int64_t n : smaller(to.origin().workload.writes, 1)) {
+        if (kind != WorkloadKind::Append) break;
         Scenario changed = to.origin();
         changed.workload.writes = static_cast<std::uint32_t>(n);
         to.offer(std::move(changed), fmt::format("{} writes", n));
@@ -219,8 +221,10 @@ void with_simpler_numbers(Candidates& to) {
     numbers.span(
         "a period of", [](Scenario& s) -> Duration& { return s.workload.period; },
         Simpler::Rounder);
-    numbers.span(
-        "drain for", [](Scenario& s) -> Duration& { return s.workload.drain; }, Simpler::Smaller);
+    if (kind == WorkloadKind::Drain)
+        numbers.span(
+            "drain for", [](Scenario& s) -> Duration& { return s.workload.drain; },
+            Simpler::Smaller);
     numbers.span(
         "stop every", [](Scenario& s) -> Duration& { return s.workload.stop_every; },
         Simpler::Rounder);

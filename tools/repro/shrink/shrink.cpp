@@ -4,7 +4,10 @@
 #include "harness/explore/crash_log.hpp"
 #include "harness/explore/isolated.hpp"
 #include "harness/services.hpp"
+#include "sim/fault_traits.hpp"
 #include "tools/repro/cause_finder.hpp"
+#include "tools/repro/explain/lost_grant.hpp"
+#include "tools/repro/shrink/changes.hpp"
 #include "tools/repro/shrink/end_promises.hpp"
 #include "tools/repro/shrink/search.hpp"
 
@@ -24,6 +27,9 @@ using properties::Verdict;
 constexpr Duration patience = seconds(2);
 /// How many other seeds to try with a candidate.
 constexpr std::uint64_t other_seeds = 60;
+/// With how many seeds a failure must be gone before a setting counts as needed. One is too few,
+/// because most settings shift the timing.
+constexpr std::uint64_t seeds_for_need = 10;
 /// A candidate may take `most_longer` times the steps of the first run, plus `free_steps`. A
 /// candidate that takes more is refused.
 constexpr std::uint64_t most_longer = 4;
@@ -80,6 +86,13 @@ Duration time_survived(const Scenario& scenario, std::uint64_t seed,
     return milliseconds(alive);
 }
 
+bool has_crash_at(const Scenario& scenario, sim::SimTime at) {
+    return std::ranges::any_of(scenario.faults, [&](const sim::Fault& fault) {
+        return sim::effect_of(fault.kind) == sim::FaultEffect::Crash &&
+               fault.start <= since_start(at) && since_start(at) - fault.start <= fault.duration;
+    });
+}
+
 /// Runs all candidates in child processes: the tested code has a bug, and may crash or hang in any
 /// of them.
 class Shrinker final : Search {
@@ -108,11 +121,14 @@ private:
     }
     std::optional<std::size_t> take_first(const std::vector<Trial>& trials, bool to_its_end);
     void tell();
+    std::optional<sim::SimTime> time_of_loss(const Trial& trial, sim::SimTime failed) const;
+    void keep_lost_grant();
     void shrink_faults();
     void drop_all_faults();
     void cut_to_failure();
     bool one_removal_still_fails();
     void forget_other_expectations();
+    std::vector<std::string> needed_settings(const Shrunk& shrunk, std::uint64_t first_seed) const;
 
     const Fingerprint why_;
     const ShrinkOptions& options_;
@@ -123,6 +139,8 @@ private:
     /// The failure is a violation, after which the first run crashed or got stuck. So may
     /// candidates.
     bool before_bad_end_ = false;
+    LostInFailover must_lose_ = LostInFailover::NoGrant;  ///< see keep_lost_grant()
+    sim::SimTime lost_at_{};                              ///< when `current_` lost that grant
     std::chrono::milliseconds hangs_after_{0};
     std::uint64_t step_limit_ = 0;
     std::uint64_t tried_ = 0;
@@ -144,7 +162,8 @@ Outcome Shrinker::run(bool to_its_end) {
     return (why_.property ? run_with_last_results : run_isolated)(current_, seed_, run_options);
 }
 
-/// Runs in the child. If the trial fails for the same reason, `measured` has the time of that.
+/// Runs in the child. If the trial fails for the same reason, `measured` has the time of that,
+/// and then time_of_loss().
 Outcome Shrinker::judge(const Trial& trial, bool to_its_end) const {
     const auto fails = [&](bool whole) {
         const auto run_trial = before_bad_end_ ? run_with_last_results : harness::run;
@@ -152,12 +171,14 @@ Outcome Shrinker::judge(const Trial& trial, bool to_its_end) const {
     };
     Outcome answer;
     const auto failed = fails(to_its_end);
-    if (!failed) return answer;
+    const auto lost =
+        failed && must_lose_ != LostInFailover::NoGrant ? time_of_loss(trial, *failed) : failed;
+    if (!failed || !lost) return answer;
     // Both run the trial to its end, where a crash could hide the failure.
     if (why_.cause
             ? CauseFinder(*trial.scenario, trial.seed, limits(true)).cause_of(why_) == why_.cause
             : to_its_end || !why_.property || fails(true))
-        answer.measured = {failed->ns};
+        answer.measured = {failed->ns, lost->ns};
     return answer;
 }
 
@@ -175,6 +196,7 @@ std::optional<std::size_t> Shrinker::take_first(const std::vector<Trial>& trials
             current_ = *trials[i].scenario;
             seed_ = trials[i].seed;
             if (!fatal_) failed_ = sim::SimTime{answer.measured.front()};
+            if (!fatal_) lost_at_ = sim::SimTime{answer.measured.back()};
         }
         tell();
         if (fails) return i;
@@ -186,6 +208,40 @@ void Shrinker::tell() {
     if (options_.on_progress)
         options_.on_progress(
             {tried_, taken_, size_of(current_, current_.faults.size(), failed_), elapsed()});
+}
+
+/// Runs in the child. Returns when the trial loses as much as it must, or std::nullopt.
+std::optional<sim::SimTime> Shrinker::time_of_loss(const Trial& trial, sim::SimTime failed) const {
+    const Scenario& scenario = *trial.scenario;
+    RunOptions logged = limits(true);
+    logged.keep_log = true;
+    logged.until = failed + Duration{1};
+    const Outcome outcome = harness::run(scenario, trial.seed, logged);
+    const properties::Violation* violation = violation_of(outcome, why_);
+    if (violation == nullptr ||
+        lost_in_failover(outcome, harness::resolve(scenario, trial.seed), *violation) < must_lose_)
+        return std::nullopt;
+    sim::SimTime lost = failed;
+    for (const properties::Report& report : outcome.reports)
+        if (report.id == properties::PropertyId::Raft4 && report.first) lost = report.first->at;
+    // A leader that is back after a millisecond, and votes, makes the failover hard to follow.
+    if (scenario.faults.size() == current_.faults.size() && has_crash_at(current_, lost_at_) &&
+        !has_crash_at(scenario, lost))
+        return std::nullopt;
+    return lost;
+}
+
+/// The smallest run that loses a log entry loses a dull one, such as the opening of a session. So
+/// if these faults can lose a grant, all candidates must do that, and the story shows the harm.
+void Shrinker::keep_lost_grant() {
+    const Scenario scenario = current_;
+    std::vector<Trial> trials{{&scenario, seed_}};
+    for (std::uint64_t seed = 1; seed <= other_seeds / 2; ++seed)
+        trials.push_back({&scenario, seed});
+    must_lose_ = LostInFailover::HeldGrant;
+    if (take_first(trials)) return;
+    must_lose_ = LostInFailover::EndedGrant;
+    if (!take_first({trials.front()})) must_lose_ = LostInFailover::NoGrant;
 }
 
 /// Without faults, the failure may come much later than `patience` allows.
@@ -240,6 +296,37 @@ void Shrinker::forget_other_expectations() {
     if (fewer != current_) take_first({{&fewer, seed_}}, true);
 }
 
+/// Also tries the original run: a pause that was shrunk to fit one lease is too short for another,
+/// which says nothing about that lease. May take a fifth of the budget on top, because the search
+/// has often used all of it.
+std::vector<std::string> Shrinker::needed_settings(const Shrunk& shrunk,
+                                                   std::uint64_t first_seed) const {
+    const std::vector<UnusualSetting> settings = unusual_settings(shrunk);
+    constexpr std::size_t runs = 2 * seeds_for_need;
+    IsolatedJobs child([&](std::size_t job) {
+        const UnusualSetting& setting = settings[job / runs];
+        const std::uint64_t offset = job % seeds_for_need;
+        if (job % runs >= seeds_for_need)
+            return harness::run(setting.original_with_default, first_seed + offset, limits(true));
+        return harness::run(setting.shrunk_with_default, seed_ + offset, limits(true));
+    });
+    const auto is_gone = [&](std::size_t job) {
+        auto limit = elapsed() + hangs_after_;
+        if (options_.budget.count() > 0) limit = std::min(limit, options_.budget * 6 / 5);
+        const auto stop = [&] { return elapsed() >= limit || (options_.stop && options_.stop()); };
+        if (stop()) return false;
+        const Outcome outcome = child.run(job, stop);
+        return outcome.end == End::Finished && !failure_time(outcome);
+    };
+    std::vector<std::string> needed;
+    for (std::size_t i = 0; i < settings.size(); ++i) {
+        std::size_t gone = 0;
+        while (gone < runs && is_gone(i * runs + gone)) ++gone;
+        if (gone == runs) needed.push_back(settings[i].text);
+    }
+    return needed;
+}
+
 void Shrinker::shrink_faults() {
     if (why_.cause == Cause()) drop_all_faults();
     cut_to_failure();
@@ -276,10 +363,15 @@ Shrunk Shrinker::shrink(const Scenario& scenario, std::uint64_t seed) {
     result.failed_again = failed.has_value() || outcome.end == End::OutOfTime;
     if (failed) {
         if (why_.property) step_limit_ = outcome.steps * most_longer + free_steps;
-        if (is_adversary(current_.service))
+        const bool loses_entries =
+            std::ranges::count(result.original_violations, properties::PropertyId::Raft4,
+                               &properties::Violation::id) > 0;
+        if (is_adversary(current_.service)) {
             shrink_moves();
-        else
+        } else {
+            if (why_.property && loses_entries) keep_lost_grant();
             shrink_faults();
+        }
         result.minimal = !over();
         forget_other_expectations();
         outcome = why_.property && !before_bad_end_ ? harness::run(current_, seed_)
@@ -290,6 +382,7 @@ Shrunk Shrinker::shrink(const Scenario& scenario, std::uint64_t seed) {
     result.seed = seed_;
     result.outcome = std::move(outcome);
     result.after = size_of(current_, current_.faults.size(), failed_);
+    if (failed) result.needed_settings = needed_settings(result, seed);
     result.tried = tried_;
     result.elapsed = elapsed();
     return result;

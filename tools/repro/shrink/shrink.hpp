@@ -59,6 +59,9 @@ struct Shrunk {
     /// The run before shrinking: its scenario with all draws written out, and its violations.
     scenario::Scenario original = {};
     std::vector<properties::Violation> original_violations = {};
+    /// Texts such as "resource.fencing = none". With the default of any one of these settings, the
+    /// shrunk scenario ran with several seeds, and did not have the failure.
+    std::vector<std::string> needed_settings = {};
 };
 
 /// Finds the smallest scenario that still fails for the same reason (the fingerprint). The failing

@@ -137,13 +137,16 @@ ShrunkFailure shrink_and_explain(const FailureToTell& failure, const ShrinkOptio
     facts.failed = failure.failed;
     facts.reduction = reduction_text(told.shrunk);
     facts.again = repeat_command(failure.repeat, failure.seed);
-    facts.story_of =
-        fmt::format("of the shrunk run (seed {}), not of the original", told.shrunk.seed);
+    facts.story_of = fmt::format("of the shrunk run (seed {}), whose times and roles may differ",
+                                 told.shrunk.seed);
     if (const Duration was = told.shrunk.original.lease.ttl.max,
         is = told.shrunk.scenario.lease.ttl.max;
         was != is)
         facts.story_of += fmt::format("; its lease is {}, not {}", span_text(is), span_text(was));
-    facts.changed = changed_settings(told.shrunk);
+    const ChangedSettings changes = changed_settings(*failure.scenario, told.shrunk);
+    facts.changed = changes.main;
+    facts.minor_changes = changes.minor;
+    facts.needed_settings = told.shrunk.needed_settings;
     facts.dropped = dropped_violations(told.shrunk);
     scenario::Scenario pinned = told.shrunk.scenario;
     add_story(told.outcome, pinned, told.shrunk.seed, failure.why, true, facts);
@@ -173,6 +176,8 @@ void tell_without_repro(const FailureToTell& failure, ShrunkFailure& told) {
               scenario.repro.has_value(), facts);
     facts.story_of.clear();
     facts.changed.clear();
+    facts.minor_changes.clear();
+    facts.needed_settings.clear();
     facts.dropped.clear();
     if (!facts.reduction.empty()) facts.reduction += "; the story is of the original run";
 }
