@@ -35,6 +35,6 @@ int main(int argc, char** argv) {
     fmt::print("{}\n  {}\n\n{}\n{}", scenario.value().name, about.substr(0, about.find('\n')),
                harness::tell_story(outcome, harness::resolve(scenario.value(), seed).plan, story),
                harness::verdict_text(outcome, demands.value(), printing,
-                                     harness::subject_text({&scenario.value(), 1})));
+                                     harness::subject_and_client({&scenario.value(), 1})));
     return harness::judge(demands.value(), outcome).as_expected() ? 0 : 1;
 }

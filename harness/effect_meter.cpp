@@ -35,13 +35,6 @@ bool EffectMeter::is_worker(sim::ProcessId process) const {
            process.value <= settings_.servers.size() + settings_.clients.size();
 }
 
-void EffectMeter::on_elected(const world::Stamp& stamp, Term term) {
-    Leader& last = leaders_[stamp.group];
-    if (last.server && term <= last.term) return;  // it has counted its votes too late
-    if (last.server && last.server != stamp.process) effects_.add(Effect::Failovers);
-    last = {stamp.process, term};
-}
-
 void EffectMeter::on_grant(const world::Stamp& stamp, const events::GrantTold& grant) {
     effects_.add(Effect::Grants);
     if (const Crash* crash = crashed_holders_.find(grant.lock); crash != nullptr && !stopping_) {
@@ -103,8 +96,8 @@ bool EffectMeter::ignores_kind(std::size_t kind) const {
         return ((events::Event(counted).index() != kind) && ...);
     }(events::GrantTold{}, events::ReleaseCalled{}, events::RenewalSent{}, events::LossTold{},
            events::SessionEnded{}, events::HoldEnded{}, events::CloseCalled{},
-           events::BecameLeader{}, events::AcquireCalled{}, events::WriteAccepted{},
-           events::WriteRejected{});
+           events::BecameLeader{}, events::TransferBegan{}, events::TransferAborted{},
+           events::AcquireCalled{}, events::WriteAccepted{}, events::WriteRejected{});
 }
 
 void EffectMeter::on_event(const world::Stamp& stamp, const events::Event& event) {
@@ -134,8 +127,10 @@ void EffectMeter::on_event(const world::Stamp& stamp, const events::Event& event
     } else if (const auto* close = std::get_if<events::CloseCalled>(&event)) {
         end_holds(close->session, stamp.group, false);
     } else if (const auto* elected = std::get_if<events::BecameLeader>(&event)) {
-        on_elected(stamp, elected->term);
+        if (leaders_.failover_from(stamp.group, stamp.process, elected->term))
+            effects_.add(Effect::Failovers);
     }
+    leaders_.hear(stamp.group, stamp.process, event);
 }
 
 void EffectMeter::on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) {

@@ -2,6 +2,7 @@
 
 #include "core/base/flat_map.hpp"
 #include "harness/effects.hpp"
+#include "harness/leader_changes.hpp"
 #include "scenarios/resolve.hpp"
 #include "scenarios/world/recorder.hpp"
 
@@ -43,13 +44,8 @@ private:
     };
     /// A resource, and the number that all copies of one write have in common.
     using Write = std::pair<sim::ProcessId, std::uint64_t>;
-    struct Leader {
-        sim::ProcessId server;
-        Term term;
-    };
 
     bool is_worker(sim::ProcessId process) const;
-    void on_elected(const world::Stamp& stamp, Term term);
     void on_grant(const world::Stamp& stamp, const events::GrantTold& grant);
     void on_crash(const world::Stamp& stamp);
     void end_hold(LockId lock, SessionId session);
@@ -61,8 +57,8 @@ private:
     const bool has_locks_;  ///< false for the service `none`, which lets everybody in
     FlatMap<LockId, Hold> holds_;
     FlatMap<LockId, Crash> crashed_holders_;  ///< until the lock's next grant
-    FlatMap<std::uint32_t, Leader> leaders_;  ///< the latest of each group
-    std::vector<bool> fired_;                 ///< by position in the plan of faults
+    LeaderChanges leaders_;
+    std::vector<bool> fired_;  ///< by position in the plan of faults
     std::vector<Write> accepted_;
     std::vector<Write> refused_;
     bool stopping_ = false;

@@ -10,7 +10,7 @@ namespace lockstep::harness {
 /// The counts in Outcome::effects. Results store them by position, so add new ones at the end.
 enum class Effect : std::uint8_t {
     Runs,       ///< that have these counts; runs of the adversary and of earlier releases have none
-    Failovers,  ///< a server became the leader of a group that another server had led last
+    Failovers,  ///< see LeaderChanges
     Grants,     ///< of which a client has learned
     LateWritesRefused,  ///< copies of a write count once, and not at all if one was accepted
     LeasesLost,         ///< by workers that held a lock, and had not crashed

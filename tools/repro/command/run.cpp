@@ -408,7 +408,7 @@ ExitCode run(const RunArguments& given) {
         fmt::print("\n{}{}{}{}  reproduce  {}\n{}  {}\n",
                    events.empty() || (story.is_short && why) ? "" : events + "\n", cause,
                    harness::verdict_text(outcome, demands, how,
-                                         harness::subject_text({&scenario, 1}), !is_claim),
+                                         harness::subject_and_client({&scenario, 1}), !is_claim),
                    pin_lines(outcome, resolved, how.width),
                    harness::repeat_command(repeat, arguments.seed),
                    arguments.html.empty() ? next_step(scenario, outcome, code, repeat) : "",

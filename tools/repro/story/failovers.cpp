@@ -7,25 +7,15 @@
 namespace lockstep::harness {
 
 void Failovers::hear(const LoggedEvent& logged) {
-    const auto* event = std::get_if<events::Event>(&logged.what);
-    if (const auto* elected = std::get_if<events::BecameLeader>(event)) {
-        Leader& leader = leaders_[logged.group];
-        if (elected->term >= leader.term) leader = {logged.process, elected->term, {}};
-    } else if (const auto* transfer = std::get_if<events::TransferBegan>(event)) {
-        leaders_[logged.group].successor = transfer->successor;
-    } else if (std::get_if<events::TransferAborted>(event) != nullptr) {
-        leaders_[logged.group].successor = {};
-    }
+    if (const auto* event = std::get_if<events::Event>(&logged.what))
+        leaders_.hear(logged.group, logged.process, *event);
 }
 
 std::string Failovers::election_text(const Names& names, std::uint32_t group, sim::ProcessId server,
                                      Term term) const {
     std::string text = fmt::format("is elected leader, term {}", term.value);
-    const auto found = leaders_.find(group);
-    if (found == leaders_.end()) return text;
-    const Leader& old = found->second;
-    if (old.server && old.server != server && old.successor != server && old.term < term)
-        text += ": a failover from " + names.process(old.server);
+    if (const sim::ProcessId old = leaders_.failover_from(group, server, term))
+        text += ": a failover from " + names.process(old);
     return text;
 }
 

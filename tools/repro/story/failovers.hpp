@@ -1,16 +1,15 @@
 #pragma once
 
+#include "harness/leader_changes.hpp"
 #include "harness/run.hpp"
 #include "harness/verdict/describe.hpp"
 
 #include <cstdint>
-#include <map>
 #include <string>
 
 namespace lockstep::harness {
 
-/// Follows the leaders of each group, to tell a failover from other elections. In a failover,
-/// another server takes over, and the old leader has not handed leadership to it.
+/// Tells the elections of a log, and names those that are failovers.
 class Failovers {
 public:
     void hear(const LoggedEvent& logged);
@@ -20,13 +19,7 @@ public:
                               Term term) const;
 
 private:
-    struct Leader {
-        sim::ProcessId server;
-        Term term;
-        sim::ProcessId successor;  ///< zero unless it is handing leadership over
-    };
-
-    std::map<std::uint32_t, Leader> leaders_;  ///< the one with the highest term, by group
+    LeaderChanges leaders_;
 };
 
 }  // namespace lockstep::harness
