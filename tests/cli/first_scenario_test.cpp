@@ -209,9 +209,9 @@ TEST_CASE("first-scenario: a usual wrong word gets the right one") {
     const auto hint_for = [](const std::string& kind) {
         return about_file("[[fault]]\nkind = \"" + kind + "\"\naim = \"holder\"", "run FILE");
     };
-    CHECK(says(hint_for("gc-pause"), R"(use "pause")"));
+    CHECK(says(hint_for("gc"), R"(use "pause")"));
     CHECK(says(hint_for("crash"), R"(use "crash-kill")"));
-    CHECK(says(hint_for("leader-failover"), R"("crash-kill" with aim = "leader")"));
+    CHECK(says(hint_for("leader-failover"), R"(use "failover")"));
     CHECK(says(hint_for("gremlins"), R"("stall-fiber", "cut")"));
     refuses("run chaos --lease 5s", "--set lease.ttl=");
     refuses("explore chaos --fencing none", "--set resource.fencing=");

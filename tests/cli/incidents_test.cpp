@@ -172,7 +172,7 @@ TEST_CASE("incidents: each recipe of the guide passes without faults, with each 
 
 TEST_CASE("incidents: a gate's sentences add up, and do not contradict each other") {
     const Incidents in;
-    in.expect("gate chaos --seeds 8 --corpus 2", 0, {"PASSED  10 runs (8 new seeds, 2 fixed)"});
+    in.expect("gate chaos --seeds 8 --corpus 2", 0, {"PASSED  10 runs .8 new seeds, 2 fixed"});
     in.expect("gate late-write --seeds 5 --corpus 0 --set resource.fencing=write_only", 0,
               {"late writes refused", "not tested mutual exclusion under fencing",
                "each read and write"});

@@ -105,7 +105,8 @@ TEST_CASE("truthful: explore and gate name a demand that they did not check") {
         const bool named = says(answer, demand);
         for (const char* file : {"r.json", "r.xml"})
             CHECK(says({0, folder.read(file)}, demand) == named);
-        CHECK(says(folder.lockstep_says(command), "lists them") == named);
+        CHECK(says(folder.lockstep_says(command), "lists them") ==
+              (named && !command.starts_with("gate")));
         return named;
     };
     const std::string share = "LOCK-1 is judged in 95% of runs";

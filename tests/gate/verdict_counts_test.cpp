@@ -136,7 +136,7 @@ TEST_CASE("counts: fencing that holds beyond the drift bound counts as held") {
 
 TEST_CASE("counts: a run that could not have broken fencing has not tested it") {
     for (const char* setting : {"cluster.clients=1 --set workload.must_survive=true",
-                                "resource.fencing=write-only", "resource.kind=row"}) {
+                                "resource.fencing=write_only", "resource.kind=row"}) {
         const Answer gate = gate_of_three(std::string("calm --set ") + setting);
         INFO(gate.out);
         CHECK(says(gate, "not tested mutual exclusion under fencing"));

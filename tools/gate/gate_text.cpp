@@ -42,16 +42,9 @@ std::string summary_line(std::string_view label, const std::string& text, std::s
     return fmt::format("  {:<13} {}\n", label, wrapped(printable(text), column, width));
 }
 
-/// The verdict, the warnings, and the way to repeat the seeds.
+/// The verdict, and the way to repeat the seeds.
 std::string verdict_block(const GateReport& report, const Printing& how) {
     std::vector<ResultLine> lines = verdict_lines(report);
-    const std::vector<std::string> warnings = gate_warnings(report);
-    const std::size_t named =
-        std::min(warnings.size(), how.verbose ? SIZE_MAX : unfired_warnings(report.all).size() + 2);
-    for (std::size_t i = 0; i < named; ++i) lines.push_back({"warning", warnings[i], Tone::Warn});
-    if (named < warnings.size())
-        lines.push_back(
-            {"", fmt::format("and {} more, which --verbose lists", warnings.size() - named)});
     if (report.fresh.exploration.total > 0)
         lines.push_back({"seeds", seeds_sentence(report.base, report.base_from)});
 
@@ -60,12 +53,23 @@ std::string verdict_block(const GateReport& report, const Printing& how) {
     std::string_view above;
     for (const ResultLine& line : lines) {
         if (line.text.empty()) continue;
-        const bool repeats = std::exchange(above, line.label) == line.label && above != "warning";
+        const bool repeats = std::exchange(above, line.label) == line.label;
         out += fmt::format("  {} {}\n",
                            how.paint(line.tone, fmt::format("{:<10}", repeats ? "" : line.label)),
                            wrapped(printable(line.text), 13, how.width));
     }
     return out;
+}
+
+/// Names each fault that never fired, and two of the other warnings.
+std::string warning_lines(const GateReport& report, const Printing& how) {
+    const std::vector<std::string> all = gate_warnings(report);
+    const std::size_t named = how.verbose ? all.size() : unfired_warnings(report.all).size() + 2;
+    std::string out;
+    for (std::size_t i = 0; i < std::min(named, all.size()); ++i)
+        out += how.paint(Tone::Warn, "warning  ") + wrapped(all[i], 9, how.width) + "\n";
+    if (all.size() <= named) return out;
+    return out + fmt::format("         and {} more, which --verbose lists\n", all.size() - named);
 }
 
 std::string bookkeeping_lines(const GateReport& report, std::size_t width) {
@@ -192,7 +196,7 @@ std::string gate_text(const GateReport& report, const Paint& paint, std::size_t 
 std::string gate_result_text(const GateReport& report, const Printing& how) {
     const Paint& paint = how.paint;
     const std::size_t width = how.width;
-    std::string out = verdict_block(report, how);
+    std::string out = verdict_block(report, how) + warning_lines(report, how);
     std::string failures = regression_lines(report, paint, width);
     bool is_first = true;
     for (const DistinctFailure& distinct : distinct_failures(report))

@@ -305,8 +305,7 @@ private:
 }  // namespace
 
 void add_lease(CommandLine& line) {
-    auto& arguments =
-        line.add("lease", "Compares leases in a scenario, or recommends one from your logs", lease);
+    auto& arguments = line.add("lease", "Compares leases, or recommends one from your logs", lease);
     Command& added = line.last();
     CLI::App* command = added.options;
     added.own_keys = {"seeds"};  // each lease gets that many

@@ -44,8 +44,15 @@ void draw_curve(Canvas& canvas, const Frame& frame, const Curve& curve, bool is_
     canvas.polyline(line, is_main ? "series" : "second");
     for (const auto& [lease, estimate] : curve) {
         canvas.open("setting", fmt::format("lease {:g} s: {:.3g}", lease, estimate.value));
-        draw_whisker(canvas, frame, frame.x.at(lease), estimate.interval);
-        canvas.circle(frame.at(lease, estimate.value), is_main ? 4 : 2.5, is_main ? "dot" : "dot2");
+        const Place at = frame.at(lease, estimate.value);
+        if (std::isfinite(estimate.interval.high)) {
+            draw_whisker(canvas, frame, at.x, estimate.interval);
+        } else {  // a short arrow, because one to the top of the plot would hide the curve
+            canvas.line({at.x, frame.y.at(estimate.interval.low)}, {at.x, at.y - 10}, "whisker");
+            canvas.polygon({{at.x, at.y - 16}, {at.x + 3, at.y - 9}, {at.x - 3, at.y - 9}},
+                           "arrow");
+        }
+        canvas.circle(at, is_main ? 4 : 2.5, is_main ? "dot" : "dot2");
         canvas.close();
     }
 }
@@ -74,6 +81,9 @@ Drawing takeover_against_lease(const Curve& median, const Curve& p99) {
                  {}};
     Curve both = median;
     both.insert(both.end(), p99.begin(), p99.end());
+    if (std::ranges::any_of(
+            both, [](const auto& point) { return std::isinf(point.second.interval.high); }))
+        plot.caption += " An arrow means that there were too few crashes for an upper bound.";
     const Frame frame = frame_around(both);
     draw_axes(plot.canvas, frame, "lease, s", "seconds until a worker has the lock again");
     Legend signs(plot.canvas);

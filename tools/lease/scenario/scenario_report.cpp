@@ -149,7 +149,7 @@ std::string scenario_page(const ScenarioSweep& sweep) {
            fmt::format(
                "<p>A scenario does not say how often its faults really happen, so this page names "
                "no best lease. "
-               "<code>lockstep lease --pauses gc.log</code> finds one for your own logs.</p>\n"
+               "<br/><code>lockstep lease --pauses gc.log</code> finds one for your own logs.</p>\n"
                "<h2>Reproduce</h2>\n<pre>{}</pre>\n</main>\n</body>\n</html>\n",
                escaped(sweep.command));
 }
