@@ -114,6 +114,20 @@ lockstep_tests(tests_core quick "${core_sources};${sim_sources};${properties_sou
 take_sources(rapid_sources "rapid")
 lockstep_tests(tests_rapid quick "${rapid_sources}" lockstep::shrink lockstep::node rapidcheck)
 
+# The worlds take millions of steps. So they are a library, which is optimised, unlike the tests.
+take_sources(world_sources "small_worlds")
+list(FILTER world_sources EXCLUDE REGEX "_test\\.cpp$")
+if(LOCKSTEP_UNITY)
+  lockstep_unity_files(world_sources small_worlds 60 ${world_sources})
+endif()
+add_library(small_worlds STATIC ${world_sources})
+target_link_libraries(small_worlds PUBLIC lockstep::audit)
+# g++ wrongly warns about moves of a raft::Message.
+target_compile_options(small_worlds PRIVATE ${lockstep_no_line_numbers}
+  $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
+file(GLOB world_tests CONFIGURE_DEPENDS small_worlds/*_test.cpp)
+lockstep_tests(tests_small_worlds quick "${world_tests}" small_worlds)
+
 # tool_tests(NAME LABEL FOLDERS LIBRARIES...): the tests of a tool. They link only its libraries,
 # and may start the program.
 function(tool_tests name label folders)

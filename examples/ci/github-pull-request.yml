@@ -25,6 +25,7 @@ jobs:
           # shellcheck disable=SC2086  # SCENARIOS is a list
           build/dev/lockstep gate $SCENARIOS --pr --baseline base/build/dev/lockstep \
             --junit gate.xml --out gate-results
+      - run: LOCKSTEP_ALL_CASES=1 script/test small_worlds  # every placement of a few faults in the core
       - uses: actions/upload-artifact@v4
         if: failure()
         with:

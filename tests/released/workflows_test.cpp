@@ -20,6 +20,7 @@ mkdir -p repo/script repo/tests/lock artifacts bin unpacked
 printf '#!/bin/sh\nexec "%s" "$@"\n' "$PROGRAM" >unpacked/lockstep
 echo 'cp "$LOCKSTEP_ARCHIVE" "$3"' >bin/curl
 echo 'touch "$HOME/packages"' >repo/script/bootstrap
+echo 'test -n "$LOCKSTEP_ALL_CASES"' >repo/script/test
 echo 'to=$(dirname "$0")/../build/$1
       test -f "$HOME/packages" && mkdir -p "$to" && cp "$ROOT/unpacked/$2" "$to"' >repo/script/build
 echo '"$PROGRAM" run mine.toml --history a.jsonl; test -s a.jsonl' >repo/tests/lock/run
