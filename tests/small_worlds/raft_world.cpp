@@ -113,11 +113,12 @@ public:
     std::string describe(const Step& step) const { return inputs_.describe(step.input); }
     std::string describe() const {
         return fmt::format(
-            "Three replicas: campaigns={} commands={} entries_per_append={} slow_disks={} "
+            "Three replicas: campaigns={} commands={} snapshots={} crashes={} "
+            "entries_per_append={} slow_disks={} "
             "pre_vote={}\n"
             "Replica 1 campaigns first.",
-            bounds_.campaigns, bounds_.commands, bounds_.entries_per_append, bounds_.slow_disks,
-            bounds_.pre_vote);
+            bounds_.campaigns, bounds_.commands, bounds_.snapshots, bounds_.crashes,
+            bounds_.entries_per_append, bounds_.slow_disks, bounds_.pre_vote);
     }
 
 private:

@@ -100,8 +100,15 @@ public:
     }
 
 private:
+    /// Copies of old answers can make a leader send the same entries again, until it has used up
+    /// the bytes of a burst. With empty commands, that would take hundreds of different states.
+    static Blob command() {
+        return Blob::copy_of(std::array<std::byte, raft::Pace::first_burst / 3>{});
+    }
+
     void restart() {
         raft::Config config = replica_config(self_, replica_count, election_timeout / 10);
+        config.opening_command = command();
         config.pre_vote = bounds_.pre_vote;
         config.max_entries_per_append = bounds_.entries_per_append;
         machine_.crash();
@@ -125,7 +132,7 @@ private:
             now = now + election_timeout * 3 / 4;  // so late that the leader also repeats appends
             replica_->step(raft::Tick{}, now, effects_);
         } else if (input.is(Action::Propose)) {
-            replica_->propose(Blob(), now, effects_);
+            replica_->propose(command(), now, effects_);
         } else if (input.is(Action::Compact)) {
             replica_->compact(replica_->commit_index(), 0, Blob(), now, effects_);
         } else if (input.is(Action::Crash)) {

@@ -101,14 +101,17 @@ TEST_CASE("table: it follows its model on random walks") {
     CHECK(reached.sessions >= 3);
 }
 
+// Keep these bounds far below the limit of states. A correct change, such as smaller appends, can
+// make a search ten times as large.
 TEST_CASE("raft: three replicas keep their promises on any network") {
     for (const RaftBounds& bounds : first_or_all<RaftBounds>(
              3, {{.campaigns = 2, .pre_vote = true},
                  {.campaigns = 1, .commands = 1, .crashes = 1, .slow_disks = true},
                  {.campaigns = 2, .slow_disks = true},
                  {.campaigns = 3},
-                 {.campaigns = 2, .commands = 1, .crashes = 1},
-                 {.campaigns = 2, .commands = 1, .snapshots = 1}}))
+                 {.campaigns = 2, .commands = 1},
+                 {.campaigns = 2, .snapshots = 1, .crashes = 1},
+                 {.campaigns = 1, .commands = 1, .snapshots = 1, .slow_disks = true}}))
         CHECK(require_no_violation(search(bounds)).committing_term >= Term(bounds.campaigns));
 }
 
