@@ -312,11 +312,11 @@ constexpr std::array rows{
                 "each step of Lockstep's own core keeps its invariants, and agrees with a simple "
                 "model"),
         {Concern::Safety, Topic::Objection, Requires::Audits, Offer::Nothing, AtNode::Run,
-         InHistory::NoServers, Adversary | Worker}},
+         InHistory::NoServers, Adversary | Restore | Worker}},
     Row{promise(Http1, "HTTP-1", "TruthfulAnswers",
                 "lockstepd gives each call one answer in time, and the answer is true"),
         {Concern::Safety, Topic::Objection, Requires::Audits, Offer::Http, AtNode::Run,
-         InHistory::NoServers, Adversary | Worker}},
+         InHistory::NoServers, Adversary | Restore | Worker}},
     Row{promise(Own1, "OWN-1", "OwnPromises",
                 "your service keeps each promise that it checks by itself"),
         {Concern::Safety, Topic::Objection, Requires::Nothing, Offer::OwnChecks, AtNode::Run,

@@ -11,8 +11,10 @@
 namespace lockstep::audit {
 namespace {
 
+/// The names of locks 1 and 2 have the greatest length, and differ only in their last byte.
 std::string invented_name(LockId lock) {
-    return std::to_string(lock.value);
+    const bool is_long = lock.value == 1 || lock.value == 2;
+    return std::string(is_long ? wire::max_lock_name - 1 : 0, 'x') + std::to_string(lock.value);
 }
 
 Blob invented_blob(LockId lock) {

@@ -18,4 +18,17 @@ void audited(Recorder& recorder, Judge judge, sim::ProcessId process, const Audi
     }
 }
 
+/// The same for an audit that does not need run.audits. It checks too little for the verdict
+/// "held", so only an objection counts as a check.
+template <class Audit>
+void always_audited(Recorder& recorder, Judge judge, sim::ProcessId process, const Audit& audit) {
+    if (recorder.findings(judge).violations > 0) return;
+    try {
+        audit();
+    } catch (const audit::Objection& objection) {
+        recorder.checked(judge);
+        recorder.object(judge, process, objection.promise(), objection.what());
+    }
+}
+
 }  // namespace lockstep::world

@@ -1,6 +1,8 @@
 #include "scenarios/world/raft_log.hpp"
 
 #include "core/raft/log_file.hpp"
+#include "scenarios/audit/log_audit.hpp"
+#include "scenarios/world/audited.hpp"
 #include "sim/disk.hpp"
 
 #include <algorithm>
@@ -30,9 +32,14 @@ public:
           report_(std::move(report)),
           on_durable_(std::move(on_durable)) {}
 
+    void open(std::optional<raft::Stored> first);
+    void write(std::span<const raft::Persist> requests);
+
     raft::LogFile log;
     std::function<void(raft::Stored)> ready;
     bool caches_lost_writes = true;
+    audit::LogAudit* audit = nullptr;
+    Recorder* recorder = nullptr;  ///< for the objections of `audit`
 
 private:
     using Sync = raft::LogFile::Sync;
@@ -42,22 +49,33 @@ private:
     std::vector<std::byte> read(const std::string& file) override { return disk().read(file); }
     void install(const std::string& file, std::span<const std::byte> bytes) override {
         disk().install(file, bytes);
+        if (audit != nullptr) audit->on_append(file, bytes, 0);
         if (caches_lost_writes) disk().outlive_process(file);
     }
     bool may_cache_lost_writes() const override { return caches_lost_writes; }
     std::uint64_t size(const std::string& file) override { return disk().size(file); }
     bool append(const std::string& file, std::span<const std::byte> bytes) override {
-        return disk().append(file, bytes);
+        if (!disk().append(file, bytes)) return false;
+        if (audit != nullptr) audit->on_append(file, bytes, file == log.name() ? witnessed_ : 0);
+        return true;
     }
     void truncate(const std::string& file, std::uint64_t size) override {
         disk().truncate(file, size);
+        if (audit != nullptr) audit->on_truncate(file, size);
     }
     void rename(const std::string& from, const std::string& to) override {
         disk().rename(from, to);
+        if (audit != nullptr) audit->on_rename(from, to);
+        ++renames_;
+        synced_ = size(to);  // a file is synced before it is renamed
     }
-    void remove(const std::string& file) override { disk().remove(file); }
+    void remove(const std::string& file) override {
+        disk().remove(file);
+        if (audit != nullptr) audit->on_remove(file);
+    }
     void sync(const std::string& file, Sync purpose) override {
         if (purpose != Sync::Appended && caches_lost_writes) disk().outlive_process(file);
+        if (audit != nullptr && purpose == Sync::Appended) return sync_audited(file);
         // With a third capture, std::function would allocate.
         disk().sync(file, [this, purpose](bool ok) { log.on_synced(purpose, ok); });
     }
@@ -67,10 +85,11 @@ private:
 
     void on_opened(raft::Stored stored) override { std::exchange(ready, {})(std::move(stored)); }
     void on_durable(PersistId id, bool rewritten) override;
-    void on_event(const events::Event& event) override { report_(event); }
+    void on_event(const events::Event& event) override;
     void on_failed() override { process_.fail(); }
     std::uint64_t life() override { return process_.life(); }
 
+    void sync_audited(const std::string& file);
     void look_at_disk();
     bool refuses_gap(std::span<const std::byte> durable);
 
@@ -78,7 +97,49 @@ private:
     const Report report_;
     const OnDurable on_durable_;
     std::uint32_t syncs_ = 0;  ///< of the current file
+    // For the audit.
+    std::optional<std::uint64_t> kept_;  ///< the bytes that open() accepts; empty after a refusal
+    std::uint64_t renames_ = 0;
+    std::uint64_t synced_ = 0;     ///< the disk has confirmed so many bytes of the current file
+    std::uint64_t witnessed_ = 0;  ///< `synced_` during write(), and else zero
 };
+
+void RaftLog::Adapter::open(std::optional<raft::Stored> first) {
+    if (audit == nullptr) return log.open(std::move(first));
+    if (!exists(log.name())) {
+        audit->on_missing();
+        return log.open(std::move(first));
+    }
+    audit->on_read(log.name(), read(log.name()));
+    kept_ = size(log.name());
+    log.open(std::move(first));
+    always_audited(*recorder, Judge::Audits, process_.id(), [this] {
+        if (kept_)
+            audit->check_start(*kept_);
+        else
+            audit->check_refusal(read(log.name()));
+    });
+}
+
+void RaftLog::Adapter::on_event(const events::Event& event) {
+    if (const auto* cut = std::get_if<events::TornTailCut>(&event)) kept_ = cut->offset;
+    if (std::holds_alternative<events::StorageRefused>(event)) kept_.reset();
+    report_(event);
+}
+
+/// A record that is held back reaches the disk later, but knows nothing of the syncs in between.
+void RaftLog::Adapter::write(std::span<const raft::Persist> requests) {
+    witnessed_ = synced_;
+    log.write(requests);
+    witnessed_ = 0;
+}
+
+void RaftLog::Adapter::sync_audited(const std::string& file) {
+    disk().sync(file, [this, bytes = size(file), renames = renames_](bool ok) {
+        if (ok && renames == renames_) synced_ = bytes;  // unless the file has been replaced
+        log.on_synced(Sync::Appended, ok);
+    });
+}
 
 void RaftLog::Adapter::on_durable(PersistId id, bool rewritten) {
     on_durable_(id);
@@ -115,6 +176,11 @@ RaftLog::RaftLog(sim::Process& process, Report report, OnDurable on_durable,
 
 RaftLog::~RaftLog() = default;
 
+void RaftLog::audit_with(audit::LogAudit& audit, Recorder& recorder) {
+    adapter_->audit = &audit;
+    adapter_->recorder = &recorder;
+}
+
 void RaftLog::forget_lost_writes() {
     adapter_->caches_lost_writes = false;
 }
@@ -125,7 +191,7 @@ void RaftLog::open(std::function<void(raft::Stored)> ready) {
 
 void RaftLog::open(std::function<void(raft::Stored)> ready, std::optional<raft::Stored> first) {
     adapter_->ready = std::move(ready);
-    adapter_->log.open(std::move(first));
+    adapter_->open(std::move(first));
 }
 
 std::string RaftLog::refusal_of(std::span<const std::byte> content) const {
@@ -137,7 +203,7 @@ const std::string& RaftLog::file() const {
 }
 
 void RaftLog::write(std::span<const raft::Persist> requests) {
-    adapter_->log.write(requests);
+    adapter_->write(requests);
 }
 
 bool RaftLog::failed() const {

@@ -16,7 +16,13 @@
 #include <string>
 #include <vector>
 
+namespace lockstep::audit {
+class LogAudit;
+}
+
 namespace lockstep::world {
+
+class Recorder;
 
 /// The log file of a Raft replica, on the disk of its process. Carries out the replica's requests
 /// to the disk (raft::Persist), and reads the file after a restart. core/raft/log_file.hpp has the
@@ -43,6 +49,8 @@ public:
     /// For models of other products: what a failed sync has lost does not stay in the cache, so a
     /// start needs no copy of the file. Call this before open().
     void forget_lost_writes();
+    /// Each life of the process must pass the same audit, before open().
+    void audit_with(audit::LogAudit& audit, Recorder& recorder);
     /// Reads the file. Calls `ready` when everything that was read is durable. Never calls it if
     /// the file is refused because it is damaged. Call this once, at the start of the process.
     void open(std::function<void(raft::Stored)> ready);

@@ -1,24 +1,14 @@
 #include "scenarios/audit/call_audit.hpp"
-#include "scenarios/audit/objection.hpp"
 #include "scenarios/audit/resource_audit.hpp"
 #include "scenarios/audit/server_audit.hpp"
 #include "scenarios/audit/table_audit.hpp"
+#include "tests/runs/objection_to.hpp"
 #include "tests/support/catch.hpp"
 
 #include <string>
 
 /// Each case shows an audit a correct step, and the same step with an effect added or left out.
 namespace lockstep::audit::tests {
-
-/// Returns the broken promise, or "".
-std::string objection_to(auto&& check) {
-    try {
-        check();
-        return "";
-    } catch (const Objection& objection) {
-        return objection.promise();
-    }
-}
 
 /// A follower of a group of two, with its audit.
 struct Audited {

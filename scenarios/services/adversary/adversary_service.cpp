@@ -45,10 +45,11 @@ void Adversary::play(const Advance& advance) {
                                                              : make_clients(stage_);
     try {
         cluster->play(moves_of(stage_.settings), advance);
+        violation_ = stage_.noted;
     } catch (const Broken& broken) {
         violation_ = {broken.id, stage_.now.time, 0, broken.what(), std::nullopt, broken.kind};
     } catch (const CutOff&) {
-        return;  // the simulation knows why
+        violation_ = stage_.noted;  // the simulation knows why the run has ended
     }
 }
 

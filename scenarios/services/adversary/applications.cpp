@@ -278,8 +278,9 @@ public:
     void follow() override {
         if (!watch_) return;
         if (watcher_.is_watching()) return judge.check_watch(*watch_);
-        // The clients throw then, and name no holder.
-        if (watcher_.setback() != holder::Setback::ClusterChanged) {
+        if (watcher_.setback() == Setback::ClusterChanged) {
+            judge.on_cluster_changed(process);  // the clients throw then, and name no holder
+        } else {
             judge.on_observed(*watch_, watcher_.result());
             seen_[watch_->lock] = watcher_.result().token;
         }

@@ -76,9 +76,22 @@ void ClientJudge::on_wrong_address(Process& process, NodeId server,
         if ((process.has_used & only(server)) != 0) since.reset();
         return;
     }
+    if (process.met_other_cluster == 0) process.first_met_other_cluster = stage_.now.time;
     process.met_other_cluster |= only(server);
     since = since.value_or(stage_.now.time);
     if (stage_.now.time - *since >= loss_of_cluster) process.gave_up_cluster = stage_.now.time;
+}
+
+void ClientJudge::on_cluster_changed(const Process& process) const {
+    const Duration lasted = process.met_other_cluster == 0
+                                ? Duration()
+                                : stage_.now.time - process.first_met_other_cluster;
+    if (lasted >= loss_of_cluster) return;
+    stage_.note_violation(
+        properties::PropertyId::Live2, "cluster-given-up-early",
+        fmt::format("{} reports that its cluster was replaced, although another cluster has "
+                    "answered in its place for only {} ms",
+                    stage_.settings.clients[process.caller], lasted.ns / million));
 }
 
 void ClientJudge::on_decision(Process& process, NodeId server) const {
@@ -190,6 +203,7 @@ void ClientJudge::on_loss(Claim& claim, Setback setback) {
 
 void ClientJudge::on_refusal(Claim& claim, Setback setback) {
     const Duration took = stage_.now.time - claim.asked.time;
+    if (setback == Setback::ClusterChanged) on_cluster_changed(*claim.process);
     if (setback == Setback::Busy) {
         // The clocks of clients are at most 1% slow, and none is fast.
         LOCKSTEP_PROMISE(stage_, Time4, "wait-too-short",

@@ -44,6 +44,7 @@ struct Process {
     Servers has_used = 0;  ///< the servers that it was given, or that have decided one of its calls
     /// Where another cluster has answered it since its last decision.
     Servers met_other_cluster = 0;
+    sim::SimTime first_met_other_cluster{};  ///< valid while `met_other_cluster` is not zero
     /// Since when another cluster answers it, while none of the servers in `has_used` is just down.
     std::optional<sim::SimTime> only_other_cluster_since{};
     /// The last time at which it was allowed to give up its cluster. It need not release the grants
@@ -85,6 +86,8 @@ public:
     void on_decision(Process& process, NodeId server) const;
     /// One of its calls has not reached its own cluster, because of this server's address.
     void on_wrong_address(Process& process, NodeId server, bool is_of_other_cluster) const;
+    /// The client tells its application that another cluster has replaced its own.
+    void on_cluster_changed(const Process& process) const;
     /// Returns since when the process can get answers from a calm cluster, or never() if it cannot.
     sim::SimTime reaches_since(const Process& process) const;
     Claim& on_request(Process& process, std::size_t lock, holder::Wish wish);

@@ -212,6 +212,13 @@ const Lease* GrantJudge::find(SessionId session) const {
     return lease == leases_.end() ? nullptr : &lease->second;
 }
 
+Duration GrantJudge::longest_lease_since(std::uint64_t step) const {
+    Duration longest;
+    for (const auto& [id, lease] : leases_)
+        if (lease.began.step < step && !lease.ended) longest = std::max(longest, lease.ttl);
+    return longest;
+}
+
 std::string GrantJudge::text_of(const Grant& grant) const {
     const Lease* lease = find(grant.session);
     const std::string client = lease == nullptr ? "nobody" : stage_.name(lease->client);

@@ -75,6 +75,8 @@ public:
     const Lease* find(SessionId session) const;
     /// The lock's grants, oldest first.
     const std::vector<Grant>& grants_of(std::size_t lock) const { return grants_.at(lock); }
+    /// The longest TTL of the sessions that began before this step, and have not ended.
+    Duration longest_lease_since(std::uint64_t step) const;
     sim::SimTime promised_until() const { return promised_until_; }
     /// How many sessions and locks the committed log has.
     std::size_t table_size() const { return table_.size(); }

@@ -36,7 +36,8 @@ std::optional<HttpAnswer> read_http_answer(const std::string& body,
         .valid_for = milliseconds(json.value("validForMs", 0L)),
         .session = json.value("sessionId", ""),
         .more = json.value("more", false),
-        .changed = json.value("changed", false)};
+        .changed = json.value("changed", false),
+        .lease_max = milliseconds(json.value("leaseMaxMs", 0L))};
     if (json.contains("resourceKey")) answer.locks.push_back(read_lock(json, locks));
     if (json.contains("locks"))
         for (const nlohmann::json& lock : json.at("locks"))

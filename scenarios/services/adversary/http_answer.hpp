@@ -30,6 +30,7 @@ struct HttpAnswer {
     std::vector<Lock> locks{};
     bool more = false;
     bool changed = false;
+    Duration lease_max{};  ///< of a backup
 };
 
 /// Returns std::nullopt if the body is no JSON object, if a member has another type, or if it names

@@ -11,15 +11,32 @@ constexpr std::size_t sector = 64;
 
 }  // namespace
 
-void LogDisk::open(const raft::Stored& first) {
+void LogDisk::begin_life(const raft::Stored& first) {
     ++lives_;
     raft::LogFile::Disk& disk = *this;
     raft::LogFile::Owner& owner = *this;
     log_ = std::make_unique<raft::LogFile>(disk, owner, identity_);
     log_->open(first);
+}
+
+bool LogDisk::starts_with(std::span<const std::byte> file) {
+    install(raft::LogFile::name_of(identity_), file);
+    begin_life({});
+    return !refused_;
+}
+
+void LogDisk::open(const raft::Stored& first) {
+    begin_life(first);
     LOCKSTEP_PROMISE(stage_, Raft7, "log-damaged", !refused_,
                      "n{} refuses its log file{}, although its disk kept all synced data",
                      identity_.member.value, stage_.in_shard(identity_.group));
+}
+
+void LogDisk::write(std::span<const raft::Persist> requests) {
+    File& file = *find(log_->name());
+    const std::size_t before = file.bytes.size();
+    log_->write(requests);
+    if (file.bytes.size() > before) file.witnessed = file.synced;
 }
 
 void LogDisk::finish_sync(std::size_t which) {
@@ -64,6 +81,7 @@ void LogDisk::lose_power(Choices& choices) {
             if (lost) file->bytes[i] = {};
         }
         file->synced = file->bytes.size();
+        file->witnessed = 0;
     }
     at_worst_.clear();
 }
@@ -121,6 +139,7 @@ bool LogDisk::append(const std::string& file, std::span<const std::byte> bytes) 
 void LogDisk::truncate(const std::string& file, std::uint64_t size) {
     File* const cut = find(file);
     cut->bytes.resize(size);
+    cut->witnessed = 0;
     cut->synced = std::min(cut->synced, cut->bytes.size());
     for (OpenSync& open : syncs_)
         if (open.file == cut) open.size = std::min(open.size, cut->bytes.size());

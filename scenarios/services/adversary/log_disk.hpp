@@ -22,7 +22,7 @@ public:
 
     /// Begins a life of the process. A new disk gets the content `first`.
     void open(const raft::Stored& first);
-    void write(std::span<const raft::Persist> requests) { log_->write(requests); }
+    void write(std::span<const raft::Persist> requests);
     std::size_t open_syncs() const { return syncs_.size(); }
     void finish_sync(std::size_t which);
     /// The data stays in the page cache. Returns false if the process must stop.
@@ -39,6 +39,14 @@ public:
     /// results while a rename is not durable.
     std::span<const raft::wal::Promises> at_worst();
 
+    const raft::Identity& identity() const { return identity_; }
+    std::span<const std::byte> content() const { return find(log_->name())->bytes; }
+    /// How many bytes of the file were synced before its last record was made. Recovery can tell
+    /// damage to these bytes from a crash during a write.
+    std::size_t witnessed_bytes() const { return find(log_->name())->witnessed; }
+    /// Puts this log file on a new disk, and returns false if the server refuses it.
+    bool starts_with(std::span<const std::byte> file);
+
     std::optional<raft::Stored> opened;  ///< the owner takes this and the next
     PersistId durable;
 
@@ -46,6 +54,7 @@ private:
     struct File {
         std::vector<std::byte> bytes;
         std::size_t synced = 0;
+        std::size_t witnessed = 0;
     };
     using Folder = std::map<std::string, File*>;
     struct OpenSync {
@@ -72,6 +81,7 @@ private:
     void on_failed() override { refused_ = true; }
     std::uint64_t life() override { return lives_; }
 
+    void begin_life(const raft::Stored& first);
     File* find(const std::string& file) const;
     void check_torn();
 

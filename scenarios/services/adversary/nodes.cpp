@@ -1,6 +1,7 @@
 #include "scenarios/services/adversary/nodes.hpp"
 
 #include "core/node/ask.hpp"
+#include "scenarios/audit/backup_audit.hpp"
 #include "scenarios/services/adversary/decisions.hpp"
 #include "scenarios/services/adversary/scale.hpp"
 
@@ -146,6 +147,7 @@ void Nodes::collect(Host& host) {
         if (const std::optional<HttpAnswer> told = http().on_answer(number, answer.response)) {
             callers_->learn(http().calls()[number], told->token, told->session);
             check_timer(http().calls()[number], *told);
+            check_backup(host, http().calls()[number], *told);
         }
         on_response(number, answer.response);
     }
@@ -179,6 +181,18 @@ void Nodes::check_timer(const HttpCall& call, const HttpAnswer& answer) {
                      "after {} ms",
                      call.method, call.target, promised.ns / million, newest->id.value,
                      timed.ns / million);
+}
+
+void Nodes::check_backup(const Host& host, const HttpCall& call, const HttpAnswer& answer) {
+    if (call.verb != Verb::Backup) return;
+    Duration longest = node_of(host).config().server.ttl_max;
+    for (std::uint32_t group = 0; group < groups(); ++group)
+        longest = std::max(longest, http().grants(group).longest_lease_since(call.fate.sent.step));
+    try {
+        audit::check_backup_covers(answer.lease_max, longest, stage.settings.lock_delay);
+    } catch (const audit::Objection& objection) {
+        stage.note_violation(properties::PropertyId::Http1, objection.promise(), objection.what());
+    }
 }
 
 void Nodes::post(const Host& host, node::Effects::Frame frame) {

@@ -59,6 +59,7 @@ private:
 
     void collect(Host& host);
     void check_timer(const HttpCall& call, const HttpAnswer& answer);
+    void check_backup(const Host& host, const HttpCall& call, const HttpAnswer& answer);
     void post(const Host& host, node::Effects::Frame frame);
 
     std::vector<Program> programs_;

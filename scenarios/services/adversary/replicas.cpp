@@ -1,6 +1,7 @@
 // The layer `raft`: bare replicas, whose commands and snapshots are arbitrary bytes.
 #include "scenarios/services/adversary/cluster.hpp"
 #include "scenarios/services/adversary/decisions.hpp"
+#include "scenarios/services/adversary/recovery_trial.hpp"
 
 #include <algorithm>
 #include <map>
@@ -52,6 +53,7 @@ private:
     void reset_link(Host& host, NodeId peer) override { step(host, raft::LinkReset{peer}); }
     void change(const raft::Change& asked, Host& leader, Choices& choices) override;
     void act(Move::Kind kind, Host& host, Choices& choices) override;
+    void check_leftovers() override;
 
     void collect(Host& host);
     void restore(const Host& host, const raft::Snapshot& snapshot);
@@ -100,6 +102,13 @@ void Replicas::act(Move::Kind kind, Host& host, Choices& choices) {
         own.compact(index, 0, state, host.clock, effects_);
     }
     collect(host);
+}
+
+void Replicas::check_leftovers() {
+    try_recovery(stage, host_of(NodeId(1)).disks.front(),
+                 [this](const raft::Identity& identity, std::span<const std::byte> file) {
+                     return LogDisk(stage, identity).starts_with(file);
+                 });
 }
 
 void Replicas::collect(Host& host) {

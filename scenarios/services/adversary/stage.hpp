@@ -53,8 +53,15 @@ struct Stage {
     /// From then on, no fault has an effect: each group has a leader that keeps all members up to
     /// date, and timers fire when they are due. It may be in the future, or never.
     sim::SimTime calm_since = sim::SimTime::never();
-    Servers members = 0;                   ///< of all groups, while it is calm
-    std::optional<std::size_t> subject{};  ///< if set, the next call is about this lock
+    Servers members = 0;                           ///< of all groups, while it is calm
+    std::optional<std::size_t> subject{};          ///< if set, the next call is about this lock
+    std::optional<properties::Violation> noted{};  ///< the first call of note_violation()
+
+    /// Reports a violation after which the run can go on. It counts unless another one ends the
+    /// run, so a stored repro of that other violation keeps its fingerprint.
+    void note_violation(properties::PropertyId id, const char* kind, const std::string& evidence) {
+        if (!noted) noted = {id, now.time, 0, evidence, std::nullopt, kind};
+    }
 
     bool is_calm() const { return calm_since <= now.time; }
     /// True if the server has been a member of a calm cluster since that time.

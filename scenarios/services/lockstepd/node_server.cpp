@@ -49,6 +49,7 @@ NodeServer::NodeServer(sim::Process& process, Scene& scene, Restore* restore)
             step([&](node::Node& node) { node.on_persisted(group, id, now(), effects_); });
         };
         logs_.emplace_back(process, report, on_durable, config_.identity(group));
+        scene.log_audits.watch(process.id(), logs_.back());
     }
 }
 

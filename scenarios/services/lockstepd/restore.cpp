@@ -2,6 +2,7 @@
 
 #include "core/base/assert.hpp"
 #include "core/raft/wal.hpp"
+#include "scenarios/audit/backup_audit.hpp"
 #include "scenarios/services/lockstepd/http_client.hpp"
 #include "scenarios/services/lockstepd/messages.hpp"
 #include "scenarios/services/lockstepd/node_server.hpp"
@@ -9,7 +10,7 @@
 #include "sim/disk.hpp"
 
 #include <algorithm>
-#include <set>
+#include <map>
 #include <string>
 #include <utility>
 
@@ -102,7 +103,7 @@ public:
         const auto& response = message.payload.get<HttpResponse>();
         if (!calls_.contains(response.id)) return client_.on_message(message);
         if (response.status == 200 && !restore_.lost(process_))
-            restore_.take_backup(message.from, response.body);
+            restore_.take_backup(message.from, response.body, calls_.at(response.id));
         return true;
     }
     void on_timer(sim::TimerId timer) override {
@@ -120,7 +121,7 @@ private:
         for (const raft::Member& member : restore_.scene_.groups[0].known.members) {
             if (restore_.backups_.contains(member.id)) continue;
             const node::CallId id = restore_.scene_.audit.sent(process_.id(), call);
-            calls_.insert(id);
+            calls_.emplace(id, process_.true_now());
             process_.send_value(member.id,
                                 HttpRequest{id, call.verb, text_of(call, "", process_.prng())});
         }
@@ -131,7 +132,7 @@ private:
     const sim::TimerId timer_;
     HttpClient client_;
     bool asks_ = false;
-    std::set<node::CallId> calls_;  ///< for backups
+    std::map<node::CallId, sim::SimTime> calls_;  ///< when each call for a backup was sent
 };
 
 Restore::Restore(Scene& scene)
@@ -166,10 +167,23 @@ void Restore::configure(sim::Process& process, node::Config& config) {
     config.server.ttl_min = std::min(config.server.ttl_min, limit);
 }
 
-void Restore::take_backup(sim::ProcessId server, std::string_view body) {
+void Restore::take_backup(sim::ProcessId server, std::string_view body, sim::SimTime asked) {
     const Result<node::Backup> backup = node::parse_backup(body);
     LOCKSTEP_ASSERT(backup.ok(), "the backup {}", backup.error().message);
     backups_.emplace(server, backup.value());
+    if (!scene_.weather.disks_honest()) return;
+    world::always_audited(scene_.recorder, world::Judge::Http, server,
+                          [&] { check_backup(backup.value(), asked); });
+}
+
+/// A wrong backup does harm only if a holder works on for long after the loss, which is rare.
+void Restore::check_backup(const node::Backup& backup, sim::SimTime asked) const {
+    for (LockId lock(1); lock.value <= scene_.settings.locks.size(); lock = lock.next()) {
+        const Claim* holder = scene_.claims[lock].holder();
+        if (holder != nullptr && holder->began < asked && holder->ask)
+            audit::check_backup_covers(backup.lease_max, scene_.times.lease,
+                                       scene_.settings.lock_delay);
+    }
 }
 
 /// A power loss may bring a removed log back, so this looks for old logs at each start.
@@ -205,6 +219,10 @@ node::RestorePlan Restore::plan(const sim::Process& process) {
                             "begins a new cluster from a backup, with tokens above {} and a quiet "
                             "time of {} ms",
                             planned.value().first.value, planned.value().quiet.ns / million);
+    if (!wishes.quiet)
+        world::always_audited(scene_.recorder, world::Judge::Http, process.id(), [&] {
+            audit::check_quiet_time(planned.value().quiet, backup.lease_max);
+        });
     return planned.value();
 }
 

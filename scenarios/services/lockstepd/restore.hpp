@@ -52,7 +52,8 @@ private:
         return process.true_now().ns >= lost_at_.ns / 2;
     }
     std::uint64_t new_cluster() const;
-    void take_backup(sim::ProcessId server, std::string_view body);
+    void take_backup(sim::ProcessId server, std::string_view body, sim::SimTime asked);
+    void check_backup(const node::Backup& backup, sim::SimTime asked) const;
     void begin_new_life(sim::Process& process);
     node::RestorePlan plan(const sim::Process& process);
     std::uint64_t highest_token() const;

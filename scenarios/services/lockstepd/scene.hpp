@@ -8,6 +8,7 @@
 #include "scenarios/services/lockstepd/settings.hpp"
 #include "scenarios/services/lockstepd/weather.hpp"
 #include "scenarios/services/raft/groups.hpp"
+#include "scenarios/world/log_audits.hpp"
 #include "scenarios/world/recorder.hpp"
 
 #include <cstdint>
@@ -55,6 +56,7 @@ struct Scene {
     std::vector<std::uint8_t> arrived;                   ///< by PeerFrame::number
     std::map<std::string_view, std::uint64_t> marks;
     Hosts hosts{*this};
+    world::LogAudits log_audits{settings, recorder};
     /// By group: the highest commit index of any server. Only with `hosts.used()`.
     std::vector<LogIndex> committed = std::vector<LogIndex>(groups.size());
 };

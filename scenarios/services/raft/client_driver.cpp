@@ -1,6 +1,7 @@
 #include "scenarios/services/raft/client_driver.hpp"
 
 #include "scenarios/audit/call_audit.hpp"
+#include "scenarios/audit/deadline_audit.hpp"
 #include "scenarios/world/audited.hpp"
 #include "scenarios/world/payloads.hpp"
 
@@ -10,17 +11,19 @@
 namespace lockstep::services {
 
 struct ClientDriver::Audits {
-    audit::CallAudit calls;
-    std::optional<wire::Reply> reply{};  ///< of this step
+    audit::DeadlineAudit deadlines;
+    std::optional<audit::CallAudit> calls{};  ///< only with run.audits
+    std::optional<wire::Reply> reply{};       ///< of this step
 };
 
 ClientDriver::ClientDriver(sim::Process& process, world::Recorder& recorder, sim::TimerId timer,
-                           client::Config config, bool audited)
-    : client(std::move(config), Prng(process.prng().next())),
+                           const client::Config& config, bool audited)
+    : client(config, Prng(process.prng().next())),
       process_(process),
       recorder_(recorder),
-      timer_(timer) {
-    if (audited) audits_ = std::make_unique<Audits>(Audits{audit::CallAudit(client)});
+      timer_(timer),
+      audits_(std::make_unique<Audits>(Audits{{config.drift_bound, config.margin}})) {
+    if (audited) audits_->calls.emplace(client);
 }
 
 /// The audits refer to the old client, so an audited driver must stay where it is.
@@ -51,7 +54,9 @@ void ClientDriver::step(client::Input&& input) {
     if (const auto* received = std::get_if<client::Receive>(&input)) {
         if (!std::holds_alternative<wire::NotLeader>(received->reply))
             unanswered_since_ = LocalTime::never();
-        if (audits_ && std::holds_alternative<wire::RequestReply>(received->reply))
+        if (audits_) audits_->deadlines.before(client, received->reply);
+        if (audits_ && audits_->calls &&
+            std::holds_alternative<wire::RequestReply>(received->reply))
             audits_->reply = received->reply;
     }
     client.step(std::move(input), now(), effects);
@@ -63,12 +68,15 @@ void ClientDriver::carry_out() {
         recorder_.emit(process_.id(), event, route_.group);
         watch(event);
     }
-    if (audits_) {
+    if (audits_ && audits_->calls) {
         world::audited(recorder_, world::Judge::Audits, process_.id(), [this] {
-            audits_->calls.after(effects, audits_->reply ? &*audits_->reply : nullptr);
+            audits_->calls->after(effects, audits_->reply ? &*audits_->reply : nullptr);
         });
         audits_->reply.reset();
     }
+    if (audits_)
+        world::always_audited(recorder_, world::Judge::Audits, process_.id(),
+                              [this] { audits_->deadlines.after(client, effects, now()); });
     for (auto& send : effects.send) route_.send(process_, send.to, std::move(send.request));
     process_.set_timer(timer_, client.wake_at());
 }

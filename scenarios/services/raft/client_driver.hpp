@@ -16,7 +16,7 @@ namespace lockstep::services {
 class ClientDriver {
 public:
     ClientDriver(sim::Process& process, world::Recorder& recorder, sim::TimerId timer,
-                 client::Config config, bool audited = false);
+                 const client::Config& config, bool audited = false);
     ClientDriver(const ClientDriver& other);  ///< the copy has no audits
     ClientDriver(ClientDriver&&);
     ~ClientDriver();
@@ -48,7 +48,7 @@ private:
     world::Recorder& recorder_;
     const sim::TimerId timer_;
     std::vector<std::uint64_t> holds_;  ///< keys of the grants whose deadlines the world watches
-    std::unique_ptr<Audits> audits_;    ///< null without run.audits
+    std::unique_ptr<Audits> audits_;    ///< null in a copy
     Route route_;
     const wire::Roster* directory_ = nullptr;
     LocalTime unanswered_since_ = LocalTime::never();

@@ -20,6 +20,7 @@ public:
     ~RaftServer() override;
 
     bool failed() const { return log_.failed(); }
+    world::RaftLog& log() { return log_; }
 
     void start(sim::Process& process) override;
     void on_message(sim::Process& process, sim::Envelope& message) override;

@@ -10,6 +10,7 @@
 #include "scenarios/services/raft/rude_client.hpp"
 #include "scenarios/services/raft/server_settings.hpp"
 #include "scenarios/services/raft/sharded_client.hpp"
+#include "scenarios/world/log_audits.hpp"
 #include "sim/disk.hpp"
 
 #include <algorithm>
@@ -35,7 +36,10 @@ void mix_client_settings(client::Config& config, Prng luck) {
 }  // namespace
 
 RaftService::RaftService(const scenario::Resolved& settings, world::Recorder& recorder)
-    : settings_(settings), recorder_(recorder), server_(server_settings(settings)) {
+    : settings_(settings),
+      recorder_(recorder),
+      server_(server_settings(settings)),
+      log_audits_(std::make_unique<world::LogAudits>(settings, recorder)) {
     for (std::uint32_t i = 1; i <= settings.servers.size(); ++i) members_.push_back(NodeId(i));
     server_.raft.members = members_;
     if (settings.has_groups()) groups_ = std::make_unique<Groups>(settings);
@@ -60,9 +64,12 @@ server::Config RaftService::server_config(const sim::Process& process) const {
 
 std::unique_ptr<sim::Program> RaftService::make_server(sim::Process& process, std::size_t) {
     server::Config config = server_config(process);
-    if (!groups_)
-        return std::make_unique<RaftServer>(process, recorder_, shards_[0].applier,
-                                            std::move(config), shards_[0].table_audit.get());
+    if (!groups_) {
+        auto only = std::make_unique<RaftServer>(process, recorder_, shards_[0].applier,
+                                                 std::move(config), shards_[0].table_audit.get());
+        log_audits_->watch(process.id(), only->log());
+        return only;
+    }
     // A power loss may bring a removed file back, so this is done at each start.
     if (groups_->has_lost_disk(process.id()))
         for (const std::string& file : process.disk().files()) process.disk().remove(file);
@@ -74,6 +81,7 @@ std::unique_ptr<sim::Program> RaftService::make_server(sim::Process& process, st
         servers[group] =
             std::make_unique<RaftServer>(process, recorder_, shards_[group].applier, config,
                                          shards_[group].table_audit.get(), groups_.get(), group);
+        log_audits_->watch(process.id(), servers[group]->log());
     }
     return std::make_unique<RaftHost>(std::move(servers));
 }

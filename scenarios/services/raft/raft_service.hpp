@@ -23,6 +23,10 @@ class ServerAudit;
 class TableAudit;
 }  // namespace lockstep::audit
 
+namespace lockstep::world {
+class LogAudits;
+}
+
 namespace lockstep::services {
 
 /// Decides which replica's lock events are recorded. Every replica produces the same events when it
@@ -116,6 +120,7 @@ private:
     FlatMap<LockId, LockView> locks_;
     /// The sessions that each rude client has guessed, in all its lives.
     std::map<sim::ProcessId, std::set<SessionId>> guessed_;
+    std::unique_ptr<world::LogAudits> log_audits_;
 };
 
 }  // namespace lockstep::services

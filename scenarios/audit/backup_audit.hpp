@@ -1,0 +1,24 @@
+#pragma once
+
+#include "core/base/time.hpp"
+#include "scenarios/audit/objection.hpp"
+
+namespace lockstep::audit {
+
+/// A restored cluster grants nothing for the time that its backup names. So that time must cover
+/// each lease that is held or allowed while the backup is taken, and the lock delay after it.
+inline void check_backup_covers(Duration named, Duration lease, Duration lock_delay) {
+    LOCKSTEP_DEMAND("backup-covers-leases", named >= lease + lock_delay,
+                    "a backup says that locks stay taken for at most {} ms, although a lease of {} "
+                    "ms is held or allowed, and the lock delay is {} ms",
+                    named.ns / million, lease.ns / million, lock_delay.ns / million);
+}
+
+/// Unless the operator chooses the quiet time, a restore must take it from the backup.
+inline void check_quiet_time(Duration quiet, Duration named) {
+    LOCKSTEP_DEMAND("restore-is-quiet", quiet >= named,
+                    "it plans a quiet time of {} ms, but its backup names {} ms",
+                    quiet.ns / million, named.ns / million);
+}
+
+}  // namespace lockstep::audit

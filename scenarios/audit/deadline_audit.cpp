@@ -1,0 +1,87 @@
+#include "scenarios/audit/deadline_audit.hpp"
+
+#include "scenarios/audit/objection.hpp"
+
+#include <algorithm>
+#include <variant>
+
+namespace lockstep::audit {
+
+void DeadlineAudit::before(const client::Client& client, const wire::Reply& reply) {
+    if (const auto* opened = std::get_if<wire::OpenReply>(&reply)) {
+        if (opened->status != events::AnswerStatus::Ok) return;
+        const LocalTime sent = first_sent({.nonce = opened->nonce, .number = opened->sending});
+        if (!client.session()) {
+            session_ = opened->session;
+            ttl_ = opened->ttl;
+            hold_max_ = opened->hold_max == Duration::max() ? Duration() : opened->hold_max;
+            lease_start_ = sent;
+        } else if (opened->session == session_) {  // a repeated Open request renews, too
+            lease_start_ = std::max(lease_start_, sent);
+        }
+    } else if (const auto* renewed = std::get_if<wire::KeepAliveReply>(&reply)) {
+        if (renewed->status != events::AnswerStatus::Ok || renewed->session != session_) return;
+        const LocalTime sent = first_sent({.session = session_, .number = renewed->sending});
+        lease_start_ = std::max(lease_start_, sent);
+        for (const RequestSeq seq : renewed->waits)
+            if (LocalTime* start = hold_starts_.find(seq)) *start = std::max(*start, sent);
+    }
+}
+
+void DeadlineAudit::after(const client::Client& client, const client::Effects& effects,
+                          LocalTime now) {
+    for (const client::SendRequest& send : effects.send) note(send.request, now);
+    if (!session_ || client.session() != session_) return hold_starts_.clear();
+    const LocalTime allowed = safe_end(lease_start_, ttl_);
+    LOCKSTEP_DEMAND("deadline-within-lease", client.deadline() <= allowed,
+                    "it sets the deadline of session {} to {} us after the time that its answered "
+                    "requests allow",
+                    session_.value, (client.deadline() - allowed).ns / 1'000);
+    if (hold_starts_.empty()) return;
+    for (const events::Event& event : effects.events) {
+        if (const auto* grant = std::get_if<events::GrantTold>(&event)) check_hold(client, *grant);
+        if (const auto* done = std::get_if<events::AcquireReturned>(&event))
+            hold_starts_.erase(done->seq);
+    }
+}
+
+void DeadlineAudit::note(const wire::Request& request, LocalTime now) {
+    if (const auto* open = std::get_if<wire::Open>(&request)) {
+        sendings_[sent_++ % sendings_.size()] = {open->nonce, {}, open->sending, now};
+    } else if (const auto* renewal = std::get_if<wire::KeepAlive>(&request)) {
+        sendings_[sent_++ % sendings_.size()] = {{}, renewal->session, renewal->sending, now};
+    } else if (const auto* acquire = std::get_if<wire::Acquire>(&request)) {
+        if (hold_max_.ns > 0 && !hold_starts_.contains(acquire->seq))
+            hold_starts_[acquire->seq] = now;
+    }
+}
+
+/// If the client has sent the same request twice, the answer may belong to the first copy. A
+/// request that has left the ring buffer was sent no later than the oldest one there.
+LocalTime DeadlineAudit::first_sent(const Sending& answered) const {
+    const std::size_t oldest = sent_ - std::min(sent_, sendings_.size());
+    for (std::size_t place = oldest; place < sent_; ++place) {
+        const Sending& sending = sendings_[place % sendings_.size()];
+        if (sending.number == answered.number && sending.nonce == answered.nonce &&
+            sending.session == answered.session)
+            return sending.at;
+    }
+    return sendings_[oldest % sendings_.size()].at;
+}
+
+void DeadlineAudit::check_hold(const client::Client& client, const events::GrantTold& grant) const {
+    const LocalTime* start = hold_starts_.find(grant.seq);
+    if (start == nullptr || !client.holds(grant.lock, grant.token)) return;
+    LOCKSTEP_DEMAND("deadline-within-hold",
+                    client.hold_deadline(grant.lock, grant.token) <= safe_end(*start, hold_max_),
+                    "it plans to rely on token {} for longer than the limit of {} ms on holds "
+                    "allows",
+                    grant.token.value, hold_max_.ns / million);
+}
+
+LocalTime DeadlineAudit::safe_end(LocalTime start, Duration span) const {
+    constexpr Duration rounding = microseconds(1);
+    return start + shrink(span, drift_bound_) - margin_ + rounding;
+}
+
+}  // namespace lockstep::audit

@@ -1,0 +1,30 @@
+#include "scenarios/services/adversary/client_judge.hpp"
+
+#include "tests/support/catch.hpp"
+
+#include <string>
+
+namespace lockstep::services::adversary::client_tests {
+
+TEST_CASE("adversary: a client gives up its cluster only after 30 s of another one's answers") {
+    const auto violation = [](Duration waited, bool own_cluster_answers) {
+        scenario::Resolved settings;
+        settings.clients = {"worker-a"};
+        world::Recorder recorder;
+        Stage stage{settings, recorder};
+        const HttpJudge http(stage, {});
+        ClientJudge judge(stage, http);
+        Process& process = judge.add_process(0, seconds(10));
+        judge.on_wrong_address(process, NodeId(1), true);
+        stage.now.time = stage.now.time + waited;
+        if (own_cluster_answers) judge.on_decision(process, NodeId(1));
+        judge.on_wrong_address(process, NodeId(1), true);
+        judge.on_cluster_changed(process);
+        return stage.noted ? stage.noted->kind : std::string();
+    };
+    CHECK(violation(seconds(30), false).empty());
+    CHECK(violation(seconds(29), false) == "cluster-given-up-early");
+    CHECK(violation(seconds(30), true) == "cluster-given-up-early");
+}
+
+}  // namespace lockstep::services::adversary::client_tests

@@ -1,0 +1,19 @@
+#pragma once
+
+#include "scenarios/audit/objection.hpp"
+
+#include <string>
+
+namespace lockstep::audit::tests {
+
+/// Returns the broken promise, or "".
+std::string objection_to(auto&& check) {
+    try {
+        check();
+        return "";
+    } catch (const Objection& objection) {
+        return objection.promise();
+    }
+}
+
+}  // namespace lockstep::audit::tests
