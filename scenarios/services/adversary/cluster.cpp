@@ -85,12 +85,16 @@ Prng Cluster::prng_of(const Host& host) const {
     return Prng(hash_words(stage.settings.seed, host.id.value, host.lives));
 }
 
+bool Cluster::has_lowered_limit(const Host& host) const {
+    return lowers_lease_max.in(stage.settings) && host.lives % 2 == 0;
+}
+
 server::Config Cluster::settings_of(const Host& host) const {
     server::Config config = server_settings(stage.settings);
     mix_settings(config, stage.settings.ttl, Prng(~prng_of(host).next()));
     config.ttl_min = milliseconds(1);
-    const bool is_lowered = lowers_lease_max.in(stage.settings) && host.lives % 2 == 0;
-    config.ttl_max = is_lowered ? stage.settings.ttl + milliseconds(1) : scenario::limits::longest;
+    config.ttl_max =
+        has_lowered_limit(host) ? stage.settings.ttl + milliseconds(1) : scenario::limits::longest;
     config.expiries_at_once = expiries_at_once.in(stage.settings);
     config.raft.self = host.id;
     config.raft.pre_vote = pre_vote.in(stage.settings);

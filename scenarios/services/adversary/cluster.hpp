@@ -132,12 +132,16 @@ protected:
     void run_for(Duration span, const std::function<bool()>& done);
     /// Something has happened from which the cluster must recover.
     void end_calm();
+    /// Restarts servers until all or none have a lowered limit on leases, and lets the cluster
+    /// recover. Needs `lowers_lease_max`.
+    void restart_with_limit(bool lowered);
 
     Stage& stage;
 
 private:
     // cluster.cpp
     void begin();
+    bool has_lowered_limit(const Host& host) const;
     void open_disks(Host& host);
     void follow_disks(Host& host);
     bool is_held(const Packet& packet) const;

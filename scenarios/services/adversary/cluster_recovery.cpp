@@ -203,6 +203,18 @@ void Cluster::recover(Choices& choices) {
     demand_progress(0);
 }
 
+void Cluster::restart_with_limit(bool lowered) {
+    for (Host& host : hosts_) {
+        if (has_lowered_limit(host) == lowered) continue;
+        end_calm();
+        stage.tell(NoteKind::Restart, host.id, "restarts with a {} --lease-max",
+                   lowered ? "lower" : "higher");
+        restart(host);
+    }
+    Choices plain(0);
+    recover(plain);
+}
+
 /// The cluster recovers. Then the callers work for a while, as they would on a good day.
 void Cluster::work(Choices& choices) {
     using enum Move::Kind;

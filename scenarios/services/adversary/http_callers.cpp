@@ -134,6 +134,28 @@ HttpCall HttpCallers::draw(const raft::Change& change, Choices& choices) {
     return call;
 }
 
+HttpCall HttpCallers::draw_long_lease(Choices& choices) const {
+    const scenario::Resolved& settings = stage_.settings;
+    HttpCall call{.verb = Verb::OpenSession, .target = "/sessions"};
+    if (!choices.rarely(3)) {
+        call.verb = Verb::Acquire;
+        call.lock = choices.below(settings.locks.size());
+        call.target =
+            fmt::format("/locks/{}/acquire", holder::percent_encoded(settings.locks[call.lock]));
+    }
+    call.lease =
+        whole_ms(settings.ttl * 4 + settings.election_max * 100, scenario::limits::longest);
+    call.body = fmt::format(R"({{"clientId":{},"leaseDurationMs":{}}})",
+                            json_of(settings.clients[call.caller]), json_of(call.lease));
+    return call;
+}
+
+HttpCall HttpCallers::draw_backup(Choices& choices) {
+    HttpCall call{.verb = Verb::Backup};
+    write(*std::ranges::find(node::routes, call.verb, &node::Route::verb), call, choices);
+    return call;
+}
+
 /// Most grants and sessions are soon over. Calls about the others must not get rare, or a session
 /// would seldom have several locks.
 const HttpCallers::Known& HttpCallers::pick(const std::vector<Known>& all, Choices& choices) const {

@@ -24,6 +24,9 @@ public:
     /// Returns std::nullopt for a move that is no call, or that has nothing to refer to yet.
     std::optional<HttpCall> draw(scenario::Move::Kind kind, Choices& choices);
     HttpCall draw(const raft::Change& change, Choices& choices);
+    /// Asks for a lock or a session, with a lease that outlasts a restart of all servers.
+    HttpCall draw_long_lease(Choices& choices) const;
+    HttpCall draw_backup(Choices& choices);
     /// The call has got a grant or a session, to which later calls can refer.
     void learn(const HttpCall& call, FencingToken token, const std::string& session);
 

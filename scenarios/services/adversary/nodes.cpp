@@ -183,6 +183,29 @@ void Nodes::check_timer(const HttpCall& call, const HttpAnswer& answer) {
                      timed.ns / million);
 }
 
+/// A backup is hardest if one old lease is longer than every server's limit. Drawn moves hardly
+/// ever get there, so the run ends with that case.
+void Nodes::check_leftovers() {
+    if (!lowers_lease_max.in(stage.settings) || stage.settings.clients.empty()) return;
+    Choices choices(
+        static_cast<std::uint32_t>(hash_words(stage.settings.seed, hash_name("adversary/backup"))));
+    restart_with_limit(false);
+    call_any_member(callers_->draw_long_lease(choices), choices);
+    restart_with_limit(true);
+    call_any_member(callers_->draw_backup(choices), choices);
+}
+
+void Nodes::call_any_member(HttpCall call, Choices& choices) {
+    std::vector<NodeId> running;
+    for (NodeId id(1); id.value <= programs_.size(); id = id.next())
+        if (host_of(id).up && (members() & only(id)) != 0) running.push_back(id);
+    if (running.empty()) return;
+    const NodeId server = running[choices.below(running.size())];
+    const std::size_t number = http().on_sent(std::move(call), server);
+    take_call(host_of(server), number);
+    run_for(stage.soon(), [&] { return http().calls()[number].fate.answered.has_value(); });
+}
+
 void Nodes::check_backup(const Host& host, const HttpCall& call, const HttpAnswer& answer) {
     if (call.verb != Verb::Backup) return;
     Duration longest = node_of(host).config().server.ttl_max;

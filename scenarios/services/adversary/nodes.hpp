@@ -56,9 +56,11 @@ private:
         return programs_[host.id.value - 1].stopping;
     }
     bool is_changing() const override;
+    void check_leftovers() override;
 
     void collect(Host& host);
     void check_timer(const HttpCall& call, const HttpAnswer& answer);
+    void call_any_member(HttpCall call, Choices& choices);
     void check_backup(const Host& host, const HttpCall& call, const HttpAnswer& answer);
     void post(const Host& host, node::Effects::Frame frame);
 
