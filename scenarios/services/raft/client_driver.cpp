@@ -11,6 +11,8 @@
 namespace lockstep::services {
 
 struct ClientDriver::Audits {
+    explicit Audits(const client::Config& config) : deadlines(config.drift_bound, config.margin) {}
+
     audit::DeadlineAudit deadlines;
     std::optional<audit::CallAudit> calls{};  ///< only with run.audits
     std::optional<wire::Reply> reply{};       ///< of this step
@@ -22,7 +24,7 @@ ClientDriver::ClientDriver(sim::Process& process, world::Recorder& recorder, sim
       process_(process),
       recorder_(recorder),
       timer_(timer),
-      audits_(std::make_unique<Audits>(Audits{{config.drift_bound, config.margin}})) {
+      audits_(std::make_unique<Audits>(config)) {
     if (audited) audits_->calls.emplace(client);
 }
 
