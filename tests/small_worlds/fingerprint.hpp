@@ -6,8 +6,16 @@
 #include "core/server/server.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
 #include <type_traits>
+#include <unordered_map>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -72,6 +80,13 @@ private:
         return 2;
     }
 
+    template <template <class...> class Template, class... Arguments>
+    static void match(Of<Template<Arguments...>>);
+    template <class T, template <class...> class Template>
+    static constexpr bool is_a = requires { match<Template>(Of<T>()); };
+    template <class T, template <class...> class... Templates>
+    static constexpr bool is_one_of = (is_a<T, Templates> || ...);
+
     struct AnyValue {
         template <class T>
         operator T() const&&;  // NOLINT(google-explicit-constructor)
@@ -79,7 +94,7 @@ private:
     /// A plain struct has as many fields as it accepts initialisers.
     template <class T, class... Values>
     static constexpr int field_count(Of<T> type, Values... values) {
-        static_assert(std::is_aggregate_v<T>, "this class needs a field_count() of its own");
+        static_assert(std::is_aggregate_v<T>, "this class needs a field_count() or a read()");
         if constexpr (requires { T{Values{}..., AnyValue{}}; })
             return field_count(type, values..., AnyValue{});
         else
@@ -144,22 +159,46 @@ private:
         return place + 1;
     }
 
+    // The fields of the next six classes are hidden from this reader. A new one changes the size.
+    static_assert(sizeof(Blob) == sizeof(void*));
     void read(const Blob& blob) { add(blob.hash()); }
+    static_assert(sizeof(Blob::Builder) == sizeof(Blob) + sizeof(std::size_t));
     /// A builder hides its bytes. They begin a snapshot whose index is in a field next to it.
     void read(const Blob::Builder& builder) { add(builder.size()); }
-    void read(const Writer& writer) { add(writer.bytes()); }
+    static_assert(sizeof(Writer) == sizeof(std::vector<std::byte>) + sizeof(std::size_t));
+    void read(const Writer& writer) { read_elements(writer.bytes()); }
+    template <class Key, class Value>
+    void read(const FlatMap<Key, Value>& map) {
+        static_assert(sizeof(map) == sizeof(std::vector<int>));
+        read_elements(map);
+    }
+    template <class Key, class Value>
+    void read(const TreeMap<Key, Value>& map) {
+        using Map = std::map<Key, Value>;
+        static_assert(sizeof(map) == sizeof(Map) + sizeof(typename Map::node_type));
+        read_elements(map);
+    }
+    template <class Key, class Value>
+    void read(const HashMap<Key, Value>& map) {
+        using Spare = std::unordered_map<int, int>::node_type;
+        static_assert(sizeof(map) ==
+                      sizeof(std::vector<int>) + sizeof(std::size_t) + sizeof(Spare));
+        add(map.size());
+        map.for_each([this](Key key, const Value& value) { add(key, value); });
+    }
+
     template <class Tag, class Number>
     void read(Strong<Tag, Number> number) {
-        add(number.value);
+        const auto [value] = number;
+        add(value);
     }
     template <class First, class Second>
     void read(const std::pair<First, Second>& pair) {
         add(pair.first, pair.second);
     }
-    template <class Key, class Value>
-    void read(const HashMap<Key, Value>& map) {
-        add(map.size());
-        map.for_each([this](Key key, const Value& value) { add(key, value); });
+    template <class T, std::size_t size>
+    void read(const std::array<T, size>& array) {
+        read_elements(array);
     }
     template <class... Types>
     void read(const std::variant<Types...>& variant) {
@@ -170,15 +209,19 @@ private:
     void read(const T& value) {
         if constexpr (std::is_integral_v<T> || std::is_enum_v<T>) {
             hash_ = fold(hash_, static_cast<std::uint64_t>(value));
-        } else if constexpr (requires { value.has_value(); }) {
+        } else if constexpr (is_one_of<T, std::optional>) {
             add(value.has_value());
             if (value) add(*value);
-        } else if constexpr (requires { value.begin(); }) {
-            add(value.size());
-            for (const auto& element : value) add(element);
+        } else if constexpr (is_one_of<T, std::vector, std::deque, std::set, std::map,
+                                       std::basic_string, std::basic_string_view>) {
+            read_elements(value);
         } else if constexpr (!std::is_empty_v<T>) {
             read_fields(value, std::integral_constant<int, field_count(Of<T>())>());
         }
+    }
+    void read_elements(const auto& container) {
+        add(container.size());
+        for (const auto& element : container) add(element);
     }
     void add(const auto&... values) { (read(values), ...); }
 

@@ -124,8 +124,8 @@ private:
         if (next == 0) {
             next = add_state(std::move(object), process, cause);
         } else if (next != cause.state || origins_[next].second.state == 0) {
-            origins_[next].second =
-                cause;  // another way tests more than a step that stays in place
+            // A step that changes nothing is kept only if the state has no second history yet.
+            origins_[next].second = cause;
         }
         return {cause, next, sent_begin, static_cast<std::uint32_t>(sent_.size())};
     }

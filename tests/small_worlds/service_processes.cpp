@@ -54,6 +54,7 @@ public:
                         .table_hash = table.state_hash(),
                         .holder = {table.holder(the_lock), table.token_of(the_lock)},
                         .waiters = table.waiters(the_lock)};
+        view.holder_expires = server_->is_expiring(view.holder.session);
         if (view.serves)
             table.for_each_session([&](SessionId id, Duration ttl, const auto& checkpoint) {
                 const Duration left =
@@ -98,8 +99,10 @@ private:
             server_->step(server::Tick{}, now, effects_);
         } else if (input.is(Action::Crash)) {
             restart();
-        } else if (runs_timers(input) && server_->replica().leads() && server_->wake_at() <= now) {
-            server_->step(server::Tick{}, now, effects_);
+        } else if (runs_timers(input) && server_->wake_at() <= now) {
+            const bool would_campaign =
+                !server_->replica().leads() && server_->replica().wake_at() <= now;
+            if (!would_campaign) server_->step(server::Tick{}, now, effects_);
         }
     }
 

@@ -26,6 +26,7 @@ struct ServerView {
     LogIndex applied;
     std::uint64_t table_hash = 0;
     Grant holder;
+    bool holder_expires = false;  ///< this leader has proposed the expiry of its session
     std::size_t waiters = 0;
     std::vector<Lease> leases{};           ///< empty unless it serves
     Duration hold_left = Duration::max();  ///< until it may end the grant because of hold_max

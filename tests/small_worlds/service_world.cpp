@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <bitset>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -322,17 +323,32 @@ private:
     /// Gives the input to its process. A server with unsynced writes always has one Sync under way.
     void run(State& state, InputId input) {
         const int process = inputs_[input].to;
+        const bool was_expiring =
+            is_server(process) && view<ServerView>(state, process).holder_expires;
         const auto [next, sent] = processes_.step(state.processes[process], input);
         state.processes[process] = next;
         for (const InputId message : sent)
             if (!is_lost(state, inputs_[message])) state.queue.push_back(message);
+        if (process == store_) count_refused_writes(sent);
         if (!is_server(process)) return;
         const auto& server = view<ServerView>(state, process);
         const InputId sync = Inputs::id_of(process, Action::Sync);
         if (server.unsynced &&
             std::ranges::count(state.queue, sync) + std::ranges::count(state.delayed, sync) == 0)
             state.queue.push_back(sync);
+        const GrantChecker before = state.checker;
         state.checker.check_table(server);
+        if (state.checker.holder == before.holder) return;
+        if (was_expiring) ++reached_.expired_holders;
+        if (before.highest_token && server.holder.token) ++reached_.later_holders;
+    }
+
+    void count_refused_writes(std::span<const InputId> replies) {
+        for (const InputId id : replies) {
+            const auto& reply = std::get<wire::ResourceReply>(inputs_[id].content);
+            const auto* write = std::get_if<wire::WriteReply>(&reply);
+            if (write != nullptr && !write->accepted) ++reached_.refused_writes;
+        }
     }
 
     void check(const State& state) {
@@ -348,7 +364,9 @@ private:
             const auto& client = view<ClientView>(state, process);
             const std::string& name = inputs_.name_of(process);
             state.checker.check_belief(name, client);
-            if (leader != nullptr) GrantChecker::check_deadline(name, client, *leader);
+            if (client.may_act) ++reached_.may_act;
+            if (leader != nullptr && bounds_.checks_deadlines)
+                GrantChecker::check_deadline(name, client, *leader);
             // With hold_max, a client leaves the end of a hold to the service.
             if (bounds_.hold_max == 0) state.checker.check_no_orphan(name, client);
             reached_.sessions = std::max(reached_.sessions, client.sessions);

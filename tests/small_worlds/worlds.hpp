@@ -31,6 +31,7 @@ struct ServiceBounds {
     bool tight_limits = false;  ///< tiny batches, pieces of snapshots, and queues of requests
     int clock_percent = 75;     ///< the rate of the clients' clocks; the drift bound allows 75
     resource::Fencing fencing = resource::Fencing::Fenced;
+    bool checks_deadlines = true;  ///< if not, a wrong deadline shows only in may_act()
 };
 
 /// A lock table. Only the number of different requests is bounded, and not that of their copies.
@@ -55,12 +56,18 @@ struct RaftBounds {
     std::size_t max_states = 4'000'000;
 };
 
-/// The highest values in any state. They show that a world did what its test is meant to cover.
+/// Shows that a world did what its test is meant to cover.
 struct Reached {
+    // The highest values in any state:
     std::size_t waiters = 0;
     std::size_t sessions = 0;  ///< of one client
     std::uint64_t writes = 0;  ///< under one token
     Term committing_term;
+    // How often the service saw each of these:
+    std::size_t may_act = 0;
+    std::size_t expired_holders = 0;
+    std::size_t later_holders = 0;  ///< grants after the first
+    std::size_t refused_writes = 0;
 };
 
 struct Result {

@@ -28,6 +28,14 @@ Reached require_no_violation(const Result& result) {
     return result.reached;
 }
 
+/// Without these events, the checks of both promises would have nothing to judge.
+void check_lock_was_contested(const Reached& reached) {
+    CHECK(reached.may_act > 0);
+    CHECK(reached.expired_holders > 0);
+    CHECK(reached.later_holders > 0);
+    CHECK(reached.refused_writes > 0);
+}
+
 bool tells(const Result& result, const std::string& words) {
     return result.story.find(words) != std::string::npos;
 }
@@ -47,6 +55,7 @@ TEST_CASE("service: three servers and three clients keep both promises under any
     CHECK(reached.waiters == 2);
     CHECK(reached.writes == 1);
     CHECK(reached.committing_term >= Term(2));
+    check_lock_was_contested(reached);
 }
 
 TEST_CASE("service: one server and two clients keep both promises under any two faults") {
@@ -54,6 +63,7 @@ TEST_CASE("service: one server and two clients keep both promises under any two 
         search(ServiceBounds{.servers = 1, .clients = 2, .faults = 2, .ticks = few_or_all(3, 5)}));
     CHECK(reached.writes == 1);
     CHECK(reached.committing_term >= Term(3));
+    check_lock_was_contested(reached);
 }
 
 TEST_CASE("service: both promises hold with further calls and with each option") {
@@ -78,6 +88,7 @@ TEST_CASE("service: both promises hold on random walks") {
     CHECK(reached.waiters >= 3);
     CHECK(reached.sessions >= 3);
     CHECK(reached.writes >= 3);
+    check_lock_was_contested(reached);
 }
 
 TEST_CASE("table: it follows its model for requests in any order and number") {
@@ -139,7 +150,13 @@ TEST_CASE("controls: a store that checks only writes loses an update") {
 }
 
 TEST_CASE("controls: a clock just beyond the drift bound loses a grant") {
-    CHECK(search(ServiceBounds{.clock_percent = 74}).violated == "no-lost-grant");
+    for (const bool deadlines : {true, false}) {
+        const Result result =
+            search(ServiceBounds{.clock_percent = 74, .checks_deadlines = deadlines});
+        INFO(result.story);
+        CHECK(result.violated == "no-lost-grant");
+        CHECK(tells(result, deadlines ? "relies on session" : "may still act"));
+    }
 }
 
 TEST_CASE("controls: a second history shows that the fingerprint lacks a field") {
