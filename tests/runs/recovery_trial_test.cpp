@@ -37,6 +37,22 @@ TEST_CASE("adversary: recovery must look megabytes beyond the damage") {
           }) == "damage-unnoticed");
 }
 
+TEST_CASE("adversary: recovery must miss the Seal of a rewritten log with entries") {
+    CHECK(violation_of([](const raft::Identity& own, File file) {
+              const auto found = raft::wal::recover_own(file, own);
+              if (!found.refused) return true;
+              // Add the Seal that a log with a snapshot at entry 1 and one more entry would have.
+              Writer whole;
+              raft::wal::encode_file(found.head, {}, {LogIndex(2), {}, 0, 0, {}}, {}, whole);
+              const File bytes = whole.bytes();
+              Writer mended;
+              mended.raw(file.first(found.valid_bytes));
+              mended.raw(
+                  bytes.subspan(raft::wal::recover(bytes.first(bytes.size() - 1)).valid_bytes));
+              return !raft::wal::recover_own(mended.bytes(), own).refused;
+          }) == "damage-unnoticed");
+}
+
 TEST_CASE("adversary: recovery must ask whose log it reads") {
     CHECK(violation_of([](const raft::Identity&, File file) {
               return !raft::wal::recover_created(file).refused;

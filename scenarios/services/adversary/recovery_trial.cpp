@@ -93,14 +93,25 @@ private:
         request.rewrite = true;
         request.snapshot = {last_, hard_.term, 0, 0, with_forged_record(draw_size())};
         if (prng_.below(2) == 0) request.piece = request.snapshot.state.size();
+        for (auto entries = prng_.below(4); entries > 0; --entries) {
+            last_ = last_.next();
+            request.entries.push_back({last_, hard_.term, with_forged_record(1)});
+        }
         disk_.write({&request, 1});
         finish_syncs();
-        const std::size_t half = disk_.content().size() / 2;
-        damage(0, half);
-        const std::size_t left = prng_.below(4) == 0 ? 0 : prng_.below(half);
+        const std::size_t size = disk_.content().size();
+        damage(0, size);
+        cut(prng_.below(4) == 0 ? 0 : prng_.below(size));
+        // A loss of the last bytes looks most like a torn write.
+        const std::size_t tail = std::min(size, std::size_t{32} << prng_.below(4));
+        damage(size - tail, size);
+        cut(size - 1 - prng_.below(tail));
+    }
+
+    void cut(std::size_t left) {
         LOCKSTEP_PROMISE(stage_, Raft7, "damage-unnoticed",
                          !starts_with_(disk_.identity(), disk_.content().first(left)),
-                         "n{} would start without its snapshot if its disk cut the synced log file "
+                         "n{} would start if its disk cut a rewritten and synced log file "
                          "from {} to {} bytes",
                          server(), disk_.content().size(), left);
     }
