@@ -31,18 +31,25 @@ void DeadlineAudit::before(const client::Client& client, const wire::Reply& repl
 void DeadlineAudit::after(const client::Client& client, const client::Effects& effects,
                           LocalTime now) {
     for (const client::SendRequest& send : effects.send) note(send.request, now);
-    if (!session_ || client.session() != session_) return hold_starts_.clear();
-    const LocalTime allowed = safe_end(lease_start_, ttl_);
-    LOCKSTEP_DEMAND("deadline-within-lease", client.deadline() <= allowed,
-                    "it sets the deadline of session {} to {} us after the time that its answered "
-                    "requests allow",
-                    session_.value, (client.deadline() - allowed).ns / 1'000);
-    if (hold_starts_.empty()) return;
+    if (!session_ || client.session() != session_) {
+        hold_starts_.clear();
+        holds_.clear();
+        return;
+    }
+    LOCKSTEP_DEMAND("deadline-within-lease", is_safe(client.deadline(), lease_start_, ttl_),
+                    "it sets the deadline of session {} to {} us after it sent its last answered "
+                    "request; a lease of {} ms, less drift and margin, does not last so long",
+                    session_.value, (client.deadline() - lease_start_).ns / 1'000,
+                    ttl_.ns / million);
+    if (hold_max_.ns == 0) return;
     for (const events::Event& event : effects.events) {
-        if (const auto* grant = std::get_if<events::GrantTold>(&event)) check_hold(client, *grant);
+        if (const auto* grant = std::get_if<events::GrantTold>(&event))
+            if (const LocalTime* start = hold_starts_.find(grant->seq))
+                holds_[grant->lock] = {grant->token, *start};
         if (const auto* done = std::get_if<events::AcquireReturned>(&event))
             hold_starts_.erase(done->seq);
     }
+    check_holds(client);
 }
 
 void DeadlineAudit::note(const wire::Request& request, LocalTime now) {
@@ -69,19 +76,21 @@ LocalTime DeadlineAudit::first_sent(const Sending& answered) const {
     return sendings_[oldest % sendings_.size()].at;
 }
 
-void DeadlineAudit::check_hold(const client::Client& client, const events::GrantTold& grant) const {
-    const LocalTime* start = hold_starts_.find(grant.seq);
-    if (start == nullptr || !client.holds(grant.lock, grant.token)) return;
-    LOCKSTEP_DEMAND("deadline-within-hold",
-                    client.hold_deadline(grant.lock, grant.token) <= safe_end(*start, hold_max_),
-                    "it plans to rely on token {} for longer than the limit of {} ms on holds "
-                    "allows",
-                    grant.token.value, hold_max_.ns / million);
+void DeadlineAudit::check_holds(const client::Client& client) {
+    holds_.erase_if([&](const auto& item) { return !client.holds(item.first, item.second.token); });
+    for (const auto& [lock, hold] : holds_)
+        LOCKSTEP_DEMAND("deadline-within-hold",
+                        is_safe(client.hold_deadline(lock, hold.token), hold.start, hold_max_),
+                        "it plans to rely on token {} for longer than the limit of {} ms on holds "
+                        "allows",
+                        hold.token.value, hold_max_.ns / million);
 }
 
-LocalTime DeadlineAudit::safe_end(LocalTime start, Duration span) const {
+/// Uses none of the core's arithmetic, because an error there would cancel out.
+bool DeadlineAudit::is_safe(LocalTime deadline, LocalTime start, Duration span) const {
     constexpr Duration rounding = microseconds(1);
-    return start + shrink(span, drift_bound_) - margin_ + rounding;
+    const auto used = static_cast<__int128>(deadline.ns) - start.ns + margin_.ns - rounding.ns;
+    return used * million <= static_cast<__int128>(span.ns) * (million - drift_bound_.value);
 }
 
 }  // namespace lockstep::audit

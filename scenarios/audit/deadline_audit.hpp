@@ -29,11 +29,16 @@ private:
         LocalTime at{};
     };
 
+    struct Hold {
+        FencingToken token{};
+        LocalTime start{};  ///< the service counts the hold from this time or later
+    };
+
     void note(const wire::Request& request, LocalTime now);
     LocalTime first_sent(const Sending& answered) const;
-    void check_hold(const client::Client& client, const events::GrantTold& grant) const;
-    /// The last moment at which the client may rely on a span that began at `start` or later.
-    LocalTime safe_end(LocalTime start, Duration span) const;
+    void check_holds(const client::Client& client);
+    /// True if the client may rely until `deadline` on a span that began at `start` or later.
+    bool is_safe(LocalTime deadline, LocalTime start, Duration span) const;
 
     const Ppm drift_bound_;
     const Duration margin_;
@@ -45,6 +50,7 @@ private:
     LocalTime lease_start_;  ///< the service counts the lease from this time or later
     /// For each open acquire, the last time at which it cannot have been granted yet.
     FlatMap<RequestSeq, LocalTime> hold_starts_;
+    FlatMap<LockId, Hold> holds_;  ///< empty without a limit on holds
 };
 
 }  // namespace lockstep::audit

@@ -99,4 +99,26 @@ TEST_CASE("audit: a hold counts from the last renewal that found the acquire wai
     CHECK(own.client.holds(LockId(1), answer.token));
 }
 
+TEST_CASE("audit: no later step may extend a hold") {
+    const auto holder = [](Duration hold_max) {
+        AuditedClient own;
+        own.receive(own.opened(seconds(12), hold_max));
+        const RequestSeq seq = own.client.acquire(LockId(1), Duration::max(), own.now, own.effects);
+        own.check();
+        own.receive(wire::RequestReply{events::Operation::Acquire,
+                                       AnswerStatus::Granted,
+                                       session,
+                                       seq,
+                                       LockId(1),
+                                       FencingToken(7),
+                                       {}});
+        return own;
+    };
+    AuditedClient own = holder(seconds(6));
+    CHECK(own.check().empty());
+    const AuditedClient later = holder(GENERATE(seconds(7), Duration::max()));
+    CHECK(objection_to([&] { own.audit.after(later.client, {}, own.now); }) ==
+          "deadline-within-hold");
+}
+
 }  // namespace lockstep::audit::tests::deadlines
