@@ -127,7 +127,8 @@ void RaftLog::Adapter::on_event(const events::Event& event) {
     report_(event);
 }
 
-/// A record that is held back reaches the disk later, but knows nothing of the syncs in between.
+/// Only records that reach the disk during this call count as witnesses. A record that waits for a
+/// rewrite is encoded now and appended later, so it does not show the syncs in between.
 void RaftLog::Adapter::write(std::span<const raft::Persist> requests) {
     witnessed_ = synced_;
     log.write(requests);
