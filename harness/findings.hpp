@@ -3,6 +3,7 @@
 #include "properties/facts/property.hpp"
 #include "scenarios/world/recorder.hpp"
 
+#include <string>
 #include <vector>
 
 namespace lockstep::harness {
@@ -10,5 +11,11 @@ namespace lockstep::harness {
 /// Fills in the reports of the properties that audits or the tested service have judged. `reports`
 /// has one report for each property, in their order.
 void add_findings(const world::Recorder& recorder, std::vector<properties::Report>& reports);
+
+/// Removes the early warnings of audits if the run fails without them: it is stuck, or violates a
+/// property whose code is not in `intended`. Call this when all verdicts are final.
+void drop_needless_warnings(const world::Recorder& recorder,
+                            const std::vector<std::string>& intended, bool is_stuck,
+                            std::vector<properties::Report>& reports);
 
 }  // namespace lockstep::harness

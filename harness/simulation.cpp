@@ -620,6 +620,8 @@ void Simulation::report(Outcome& outcome) const {
     outcome.resolved_lines = settings_.drawn;
     if (log_) outcome.log = log_->events;
     if (application_) application_->report(outcome);
+    drop_needless_warnings(recorder_, settings_.expected_violations, outcome.end == End::Stuck,
+                           outcome.reports);
 }
 
 }  // namespace lockstep::harness

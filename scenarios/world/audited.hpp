@@ -1,6 +1,7 @@
 #pragma once
 
 #include "scenarios/audit/objection.hpp"
+#include "scenarios/world/early_warnings.hpp"
 #include "scenarios/world/recorder.hpp"
 
 namespace lockstep::world {
@@ -9,7 +10,7 @@ namespace lockstep::world {
 /// state unfinished, so this judge's audits are not called again in this run.
 template <class Audit>
 void audited(Recorder& recorder, Judge judge, sim::ProcessId process, const Audit& audit) {
-    if (recorder.findings(judge).violations > 0) return;
+    if (has_final_objection(recorder, judge)) return;
     recorder.checked(judge);
     try {
         audit();
@@ -26,6 +27,7 @@ void always_audited(Recorder& recorder, Judge judge, sim::ProcessId process, con
     try {
         audit();
     } catch (const audit::Objection& objection) {
+        LOCKSTEP_ASSERT(is_early_warning(objection.promise()), "promise={}", objection.promise());
         recorder.checked(judge);
         recorder.object(judge, process, objection.promise(), objection.what());
     }

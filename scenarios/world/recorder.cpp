@@ -1,6 +1,7 @@
 #include "scenarios/world/recorder.hpp"
 
 #include "core/base/assert.hpp"
+#include "scenarios/world/early_warnings.hpp"
 #include "scenarios/world/fingerprint_words.hpp"
 
 #include <algorithm>
@@ -110,6 +111,7 @@ void Recorder::object(Judge judge, sim::ProcessId process, std::string_view prom
     LOCKSTEP_ASSERT(world_ != nullptr, "process {} objected before Recorder::attach was called",
                     process.value);
     Findings& found = findings_[static_cast<std::size_t>(judge)];
+    if (has_early_warning(*this, judge)) found.violations = 0;
     if (found.violations++ > 0) return;
     if (process.value > world_->processes()) process = {};
     found.stamp = {world_->now(), process, ordinal_};

@@ -49,7 +49,7 @@ void ResourceProgram::on_message(sim::Process&, sim::Envelope& message) {
 }
 
 void ResourceProgram::step(resource::Input&& input) {
-    if (audit_ && recorder_.findings(Judge::Audits).violations == 0)
+    if (audit_ && !has_final_objection(recorder_, Judge::Audits))
         audited(recorder_, Judge::Audits, process_.id(),
                 [&] { audit_->step(*machine_, input, effects_); });
     else
