@@ -33,7 +33,6 @@ void check_lock_was_contested(const Reached& reached) {
     CHECK(reached.may_act > 0);
     CHECK(reached.expired_holders > 0);
     CHECK(reached.later_holders > 0);
-    CHECK(reached.refused_writes > 0);
 }
 
 bool tells(const Result& result, const std::string& words) {
@@ -64,6 +63,7 @@ TEST_CASE("service: one server and two clients keep both promises under any two 
     CHECK(reached.writes == 1);
     CHECK(reached.committing_term >= Term(3));
     check_lock_was_contested(reached);
+    CHECK(reached.refused_writes > 0);
 }
 
 TEST_CASE("service: both promises hold with further calls and with each option") {
@@ -89,6 +89,7 @@ TEST_CASE("service: both promises hold on random walks") {
     CHECK(reached.sessions >= 3);
     CHECK(reached.writes >= 3);
     check_lock_was_contested(reached);
+    CHECK(reached.refused_writes > 0);
 }
 
 TEST_CASE("table: it follows its model for requests in any order and number") {
