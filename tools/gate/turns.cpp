@@ -47,8 +47,8 @@ AdversaryTurn next_adversary(std::span<const AdversaryUse> uses, std::uint64_t r
         return 1 +
                static_cast<std::uint64_t>(use.time.count()) / std::max<std::uint64_t>(use.runs, 1);
     };
-    std::uint64_t allowed = 0;  // microseconds for further runs, like the next
-    std::uint64_t spent = 0;
+    std::uint64_t allowed = 0;  // microseconds that further runs may take
+    std::uint64_t spent = 0;    // microseconds that they have taken
     bool all_have_enough = true;
     for (const AdversaryUse& use : uses) {
         const std::uint64_t needed = std::min(use.runs, required);
