@@ -245,6 +245,19 @@ private:
         return draws ? Lane::Swarms : Lane::Fixed;
     }
 
+    /// True if the swarms have their required runs, and an adversary has not. More runs of the
+    /// swarms would then only delay the moment from which the gate can pass.
+    bool waits_only_for_adversary() const {
+        std::uint64_t of_swarms = 0;
+        for (const std::size_t i : swarms_) of_swarms += report_.fresh.tallies[i].runs();
+        return of_swarms >= plan_.min_random_runs &&
+               std::ranges::any_of(
+                   queues_[static_cast<std::size_t>(Lane::Adversary)], [&](const Stage& stage) {
+                       return report_.fresh.tallies[stage.order.major.front()].runs() <
+                              plan_.min_random_runs;
+                   });
+    }
+
     /// Drops the stages that are over, and returns what each lane has left.
     Turns::Open open_work() {
         using Work = Turns::Work;
@@ -262,6 +275,9 @@ private:
             open[lane] = stages.front().needed ? Work::Needed : Work::Optional;
             if (stages.front().comes_last) open[lane] = Work::Last;
         }
+        if (Work& swarms = open[static_cast<std::size_t>(Lane::Swarms)];
+            swarms == Work::Optional && waits_only_for_adversary())
+            swarms = Work::Last;
         if (plan_.min_random_runs == 0 && std::ranges::count(open, Work::Needed) > 0)
             std::ranges::replace(open, Work::Optional, Work::None);
         return open;
