@@ -35,7 +35,20 @@ bool EffectMeter::is_worker(sim::ProcessId process) const {
            process.value <= settings_.servers.size() + settings_.clients.size();
 }
 
-void EffectMeter::on_grant(const world::Stamp& stamp, const events::GrantTold& grant) {
+void EffectMeter::on_called(const world::Stamp& stamp, const events::AcquireCalled& call) {
+    if (is_worker(stamp.process)) acquires_[{call.lock, call.session}] = {stamp.process};
+    if (Crash* crash = crashed_holders_.find(call.lock); crash != nullptr && !crash->first_to_ask)
+        *crash = {crash->at, call.session, stamp.at};
+}
+
+void EffectMeter::on_granted(const world::Stamp& stamp, const events::Granted& grant) {
+    Acquire* acquire = acquires_.find({grant.lock, grant.session});
+    if (acquire == nullptr) return;
+    acquire->is_granted = true;
+    begin_hold(grant.lock, {acquire->worker, grant.session, stamp.group, grant.token, stamp.at});
+}
+
+void EffectMeter::on_told(const world::Stamp& stamp, const events::GrantTold& grant) {
     effects_.add(Effect::Grants);
     if (const Crash* crash = crashed_holders_.find(grant.lock); crash != nullptr && !stopping_) {
         takeovers_.push_back(stamp.at - crash->at);
@@ -44,18 +57,39 @@ void EffectMeter::on_grant(const world::Stamp& stamp, const events::GrantTold& g
             effects_.add(Effect::UnwantedTakeovers);
         crashed_holders_.erase(grant.lock);
     }
-    if (!is_worker(stamp.process) || !has_locks_) return;
-    if (const Hold* other = holds_.find(grant.lock);
-        other != nullptr && other->session != grant.session) {
-        if (other->token > grant.token) return count_loss(stamp.at);  // an old grant, told late
+    const Acquire* acquire = acquires_.find({grant.lock, grant.session});
+    if (Hold* hold = holds_.find(grant.lock); hold != nullptr && hold->session == grant.session)
+        hold->is_told = true;
+    else if (is_worker(stamp.process) && (acquire == nullptr || !acquire->is_granted))
+        begin_hold(grant.lock,
+                   {stamp.process, grant.session, stamp.group, grant.token, stamp.at, true});
+}
+
+void EffectMeter::on_returned(const world::Stamp& stamp, const events::AcquireReturned& answer) {
+    acquires_.erase({answer.lock, answer.session});
+    const Hold* hold = holds_.find(answer.lock);
+    if (hold == nullptr || hold->session != answer.session || hold->is_told) return;
+    if (answer.outcome == events::AcquireOutcome::SessionOver)
+        end_holds(answer.session, stamp.group, true);
+    else
+        holds_.erase(answer.lock);  // the worker has stopped waiting, and wants no grant
+}
+
+void EffectMeter::begin_hold(LockId lock, const Hold& hold) {
+    if (!has_locks_) return;
+    if (const Hold* other = holds_.find(lock);
+        other != nullptr && other->is_told && other->session != hold.session) {
+        if (other->token > hold.token) return count_loss(hold.since);  // an old grant, told late
         end_holds(other->session, other->group, true);
     }
-    holds_[grant.lock] = {stamp.process, grant.session, stamp.group, grant.token, stamp.at};
+    holds_[lock] = hold;
 }
 
 void EffectMeter::on_crash(const world::Stamp& stamp) {
+    acquires_.erase_if([&](const auto& open) { return open.second.worker == stamp.process; });
     holds_.erase_if([&](const auto& held) {
         if (held.second.worker != stamp.process) return false;
+        if (crashed_holders_.contains(held.first)) return true;  // the last takeover goes on
         effects_.add(Effect::HolderCrashes);
         crashed_holders_[held.first] = {stamp.at};
         return true;
@@ -94,28 +128,37 @@ std::uint64_t EffectMeter::late_writes() const {
 bool EffectMeter::ignores_kind(std::size_t kind) const {
     return [kind](auto... counted) {
         return ((events::Event(counted).index() != kind) && ...);
-    }(events::GrantTold{}, events::ReleaseCalled{}, events::RenewalSent{}, events::LossTold{},
-           events::SessionEnded{}, events::HoldEnded{}, events::CloseCalled{},
-           events::BecameLeader{}, events::TransferBegan{}, events::TransferAborted{},
-           events::AcquireCalled{}, events::WriteAccepted{}, events::WriteRejected{});
+    }(events::GrantTold{}, events::Granted{}, events::AcquireReturned{}, events::ReleaseCalled{},
+           events::RenewalSent{}, events::LossTold{}, events::SessionEnded{}, events::HoldEnded{},
+           events::CloseCalled{}, events::BecameLeader{}, events::TransferBegan{},
+           events::TransferAborted{}, events::AcquireCalled{}, events::WriteAccepted{},
+           events::WriteRejected{});
 }
 
 void EffectMeter::on_event(const world::Stamp& stamp, const events::Event& event) {
     if (const auto* grant = std::get_if<events::GrantTold>(&event)) {
-        on_grant(stamp, *grant);
+        on_told(stamp, *grant);
+    } else if (const auto* granted = std::get_if<events::Granted>(&event)) {
+        on_granted(stamp, *granted);
+    } else if (const auto* answer = std::get_if<events::AcquireReturned>(&event)) {
+        on_returned(stamp, *answer);
     } else if (const auto* release = std::get_if<events::ReleaseCalled>(&event)) {
         end_hold(release->lock, release->session);
     } else if (const auto* call = std::get_if<events::AcquireCalled>(&event)) {
-        if (Crash* crash = crashed_holders_.find(call->lock);
-            crash != nullptr && !crash->first_to_ask)
-            *crash = {crash->at, call->session, stamp.at};
+        on_called(stamp, *call);
     } else if (const auto* write = std::get_if<events::WriteAccepted>(&event)) {
         accepted_.emplace_back(stamp.process, write->op);
     } else if (const auto* refusal = std::get_if<events::WriteRejected>(&event)) {
         if (refusal->token < refusal->held_token) refused_.emplace_back(stamp.process, refusal->op);
     } else if (std::holds_alternative<events::RenewalSent>(event)) {
         if (!stopping_ && is_worker(stamp.process)) effects_.add(Effect::Renewals);
-    } else if (const auto* loss = std::get_if<events::LossTold>(&event)) {
+    } else {
+        on_rare_event(stamp, event);
+    }
+}
+
+void EffectMeter::on_rare_event(const world::Stamp& stamp, const events::Event& event) {
+    if (const auto* loss = std::get_if<events::LossTold>(&event)) {
         if (loss->reason == events::LossReason::HoldEnded)  // by lease.hold_max; the lease goes on
             end_hold(loss->lock, loss->session);
         else

@@ -15,9 +15,10 @@ namespace lockstep::harness {
 
 /// Counts which faults of one run fired, and what they did to leaders and holders.
 ///
-/// A worker holds a lock from the moment it learns of its grant until it releases the lock or
-/// crashes. It has lost its lease at the first of three events: its client says so, the service
-/// ends its session, or another worker gets the lock. Some services report only one of the three.
+/// A worker holds a lock from its grant until it releases the lock or crashes. It need not know of
+/// the grant yet, because a fault that waits for a holder strikes at once. It has lost its lease at
+/// the first of three events: its client says so, the service ends its session, or another worker
+/// gets the lock. Some services report only one of the three.
 class EffectMeter final : public world::Observer {
 public:
     explicit EffectMeter(const scenario::Resolved& settings);
@@ -36,6 +37,11 @@ private:
         std::uint32_t group = world::no_group;  ///< each Raft group numbers its own sessions
         FencingToken token;
         sim::SimTime since;
+        bool is_told = false;
+    };
+    struct Acquire {
+        sim::ProcessId worker;
+        bool is_granted = false;  ///< a server has reported that
     };
     struct Crash {
         sim::SimTime at;
@@ -46,7 +52,12 @@ private:
     using Write = std::pair<sim::ProcessId, std::uint64_t>;
 
     bool is_worker(sim::ProcessId process) const;
-    void on_grant(const world::Stamp& stamp, const events::GrantTold& grant);
+    void on_called(const world::Stamp& stamp, const events::AcquireCalled& call);
+    void on_granted(const world::Stamp& stamp, const events::Granted& grant);
+    void on_told(const world::Stamp& stamp, const events::GrantTold& grant);
+    void on_returned(const world::Stamp& stamp, const events::AcquireReturned& answer);
+    void on_rare_event(const world::Stamp& stamp, const events::Event& event);
+    void begin_hold(LockId lock, const Hold& hold);
     void on_crash(const world::Stamp& stamp);
     void end_hold(LockId lock, SessionId session);
     void end_holds(SessionId session, std::uint32_t group, bool is_lost);
@@ -55,6 +66,7 @@ private:
 
     const scenario::Resolved& settings_;
     const bool has_locks_;  ///< false for the service `none`, which lets everybody in
+    FlatMap<std::pair<LockId, SessionId>, Acquire> acquires_;  ///< the open ones of living workers
     FlatMap<LockId, Hold> holds_;
     FlatMap<LockId, Crash> crashed_holders_;  ///< until the lock's next grant
     LeaderChanges leaders_;

@@ -1,6 +1,7 @@
 // `lockstep lease SCENARIO`
 #include "tools/lease/scenario/scenario_sweep.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/services.hpp"
 #include "tests/cli/program.hpp"
@@ -99,6 +100,17 @@ TEST_CASE("leases: a takeover takes what is left of the dead holder's lease") {
               0.2);
     }
     CHECK(says({0, report.at("notes").dump()}, "gc-pause"));
+}
+
+TEST_CASE("leases: a holder counts even if its fault strikes before it learns of the grant") {
+    // The lock is mostly free, so the fault waits for the next grant.
+    const std::string sweep =
+        "pause.toml --lease 3s --seeds 6 --set workload.kind=counter --set workload.hold=10ms";
+    CHECK(report_of(sweep).at("rows").at(0).at("leases_lost") == 6);
+    CHECK(report_of(sweep + " --set 'fault[1].kind=crash-kill'")
+              .at("rows")
+              .at(0)
+              .at("holder_crashes") == 6);
 }
 
 TEST_CASE("leases: a note says why a figure is missing, or says little about the lease") {
