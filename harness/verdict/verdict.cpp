@@ -8,6 +8,7 @@
 #include "harness/verdict/figure_lines.hpp"
 #include "harness/verdict/promises.hpp"
 #include "harness/verdict/result_lines.hpp"
+#include "harness/verdict/set_options.hpp"
 #include "support/text/paths.hpp"
 #include "support/text/program_word.hpp"
 
@@ -187,7 +188,7 @@ std::string not_reached_text(const Outcome& outcome, const Demands& demands, con
 std::string repeat_command(const Repeat& repeat, std::uint64_t seed) {
     std::string out = fmt::format("{} run {} --seed {}", program_word(program_name()),
                                   shell_path(repeat.scenario), seed);
-    for (const auto& set : repeat.sets) out += " --set " + shell_word(set);
+    out += set_options(repeat.sets);
     if (!repeat.until.empty()) out += " --until " + shell_word(repeat.until);
     if (repeat.without_config) out += " --no-config";
     return out;

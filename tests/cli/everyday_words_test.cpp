@@ -24,6 +24,11 @@ TEST_CASE("words: a synonym or a slip gets the name that was meant") {
             "lease four-faults --lease 5s,10s,30s");
 }
 
+TEST_CASE("words: a printed command has only the last value of a key") {
+    const Answer run = lockstep_says("run calm --set lease.ttl=5s --set lease.ttl=7s");
+    CHECK(says(run, "run calm --seed 1 --set lease.ttl=7s\n"));
+}
+
 TEST_CASE("words: gc-pause, partition and failover are kinds of faults") {
     const Folder folder;
     const auto run = [&](const std::string& pause, const std::string& cut,

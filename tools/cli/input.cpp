@@ -4,6 +4,7 @@
 #include "harness/catalogue.hpp"
 #include "harness/services.hpp"
 #include "harness/unused_settings.hpp"
+#include "harness/verdict/set_options.hpp"
 #include "scenarios/scenario_values.hpp"
 #include "support/input/document.hpp"
 #include "support/text/lengths.hpp"
@@ -112,10 +113,7 @@ std::uint64_t seed_for(const scenario::Scenario& scenario, std::uint64_t seed, b
 }
 
 std::string sets_text(const std::vector<std::string>& sets) {
-    std::string text;
-    for (const std::string& set : sets)
-        text += (text.empty() ? "--set " : " --set ") + harness::shell_word(set);
-    return text;
+    return harness::set_options(sets).erase(0, 1);
 }
 
 std::string path_of(const std::string& scenario) {

@@ -8,6 +8,7 @@
 #include "harness/explore/isolated.hpp"
 #include "harness/judge.hpp"
 #include "harness/services.hpp"
+#include "harness/verdict/set_options.hpp"
 #include "scenarios/repro_layout.hpp"
 #include "scenarios/resolve.hpp"
 #include "scenarios/scenario_fields.hpp"
@@ -165,15 +166,9 @@ std::string original_command(const OriginalRun& run, const std::string& verb,
                              const std::vector<std::string>& sets) {
     std::string command =
         fmt::format("{} {} {}", program_word(program_name()), verb, shell_path(run.scenario));
-    std::vector<std::string> last_of_each_key;
-    for (const auto* list : {&run.sets, &sets})
-        for (const std::string& set : *list) {
-            const std::string key = set.substr(0, set.find('=')) + '=';
-            std::erase_if(last_of_each_key,
-                          [&](const std::string& old) { return old.starts_with(key); });
-            last_of_each_key.push_back(set);
-        }
-    for (const std::string& set : last_of_each_key) command += " --set " + shell_word(set);
+    std::vector<std::string> all = run.sets;
+    all.insert(all.end(), sets.begin(), sets.end());
+    command += set_options(all);
     return printable(command);
 }
 

@@ -6,6 +6,7 @@
 #include "harness/explore/isolated.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "harness/services.hpp"
+#include "harness/verdict/set_options.hpp"
 #include "support/text/paths.hpp"
 #include "support/text/program_word.hpp"
 #include "tools/repro/explain/every_fault.hpp"
@@ -80,7 +81,7 @@ std::string shrink_command(const FailureToTell& failure) {
                                   shell_path(failure.repeat.scenario), failure.seed);
     if (failure.why.property)
         out += fmt::format(" --property {}", properties::code_of(*failure.why.property));
-    for (const std::string& set : failure.repeat.sets) out += " --set " + shell_word(set);
+    out += set_options(failure.repeat.sets);
     return failure.repeat.without_config ? out + " --no-config" : out;
 }
 
