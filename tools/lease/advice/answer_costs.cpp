@@ -202,8 +202,8 @@ std::string unseen_jump_text(const std::vector<const SettingResult*>& rows,
         const double by_margin = unseen_by_margin(one.losses, one.losses_with_margin);
         if (one.unseen >= 1 && by_margin > one.unseen / 2 && by_margin > one.losses)
             return fmt::format(
-                "Unseen losses jump at {} s, because that lease survives your pauses or outages "
-                "only narrowly.",
+                "Unseen losses jump at {} s, because your pauses or outages are close to "
+                "what it survives.",
                 length_text(row->setting.lease));
     }
     return "";

@@ -14,6 +14,7 @@ void add_lease(CommandLine& line);
 void add_data(CommandLine& line);
 void add_probe(CommandLine& line);
 
+// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): released members keep their order
 struct LeaseArguments {
     // Files, or rates with lengths: "2/month x 5s..90s". Empty: none. Here and in `observed`,
     // list_separator stands between the words of a list.

@@ -10,14 +10,14 @@ namespace lockstep::lease {
 namespace {
 
 /// Draws one of parts_of(), each as often as its events come.
-const Source& drawn_part(const Source& source, std::uint64_t luck) {
-    if (source.added.empty()) return source;
+const Source* drawn_part(const Source& source, std::uint64_t luck) {
+    if (source.added.empty()) return &source;
     double rest = all_in_a_month(source) * static_cast<double>(luck) / 0x1p64;
     for (const Source& part : source.added) {
         rest -= a_month(part);
-        if (rest < 0) return part;
+        if (rest < 0) return &part;
     }
-    return source;
+    return &source;
 }
 
 }  // namespace
@@ -55,7 +55,7 @@ void Model::resolved(const Shadow& shadow) {
     raw_.crashes.push_back({shadow.crash, told - shadow.crash});
     // Compute how much a failover in this time would have added.
     const std::uint64_t luck = world_.luck(hash_name("failover"), shadow_count_, 0, 0);
-    const Source& failovers = drawn_part(conditions_.failovers, luck);
+    const Source& failovers = *drawn_part(conditions_.failovers, luck);
     if (!failovers.any()) return;
     const Duration down = Lengths(failovers, seed_, "pretended-failover").at(now);
     const auto room = static_cast<std::uint64_t>((now - shadow.crash).ns) + 1;

@@ -86,10 +86,12 @@ std::string promises_text(const LeaseRow& row) {
         return std::ranges::count_if(
             both_promises, [&](PromiseId id) { return row.tally.promise(id)[result] > 0; });
     };
-    constexpr std::array by_held{"not tested", "one not tested", "held"};
-    std::string text = with(PromiseResult::Excused) > 0
-                           ? "excused"
-                           : by_held.at(static_cast<std::size_t>(with(PromiseResult::Held)));
+    std::string text = with(PromiseResult::Held) == 0 ? "not tested" : "held";
+    if (with(PromiseResult::Held) == 1)
+        text = row.tally.promise(PromiseId::NoLostGrant)[PromiseResult::Held] > 0
+                   ? "fencing not tested"
+                   : "grants not tested";
+    if (with(PromiseResult::Excused) > 0) text = "excused";
     return row.failure ? text + ", but a run FAILED" : text;
 }
 
@@ -202,6 +204,14 @@ std::vector<std::string> sweep_notes(const ScenarioSweep& sweep) {
     add_notes_on_takeovers(sweep, notes);
     if (std::ranges::none_of(sweep.rows, reports_renewals))
         notes.emplace_back("The client never renews, or does not report its renewals.");
+    const auto seldom_renews = [&](const LeaseRow& row) {
+        const double in_a_minute = figures_of(sweep, row).renewals_a_minute.value_or(unbounded);
+        return row.client.renewal && in_a_minute < 60 / in_seconds(*row.client.renewal) / 2;
+    };
+    if (std::ranges::any_of(sweep.rows, seldom_renews))
+        notes.emplace_back(
+            "Renewals are rarer than their interval suggests: this client does not renew all the "
+            "time, for example in a short hold.");
     if (std::ranges::any_of(sweep.scenario.draws, [](const scenario::Choice& drawn) {
             return drawn.key != "lease.ttl" &&
                    (drawn.key.starts_with("lease.") || drawn.key.starts_with("service_settings."));
