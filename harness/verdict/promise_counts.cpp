@@ -33,7 +33,8 @@ PromiseResult result_of(properties::PromiseId id, const Outcome& outcome) {
         return PromiseResult::NoFencing;
     if (any(promise.parts, is(Verdict::Violated)) || any(promise.spoilt_by, is(Verdict::Violated)))
         return PromiseResult::Broken;
-    if (any(promise.parts, is(Verdict::Excused))) return PromiseResult::Excused;
+    if (any(promise.parts, is(Verdict::Excused)) || any(promise.spoilt_by, is(Verdict::Excused)))
+        return PromiseResult::Excused;
     if (outcome.end != End::Finished || !any({&promise.shown_by, 1}, is(Verdict::Held)))
         return PromiseResult::NotExercised;
     if (id != PromiseId::NoLostGrant && !had_rivals(outcome)) return PromiseResult::NoRival;

@@ -153,11 +153,9 @@ Showing showing_of(std::span<const Tally> tallies, PromiseId id) {
     std::vector<PropertyId> parts(promise.parts.begin(), promise.parts.end());
     parts.insert(parts.end(), promise.spoilt_by.begin(), promise.spoilt_by.end());
     // No run that counts as held is an excused one, so one is enough.
-    Showing showing = showing_of(tallies, parts, [id](const Tally& tally) {
+    return showing_of(tallies, parts, [id](const Tally& tally) {
         return tally.promise(id)[PromiseResult::Held] > 0 ? UINT64_MAX : 0;
     });
-    showing.has_excuses &= promise_counts(tallies, id)[PromiseResult::Excused] > 0;
-    return showing;
 }
 
 Showing exclusion_under_fencing(std::span<const Tally> tallies) {

@@ -1,4 +1,5 @@
 // The counts with which a gate begins.
+#include "core/base/format.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/effects.hpp"
 #include "harness/verdict/result_lines.hpp"

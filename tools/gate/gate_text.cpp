@@ -45,6 +45,8 @@ std::string summary_line(std::string_view label, const std::string& text, std::s
 /// The verdict, and the way to repeat the seeds.
 std::string verdict_block(const GateReport& report, const Printing& how) {
     std::vector<ResultLine> lines = verdict_lines(report);
+    if (report.further_fixed_runs > 0)
+        lines.push_back({"note", "A kind of fault had not fired, so the gate added fixed seeds."});
     if (report.fresh.exploration.total > 0)
         lines.push_back({"seeds", seeds_sentence(report.base, report.base_from)});
 
@@ -84,8 +86,7 @@ std::string bookkeeping_lines(const GateReport& report, std::size_t width) {
          {ResultLine{"tested",
                      ran == 0 ? "nothing"
                               : report.subject + (report.subject.empty() ? "" : ", in ") + where},
-          {"also held", exit_code(report) == ExitCode::AsExpected ? also_held_text(report) : ""},
-          {"regressions", regressions_sentence(report)}})
+          {"also held", exit_code(report) == ExitCode::AsExpected ? also_held_text(report) : ""}})
         if (!line.text.empty()) out += summary_line(line.label, line.text, width);
     return out;
 }
@@ -205,7 +206,11 @@ std::string gate_result_text(const GateReport& report, const Printing& how) {
     if (!failures.empty()) out += "\n" + failures + "\n";
     if (how.verbose)
         out += unchecked_text(report, width) + bookkeeping_lines(report, width) +
-               stage_lines(report, width) + minimums_line(report, width);
+               stage_lines(report, width);
+    if (const std::string text = regressions_sentence(report);
+        !text.empty() && (how.verbose || report.has_own_regressions))
+        out += summary_line("regressions", text, width);
+    if (how.verbose || report.has_own_rates) out += minimums_line(report, width);
     const bool has_failed = exit_code(report) == ExitCode::Violated;
     // A list of one failure would only repeat the lines above.
     if (const auto list = failure_sentences(report); how.verbose || list.size() > 1)

@@ -358,6 +358,8 @@ ExitCode gate(const GateArguments& arguments) {
     if (!ran) return bad_input(ran.error());
     harness::GateReport& report = ran.value();
     report.regressions_note = in.regressions_note;
+    report.has_own_regressions = !arguments.regressions.empty();
+    report.has_own_rates = !arguments.rates.empty();
     report.base_from = in.base_from;
     report.unused_settings = harness::unused_warnings(in.plan.scenarios, arguments.sets);
     report.reproduce_needs = in.reproduce_needs;
