@@ -298,7 +298,8 @@ TEST_CASE("crash: a known or pre-existing crash does not let an earlier violatio
     bench.know(entry_crash);
     const Answer known = bench.crashing(late, gate);
     CHECK(known.code == 1);
-    CHECK(says(known, "blocks: FENCE-2/lost-update"));
+    CHECK(says(known, "FENCE-2/lost-update"));
+    CHECK(says(known, ": blocks\n"));
     CHECK(bench.crashing(late, gate + " --set resource.fencing=fenced").code == 0);
 }
 
