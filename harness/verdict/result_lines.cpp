@@ -152,7 +152,7 @@ Showing showing_of(std::span<const Tally> tallies, PromiseId id) {
     const properties::NamedPromise& promise = named_promise(id);
     std::vector<PropertyId> parts(promise.parts.begin(), promise.parts.end());
     parts.insert(parts.end(), promise.spoilt_by.begin(), promise.spoilt_by.end());
-    // No run that counts as held is an excused one, so one is enough.
+    // The count of held runs already leaves out the excused ones. So any count above zero will do.
     return showing_of(tallies, parts, [id](const Tally& tally) {
         return tally.promise(id)[PromiseResult::Held] > 0 ? UINT64_MAX : 0;
     });

@@ -344,7 +344,7 @@ private:
         return report_.all.tallies[fault.subject].faults().at(fault.kind).started > 0;
     }
 
-    /// Goes on behind the corpus of each scenario that lacks a kind of fault, until that fires.
+    /// If a kind of fault has never fired in a scenario, runs further fixed seeds until it fires.
     void look_for_unfired_faults() {
         for (std::size_t i = 0; i < plan_.scenarios.size(); ++i) {
             if (report_.interrupted || (failed_ && plan_.every_failure_blocks)) return;
