@@ -12,6 +12,7 @@
 #include "harness/worker_scenario.hpp"
 #include "properties/facts/property_traits.hpp"
 #include "scenarios/known_systems.hpp"
+#include "scenarios/late_writes.hpp"
 #include "scenarios/operations.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "scenarios/scenario_values.hpp"
@@ -519,7 +520,8 @@ bool has_evidence(const ServiceEntry& service, properties::PropertyId id) {
 scenario::Resolved resolve(const scenario::Scenario& scenario, std::uint64_t seed) {
     const ServiceEntry* entry = find_service(scenario.service);
     LOCKSTEP_ASSERT(entry != nullptr, "service={}", scenario.service);
-    scenario::Resolved resolved = scenario::resolve(scenario, seed, message_names(*entry));
+    const scenario::Vocabulary words = message_names(*entry);
+    scenario::Resolved resolved = scenario::resolve_without_late_writes(scenario, seed, words);
     use_server_names(resolved, entry->face);
     if (const BoundRaft* bound = bound_raft(entry->name)) bound->fit(resolved);
     resolved.has_tokens = entry->face.gives_tokens;
@@ -540,7 +542,12 @@ scenario::Resolved resolve(const scenario::Scenario& scenario, std::uint64_t see
         if (!entry->built_in_as.empty()) outlast_takeover(resolved, scenario);
     }
     if (!scenario.workload.worker.empty()) resolve_for_worker(resolved, scenario);
+    scenario::draw_late_writes(scenario, words, resolved);
     return resolved;
+}
+
+bool has_lease(const ServiceEntry& service) {
+    return !service.face.locks_by_connection && uses_key(service.face, "lease.ttl");
 }
 
 const std::string& program_name() {

@@ -4,6 +4,7 @@
 #include "core/base/format.hpp"
 #include "scenarios/choices.hpp"
 #include "scenarios/drawer.hpp"
+#include "scenarios/late_writes.hpp"
 #include "scenarios/listed_faults.hpp"
 #include "scenarios/operated_services.hpp"
 #include "scenarios/operations.hpp"
@@ -209,9 +210,16 @@ Duration Resolved::longest_turn() const {
 }
 
 Resolved resolve(const Scenario& scenario, std::uint64_t seed, const Vocabulary& words) {
+    Resolved r = resolve_without_late_writes(scenario, seed, words);
+    draw_late_writes(scenario, words, r);
+    return r;
+}
+
+Resolved resolve_without_late_writes(const Scenario& scenario, std::uint64_t seed,
+                                     const Vocabulary& words) {
     if (!scenario.draws.empty()) {
         std::vector<std::string> notes;
-        Resolved r = resolve(choose(scenario, seed, notes), seed, words);
+        Resolved r = resolve_without_late_writes(choose(scenario, seed, notes), seed, words);
         r.drawn.insert(r.drawn.begin(), notes.begin(), notes.end());
         return r;
     }
@@ -222,7 +230,7 @@ Resolved resolve(const Scenario& scenario, std::uint64_t seed, const Vocabulary&
         const std::vector<Operation> drawn = draw_operations(scenario, seed);
         listed.operations.insert(listed.operations.end(), drawn.begin(), drawn.end());
         listed.swarm->operations = 0;
-        Resolved r = resolve(listed, seed, words);
+        Resolved r = resolve_without_late_writes(listed, seed, words);
         r.drawn.push_back(fmt::format("swarm operations: {} planned", drawn.size()));
         return r;
     }

@@ -14,7 +14,7 @@ TEST_CASE("screen: each answer fits on about one screen") {
     const Folder folder;
     for (const std::string command : first_or_all(
              4,
-             {"run fencing-none --seed 7", "run pause-past-lease", "run chaos --seed 3",
+             {"run fencing-none --seed 7", "run pause-past-lease", "run chaos --seed 1",
               "gate chaos --corpus 1 --seeds 4", "explore calm chaos fencing-none --seeds 5",
               "shrink fencing-none --out r.toml", "replay r.toml", "pinpoint r.toml --runs 5"})) {
         const std::string out = folder.lockstep_says(command).out;

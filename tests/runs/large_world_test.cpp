@@ -10,6 +10,7 @@
 #include "scenarios/services/adversary/scheduler.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/effort.hpp"
+#include "tests/support/first_patterns.hpp"
 #include "tests/support/own_services.hpp"
 
 #include <algorithm>
@@ -32,14 +33,24 @@ bool add_services() noexcept {
 }
 [[maybe_unused]] const bool services_added = add_services();
 
-Outcome passing_run(const std::string& name, std::uint64_t seed,
-                    const std::vector<std::string>& sets = {}, const RunOptions& options = {}) {
-    const Outcome outcome = run(load_scenario(name, sets).value(), seed, options);
-    INFO(name << " seed " << seed << " " << outcome.end_detail);
+Outcome passing_run(const scenario::Scenario& scenario, std::uint64_t seed,
+                    const RunOptions& options = {}) {
+    const Outcome outcome = run(scenario, seed, options);
+    INFO(scenario.name << " seed " << seed << " " << outcome.end_detail);
     for (const properties::Report& report : outcome.reports)
         if (report.first) UNSCOPED_INFO(report.first->evidence);
     CHECK(judge({}, outcome).as_expected());
     return outcome;
+}
+
+Outcome passing_run(const std::string& name, std::uint64_t seed,
+                    const std::vector<std::string>& sets = {}, const RunOptions& options = {}) {
+    return passing_run(load_scenario(name, sets).value(), seed, options);
+}
+
+/// For a seed that is kept because of its rare situation.
+Outcome passing_rare_run(const std::string& name, std::uint64_t seed) {
+    return passing_run(test::without_late_writes(load_scenario(name, {}).value(), seed), seed);
 }
 
 void check_bad_weather(std::uint64_t seeds) {
@@ -69,7 +80,7 @@ TEST_CASE("weather: nor do they in many seeds", "[long]") {
 
 TEST_CASE("weather: snapshots in tiny pieces raise no alarm on a slow link, alone or in shards") {
     const properties::Margins margins;
-    passing_run("lockstepd-narrow-links", 278'124'575'432'223);
+    passing_rare_run("lockstepd-narrow-links", 278'124'575'432'223);
     passing_run("lockstepd-slow-links", 16, {"raft.snapshot_piece=16", "raft.snapshot_every=20"});
     CHECK(margins.highest().at("AVAIL-4 follower") <= 75);
 }
@@ -139,7 +150,7 @@ TEST_CASE("scale: a long queue of calls is worked off without an alarm") {
 }
 
 TEST_CASE("scale: a long time without a commit raises no alarm") {
-    const Outcome outcome = passing_run("lockstepd-promises", 700'103'012);
+    const Outcome outcome = passing_rare_run("lockstepd-promises", 700'103'012);
     CHECK(outcome.downtime.value_or(TimeWithoutService()).length >= Duration{9'000'000'000});
 }
 

@@ -5,23 +5,38 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <initializer_list>
 #include <string>
 #include <string_view>
 
 namespace lockstep::test {
 
-/// Returns what the seed draws, without the faults of sim::Rhythm::message_patterns. A seed that a
-/// test keeps for a rare situation reaches that situation only without them.
+/// Returns what the seed draws, without its last faults: those that these lines of Resolved::drawn
+/// count. A seed that a test keeps for a rare situation reaches that situation only without the
+/// faults that were added after it was found.
+inline scenario::Scenario without_last_faults(const scenario::Scenario& scenario,
+                                              std::uint64_t seed,
+                                              std::initializer_list<std::string_view> lines) {
+    scenario::Resolved drawn = harness::resolve(scenario, seed);
+    for (const std::string_view start : lines)
+        for (const std::string& line : drawn.drawn)
+            if (line.starts_with(start))
+                drawn.plan.resize(drawn.plan.size() - std::stoul(line.substr(start.size())));
+    return scenario::pinned(scenario, drawn);
+}
+
+inline scenario::Scenario without_late_writes(const scenario::Scenario& scenario,
+                                              std::uint64_t seed) {
+    return without_last_faults(scenario, seed, {"swarm late writes: "});
+}
+
+/// Also leaves out the late writes, which follow sim::Rhythm::message_patterns in a plan.
 inline scenario::Scenario without_message_patterns(const scenario::Scenario& scenario,
                                                    std::uint64_t seed) {
-    scenario::Resolved drawn = harness::resolve(scenario, seed);
-    for (const std::string_view pattern :
-         {"swarm quick restarts: ", "swarm one kind of message is lost for long: ",
-          "swarm late copies: "})
-        for (const std::string& line : drawn.drawn)
-            if (line.starts_with(pattern))
-                drawn.plan.resize(drawn.plan.size() - std::stoul(line.substr(pattern.size())));
-    return scenario::pinned(scenario, drawn);
+    return without_last_faults(
+        scenario, seed,
+        {"swarm quick restarts: ", "swarm one kind of message is lost for long: ",
+         "swarm late copies: ", "swarm late writes: "});
 }
 
 }  // namespace lockstep::test

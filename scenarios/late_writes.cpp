@@ -1,0 +1,149 @@
+#include "scenarios/late_writes.hpp"
+
+#include "core/base/format.hpp"
+#include "core/base/hash.hpp"
+#include "core/base/prng.hpp"
+#include "scenarios/choices.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <vector>
+
+namespace lockstep::scenario {
+namespace {
+
+class LateWrites {
+public:
+    LateWrites(Resolved& run, const Swarm& swarm, bool has_leader)
+        : run_(run),
+          swarm_(swarm),
+          has_leader_(has_leader),
+          draws_(hash_words(run.seed, hash_name("swarm/late writes"))),
+          takeover_(stretch(run.ttl, run.drift_bound) + run.lock_delay + run.recovery),
+          patience_(run.workload.request_timeout.value_or(run.ttl)) {}
+
+    void draw() {
+        // Only a store checks tokens. Other resources need fewer of these faults, which take a
+        // lease of time from the rest of the search.
+        const std::uint64_t quarters = run_.resource == ResourceKind::Store ? 3 : 1;
+        if (draws_.below(4) >= quarters) return;
+        const std::size_t before = run_.plan.size();
+        stall(Duration(), true);
+        // Another fault may kill the stalled holder or delay the takeover, so try a second time.
+        if (run_.faults_for > takeover_ * 4) stall(takeover_ * 2, false);
+        if (const std::size_t added = run_.plan.size() - before; added > 0)
+            run_.drawn.push_back(fmt::format("swarm late writes: {} planned", added));
+    }
+
+private:
+    using enum sim::FaultKind;
+
+    /// A run waits only a minute for delayed messages after its faults have ended.
+    static constexpr Duration longest_delay = seconds(50);
+
+    Duration between(Duration least, Duration most) {
+        return milliseconds(draws_.between(least, std::max(least, most)).ns / million);
+    }
+
+    /// Draws among those of the kinds that the scenario allows.
+    std::optional<sim::FaultKind> one_of(std::vector<sim::FaultKind> kinds) {
+        std::erase_if(kinds, [&](sim::FaultKind kind) {
+            return !swarm_.kinds.empty() && std::ranges::count(swarm_.kinds, kind) == 0;
+        });
+        if (kinds.empty()) return std::nullopt;
+        return kinds[draws_.below(kinds.size())];
+    }
+
+    void add(sim::Fault fault, Duration start, Duration duration) {
+        fault.start = start;
+        fault.duration = std::min(duration, run_.faults_for - start);
+        if (fault.duration > Duration()) run_.plan.push_back(std::move(fault));
+    }
+
+    /// The first stall comes early, so that even a long lease can expire while the faults last.
+    void stall(Duration earliest, bool is_first) {
+        std::vector<sim::FaultKind> kinds{Pause, Pause};
+        if (takeover_ - run_.renew_every < patience_ * 9 / 10) kinds.push_back(Cut);
+        if (takeover_ * 5 / 4 <= longest_delay) kinds.insert(kinds.end(), {Delay, Delay});
+        const auto kind = one_of(std::move(kinds));
+        if (!kind) return;
+        const Duration room = std::max(Duration(), run_.faults_for - takeover_ * 2);
+        const Duration start = between(earliest, is_first ? room / 4 : room);
+        // A new leader starts each lease anew, so a takeover can take several leases.
+        const Duration length = between(takeover_ * 3 / 2, takeover_ * 4);
+        sim::Fault fault;
+        fault.kind = *kind;
+        fault.aim.by = sim::Aim::By::Trigger;
+        fault.trigger = sim::Trigger{
+            sim::Trigger::On::Point,
+            std::string(*kind == Pause ? "before-write" : sim::after_check), std::nullopt, 1};
+        if (*kind == Pause) add(fault, start, length);
+        if (*kind == Delay) delay_write(fault, start, length);
+        if (*kind == Cut) cut_off(fault, start);
+        const std::uint64_t company = draws_.below(4);
+        // A failover would renew the lease, which would then outlast the short cut.
+        if (company == 0 && *kind != Cut) fail_over(start);
+        if (company == 1) crash_store(start, *kind == Cut ? patience_ : length);
+    }
+
+    /// Each copy of the write is late. The holder stops waiting for an answer, and releases.
+    void delay_write(sim::Fault fault, Duration start, Duration length) {
+        fault.peers = {"resources"};
+        fault.direction = sim::Direction::Out;
+        fault.amount = std::max(milliseconds(1), std::min(length, longest_delay));
+        add(std::move(fault), start, patience_);
+    }
+
+    /// A cut loses the write. So it ends while the holder still sends copies, but after the lease,
+    /// which was last renewed some time before the cut.
+    void cut_off(sim::Fault fault, Duration start) {
+        fault.peers = {"others"};
+        add(std::move(fault), start, between(patience_ * 3 / 4, patience_ * 19 / 20));
+    }
+
+    /// The next holder gets its token from another leader than the stalled one did.
+    void fail_over(Duration start) {
+        const auto kind = one_of({CrashKill, CrashPower, Cut});
+        if (!kind || !has_leader_) return;
+        sim::Fault fault;
+        fault.kind = *kind;
+        fault.aim = {sim::Aim::By::Role, "leader"};
+        const Duration after = between(Duration(), takeover_ / 2);
+        const Duration lasts = between(run_.election_max * 2, run_.election_max * 3);
+        add(std::move(fault), start + after, lasts);
+    }
+
+    /// The store must remember the next holder's token when the late write arrives.
+    void crash_store(Duration start, Duration length) {
+        const auto kind = one_of({CrashPower, CrashKill});
+        if (!kind || run_.resources.empty()) return;
+        sim::Fault fault;
+        fault.kind = *kind;
+        fault.aim = {sim::Aim::By::Process, run_.resources[draws_.below(run_.resources.size())]};
+        const Duration after = between(std::min(takeover_, length * 3 / 4), length);
+        const Duration lasts = between(milliseconds(1), milliseconds(200));
+        add(std::move(fault), start + after, lasts);
+    }
+
+    Resolved& run_;
+    const Swarm& swarm_;
+    const bool has_leader_;
+    Prng draws_;
+    const Duration takeover_;  ///< of a silent holder's lock, if nothing else goes wrong
+    const Duration patience_;  ///< how long a worker repeats a write that has no answer
+};
+
+}  // namespace
+
+void draw_late_writes(const Scenario& scenario, const Vocabulary& words, Resolved& run) {
+    if (!scenario.swarm || scenario.repro) return;
+    const auto is_of_swarm = [](const Choice& choice) { return choice.key.starts_with("swarm."); };
+    std::vector<std::string> notes;
+    const std::optional<Swarm> swarm = std::ranges::any_of(scenario.draws, is_of_swarm)
+                                           ? choose(scenario, run.seed, notes).swarm
+                                           : scenario.swarm;
+    if (swarm) LateWrites(run, *swarm, std::ranges::count(words.roles, "leader") > 0).draw();
+}
+
+}  // namespace lockstep::scenario
