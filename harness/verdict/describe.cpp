@@ -3,9 +3,11 @@
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "scenarios/scenario_fields.hpp"
+#include "sim/fault_parts.hpp"
 #include "sim/fault_traits.hpp"
 #include "support/text/text.hpp"
 
+#include <algorithm>
 #include <cstdlib>
 #include <string_view>
 #include <type_traits>
@@ -46,6 +48,51 @@ std::string label_in_words(sim::Fault fault) {
     // Replaces the part about the rate, which label() gives in parts per million.
     const std::string rate = fmt::format("off by {} ppm", fault.ppm);
     return label.replace(label.rfind(rate), rate.size(), rate_words(fault.ppm));
+}
+
+/// Returns the processes that a word of Fault::peers stands for. A role or a zone stays as it is.
+std::vector<std::string> peers_named(const std::string& word, const Outcome& outcome) {
+    using enum sim::ProcessKind;
+    std::vector<std::string> names;
+    for (std::size_t i = 0; i < outcome.process_kinds.size(); ++i) {
+        const sim::ProcessKind kind = outcome.process_kinds[i];
+        const char* group = kind == Server ? "servers" : kind == Client ? "clients" : "resources";
+        // The probe starts after the last fault.
+        if ((word == "others" || word == group) && outcome.process_names[i] != "probe")
+            names.push_back(outcome.process_names[i]);
+    }
+    return names.empty() ? std::vector{word} : names;
+}
+
+/// Makes `part` a fault between the two sides of its partition. `side` has the names of the aimed
+/// processes, or their roles where no process is known.
+void name_both_sides(sim::Fault& part, std::vector<std::string> side, const Outcome& outcome) {
+    constexpr std::size_t most_named = 12;
+    std::vector<std::string> left_out = side;
+    std::vector<std::string> words;
+    for (const std::string& peer : part.peers) {
+        if (!peer.starts_with('!')) words.push_back(peer);
+        if (peer.starts_with('!'))
+            for (std::string& name : peers_named(peer.substr(1), outcome))
+                left_out.push_back(std::move(name));
+    }
+    if (words.empty()) words = {"others"};
+    std::vector<std::string> other_side;
+    for (const std::string& word : words)
+        for (std::string& name : peers_named(word, outcome))
+            if (std::ranges::count(left_out, name) + std::ranges::count(other_side, name) == 0)
+                other_side.push_back(std::move(name));
+    const auto place_of = [&](const std::string& name) {
+        return std::ranges::find(outcome.process_names, name) - outcome.process_names.begin();
+    };
+    std::ranges::stable_sort(side, {}, place_of);
+    side.erase(std::unique(side.begin(), side.end()), side.end());
+    const bool is_known = place_of(side.back()) < std::ssize(outcome.process_names);
+    const auto braced = [](const std::vector<std::string>& names) {
+        return "{" + joined(names) + "}";
+    };
+    part.aim = {sim::Aim::By::Process, braced(side)};
+    part.peers = {is_known && other_side.size() <= most_named ? braced(other_side) : joined(words)};
 }
 
 }  // namespace
@@ -90,8 +137,24 @@ std::string Names::fault(std::uint32_t position) const {
 }
 
 std::string Names::fault_at(std::uint32_t position, sim::ProcessId hit) const {
+    Hits hits;
+    if (sim::parts_of(plan_, position).size() > 1)
+        for (const LoggedEvent& logged : outcome_.log)
+            if (const auto* started =
+                    std::get_if<sim::FaultStarted>(std::get_if<sim::WorldEvent>(&logged.what)))
+                hits[started->fault] = logged.process;
+    return fault_at(position, hit, hits);
+}
+
+std::string Names::fault_at(std::uint32_t position, sim::ProcessId hit, const Hits& hits) const {
     if (position >= plan_.size()) return fault(position);
     sim::Fault told = plan_[position];
+    if (const sim::FaultParts parts = sim::parts_of(plan_, position); parts.size() > 1) {
+        std::vector<std::string> side;
+        for (auto part = static_cast<std::uint32_t>(parts.begin); part < parts.end; ++part)
+            side.push_back(hits.contains(part) ? process(hits.at(part)) : plan_[part].aim.name);
+        name_both_sides(told, std::move(side), outcome_);
+    }
     using By = sim::Aim::By;
     if (hit && (told.aim.by == By::Role || told.aim.by == By::Trigger))
         told.aim = {By::Process, process(hit)};

@@ -5,6 +5,7 @@
 #include "sim/fault.hpp"
 #include "support/text/text.hpp"
 
+#include <map>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -33,6 +34,10 @@ public:
     /// Says what the fault did, for a story. Names the process that it hit, if that is given, in
     /// place of its role. Leaves out the trigger.
     std::string fault_at(std::uint32_t position, sim::ProcessId hit) const;
+    /// The same, with the process that each started fault of the plan has hit. A partition needs
+    /// those of all its parts; without `hits`, they come from the log of the outcome.
+    using Hits = std::map<std::uint32_t, sim::ProcessId>;
+    std::string fault_at(std::uint32_t position, sim::ProcessId hit, const Hits& hits) const;
     /// Returns a likely reason why the fault had no effect.
     std::string_view why_missed(std::uint32_t position) const;
 

@@ -49,7 +49,7 @@ TEST_CASE("run-summary: do leases start again on a new leader") {
 
 TEST_CASE("run-summary: does a minority grant nothing") {
     expect(ask("minority"), 0,
-           {"a minority grants nothing", "others (except leader, worker-a)",
+           {"a minority grants nothing", "cut between {n4, n5, worker-a} and {n1, n2, n3, ",
             "got no grant while cut off from 3 of 5 servers", "requests for a session"},
            {"!leader"});
 }

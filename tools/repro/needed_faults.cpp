@@ -80,6 +80,20 @@ bool leave_out_stretches(FaultTrials& trials, Positions& needed, std::size_t len
 
 }  // namespace
 
+bool needs_each_fault(const scenario::Scenario& scenario, const Outcome& outcome,
+                      const properties::Violation& violation, const std::function<bool()>& stop) {
+    if (is_of_adversary(outcome)) return false;
+    const Positions struck = struck_until(outcome, violation.at);
+    FaultTrials trials(scenario, outcome, violation, stop);
+    if (!trials.still_fails(struck)) trials.run_to_end();
+    for (const std::size_t fault : struck) {
+        Positions rest = struck;
+        std::erase(rest, fault);
+        if (trials.still_fails(rest)) return false;
+    }
+    return !trials.gave_up();
+}
+
 std::optional<Positions> needed_faults(const scenario::Scenario& scenario, const Outcome& outcome,
                                        const properties::Violation& violation,
                                        const std::function<bool()>& stop) {

@@ -13,6 +13,7 @@
 #include "scenarios/resolve.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "scenarios/scenario_toml.hpp"
+#include "sim/fault_parts.hpp"
 #include "support/input/document.hpp"
 #include "support/text/paths.hpp"
 #include "support/text/program_word.hpp"
@@ -147,8 +148,10 @@ bool is_intact(const Repro& repro, const std::string& path, std::uint64_t checks
                                      repro.version) == checksum;
 }
 
-bool all_started(const Outcome& outcome) {
-    return std::all_of(outcome.faults.begin(), outcome.faults.end(),
+/// A partition counts as started if any of its parts has, so only the log shows a missing part.
+bool all_started(const Outcome& outcome, const sim::FaultPlan& plan) {
+    return sim::count_whole_faults(plan) == plan.size() &&
+           std::all_of(outcome.faults.begin(), outcome.faults.end(),
                        [](const FaultCount& count) { return count.started == count.planned; });
 }
 
@@ -371,14 +374,14 @@ Replay replay(const Repro& repro, const RunOptions& options) {
         return replay;
     }
     const bool idle = repro.needs_grant && replay.outcome.exercise.no_grant;
-    if (all_started(replay.outcome) && !idle) return replay;
-    replay.result = Replay::Result::NoLongerExercises;
+    if (all_started(replay.outcome, resolved.plan) && !idle) return replay;
     RunOptions logged = options;
     logged.keep_log = true;
     replay.missed =
         never_started(replay.outcome.log.empty() ? harness::run(repro.scenario, repro.seed, logged)
                                                  : replay.outcome,
                       resolved.plan);
+    if (idle || !replay.missed.empty()) replay.result = Replay::Result::NoLongerExercises;
     return replay;
 }
 

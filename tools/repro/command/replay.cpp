@@ -51,8 +51,9 @@ std::string why_text(const Repro& repro, const Replay& replay, const Fingerprint
                                          harness::width_for(STDOUT_FILENO));
     };
     if (violation != nullptr)
-        return text_of(harness::explain_repro(replay.outcome, settings, *violation));
-    const auto steps = harness::last_steps_of_repro(replay.outcome, settings);
+        return text_of(
+            harness::explain_with_faults(scenario_of(repro, replay), replay.outcome, *violation));
+    const auto steps = harness::last_steps_of_repro(replay.outcome, settings, false);
     return fmt::format("{}  {}\n", steps.story.empty() ? "" : text_of(steps),
                        replay.outcome.end_detail);
 }

@@ -3,12 +3,14 @@
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/services.hpp"
+#include "sim/fault_parts.hpp"
 #include "sim/fault_traits.hpp"
 #include "tools/repro/explain/last_steps.hpp"
 #include "tools/repro/explain/phrases.hpp"
 #include "tools/repro/needed_faults.hpp"
 
 #include <algorithm>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -21,13 +23,18 @@ constexpr std::size_t most_added_faults = 30;
 /// Returns the step that tells the fault, or the pause or crash that is all of the fault's effect.
 /// Returns null if there is none.
 ExplainedStep* step_of_fault(Explanation& told, const Chronicle& log, const SpanTale& fault,
-                             sim::FaultKind kind) {
+                             const sim::FaultPlan& plan) {
+    const sim::FaultKind kind = plan[fault.fault].kind;
+    const sim::FaultParts parts = sim::parts_of(plan, fault.fault);
     const sim::FaultFields has = sim::fields_of(kind);
     const bool pauses = sim::effect_of(kind) == sim::FaultEffect::Pause;
     // The step of a crash does not tell that it repeats, or at which sync it came.
     const bool crashes =
         sim::effect_of(kind) == sim::FaultEffect::Crash && !has.period && !has.count;
     const auto found = std::ranges::find_if(told.story, [&](const ExplainedStep& step) {
+        if (const auto* started = log.world_event<sim::FaultStarted>(step.position);
+            started != nullptr && step.is_trouble && parts.contains(started->fault))
+            return true;
         // The step for a missed time limit has the position of another record, and no process.
         if (step.process != fault.process || step.at != log.time(fault.from)) return false;
         if (step.position == fault.from) return step.is_trouble;
@@ -61,18 +68,14 @@ void add_to_cause(Explanation& told, const std::string& sentence) {
 }
 
 /// Names the faults in the cause. The story shows more of them than a sentence can hold.
-void name_in_cause(Explanation& told, const std::vector<std::string>& faults) {
+void name_in_cause(Explanation& told, const std::vector<std::string>& faults, bool are_needed) {
     constexpr std::size_t most_named = 6;
-    if (faults.empty())
-        add_to_cause(told, "It needs no fault.");
-    else if (faults.size() > most_named)
-        add_to_cause(told,
-                     fmt::format("It needs {} faults, which the story shows.", faults.size()));
-    else
-        add_to_cause(told, fmt::format("It needs {}: {}.",
-                                       faults.size() == 1 ? "one fault"
-                                                          : fmt::format("{} faults", faults.size()),
-                                       joined(faults, "; ")));
+    if (faults.empty()) return add_to_cause(told, "It needs no fault.");
+    const std::string count = faults.size() == 1 ? "one fault" : counted(faults.size(), "fault");
+    const std::string which =
+        faults.size() > most_named ? ", which the story shows" : ": " + joined(faults, "; ");
+    add_to_cause(told,
+                 fmt::format("It {} {}{}.", are_needed ? "needs" : "came after", count, which));
 }
 
 struct ToldFaults {
@@ -80,45 +83,49 @@ struct ToldFaults {
     std::size_t left_out = 0;
 };
 
-/// Tells each fault that had struck before the failure, if `is_needed(position)`.
+/// Tells each fault that had struck before the failure, if `is_needed(position)`. `is_proven`
+/// is false if no trial has shown that the failure needs them.
 template <class IsNeeded>
 ToldFaults tell_faults(Explanation& told, const Chronicle& log, const scenario::Resolved& settings,
-                       IsNeeded is_needed) {
+                       IsNeeded is_needed, bool is_proven) {
     const Phrases words(log, settings);
     const Place end = told.story.back().position;
     std::vector<ExplainedStep> untold;
     std::vector<std::string> names;
     const SpanTale* last = nullptr;
+    std::set<std::size_t> named;  // by the position of their first part
     ToldFaults result{std::vector<bool>(settings.plan.size())};
     for (const SpanTale& fault : log.faults()) {
         if (fault.from > end || fault.fault >= settings.plan.size() || !is_needed(fault.fault))
             continue;
         result.struck[fault.fault] = true;
+        if (!named.insert(sim::parts_of(settings.plan, fault.fault).begin).second) continue;
         names.push_back(words.fault(fault.fault, fault.process));
         if (last == nullptr || fault.from >= last->from) last = &fault;
-        if (step_of_fault(told, log, fault, settings.plan[fault.fault].kind) == nullptr)
+        if (step_of_fault(told, log, fault, settings.plan) == nullptr)
             untold.push_back({log.time(fault.from), fault.process,
                               "FAULT: " + words.strike(fault.from), false, fault.from, true});
     }
     result.left_out = untold.size() - std::min(untold.size(), most_added_faults);
     for (std::size_t i = result.left_out; i < untold.size(); ++i) insert_step(told, untold[i]);
-    if (last != nullptr)
-        decide_no_earlier(told, step_of_fault(told, log, *last, settings.plan[last->fault].kind));
+    if (last != nullptr) decide_no_earlier(told, step_of_fault(told, log, *last, settings.plan));
     told.begins = told.story.front().at;
     // The adversary's faults are in no plan.
-    if (!is_of_adversary(log.outcome())) name_in_cause(told, names);
+    if (!is_of_adversary(log.outcome())) name_in_cause(told, names, is_proven);
     return result;
 }
 
 Explanation with_every_fault(Explanation told, const Outcome& outcome,
-                             const scenario::Resolved& settings) {
+                             const scenario::Resolved& settings, bool is_minimal) {
     if (told.story.empty()) return told;
     const Chronicle log(outcome);
     const Phrases words(log, settings);
-    auto [struck, left_out] = tell_faults(told, log, settings, [](std::size_t) { return true; });
+    auto [struck, left_out] =
+        tell_faults(told, log, settings, [](std::size_t) { return true; }, is_minimal);
     std::vector<std::string> waiting;
     for (std::uint32_t i = 0; i < struck.size(); ++i)
-        if (!struck[i]) waiting.push_back('"' + words.fault(i) + '"');
+        if (!struck[i] && sim::parts_of(settings.plan, i).begin == i)
+            waiting.push_back('"' + words.fault(i) + '"');
     if (waiting.size() > most_added_faults)
         left_out += waiting.size();
     else if (!waiting.empty())
@@ -126,7 +133,7 @@ Explanation with_every_fault(Explanation told, const Outcome& outcome,
                                        Phrases::listed(waiting)));
     if (left_out > 0)
         add_to_cause(told, fmt::format("The story leaves out {} of the repro's {} faults.",
-                                       left_out, struck.size()));
+                                       left_out, sim::count_whole_faults(settings.plan)));
     return told;
 }
 
@@ -134,25 +141,38 @@ Explanation with_every_fault(Explanation told, const Outcome& outcome,
 
 Explanation explain_repro(const Outcome& outcome, const scenario::Resolved& settings,
                           const properties::Violation& violation) {
-    return with_every_fault(explain(outcome, settings, violation), outcome, settings);
+    return explain_repro(outcome, settings, violation, true);
+}
+
+Explanation explain_repro(const Outcome& outcome, const scenario::Resolved& settings,
+                          const properties::Violation& violation, bool is_minimal) {
+    return with_every_fault(explain(outcome, settings, violation), outcome, settings, is_minimal);
 }
 
 Explanation explain_with_faults(const scenario::Scenario& scenario, const Outcome& outcome,
                                 const properties::Violation& violation,
                                 const std::function<bool()>& stop) {
     const scenario::Resolved settings = harness::resolve(scenario, outcome.seed);
-    if (scenario.repro) return explain_repro(outcome, settings, violation);
+    // A repro may not have been shrunk, or may have been edited since.
+    if (scenario.repro)
+        return explain_repro(outcome, settings, violation,
+                             needs_each_fault(scenario, outcome, violation, stop));
     Explanation told = explain(outcome, settings, violation);
     if (told.story.empty()) return told;
     if (const auto needed = needed_faults(scenario, outcome, violation, stop))
-        (void)tell_faults(told, Chronicle(outcome), settings, [&](std::size_t position) {
-            return std::ranges::count(*needed, position) > 0;
-        });
+        (void)tell_faults(
+            told, Chronicle(outcome), settings,
+            [&](std::size_t position) { return std::ranges::count(*needed, position) > 0; }, true);
     return told;
 }
 
 Explanation last_steps_of_repro(const Outcome& outcome, const scenario::Resolved& settings) {
-    return with_every_fault(last_steps(outcome, settings), outcome, settings);
+    return last_steps_of_repro(outcome, settings, true);
+}
+
+Explanation last_steps_of_repro(const Outcome& outcome, const scenario::Resolved& settings,
+                                bool is_minimal) {
+    return with_every_fault(last_steps(outcome, settings), outcome, settings, is_minimal);
 }
 
 }  // namespace lockstep::harness

@@ -11,11 +11,16 @@ namespace lockstep::harness {
 /// Like explain(), for a repro. Shrinking has left only the faults that its failure needs.
 Explanation explain_repro(const Outcome& outcome, const scenario::Resolved& settings,
                           const properties::Violation& violation);
+/// Says that the failure needs its faults only if `is_minimal`: each was left out in a trial.
+Explanation explain_repro(const Outcome& outcome, const scenario::Resolved& settings,
+                          const properties::Violation& violation, bool is_minimal);
 /// Like explain(), for a run of any scenario. Finds the needed faults by running it again.
 Explanation explain_with_faults(const scenario::Scenario& scenario, const Outcome& outcome,
                                 const properties::Violation& violation,
                                 const std::function<bool()>& stop = nullptr);
 /// Like last_steps(), for a repro.
 Explanation last_steps_of_repro(const Outcome& outcome, const scenario::Resolved& settings);
+Explanation last_steps_of_repro(const Outcome& outcome, const scenario::Resolved& settings,
+                                bool is_minimal);
 
 }  // namespace lockstep::harness

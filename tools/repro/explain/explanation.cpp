@@ -3,6 +3,7 @@
 #include "core/base/format.hpp"
 #include "harness/built_in.hpp"
 #include "properties/facts/property_traits.hpp"
+#include "sim/fault_parts.hpp"
 #include "tools/repro/explain/causality.hpp"
 #include "tools/repro/explain/lost_grant.hpp"
 #include "tools/repro/explain/one_group.hpp"
@@ -178,6 +179,21 @@ void merge_twins(Telling& t, std::vector<Place>& shown) {
         text = t.steps[a].text + ", and " + text;
         shown.erase(shown.begin() + static_cast<std::ptrdiff_t>(i) - 1);
     }
+}
+
+/// Each part of a partition has an event of its own, and all of them have the same text.
+void merge_parts_of_partitions(Telling& t, std::vector<Place>& shown) {
+    std::set<std::size_t> told;
+    for (const Place place : shown)
+        if (const auto* started = t.log.world_event<sim::FaultStarted>(place);
+            started != nullptr && place == t.decisive)
+            told.insert(sim::parts_of(t.settings.plan, started->fault).begin);
+    std::erase_if(shown, [&](Place place) {
+        const auto* started = t.log.world_event<sim::FaultStarted>(place);
+        if (started == nullptr || place == t.decisive) return false;
+        const sim::FaultParts parts = sim::parts_of(t.settings.plan, started->fault);
+        return parts.size() > 1 && !told.insert(parts.begin).second;
+    });
 }
 
 /// A client's timer can report a loss just before the simulator reports the deadline that caused
@@ -437,6 +453,7 @@ Explanation explain(const Outcome& outcome, const scenario::Resolved& settings,
     if (t.decisive == nowhere && t.by_event) t.decide(t.at);
     put_deadlines_first(t, shown);
     name_next_holders(t, shown);
+    merge_parts_of_partitions(t, shown);
     merge_twins(t, shown);
     shown.push_back(t.at);
     for (const Place place : shown)

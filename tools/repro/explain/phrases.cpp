@@ -3,6 +3,7 @@
 #include "core/base/format.hpp"
 #include "harness/verdict/tally.hpp"
 #include "scenarios/world/decision_words.hpp"
+#include "sim/fault_parts.hpp"
 #include "tools/repro/story/failovers.hpp"
 #include "tools/repro/story/member_words.hpp"
 #include "tools/repro/story/worker_turns.hpp"
@@ -411,6 +412,7 @@ std::string Phrases::place_in_turn(Place place) const {
 
 std::string Phrases::strike(Place started) const {
     const std::uint32_t position = log_.world_event<sim::FaultStarted>(started)->fault;
+    if (sim::parts_of(plan_, position).size() > 1) return fault(position);
     return fault(position, log_.process(started)) +
            (position < plan_.size() && has_place_in_turn(plan_[position]) ? place_in_turn(started)
                                                                           : "");

@@ -4,6 +4,8 @@
 #include "harness/explore/crash_log.hpp"
 #include "harness/explore/isolated.hpp"
 #include "harness/services.hpp"
+#include "properties/facts/property_traits.hpp"
+#include "sim/fault_parts.hpp"
 #include "sim/fault_traits.hpp"
 #include "tools/repro/cause_finder.hpp"
 #include "tools/repro/explain/lost_grant.hpp"
@@ -52,8 +54,8 @@ Duration since_start(sim::SimTime at) {
     return at - sim::SimTime{};
 }
 
-ScenarioSize size_of(const Scenario& scenario, std::size_t faults, sim::SimTime failed) {
-    return {faults,
+ScenarioSize size_of(const Scenario& scenario, sim::SimTime failed) {
+    return {sim::count_whole_faults(scenario.faults),
             scenario.cluster.servers,
             scenario.cluster.clients,
             scenario.cluster.locks,
@@ -93,6 +95,23 @@ bool has_crash_at(const Scenario& scenario, sim::SimTime at) {
     });
 }
 
+std::optional<sim::SimTime> two_holders_at(const Outcome& outcome) {
+    for (const properties::Report& report : outcome.reports)
+        if (report.id == properties::PropertyId::Belief1 && report.verdict == Verdict::Violated &&
+            report.first)
+            return report.first->at;
+    return std::nullopt;
+}
+
+/// The smallest run in which a lease ends early has one client, and shows no harm. So a violation
+/// that can lead to two holders keeps them. A lost update is the greater harm, and needs no help.
+bool can_lead_to_two_holders(properties::PropertyId id) {
+    const properties::Traits& traits = properties::traits_of(id);
+    return traits.concern == properties::Concern::Timing ||
+           (traits.concern == properties::Concern::Safety &&
+            traits.topic != properties::Topic::Resource);
+}
+
 /// Runs all candidates in child processes: the tested code has a bug, and may crash or hang in any
 /// of them.
 class Shrinker final : Search {
@@ -112,9 +131,7 @@ private:
     }
     RunOptions limits(bool to_its_end) const;
     Outcome run(bool to_its_end);
-    std::optional<sim::SimTime> failure_time(const Outcome& outcome) const {
-        return (before_bad_end_ ? violated_at : failed_at)(outcome, why_, options_.with_excused);
-    }
+    std::optional<sim::SimTime> failure_time(const Outcome& outcome) const;
     Outcome judge(const Trial& trial, bool to_its_end) const;
     std::optional<std::size_t> take_first(const std::vector<Trial>& trials) override {
         return take_first(trials, false);
@@ -139,6 +156,7 @@ private:
     /// The failure is a violation, after which the first run crashed or got stuck. So may
     /// candidates.
     bool before_bad_end_ = false;
+    bool keeps_two_holders_ = false;
     LostInFailover must_lose_ = LostInFailover::NoGrant;  ///< see keep_lost_grant()
     sim::SimTime lost_at_{};                              ///< when `current_` lost that grant
     std::chrono::milliseconds hangs_after_{0};
@@ -146,6 +164,15 @@ private:
     std::uint64_t tried_ = 0;
     std::uint64_t taken_ = 0;
 };
+
+/// Returns when the run has shown all that it must, or std::nullopt if it never does.
+std::optional<sim::SimTime> Shrinker::failure_time(const Outcome& outcome) const {
+    const auto failed =
+        (before_bad_end_ ? violated_at : failed_at)(outcome, why_, options_.with_excused);
+    if (!failed || !keeps_two_holders_) return failed;
+    const auto overlap = two_holders_at(outcome);
+    return overlap ? std::max(failed, overlap) : std::nullopt;
+}
 
 RunOptions Shrinker::limits(bool to_its_end) const {
     RunOptions run_options;
@@ -206,8 +233,7 @@ std::optional<std::size_t> Shrinker::take_first(const std::vector<Trial>& trials
 
 void Shrinker::tell() {
     if (options_.on_progress)
-        options_.on_progress(
-            {tried_, taken_, size_of(current_, current_.faults.size(), failed_), elapsed()});
+        options_.on_progress({tried_, taken_, size_of(current_, failed_), elapsed()});
 }
 
 /// Runs in the child. Returns when the trial loses as much as it must, or std::nullopt.
@@ -359,7 +385,7 @@ Shrunk Shrinker::shrink(const Scenario& scenario, std::uint64_t seed) {
     if (fatal_) outcome.simulated = time_survived(current_, seed_, options_.stop);
     const auto failed = failure_time(outcome);
     failed_ = failed.value_or(sim::SimTime{} + outcome.simulated);
-    result.before = size_of(current_, current_.faults.size(), failed_);
+    result.before = size_of(current_, failed_);
     result.failed_again = failed.has_value() || outcome.end == End::OutOfTime;
     if (failed) {
         if (why_.property) step_limit_ = outcome.steps * most_longer + free_steps;
@@ -370,6 +396,10 @@ Shrunk Shrinker::shrink(const Scenario& scenario, std::uint64_t seed) {
             shrink_moves();
         } else {
             if (why_.property && loses_entries) keep_lost_grant();
+            keeps_two_holders_ = why_.property && can_lead_to_two_holders(*why_.property) &&
+                                 must_lose_ == LostInFailover::NoGrant &&
+                                 two_holders_at(outcome).has_value();
+            if (keeps_two_holders_) failed_ = failure_time(outcome).value_or(failed_);
             shrink_faults();
         }
         result.minimal = !over();
@@ -381,7 +411,8 @@ Shrunk Shrinker::shrink(const Scenario& scenario, std::uint64_t seed) {
     result.scenario = current_;
     result.seed = seed_;
     result.outcome = std::move(outcome);
-    result.after = size_of(current_, current_.faults.size(), failed_);
+    result.after = size_of(current_, failed_);
+    keeps_two_holders_ = false;  // a setting is needed only if the failure itself goes
     if (failed) result.needed_settings = needed_settings(result, seed);
     result.tried = tried_;
     result.elapsed = elapsed();

@@ -55,16 +55,16 @@ Outcome with_log(const scenario::Scenario& scenario, std::uint64_t seed, const O
                                         : run(scenario, seed, logged);
 }
 
-/// The story of a repro names each of its faults.
+/// The story of a repro names each of its faults. `is_minimal`: shrinking has finished.
 void add_story(const Outcome& outcome, const scenario::Scenario& scenario, std::uint64_t seed,
-               const Fingerprint& why, bool of_repro, FailureFacts& facts) {
+               const Fingerprint& why, bool of_repro, bool is_minimal, FailureFacts& facts) {
     const scenario::Resolved settings = harness::resolve(scenario, seed);
     facts.process_names = outcome.process_names;
     facts.ended.clear();
     facts.before_end = {};
     if (const auto* violation = violation_of(outcome, why)) {
         facts.explanation =
-            of_repro ? explain_repro(outcome, settings, *violation)
+            of_repro ? explain_repro(outcome, settings, *violation, is_minimal)
                      : explain_with_faults(scenario, outcome, *violation, StopSignals::caught);
         return;
     }
@@ -72,8 +72,8 @@ void add_story(const Outcome& outcome, const scenario::Scenario& scenario, std::
                   : outcome.end == End::OutOfTime ? "interrupted"
                                                   : outcome.end_detail;
     if (outcome.end == End::Crashed || outcome.end == End::Stuck)
-        facts.before_end =
-            of_repro ? last_steps_of_repro(outcome, settings) : last_steps(outcome, settings);
+        facts.before_end = of_repro ? last_steps_of_repro(outcome, settings, is_minimal)
+                                    : last_steps(outcome, settings);
 }
 
 std::string shrink_command(const FailureToTell& failure) {
@@ -142,7 +142,7 @@ ShrunkFailure shrink_and_explain(const FailureToTell& failure, const ShrinkOptio
                                  told.shrunk.seed);
     if (const Duration was = told.shrunk.original.lease.ttl.max,
         is = told.shrunk.scenario.lease.ttl.max;
-        was != is)
+        was != is && has_lease(*find_service(told.shrunk.scenario.service)))
         facts.story_of += fmt::format("; its lease is {}, not {}", span_text(is), span_text(was));
     const ChangedSettings changes = changed_settings(*failure.scenario, told.shrunk);
     facts.changed = changes.main;
@@ -150,7 +150,8 @@ ShrunkFailure shrink_and_explain(const FailureToTell& failure, const ShrinkOptio
     facts.needed_settings = told.shrunk.needed_settings;
     facts.dropped = dropped_violations(told.shrunk);
     scenario::Scenario pinned = told.shrunk.scenario;
-    add_story(told.outcome, pinned, told.shrunk.seed, failure.why, true, facts);
+    add_story(told.outcome, pinned, told.shrunk.seed, failure.why, true, told.shrunk.minimal,
+              facts);
     pinned.story = violation_of(told.outcome, failure.why) != nullptr
                        ? facts.explanation.harm + "\n\n" + facts.explanation.cause
                        : told.outcome.end_detail;
@@ -174,7 +175,7 @@ void tell_without_repro(const FailureToTell& failure, ShrunkFailure& told) {
     const Outcome first = run_isolated(scenario, failure.seed, bare);
     if (first.end == End::OutOfTime) return;
     add_story(with_log(scenario, failure.seed, first), scenario, failure.seed, failure.why,
-              scenario.repro.has_value(), facts);
+              scenario.repro.has_value(), false, facts);
     facts.story_of.clear();
     facts.changed.clear();
     facts.minor_changes.clear();

@@ -4,6 +4,7 @@
 #include "core/base/joined.hpp"
 #include "harness/verdict/tally.hpp"
 #include "scenarios/world/decision_words.hpp"
+#include "sim/fault_parts.hpp"
 #include "sim/fault_traits.hpp"
 #include "tools/repro/story/member_words.hpp"
 
@@ -468,10 +469,25 @@ void Storyteller::tell(const sim::DeadlinePassed& e) {
         if (!paused_.contains(process_)) lines_.back().topic = LineTopic::Loss;
     }
 }
+bool Storyteller::has_just_said(const std::string& text) const {
+    for (auto line = lines_.rbegin(); line != lines_.rend() && line->at == at_; ++line)
+        if (line->text == text) return true;
+    return false;
+}
 void Storyteller::tell(const sim::FaultStarted& e) {
-    std::string text = names_.fault_at(e.fault, process_);
+    hits_[e.fault] = process_;
+    std::string text = names_.fault_at(e.fault, process_, hits_);
     const sim::Fault* fault = e.fault < plan_.size() ? &plan_[e.fault] : nullptr;
-    if (fault != nullptr && has_place_in_turn(*fault)) text += turns_.where(process_, at_);
+    if (const sim::FaultParts parts = sim::parts_of(plan_, e.fault); parts.size() > 1) {
+        const auto [line, is_new] =
+            partition_lines_.try_emplace(parts.begin, taken_ + lines_.size());
+        if (!is_new && line->second >= taken_) {
+            lines_[line->second - taken_].text = std::move(text);
+            return;
+        }
+    } else if (fault != nullptr && has_place_in_turn(*fault)) {
+        text += turns_.where(process_, at_);
+    }
     group_fault_line_.reset();
     if (fault != nullptr && sim::fields_of(fault->kind).group) {
         group_fault_line_ = taken_ + lines_.size();
@@ -490,13 +506,17 @@ void Storyteller::tell(const sim::FaultEnded& e) {
     if (!lines_.empty() && lines_.back().at == at_ &&
         lines_.back().who == names_.process(process_) && lines_.back().topic == LineTopic::Comeback)
         return;
-    say("fault over", names_.fault_at(e.fault, process_), Tone::Faint,
+    std::string text = names_.fault_at(e.fault, process_, hits_);
+    if (sim::parts_of(plan_, e.fault).size() > 1 && has_just_said(text)) return;
+    say("fault over", std::move(text), Tone::Faint,
         few_faults_ ? Weight::Important : Weight::Ordinary, "ends of faults");
 }
 void Storyteller::tell(const sim::FaultMissed& e) {
-    say("missed", fmt::format("{}: {}", names_.fault_at(e.fault, {}), names_.why_missed(e.fault)),
-        few_faults_ ? Tone::Warn : Tone::Faint, few_faults_ ? Weight::Important : Weight::Ordinary,
-        "missed faults");
+    std::string text =
+        fmt::format("{}: {}", names_.fault_at(e.fault, {}, hits_), names_.why_missed(e.fault));
+    if (sim::parts_of(plan_, e.fault).size() > 1 && has_just_said(text)) return;
+    say("missed", std::move(text), few_faults_ ? Tone::Warn : Tone::Faint,
+        few_faults_ ? Weight::Important : Weight::Ordinary, "missed faults");
     lines_.back().topic = LineTopic::Fault;
 }
 void Storyteller::tell(const sim::AssumptionBroken& e) {

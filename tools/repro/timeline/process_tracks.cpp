@@ -1,5 +1,7 @@
 #include "tools/repro/timeline/process_tracks.hpp"
 
+#include "sim/fault_parts.hpp"
+
 #include <algorithm>
 
 namespace lockstep::harness::timeline {
@@ -151,6 +153,13 @@ void ProcessTracks::on(SimTime at, ProcessId p, const sim::DiskTroubled& e) {
 
 /// The next records in the log, at the same instant, are the effects of this fault.
 void ProcessTracks::on(SimTime at, ProcessId target, const sim::FaultStarted& e) {
+    const sim::FaultParts parts = sim::parts_of(settings_.plan, e.fault);
+    for (auto part = static_cast<std::uint32_t>(parts.begin); part < parts.end; ++part) {
+        const auto other = faults_.find(part);
+        if (parts.size() == 1 || other == faults_.end()) continue;
+        fresh_ = other->second;  // a partition has one bar
+        return hit(at, target);
+    }
     faults_[e.fault] = model_.faults.size();
     fresh_ = model_.faults.size();
     model_.faults.push_back({e.fault, false, at, open_end, {}});

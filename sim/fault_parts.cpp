@@ -1,0 +1,37 @@
+#include "sim/fault_parts.hpp"
+
+#include <algorithm>
+
+namespace lockstep::sim {
+namespace {
+
+bool are_on_one_side(const Fault& one, const Fault& other) {
+    if (one.kind != other.kind || one.start != other.start || one.aim == other.aim) return false;
+    const auto spares = [](const Fault& fault, const Aim& aim) {
+        return std::ranges::count(fault.peers, "!" + aim.name) > 0;
+    };
+    Fault moved = other;
+    moved.aim = one.aim;
+    moved.peers = one.peers;
+    return moved == one && spares(one, other.aim) && spares(other, one.aim);
+}
+
+}  // namespace
+
+FaultParts parts_of(const FaultPlan& plan, std::size_t position) {
+    FaultParts parts{position, position + 1};
+    if (position >= plan.size()) return parts;
+    while (parts.begin > 0 && are_on_one_side(plan[parts.begin - 1], plan[parts.begin]))
+        --parts.begin;
+    while (parts.end < plan.size() && are_on_one_side(plan[parts.end - 1], plan[parts.end]))
+        ++parts.end;
+    return parts;
+}
+
+std::size_t count_whole_faults(const FaultPlan& plan) {
+    std::size_t count = 0;
+    for (std::size_t next = 0; next < plan.size(); next = parts_of(plan, next).end) ++count;
+    return count;
+}
+
+}  // namespace lockstep::sim
