@@ -1,7 +1,9 @@
 #include "harness/effect_meter.hpp"
 
+#include "harness/marks.hpp"
 #include "harness/services.hpp"
 #include "scenarios/listed_faults.hpp"
+#include "sim/fault_parts.hpp"
 
 #include <algorithm>
 #include <set>
@@ -26,8 +28,10 @@ void count_broken(Effects& effects, sim::Assumption assumption) {
 EffectMeter::EffectMeter(const scenario::Resolved& settings)
     : settings_(settings),
       has_locks_(find_service(settings.service)->face.excludes),
-      fired_(settings.plan.size()) {
+      fired_(settings.plan.size()),
+      missed_(settings.plan.size()) {
     effects_.add(Effect::Runs);
+    effects_.add(Effect::RunsWithRiskCounts);
 }
 
 bool EffectMeter::is_worker(sim::ProcessId process) const {
@@ -85,6 +89,17 @@ void EffectMeter::begin_hold(LockId lock, const Hold& hold) {
     holds_[lock] = hold;
 }
 
+/// Does not ask what the store has answered, because the store may be the part that is broken.
+void EffectMeter::on_write(sim::ProcessId store, FencingToken token) {
+    if (token < highest_tokens_[store]) count_once(effects_, Effect::RunsWithLateWrite);
+    on_token(store, token);
+}
+
+void EffectMeter::on_token(sim::ProcessId store, FencingToken token) {
+    FencingToken& highest = highest_tokens_[store];
+    highest = std::max(highest, token);
+}
+
 void EffectMeter::on_crash(const world::Stamp& stamp) {
     acquires_.erase_if([&](const auto& open) { return open.second.worker == stamp.process; });
     holds_.erase_if([&](const auto& held) {
@@ -132,7 +147,7 @@ bool EffectMeter::ignores_kind(std::size_t kind) const {
            events::RenewalSent{}, events::LossTold{}, events::SessionEnded{}, events::HoldEnded{},
            events::CloseCalled{}, events::BecameLeader{}, events::TransferBegan{},
            events::TransferAborted{}, events::AcquireCalled{}, events::WriteAccepted{},
-           events::WriteRejected{});
+           events::WriteRejected{}, events::ReadAccepted{}, events::MarkRecovered{});
 }
 
 void EffectMeter::on_event(const world::Stamp& stamp, const events::Event& event) {
@@ -148,8 +163,16 @@ void EffectMeter::on_event(const world::Stamp& stamp, const events::Event& event
         on_called(stamp, *call);
     } else if (const auto* write = std::get_if<events::WriteAccepted>(&event)) {
         accepted_.emplace_back(stamp.process, write->op);
+        on_write(stamp.process, write->token);
+    } else if (const auto* read = std::get_if<events::ReadAccepted>(&event)) {
+        on_token(stamp.process, read->token);
     } else if (const auto* refusal = std::get_if<events::WriteRejected>(&event)) {
         if (refusal->token < refusal->held_token) refused_.emplace_back(stamp.process, refusal->op);
+        on_write(stamp.process, refusal->token);
+        // If a lock repeats a token, a store refuses the write of the holder that comes second.
+        if (settings_.resource == scenario::ResourceKind::Store &&
+            std::ranges::count(accepted_, Write(stamp.process, refusal->op)) == 0)
+            count_once(effects_, Effect::RunsWithLateWrite);
     } else if (std::holds_alternative<events::RenewalSent>(event)) {
         if (!stopping_ && is_worker(stamp.process)) effects_.add(Effect::Renewals);
     } else {
@@ -172,6 +195,9 @@ void EffectMeter::on_rare_event(const world::Stamp& stamp, const events::Event& 
     } else if (const auto* elected = std::get_if<events::BecameLeader>(&event)) {
         if (leaders_.failover_from(stamp.group, stamp.process, elected->term))
             effects_.add(Effect::Failovers);
+    } else if (const auto* mark = std::get_if<events::MarkRecovered>(&event)) {
+        // The store may have stored a token, and crashed before it reported the request.
+        on_token(stamp.process, mark->token);
     }
     leaders_.hear(stamp.group, stamp.process, event);
 }
@@ -179,6 +205,8 @@ void EffectMeter::on_rare_event(const world::Stamp& stamp, const events::Event& 
 void EffectMeter::on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) {
     if (const auto* started = std::get_if<sim::FaultStarted>(&event))
         fired_.at(started->fault) = true;
+    else if (const auto* missed = std::get_if<sim::FaultMissed>(&event))
+        missed_.at(missed->fault) = true;
     else if (const auto* broken = std::get_if<sim::AssumptionBroken>(&event))
         count_broken(effects_, broken->assumption);
     else if (std::holds_alternative<sim::ProcessStopped>(event))
@@ -187,9 +215,33 @@ void EffectMeter::on_world_event(const world::Stamp& stamp, const sim::WorldEven
         stopping_ = true;
 }
 
+/// A plan has one fault for each process on one side of a partition, and the injector counts each.
+void EffectMeter::count_partitions_once(std::vector<FaultCount>& counts) const {
+    for (std::size_t next = 0; next < settings_.plan.size();) {
+        const sim::FaultParts parts = sim::parts_of(settings_.plan, next);
+        next = parts.end;
+        if (parts.size() == 1) continue;
+        const auto count = std::ranges::find(
+            counts, sim::to_string(settings_.plan[parts.begin].kind), &FaultCount::kind);
+        std::uint64_t fired = 0;
+        std::uint64_t missed = 0;
+        for (std::size_t i = parts.begin; i < parts.end; ++i) {
+            fired += fired_[i] ? 1U : 0U;
+            missed += missed_[i] ? 1U : 0U;
+        }
+        count->planned -= parts.size() - 1;
+        count->started -= fired > 0 ? fired - 1 : 0;
+        count->missed -= missed == parts.size() ? missed - 1 : missed;
+    }
+}
+
 void EffectMeter::report(const scenario::Scenario& scenario, Outcome& outcome) const {
     outcome.effects += effects_;
     outcome.takeovers = takeovers_;
+    count_partitions_once(outcome.faults);
+    for (const MarkCount& mark : outcome.marks)
+        if (mark.reached > 0 && mark.mark == to_string(Mark::GrantAtRisk))
+            outcome.effects.add(Effect::RunsWithGrantAtRisk);
     outcome.effects.add(Effect::LateWritesRefused, late_writes());
     if (settings_.resource != scenario::ResourceKind::Store ||
         settings_.fencing != scenario::Fencing::Fenced)

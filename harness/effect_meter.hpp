@@ -58,11 +58,14 @@ private:
     void on_returned(const world::Stamp& stamp, const events::AcquireReturned& answer);
     void on_rare_event(const world::Stamp& stamp, const events::Event& event);
     void begin_hold(LockId lock, const Hold& hold);
+    void on_write(sim::ProcessId store, FencingToken token);
+    void on_token(sim::ProcessId store, FencingToken token);
     void on_crash(const world::Stamp& stamp);
     void end_hold(LockId lock, SessionId session);
     void end_holds(SessionId session, std::uint32_t group, bool is_lost);
     void count_loss(sim::SimTime held_since);
     std::uint64_t late_writes() const;
+    void count_partitions_once(std::vector<FaultCount>& counts) const;
 
     const scenario::Resolved& settings_;
     const bool has_locks_;  ///< false for the service `none`, which lets everybody in
@@ -70,7 +73,9 @@ private:
     FlatMap<LockId, Hold> holds_;
     FlatMap<LockId, Crash> crashed_holders_;  ///< until the lock's next grant
     LeaderChanges leaders_;
-    std::vector<bool> fired_;  ///< by position in the plan of faults
+    std::vector<bool> fired_;                               ///< by position in the plan of faults
+    std::vector<bool> missed_;                              ///< likewise
+    FlatMap<sim::ProcessId, FencingToken> highest_tokens_;  ///< that each store has been shown
     std::vector<Write> accepted_;
     std::vector<Write> refused_;
     bool stopping_ = false;

@@ -36,7 +36,14 @@ enum class Effect : std::uint8_t {
     // Why workload.must_survive could not fail.
     HoldsUnopposed,  ///< no healthy holder had to keep its lock through a fault
     HoldsWithoutLock,
+    // What has put the two promises to the test. Each is 0 or 1 for one run.
+    RunsWithRiskCounts,  ///< that have the next two counts; results of 0.8.0 lack them
+    /// Fencing had to act: a former holder's write reached the store after a later holder's
+    /// request. That includes a write which the store accepted, and a late copy of a write.
+    RunsWithLateWrite,
+    RunsWithGrantAtRisk,  ///< see Mark::GrantAtRisk
 };
-inline constexpr std::size_t effect_count = static_cast<std::size_t>(Effect::HoldsWithoutLock) + 1;
+inline constexpr std::size_t effect_count =
+    static_cast<std::size_t>(Effect::RunsWithGrantAtRisk) + 1;
 
 }  // namespace lockstep::harness

@@ -135,6 +135,9 @@ constexpr std::array<Text, mark_count> texts{{
     {"http-bystander-served", "a call succeeded while one lock or session crowded its server"},
     {"http-watch-woken", "a watch that was waiting told of a lock's next holder"},
     {"healthy-holder-lost", "a holder lost its lock, although its process was not paused"},
+    {"grant-at-risk",
+     "a lock was held across a change of the leader, or a restart of the server that had granted "
+     "it"},
 }};
 
 }  // namespace
@@ -221,7 +224,8 @@ void Marks::on(const world::Stamp& stamp, const events::Granted& e) {
     if (lock.expired) hit(Mark::GrantedAfterExpiry);
     if (lock.delay_ended && lock.delay_ended.value == e.token.value) hit(Mark::GrantedAfterDelay);
     if (std::erase(waiters_, Waiter{e.lock, e.session, e.seq}) > 0) hit(Mark::WaiterGranted);
-    lock = {e.session, e.token, group_of(stamp).highest_term, false, LogIndex()};
+    lock = {e.session,     e.token,    group_of(stamp).highest_term, false, LogIndex(),
+            stamp.process, stamp.group};
 }
 
 void Marks::on(const world::Stamp&, const events::Queued& e) {
@@ -245,7 +249,9 @@ void Marks::on(const world::Stamp&, const events::Cancelled& e) {
         lock.session = SessionId();
 }
 
-void Marks::on(const world::Stamp&, const events::SessionEnded& e) {
+void Marks::on(const world::Stamp& stamp, const events::SessionEnded& e) {
+    for (auto& [id, lock] : locks_)
+        if (lock.session == e.session && lock.group == stamp.group) lock.granted_by = {};
     const bool expired = e.reason == events::EndReason::Expired;
     if (expired) {
         hit(Mark::SessionExpired);
@@ -402,6 +408,9 @@ void Marks::on(const world::Stamp& stamp, const events::BecameLeader& e) {
     Group& group = group_of(stamp);
     if (group.highest_term && e.term > group.highest_term) hit(Mark::LeaderChanged);
     if (!group.leaders.empty()) hit(Mark::TwoLeaders);
+    for (const auto& [id, lock] : locks_)
+        if (lock.is_held() && lock.group == stamp.group && lock.granted_by != stamp.process)
+            hit(Mark::GrantAtRisk);
     group.highest_term = std::max(group.highest_term, e.term);
     group.leaders[stamp.process] = e.term;
 }
@@ -443,6 +452,8 @@ void Marks::on(const world::Stamp& stamp, const sim::ProcessStarted& e) {
     ++servers_up_;
     down_.value &= ~events::only(stamp.process).value;
     if (e.life > 1) hit(Mark::ServerRestarted);
+    for (const auto& [id, lock] : locks_)
+        if (lock.is_held() && lock.granted_by == stamp.process) hit(Mark::GrantAtRisk);
 }
 
 void Marks::on(const world::Stamp& stamp, const sim::ProcessStopped& e) {

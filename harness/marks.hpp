@@ -117,8 +117,9 @@ enum class Mark : std::uint8_t {
     HttpBystanderServed,
     HttpWatchWoken,
     HealthyHolderLost,
+    GrantAtRisk,
 };
-inline constexpr std::size_t mark_count = static_cast<std::size_t>(Mark::HealthyHolderLost) + 1;
+inline constexpr std::size_t mark_count = static_cast<std::size_t>(Mark::GrantAtRisk) + 1;
 
 /// Returns the mark's name in scenarios and output (`stale-write-refused`), and a one-line
 /// explanation.
@@ -160,6 +161,10 @@ private:
         Term granted_in;       ///< the highest term with a leader at the time of the grant
         bool expired = false;  ///< the session expired while it held the lock
         LogIndex delay_ended;
+        sim::ProcessId granted_by = {};         ///< zero once the session has ended
+        std::uint32_t group = world::no_group;  ///< each Raft group numbers its own sessions
+
+        bool is_held() const { return session && granted_by; }
     };
     struct Waiter {
         LockId lock;

@@ -1,6 +1,9 @@
 #include "harness/report/counts_json.hpp"
 
+#include "core/base/joined.hpp"
 #include "harness/effects.hpp"
+#include "harness/verdict/harms.hpp"
+#include "harness/verdict/promise_lines.hpp"
 #include "harness/verdict/result_lines.hpp"
 #include "support/text/json_writer.hpp"
 
@@ -38,20 +41,33 @@ std::string counts_json(std::span<const Tally> tallies) {
                                       {"runs_beyond_drift_bound", Effect::RunsBeyondDriftBound},
                                       {"runs_with_damaged_disk", Effect::RunsWithDamagedDisk}})
         json.raw(key, is_known ? std::to_string(effects[effect]) : "null");
+    const auto risk = [&](const Effects& of_runs, Effect which) {
+        return runs_at_risk(effects, which) ? std::to_string(of_runs[which]) : "null";
+    };
+    json.raw("runs_with_late_write", risk(effects, Effect::RunsWithLateWrite))
+        .raw("runs_with_grant_at_risk", risk(effects, Effect::RunsWithGrantAtRisk));
+
+    std::vector<std::string> harms;
+    for (const Harm& harm : harms_of(tallies))
+        harms.push_back(JsonObject().number("runs", harm.runs).text("harm", harm_text(harm)).str());
+    json.raw("failed", "[" + joined(harms, ",") + "]");
 
     JsonObject promises;
     for (const properties::PromiseId id : counted_promises) {
         const PromiseCounts counts = promise_counts(tallies, id);
-        promises.raw(
-            key_of(properties::named_promise(id).words),
-            JsonObject()
-                .number("held", counts[PromiseResult::Held])
-                .number("held_beyond_drift_bound", counts.of_held[Effect::RunsBeyondDriftBound])
-                .number("grants", counts.of_held[Effect::Grants])
-                .number("late_writes_refused", counts.of_held[Effect::LateWritesRefused])
-                .number("broken", counts[PromiseResult::Broken])
-                .number("excused", counts[PromiseResult::Excused])
-                .str());
+        JsonObject one;
+        one.text("result", word_for(counts.result()))
+            .number("held", counts[PromiseResult::Held])
+            .number("held_beyond_drift_bound", counts.of_held[Effect::RunsBeyondDriftBound])
+            .number("grants", counts.of_held[Effect::Grants])
+            .number("late_writes_refused", counts.of_held[Effect::LateWritesRefused])
+            .number("broken", counts[PromiseResult::Broken])
+            .number("excused", counts[PromiseResult::Excused]);
+        if (id == properties::PromiseId::ExclusionUnderFencing)
+            one.raw("fencing_had_to_act", risk(counts.of_held, Effect::RunsWithLateWrite));
+        if (id == properties::PromiseId::NoLostGrant)
+            one.raw("grant_at_risk", risk(counts.of_held, Effect::RunsWithGrantAtRisk));
+        promises.raw(key_of(properties::named_promise(id).words), one.str());
     }
     const bool has_promises = is_known || std::ranges::any_of(tallies, &Tally::has_adversary);
     return json.raw("promises", has_promises ? promises.str() : "null").str();

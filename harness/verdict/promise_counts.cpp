@@ -31,10 +31,15 @@ PromiseResult result_of(properties::PromiseId id, const Outcome& outcome) {
     if (is_left_out(id, outcome.effects)) return PromiseResult::LeftOut;
     if (id == PromiseId::ExclusionUnderFencing && outcome.effects[Effect::RunsWithoutFencing] > 0)
         return PromiseResult::NoFencing;
-    if (any(promise.parts, is(Verdict::Violated)) || any(promise.spoilt_by, is(Verdict::Violated)))
-        return PromiseResult::Broken;
-    if (any(promise.parts, is(Verdict::Excused)) || any(promise.spoilt_by, is(Verdict::Excused)))
-        return PromiseResult::Excused;
+    if (any(promise.parts, is(Verdict::Violated))) return PromiseResult::Broken;
+    if (any(promise.parts, is(Verdict::Excused))) return PromiseResult::Excused;
+    const auto is_spoilt_by = [&](Verdict verdict) {
+        return any(promise.spoilt_by, is(verdict)) ||
+               (any(promise.parts, is(Verdict::NotExercised)) &&
+                any(promise.stand_ins, is(verdict)));
+    };
+    if (is_spoilt_by(Verdict::Violated)) return PromiseResult::Spoilt;
+    if (is_spoilt_by(Verdict::Excused)) return PromiseResult::WouldBeExcused;
     if (outcome.end != End::Finished || !any({&promise.shown_by, 1}, is(Verdict::Held)))
         return PromiseResult::NotExercised;
     if (id != PromiseId::NoLostGrant && !had_rivals(outcome)) return PromiseResult::NoRival;
@@ -49,11 +54,21 @@ void PromiseCounts::add(properties::PromiseId id, const Outcome& outcome) {
     if (result == PromiseResult::Held) of_held += outcome.effects;
 }
 
+PromiseResult PromiseCounts::result() const {
+    using enum PromiseResult;
+    if (failures > 0) return Broken;
+    for (const PromiseResult result : {Held, Broken, Excused, Spoilt})
+        if ((*this)[result] > 0) return result;
+    return std::ranges::max({NotExercised, LeftOut, NoFencing, NoRival, WouldBeExcused}, {},
+                            [&](PromiseResult result) { return (*this)[result]; });
+}
+
 PromiseCounts promise_counts(std::span<const Tally> tallies, properties::PromiseId id) {
     PromiseCounts sum;
     for (const Tally& tally : tallies) {
         PromiseCounts one = tally.promise(id);
-        if (one[PromiseResult::Broken] > 0)
+        sum.failures += one.failures;
+        if (one[PromiseResult::Broken] + one[PromiseResult::Spoilt] > 0)
             one.runs[static_cast<std::size_t>(PromiseResult::Held)] = 0;
         else
             sum.of_held += one.of_held;
@@ -68,11 +83,22 @@ Effects effects_of(std::span<const Tally> tallies) {
     return sum;
 }
 
+std::optional<std::uint64_t> runs_at_risk(const Effects& effects, Effect risk) {
+    if (effects[Effect::RunsWithRiskCounts] == 0) return std::nullopt;
+    return effects[risk];
+}
+
+bool fencing_never_acted(const PromiseCounts& of_exclusion_under_fencing) {
+    return of_exclusion_under_fencing.result() == PromiseResult::Held &&
+           runs_at_risk(of_exclusion_under_fencing.of_held, Effect::RunsWithLateWrite) == 0U;
+}
+
 std::string why_not_tested(const PromiseCounts& counts, properties::PromiseId id) {
     using enum PromiseResult;
-    const PromiseResult commonest =
-        std::ranges::max({NotExercised, Excused, LeftOut, NoFencing, NoRival, WouldBeExcused}, {},
-                         [&](PromiseResult result) { return counts[result]; });
+    const PromiseResult commonest = std::ranges::max(
+        {NotExercised, Excused, LeftOut, NoFencing, NoRival, WouldBeExcused, Spoilt}, {},
+        [&](PromiseResult result) { return counts[result]; });
+    if (commonest == Spoilt) return "a related property was violated, which leaves it open";
     if (commonest == LeftOut) return "the matcher in add_workload() leaves it out";
     if (commonest == NoFencing)
         return "it needs a token in each read and write, and a store that checks it";

@@ -6,6 +6,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 
@@ -30,24 +31,35 @@ enum class PromiseResult : std::uint8_t {
     NoRival,
     WouldBeExcused,
     NotExercised,
+    Spoilt,  ///< see NamedPromise::spoilt_by
 };
 PromiseResult result_of(properties::PromiseId id, const Outcome& outcome);
 
 struct PromiseCounts {
     /// By PromiseResult.
-    std::array<std::uint64_t, static_cast<std::size_t>(PromiseResult::NotExercised) + 1> runs{};
+    std::array<std::uint64_t, static_cast<std::size_t>(PromiseResult::Spoilt) + 1> runs{};
     Effects of_held;  ///< of the runs in which it held
+    std::uint64_t failures =
+        0;  ///< runs that broke it, although their scenario does not intend that
 
     std::uint64_t operator[](PromiseResult result) const {
         return runs.at(static_cast<std::size_t>(result));
     }
     void add(properties::PromiseId id, const Outcome& outcome);
+    /// The result of all these runs together. Each report takes its word on a promise from here.
+    PromiseResult result() const;
 };
 
 /// Sums up several scenarios. If a scenario has broken the promise, its other runs were only lucky,
 /// and do not count as held.
 PromiseCounts promise_counts(std::span<const Tally> tallies, properties::PromiseId id);
 Effects effects_of(std::span<const Tally> tallies);
+
+/// Returns the number of runs with this risk: RunsWithLateWrite or RunsWithGrantAtRisk. Returns
+/// std::nullopt if no run has counted it, as in results of 0.8.0 and of the adversary.
+std::optional<std::uint64_t> runs_at_risk(const Effects& effects, Effect risk);
+/// True if the promise held only in runs without a late write.
+bool fencing_never_acted(const PromiseCounts& of_exclusion_under_fencing);
 
 /// Gives the commonest reason why the runs have not tested the promise.
 std::string why_not_tested(const PromiseCounts& counts, properties::PromiseId id);

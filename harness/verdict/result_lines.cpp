@@ -5,6 +5,7 @@
 #include "harness/effects.hpp"
 #include "harness/marks.hpp"
 #include "harness/services.hpp"
+#include "harness/verdict/promise_lines.hpp"
 #include "harness/verdict/promises.hpp"
 #include "properties/facts/named_promises.hpp"
 #include "scenarios/scenario_fields.hpp"
@@ -149,23 +150,15 @@ Showing showing_of(std::span<const Tally> tallies, std::span<const PropertyId> p
 }
 
 Showing showing_of(std::span<const Tally> tallies, PromiseId id) {
-    const properties::NamedPromise& promise = named_promise(id);
-    std::vector<PropertyId> parts(promise.parts.begin(), promise.parts.end());
-    parts.insert(parts.end(), promise.spoilt_by.begin(), promise.spoilt_by.end());
-    // The count of held runs already leaves out the excused ones. So any count above zero will do.
-    return showing_of(tallies, parts, [id](const Tally& tally) {
-        return tally.promise(id)[PromiseResult::Held] > 0 ? UINT64_MAX : 0;
-    });
-}
-
-Showing exclusion_under_fencing(std::span<const Tally> tallies) {
-    using enum PropertyId;
-    Showing showing = showing_of(tallies, PromiseId::ExclusionUnderFencing);
-    // Beside a failure of two holders, these words would mislead.
-    for (const Tally& tally : tallies)
-        if (counts_of(tally, Belief1).violated > 0 && !tally.demands().expects(Belief1))
-            showing.failed = true;
-    return showing;
+    Showing all;
+    for (const Tally& tally : tallies) {
+        const PromiseCounts counts = promise_counts(std::span(&tally, 1), id);
+        all.failed = all.failed || counts.failures > 0;
+        if (counts.result() != PromiseResult::Held) continue;
+        all.held_in.push_back(tally.scenario());
+        all.has_excuses = all.has_excuses || counts[PromiseResult::Excused] > 0;
+    }
+    return all;
 }
 
 Showing showing_of(std::span<const Tally> tallies, PropertyId id) {
@@ -187,7 +180,7 @@ constexpr const char* with_excuses = ", except in excused runs";
 
 /// Names mutual exclusion and "no lost grant".
 std::string two_promises(std::span<const Tally> tallies) {
-    const Showing fenced = exclusion_under_fencing(tallies);
+    const Showing fenced = showing_of(tallies, PromiseId::ExclusionUnderFencing);
     const auto words_of = [](PromiseId id) { return std::string(named_promise(id).words); };
     const std::array promises{
         fenced.held() ? std::pair(words_of(PromiseId::ExclusionUnderFencing), fenced)
@@ -202,6 +195,18 @@ std::string two_promises(std::span<const Tally> tallies) {
         has_excuses = has_excuses || showing.has_excuses;
     }
     return joined(parts, ", and ") + (has_excuses ? with_excuses : "");
+}
+
+/// Returns "" for a single run, whose story shows this better.
+std::string risks_of_two_promises(std::span<const Tally> tallies) {
+    std::vector<std::string> parts;
+    for (const PromiseId id : {PromiseId::ExclusionUnderFencing, PromiseId::NoLostGrant}) {
+        const PromiseCounts counts = promise_counts(tallies, id);
+        if (counts.result() == PromiseResult::Held && counts[PromiseResult::Held] > 1 &&
+            (id == PromiseId::NoLostGrant || !fencing_never_acted(counts)))  // a note says that
+            parts.push_back(risk_text(tallies, id));
+    }
+    return joined(parts, "; ");
 }
 
 /// Names the other main promises, and those that a single scenario demands.
@@ -358,10 +363,12 @@ std::vector<ResultLine> held_lines(std::span<const Tally> tallies) {
     for (std::string text : {two_promises(tallies), further_promises(tallies)})
         if (!text.empty())
             lines.push_back({lines.empty() ? "held" : "", std::move(text), Tone::Good});
+    if (std::string text = risks_of_two_promises(tallies); !text.empty())
+        lines.push_back({"", std::move(text), Tone::Good});
     lines.push_back({lines.empty() ? "held" : "", property_counts(tallies), Tone::Good});
     if (std::string text = unproven_text(tallies); !text.empty())
         lines.push_back({"note", std::move(text)});
-    if (exclusion_under_fencing(tallies).held() && !showing_of(tallies, PropertyId::Fence1).held())
+    if (fencing_never_acted(promise_counts(tallies, PromiseId::ExclusionUnderFencing)))
         lines.push_back({"note", "no write came too late, so fencing had none to refuse"});
     return lines;
 }

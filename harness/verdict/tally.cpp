@@ -5,6 +5,7 @@
 #include "harness/verdict/crash_kind.hpp"
 #include "harness/verdict/exercise.hpp"
 #include "harness/verdict/failure_kinds.hpp"
+#include "harness/verdict/harms.hpp"
 #include "harness/verdict/promises.hpp"
 
 #include <algorithm>
@@ -65,7 +66,7 @@ void Tally::add(const Outcome& outcome) {
         written_faults_[i].missed += fault.missed;
     }
     steps_ += outcome.steps;
-    simulated_ += outcome.simulated;
+    if (!is_of_adversary(outcome)) simulated_ += outcome.simulated;
     digest_ = fold(digest_, outcome.digest);
     for (const auto& mark : outcome.marks) {
         MarkTally& tally = marks_[mark.mark];
@@ -112,6 +113,13 @@ void Tally::add(const Outcome& outcome) {
     if (!judgement.as_intended.empty()) ++intended_runs_;
     if (judgement.as_expected()) return;
     ++failed_;
+    add_harm(harms_, harm_of(outcome, judgement.unexpected));
+    for (const properties::PromiseId id : counted_promises)
+        if (result_of(id, outcome) == PromiseResult::Broken &&
+            std::ranges::any_of(properties::named_promise(id).parts, [&](PropertyId part) {
+                return std::ranges::count(judgement.unexpected, part) > 0;
+            }))
+            ++promises_.at(static_cast<std::size_t>(id)).failures;
     Failure failure{outcome.seed, outcome.digest, outcome.end, outcome.end_detail, {}};
     for (const auto& report : outcome.reports) {
         const auto& list = judgement.unexpected;

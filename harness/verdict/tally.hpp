@@ -66,6 +66,14 @@ struct FailureKind {
     std::uint64_t kept = 0;  ///< those in Tally::failures
 };
 
+/// The failed runs in which the same things went wrong.
+struct Harm {
+    std::string words;  ///< "a lease ended early, two holders overlapped"
+    /// Workers have used the store, and it lost no update and accepted no late write.
+    bool spared_store = false;
+    std::uint64_t runs = 0;
+};
+
 /// Crashes of one kind that did not repeat when a fresh process ran their seeds.
 struct StrayCrash {
     std::string end_detail;  ///< of the first one
@@ -112,6 +120,7 @@ public:
     std::uint64_t failed() const { return failed_; }
     std::uint64_t as_expected() const { return runs_ - failed_; }
     std::uint64_t steps() const { return steps_; }
+    /// Leaves out the adversary, whose clock jumps.
     Duration simulated() const { return simulated_; }
     std::uint64_t intended_runs() const { return intended_runs_; }
     std::uint64_t foretold_runs() const { return intended_runs_; }  ///< its name in release d62095c
@@ -130,6 +139,8 @@ public:
     const std::vector<Failure>& failures() const { return failures_; }
     /// In the order of their first seeds.
     const std::vector<FailureKind>& kinds() const { return kinds_; }
+    /// Each failed run counts in exactly one of these.
+    const std::vector<Harm>& harms() const { return harms_; }
     const std::vector<StrayCrash>& stray_crashes() const { return stray_crashes_; }
     const ExerciseTally& exercise() const { return exercise_; }
     const Figures& figures() const { return figures_; }
@@ -169,6 +180,7 @@ private:
     Effects effects_;
     std::vector<FaultCount> written_faults_;
     std::array<PromiseCounts, counted_promises.size()> promises_{};
+    std::vector<Harm> harms_;
 };
 
 /// "clock-rate(server)"

@@ -15,15 +15,18 @@ template <PropertyId... ids>
 constexpr std::array<PropertyId, sizeof...(ids)> all_of{ids...};
 
 constexpr std::array rows{
-    NamedPromise{PromiseId::ExclusionUnderFencing, "mutual exclusion under fencing",
+    NamedPromise{PromiseId::ExclusionUnderFencing,
+                 "mutual exclusion under fencing",
                  "Only one holder changes the store. A paused client may still believe that it "
                  "holds the lock, but the store refuses its writes.",
-                 all_of<Lock1, Lock2, Act1, Fence1>, Fence1, all_of<Grant1, Lin1, Fence2>},
+                 all_of<Lock1, Lock2, Act1, Fence1>,
+                 Fence1,
+                 {},
+                 all_of<Lin1>},
     NamedPromise{PromiseId::Exclusion, "mutual exclusion",
                  "Two clients never believe at the same time that they hold the lock. Without "
                  "fencing, a write that is paused or delayed after its check can still do harm.",
-                 all_of<Belief1, Lock1, Lock2, Act1, Fence1>, Belief1,
-                 all_of<Grant1, Lin1, Fence2>},
+                 all_of<Belief1, Lock1, Lock2, Act1, Fence1>, Belief1, all_of<Lin1, Fence2>},
     NamedPromise{PromiseId::NoLostGrant, "no lost grant",
                  "The service never forgets a holder, and takes no lock away before its lease has "
                  "expired.",

@@ -29,9 +29,13 @@ struct NamedPromise {
     std::span<const PropertyId> parts;  ///< a violation of any of these breaks the promise
     /// A run shows the promise only if it has exercised this property.
     PropertyId shown_by;
-    /// After a violation of one of these, reports do not name the promise. It may have held, but
-    /// nobody would call such a lock exclusive.
+    /// A violation of one of these does not break the promise, but may be the only sign of harm to
+    /// it. So reports do not say that it held. For example, if a release frees the lock of another
+    /// holder, the service reports an orderly end of that grant, and only LIN-1 objects.
     std::span<const PropertyId> spoilt_by = {};
+    /// These spoil the promise only in a run that could not judge all `parts`. For example, only
+    /// LIN-1 sees a repeated token of a service that reports no grants.
+    std::span<const PropertyId> stand_ins = {};
 };
 
 /// In the order of PromiseId, which has the most important first.

@@ -68,8 +68,8 @@ TEST_CASE("counts: the exported events give the figures of a verdict, also after
          {fmt::format("{} pauses, {} clock drifts, {} partitions, {} crashes; {} leader failovers",
                       own["pauses"], own["clock_drifts"], own["partitions"], own["crashes"],
                       own["leader_failovers"]),
-          fmt::format("tested in {} runs; {} late write", seeds, own["late_writes_refused"]),
-          fmt::format("tested in {} runs; {} grants", seeds, own["grants"]),
+          fmt::format("mutual exclusion under fencing   in {} runs; fencing had to act", seeds),
+          fmt::format("no lost grant                    in {} runs; ", seeds),
           fmt::format("price      {} lease", own["leases_lost"]), std::string("\ngate: passed")})
         CHECK(says(gate, text));
     for (const char* bookkeeping : {"budget", "minimums", "regressions", "--rates"})
@@ -122,7 +122,7 @@ TEST_CASE("counts: fencing that holds beyond the drift bound counts as held") {
         const Answer gate = gate_of_three(scenario);
         INFO(gate.out);
         CHECK(gate.code == 0);
-        CHECK(says(gate, "held       mutual exclusion under fencing   tested in 3 runs"));
+        CHECK(says(gate, "held       mutual exclusion under fencing   in 3 runs"));
         CHECK(says(
             gate,
             "In 3 runs, clocks broke the drift bound. Mutual exclusion under fencing still held."));
@@ -145,10 +145,9 @@ TEST_CASE("counts: a run that could not have broken fencing has not tested it") 
 }
 
 TEST_CASE("counts: copies of a write are no further late writes") {
-    CHECK(says(
-        gate_of_three(
-            "pause-past-lease --set network.client_links=datagram --set network.duplicate=50%"),
-        "; 3 late writes refused"));
+    CHECK(says(gate_of_three("pause-past-lease --set network.client_links=datagram --set "
+                             "network.duplicate=50% --json -"),
+               "\"late_writes_refused\": 3,"));
 }
 
 TEST_CASE("counts: a lease that a pause costs is counted, and that of a dead holder is not") {

@@ -70,8 +70,8 @@ TEST_CASE("verdict: a promise counts only the runs that could have broken it") {
     const Answer told = runs.add(lying_disk).add(lost_update, "fencing-none").verdict();
     INFO(told.out);
     CHECK(told.out.starts_with("PASSED  7 runs"));
-    CHECK(says(told, "held       mutual exclusion under fencing   tested in 2 runs"));
-    CHECK(says(told, "held       no lost grant                    tested in 5 runs"));
+    CHECK(says(told, "held       mutual exclusion under fencing   in 2 runs"));
+    CHECK(says(told, "held       no lost grant                    in 5 runs"));
     CHECK(says(told, "In 1 run, a disk lost or changed"));
     CHECK(says(told, "excused    lost grant in 1 run"));
     CHECK(says(told, "on purpose in fencing-none"));
@@ -79,9 +79,9 @@ TEST_CASE("verdict: a promise counts only the runs that could have broken it") {
 
     const Answer known = runs.add(lost_update).verdict();
     INFO(known.out);
-    CHECK(says(known, "broken     mutual exclusion under fencing   in 1 run"));
+    CHECK(says(known, "broken     no lost update                   in 2 runs"));
     CHECK(says(known, "known or pre-existing"));
-    CHECK_FALSE(says(known, "held       mutual exclusion"));
+    CHECK(says(known, "held       mutual exclusion under fencing   in 3 runs"));
 }
 
 TEST_CASE("verdict: a user's worker comes first, and no run is credited to other code") {
@@ -92,7 +92,7 @@ TEST_CASE("verdict: a user's worker comes first, and no run is credited to other
     for (const char* next : {"your worker orders, in 1 run",
                              "not tested mutual exclusion under fencing   no two workers",
                              "Lockstep's own lock service, in 1 run",
-                             "held       mutual exclusion under fencing   tested in 1 run"}) {
+                             "held       mutual exclusion under fencing   in 1 run"}) {
         at = told.find(next, at);
         CHECK(at != std::string::npos);
     }
@@ -106,7 +106,7 @@ TEST_CASE("verdict: a green gate begins with it in each format, and its counts a
     INFO(gate.out);
     const std::string first = gate.out.substr(0, gate.out.find('\n'));
     CHECK(first.starts_with("PASSED  10 runs (0 new seeds, 10 fixed) of Lockstep's own lock"));
-    CHECK(says(gate, "mutual exclusion under fencing   tested in 2 runs"));
+    CHECK(says(gate, "mutual exclusion under fencing   in 2 runs"));
     CHECK(says({0, folder.read("g.md")}, first));
     const auto summary = nlohmann::json::parse(folder.read("g.json"))["summary"];
     CHECK(summary["verdict"][0] == first);

@@ -1,5 +1,6 @@
 #include "harness/verdict/result_lines.hpp"
 
+#include "harness/effects.hpp"
 #include "tests/harness/fixtures.hpp"
 #include "tests/support/catch.hpp"
 
@@ -50,11 +51,13 @@ bool names(const std::vector<Tally>& tallies, const std::string& promise) {
 
 TEST_CASE("results: one violation takes mutual exclusion off the list, in any scenario") {
     REQUIRE(names({tally_of({contended()})}, fenced));
-    for (const PropertyId id : {Lock1, Grant1, Lin1, Act1, Fence1, Fence2, Belief1}) {
+    for (const PropertyId id : {Lock1, Act1, Fence1}) {
         INFO(properties::code_of(id));
         CHECK_FALSE(names({tally_of({contended(), contended(), violating(id)})}, "exclusion"));
         CHECK_FALSE(names({tally_of({contended()}), tally_of({violating(id)})}, "exclusion"));
     }
+    for (const PropertyId id : {Grant1, Lin1, Fence2, Belief1})
+        CHECK(names({tally_of({contended(), violating(id)})}, fenced));
     CHECK_FALSE(names({tally_of({contended(), violating(Lock2)})}, fenced));
     CHECK_FALSE(names({tally_of({contended(), violating(Grant1)})}, "no lost grant"));
 }
@@ -74,15 +77,17 @@ TEST_CASE("results: excused runs are named, and cannot be all the evidence") {
     CHECK(harness::excused_line(two_believe).text.starts_with("two clients believed"));
     CHECK_FALSE(names(two_believe, "except"));
     CHECK(
-        names({tally_of({contended(), contended(), excusing(Fence2)})}, "except in excused runs"));
+        names({tally_of({contended(), contended(), excusing(Fence1)})}, "except in excused runs"));
     CHECK(names({tally_of({contended()}), tally_of({excusing(Lock1)})},
                 std::string(fenced) + " (in s)"));
     CHECK_FALSE(names({tally_of({excusing(Lock1)})}, "exclusion"));
-    CHECK_FALSE(names({tally_of({excusing(Lock1), excusing(Grant1)})}, "exclusion"));
+    CHECK_FALSE(names({tally_of({excusing(Lock1), excusing(Lock2)})}, "exclusion"));
 }
 
 TEST_CASE("results: a scenario that loses updates on purpose shows no mutual exclusion") {
-    const Tally lossy = tally_of({contended(), violating(Fence2)}, {Fence2});
+    std::vector unfenced{contended(), violating(Fence2)};
+    for (Outcome& run : unfenced) run.effects.add(harness::Effect::RunsWithoutFencing);
+    const Tally lossy = tally_of(unfenced, {Fence2});
     CHECK_FALSE(names({lossy}, "exclusion"));
     const std::vector both{lossy, tally_of({contended()})};
     CHECK(names(both, std::string(fenced) + " (in s)"));

@@ -75,6 +75,18 @@ TEST_CASE("released: merged results count each property as their release did") {
     }
 }
 
+TEST_CASE("released: results of 0.8.0 do not say how often a promise was put to the test") {
+    const Stored files("5c372e7");
+    files.expect("merge explored --out migrated", 0, "how often a grant was at risk is unknown");
+    files.expect("merge migrated --json now.json", 0, "is unknown");
+    const auto counts = nlohmann::json::parse(files.read("now.json")).at("counts");
+    CHECK(counts.at("grants") > 0);
+    CHECK(counts.at("runs_with_late_write").is_null());
+    CHECK(counts.at("runs_with_grant_at_risk").is_null());
+    CHECK(counts.at("promises").at("no_lost_grant").at("held") == 20);
+    CHECK(counts.at("promises").at("no_lost_grant").at("grant_at_risk").is_null());
+}
+
 TEST_CASE("released: shards of live merge, and keep their failures") {
     const Stored files("a2db2d0");
     files.expect("merge live-2.json live-1.json --json all.json", 1, "BELIEF-1");
@@ -92,11 +104,12 @@ TEST_CASE("released: a repro of real programs fails again") {
         skipped("install redis-server to replay repro-live.toml");
         return;
     }
-    for (const char* release : {"a2db2d0", "a9e7d30", "a51ab00", "f9dc364"})
+    for (const char* release : {"a2db2d0", "a9e7d30", "a51ab00", "f9dc364", "5c372e7"})
         CHECK_FALSE(
             says(Stored(release).expect("replay repro-live.toml", 1, "FAILS AGAIN"), "edited"));
     for (const char* release : since_0_6)
         Stored(release).expect("replay repro-verify.toml", 1, "FAILS AGAIN");
+    Stored("5c372e7").expect("replay repro-verify-outage.toml", 1, "FAILS AGAIN");
 }
 
 TEST_CASE("released: shards of verify merge") {

@@ -34,14 +34,12 @@ TEST_CASE("commands: the printed line repeats a test's failure", "[long]") {
 TEST_CASE("commands: the gate names what held, and what the matcher leaves out") {
     const Bank bank;
     const std::string gate = "gate --corpus 4 --seeds 0 --twice 0";
-    const Answer two{0,
-                     bank.expect(0, "REPAIRED=1 TWO_PROMISES=1", gate,
-                                 "held       mutual exclusion under fencing   tested in 4 runs")};
-    CHECK(says(two, "no lost grant                    tested in 4 runs"));
+    const Answer two{0, bank.expect(0, "REPAIRED=1 TWO_PROMISES=1", gate,
+                                    "held       mutual exclusion under fencing   in 4 runs")};
+    CHECK(says(two, "no lost grant                    in 4 runs"));
     CHECK(says(two, "not tested no lost update                   the matcher"));
-    const Answer updates{
-        0, bank.expect(0, "REPAIRED=1 ONLY=FENCE-2", gate,
-                       "held       no lost update                   tested in 4 runs")};
+    const Answer updates{0, bank.expect(0, "REPAIRED=1 ONLY=FENCE-2", gate,
+                                        "held       no lost update                   in 4 runs")};
     CHECK(says(updates, "not tested mutual exclusion under fencing   the matcher"));
     CHECK(says(updates, "no lost grant                    the matcher"));
     CHECK_FALSE(says({0, bank.expect(0, "REPAIRED=1", gate, "PASSED")}, "not tested"));

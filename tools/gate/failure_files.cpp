@@ -105,6 +105,11 @@ std::optional<Outcome> in_fresh_process(const std::function<Outcome()>& job) {
     return result;
 }
 
+bool has_another_run(const Repro& repro) {
+    const auto outcome = in_fresh_process([&] { return run(repro.scenario, repro.seed); });
+    return outcome && outcome->digest != repro.digest;
+}
+
 /// Tested code never runs in this process. It could damage the memory that all workers inherit.
 GateRegression replay_regression(const RegressionFile& file, bool searches) {
     GateRegression one = regression_of(file);
@@ -176,10 +181,19 @@ std::vector<GateRegression> replay_regressions(const std::vector<RegressionFile>
 
 std::vector<GateRegression> replay_regressions(const std::vector<RegressionFile>& files,
                                                bool searches) {
+    return replay_regressions(files, searches, {});
+}
+
+std::vector<GateRegression> replay_regressions(
+    const std::vector<RegressionFile>& files, bool searches,
+    const std::function<void(const RegressionFile&)>& before_search) {
     std::vector<GateRegression> all;
     all.reserve(files.size());
     const StopSignals signals;
-    for (const auto& file : files) all.push_back(replay_regression(file, searches));
+    for (const auto& file : files) {
+        if (searches && before_search && has_another_run(file.repro)) before_search(file);
+        all.push_back(replay_regression(file, searches));
+    }
     return all;
 }
 

@@ -24,6 +24,11 @@ std::vector<GateRegression> replay_regressions(const std::vector<RegressionFile>
 /// Without `searches`, it tries no other seeds and timings.
 std::vector<GateRegression> replay_regressions(const std::vector<RegressionFile>& files,
                                                bool searches);
+/// Calls `before_search` for each regression whose run the code has changed. The search for its
+/// failure with other seeds and timings then takes seconds.
+std::vector<GateRegression> replay_regressions(
+    const std::vector<RegressionFile>& files, bool searches,
+    const std::function<void(const RegressionFile&)>& before_search);
 
 struct ReproOptions {
     std::string directory;

@@ -2,9 +2,11 @@
 
 #include "core/base/format.hpp"
 #include "core/base/hash.hpp"
+#include "core/base/joined.hpp"
 #include "harness/verdict/exercise.hpp"
 #include "harness/verdict/failure_kinds.hpp"
 #include "harness/verdict/promises.hpp"
+#include "tools/gate/needed_budget.hpp"
 
 #include <algorithm>
 #include <span>
@@ -49,26 +51,33 @@ std::string unfired_text(const GateReport& report, const UnfiredKind& fault) {
                        fault.kind, grouped(tally.faults().at(fault.kind).planned));
 }
 
-void add_missing_runs(const GateReport& report, std::vector<std::string>& all) {
+/// Returns what the budget has left undone, in one sentence. Returns "" if nothing is missing.
+std::string missing_runs(const GateReport& report) {
+    std::vector<std::string> parts;
     if (const auto runs = fewest_runs(report.corpus); runs < report.corpus_seeds)
-        all.push_back(
-            fmt::format("a scenario ran only {} of its {} fixed seed{}; "
-                        "increase --budget or --jobs",
-                        runs, report.corpus_seeds, report.corpus_seeds == 1 ? "" : "s"));
+        parts.push_back(fmt::format("a scenario ran only {} of its {}", runs,
+                                    counted(report.corpus_seeds, "fixed seed")));
     else if (const auto fresh = fewest_runs(report.fresh); fresh < report.min_seeds)
-        all.push_back(
-            fmt::format("a scenario ran only {} fresh seeds; expected at least {} (--min-seeds); "
-                        "increase --budget or --jobs",
-                        fresh, report.min_seeds));
+        parts.push_back(fmt::format("a scenario ran only {} of {} (--min-seeds)", fresh,
+                                    counted(report.min_seeds, "fresh seed")));
     for (const UnfiredKind& fault : report.unfired)
-        if (!fault.has_tried_all)
-            all.push_back(unfired_text(report, fault) + "; increase --budget to try further seeds");
-    for (const RandomSearch& search : report.searches)
-        if (search.runs < search.least)
-            all.push_back(
-                fmt::format("too little random search: {} runs of {}; expected at least {} "
-                            "(--min-random-runs); increase --budget or --jobs",
-                            grouped(search.runs), search.name, grouped(search.least)));
+        if (!fault.has_tried_all) parts.push_back(unfired_text(report, fault));
+    std::uint64_t done = 0;
+    std::uint64_t least = 0;
+    for (const RandomSearch& search : report.searches) {
+        done += std::min(search.runs, search.least);
+        least += search.least;
+    }
+    if (done < least)
+        parts.push_back(fmt::format("too little random search: {} of {} runs (--min-random-runs)",
+                                    grouped(done), grouped(least)));
+    if (report.sampled > 0 && report.ran_twice == 0)
+        parts.emplace_back("no time was left to repeat a sample of the runs");
+    if (parts.empty()) return "";
+    const std::int64_t budget = needed_budget(report).count();
+    return fmt::format(
+        "{}; on this machine, --budget {} should be enough", joined(parts, "; "),
+        budget % 60 == 0 ? fmt::format("{}m", budget / 60) : fmt::format("{}s", budget));
 }
 
 }  // namespace
@@ -172,7 +181,9 @@ void set_standings(GateReport& report, const std::vector<KnownFailure>& known, D
 std::vector<std::string> too_little(const GateReport& report) {
     std::vector<std::string> all;
     if (report.interrupted) all.emplace_back("interrupted before all runs had finished");
-    if (!report.stopped_at_failure && !report.interrupted) add_missing_runs(report, all);
+    if (!report.stopped_at_failure && !report.interrupted)
+        if (std::string missing = missing_runs(report); !missing.empty())
+            all.push_back(std::move(missing));
     for (const Batch* batch : {&report.corpus, &report.fresh})
         for (const GivenUp& seed : batch->exploration.given_up)
             all.push_back(
@@ -198,7 +209,7 @@ std::vector<std::string> too_little(const GateReport& report) {
             "{} failing runs may be known failures, but their fault classes were not found; "
             "increase --budget",
             report.without_cause));
-    if (report.sampled > 0 && report.ran_twice == 0)
+    if (report.stopped_at_failure && report.sampled > 0 && report.ran_twice == 0)
         all.emplace_back("no time was left to repeat a sample of the runs; increase --budget");
     return all;
 }

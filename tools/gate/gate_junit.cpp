@@ -82,6 +82,44 @@ JunitSuite regressions(const GateReport& report) {
     return suite;
 }
 
+/// True if only known or pre-existing failures have broken the promise with this name.
+bool is_tolerated(const GateReport& report, const RunCounts& counts, const std::string& name) {
+    const auto parts =
+        std::ranges::find(properties::named_promises(), name, &properties::NamedPromise::words)
+            ->parts;
+    bool any_passes = false;
+    for (const GateFailure& failure : report.failures) {
+        if (!counts.scenarios.contains(failure.subject)) continue;
+        const bool breaks_it = std::ranges::any_of(parts, [&](properties::PropertyId id) {
+            return failure.why.property == id || std::ranges::count(failure.also, id) > 0;
+        });
+        if (breaks_it && blocks(failure.standing)) return false;
+        any_passes = any_passes || !blocks(failure.standing);
+    }
+    return any_passes;
+}
+
+JunitSuite promises(const GateReport& report, const RunCounts& counts) {
+    std::vector<Repeat> repeats;
+    repeats.reserve(counts.scenarios.size());
+    for (const std::size_t i : counts.scenarios) repeats.push_back(report.all.repeats.at(i));
+    JunitSuite suite =
+        promise_suite(tallies_of(report, counts), repeats, counts.code == TestedCode::Worker);
+    if (&counts != &report.run_counts.front()) suite.name += " of " + counts.subject;
+    const ExitCode code = exit_code(report);
+    for (JunitCase& one : suite.cases) {
+        if (one.result == CaseResult::Failed && is_tolerated(report, counts, one.name))
+            one.message += "; the failure is known or pre-existing";
+        else if (one.result == CaseResult::Passed && code != ExitCode::AsExpected &&
+                 code != ExitCode::Violated)
+            one.message = "no result, because the gate is undecided or inconclusive";
+        else
+            continue;
+        one.result = CaseResult::Skipped;
+    }
+    return suite;
+}
+
 JunitCase lines_case(std::string name, const std::vector<std::string>& lines, const char* kind) {
     JunitCase one;
     one.name = std::move(name);
@@ -116,7 +154,11 @@ std::string gate_junit(const GateReport& report) {
     auto suites = junit_suites(runs);
     for (std::size_t subject = 0; subject < suites.size(); ++subject)
         for (JunitCase& one : suites[subject].cases) refine(report, subject, one);
-    suites.insert(suites.begin(), regressions(report));
+    if (!report.regressions.empty()) suites.insert(suites.begin(), regressions(report));
+    auto place = suites.begin();
+    for (const RunCounts& counts : report.run_counts)
+        if (has_own_verdict(report, counts))
+            place = suites.insert(place, promises(report, counts)) + 1;
     suites.push_back({"gate",
                       {lines_case("the gate reached a decision", too_little(report), "gave-up"),
                        lines_case("the result is conclusive", gate_doubts(report), "untrustworthy"),

@@ -8,6 +8,7 @@
 #include "support/text/program_word.hpp"
 #include "tools/gate/gate_totals.hpp"
 #include "tools/gate/gate_verdict.hpp"
+#include "tools/gate/promise_risks.hpp"
 #include "tools/gate/unchecked.hpp"
 
 #include <algorithm>
@@ -21,7 +22,7 @@ const char* headline(ExitCode code) {
         case ExitCode::AsExpected:
             return "passed";
         case ExitCode::Violated:
-            return "**failed**: a promise is broken";
+            return "**failed**";
         case ExitCode::Undecided:
             return "**undecided**";
         default:
@@ -153,6 +154,8 @@ std::string gate_annotations(const GateReport& report) {
         out += annotation(false, "a setting has no effect", warning);
     for (const std::string& warning : unfired_warnings(report.all))
         out += annotation(false, "a fault never fired", warning);
+    for (const std::string& warning : fencing_warnings(report))
+        out += annotation(false, "fencing was not put to the test", warning);
     for (const DistinctFailure& distinct : distinct_failures(report)) {
         const GateFailure& one = report.failures[distinct.shown];
         out += annotation(

@@ -4,8 +4,10 @@
 #include "core/base/joined.hpp"
 #include "harness/effects.hpp"
 #include "harness/report/unfired_faults.hpp"
+#include "harness/verdict/promise_lines.hpp"
 #include "harness/verdict/promises.hpp"
 #include "tools/gate/gate_totals.hpp"
+#include "tools/gate/promise_risks.hpp"
 
 #include <algorithm>
 #include <span>
@@ -24,6 +26,11 @@ std::string simulated_text(Duration time) {
     return fmt::format("{}.{} simulated {}", grouped(tenths / 10), tenths % 10, name);
 }
 
+void add_harms(std::span<const Tally> tallies, std::vector<ResultLine>& lines) {
+    for (std::string& text : harm_lines(tallies))
+        lines.push_back({"failed", std::move(text), Tone::Bad});
+}
+
 /// Writes the verdict on one piece of code.
 class SubjectVerdict {
 public:
@@ -35,10 +42,12 @@ public:
           effects_(effects_of(tallies_)),
           lines_(lines) {}
 
-    void write(bool has_passed) {
+    void write(ExitCode code) {
+        const bool has_passed = code == ExitCode::AsExpected;
         lines_.push_back({"injected", faults_line(tallies_).text});
+        if (!has_passed) add_harms(tallies_, lines_);
+        add_promises(code);
         if (has_passed) {
-            add_promises();
             ResultLine& price = lines_.emplace_back(price_line(tallies_));
             if (!price.text.empty() && !report_.client.empty())
                 price.text += ", with " + report_.client;
@@ -47,69 +56,28 @@ public:
                 !healthy.empty() && !report_.all.whole_catalogue)
                 lines_.push_back({"price", "without a pause of its own, " + healthy});
             lines_.push_back(intended_line(tallies_));
-        } else {
-            for (const PromiseId id : {PromiseId::ExclusionUnderFencing, PromiseId::NoLostGrant})
-                if (has_failed(id)) add_promise(id);
-            if (!has_failed(PromiseId::ExclusionUnderFencing) &&
-                has_failed(PromiseId::NoLostUpdate))
-                add_promise(PromiseId::NoLostUpdate);
         }
         add_assumptions(has_passed);
         lines_.push_back(excused_line(tallies_));
     }
 
 private:
-    std::uint64_t runs(PromiseId id, PromiseResult result) const {
-        return promise_counts(tallies_, id)[result];
-    }
-
-    /// False if only scenarios that intend it have broken the promise.
-    bool has_failed(PromiseId id) const {
-        return std::ranges::any_of(tallies_, [id](const Tally& tally) {
-            return tally.failed() > 0 && tally.promise(id)[PromiseResult::Broken] > 0;
+    void add_promises(ExitCode code) {
+        std::vector<PromiseLine> all = promise_lines(tallies_, counts_.code == TestedCode::Worker);
+        std::ranges::stable_sort(all, {}, [&](const PromiseLine& one) {
+            return std::pair(!one.has_failed, one.result != PromiseResult::Held);
         });
-    }
-    bool has_held(PromiseId id) const {
-        return runs(id, PromiseResult::Held) > 0 && !has_failed(id);
-    }
-
-    /// The two main promises always get a line. The weaker two stand in for fencing.
-    void add_promises() {
-        std::vector<PromiseId> ids{PromiseId::ExclusionUnderFencing, PromiseId::NoLostGrant};
-        const bool is_fenced = has_held(PromiseId::ExclusionUnderFencing);
-        if (!is_fenced && has_held(PromiseId::Exclusion)) ids.push_back(PromiseId::Exclusion);
-        if (counts_.code == TestedCode::Worker || (!is_fenced && has_held(PromiseId::NoLostUpdate)))
-            ids.push_back(PromiseId::NoLostUpdate);
-        for (const bool held : {true, false})
-            for (const PromiseId id : ids)
-                if (has_held(id) == held) add_promise(id);
-    }
-
-    std::string evidence_for(PromiseId id) const {
-        if (id == PromiseId::Exclusion) return "; never two holders at once";
-        const Effects of_held = promise_counts(tallies_, id).of_held;
-        if (id == PromiseId::NoLostGrant)
-            return of_held[Effect::Runs] > 0 ? "; " + counted(of_held[Effect::Grants], "grant")
-                                             : "";
-        const std::uint64_t late = of_held[Effect::LateWritesRefused];
-        if (id == PromiseId::NoLostUpdate &&
-            (late == 0 || has_held(PromiseId::ExclusionUnderFencing)))
-            return "";
-        return fmt::format("; {} refused", counted(late, "late write"));
-    }
-
-    void add_promise(PromiseId id) {
-        ResultLine line{"not tested", why_not_tested(promise_counts(tallies_, id), id), Tone::Warn};
-        if (has_held(id))
-            line = {"held",
-                    "tested in " + runs_text(runs(id, PromiseResult::Held)) + evidence_for(id),
-                    Tone::Good};
-        else if (const std::uint64_t broken = runs(id, PromiseResult::Broken); broken > 0)
-            line = {"broken", "in " + runs_text(broken), Tone::Bad};
-        else if (const std::uint64_t excused = runs(id, PromiseResult::Excused); excused > 0)
-            line = {"excused", "broken in " + runs_text(excused), Tone::Warn};
-        line.text = fmt::format("{:<32} {}", properties::named_promise(id).words, line.text);
-        lines_.push_back(std::move(line));
+        for (const PromiseLine& one : all) {
+            const bool has_held = one.result == PromiseResult::Held;
+            if (code != ExitCode::AsExpected && !one.has_failed &&
+                (code != ExitCode::Violated || !has_held))
+                continue;
+            const Tone tone = one.result == PromiseResult::Broken ? Tone::Bad : Tone::Warn;
+            lines_.push_back(
+                {word_for(one.result),
+                 fmt::format("{:<32} {}", properties::named_promise(one.id).words, one.text),
+                 has_held ? Tone::Good : tone});
+        }
     }
 
     void add_assumptions(bool has_passed) {
@@ -119,9 +87,9 @@ private:
                     {"note", fmt::format("In {}, {}.", runs_text(effects_[effect]), what)});
         };
         std::string clocks = "clocks broke the drift bound";
-        const std::uint64_t held = promise_counts(tallies_, PromiseId::ExclusionUnderFencing)
-                                       .of_held[Effect::RunsBeyondDriftBound];
-        if (has_passed && held > 0 && has_held(PromiseId::ExclusionUnderFencing)) {
+        const PromiseCounts fenced = promise_counts(tallies_, PromiseId::ExclusionUnderFencing);
+        const std::uint64_t held = fenced.of_held[Effect::RunsBeyondDriftBound];
+        if (has_passed && held > 0 && fenced.result() == PromiseResult::Held) {
             clocks += ". Mutual exclusion under fencing still held";
             if (held < effects_[Effect::RunsBeyondDriftBound])
                 clocks += fmt::format(" in the {} that tested it", grouped(held));
@@ -138,6 +106,10 @@ private:
 };
 
 }  // namespace
+
+bool has_own_verdict(const GateReport& report, const RunCounts& counts) {
+    return counts.code != TestedCode::Models || &counts == &report.run_counts.front();
+}
 
 std::vector<Tally> tallies_of(const GateReport& report, const RunCounts& counts) {
     std::vector<Tally> own;
@@ -158,25 +130,27 @@ std::string verdict_headline(const GateReport& report) {
     subjects.reserve(report.run_counts.size());
     for (const RunCounts& counts : report.run_counts) subjects.push_back(counts.subject);
     const std::uint64_t fixed = totals(report.corpus).runs;
-    return fmt::format("{}{} ({}, {} fixed){}{}, {}", result, runs_text(all.runs),
+    return fmt::format("{}{} ({}, {} fixed){}{}{}", result, runs_text(all.runs),
                        counted(all.runs - fixed, "new seed"), grouped(fixed),
                        subjects.empty() ? "" : " of ", joined(subjects, " and "),
-                       simulated_text(all.simulated));
+                       all.simulated > Duration() ? ", " + simulated_text(all.simulated) : "");
 }
 
 std::vector<ResultLine> verdict_lines(const GateReport& report) {
-    const bool has_passed = exit_code(report) == ExitCode::AsExpected;
+    const ExitCode code = exit_code(report);
+    const bool has_passed = code == ExitCode::AsExpected;
     std::vector<ResultLine> lines;
     for (const RunCounts& counts : report.run_counts) {
         const RunCounts& main = report.run_counts.front();
         if (report.run_counts.size() > 1)
             lines.push_back(
                 {"tested", fmt::format("{}, in {}", counts.subject, runs_text(counts.runs()))});
-        // Beside other code, the faults of other locks are no part of the answer.
-        if (counts.code == TestedCode::Models && &counts != &main)
+        if (has_own_verdict(report, counts)) {
+            SubjectVerdict(report, counts, lines).write(code);
+        } else {
             lines.back().text += ". That says nothing about " + main.subject;
-        else
-            SubjectVerdict(report, counts, lines).write(has_passed);
+            if (!has_passed) add_harms(tallies_of(report, counts), lines);
+        }
         if (has_passed && counts.failed > 0)
             lines.push_back({"failed",
                              runs_text(counts.failed) + ". The gate lets that pass only because "
@@ -188,7 +162,9 @@ std::vector<ResultLine> verdict_lines(const GateReport& report) {
 }
 
 std::vector<std::string> verdict_sentences(const GateReport& report) {
-    if (exit_code(report) != ExitCode::AsExpected) return {};
+    if (const ExitCode code = exit_code(report);
+        code != ExitCode::AsExpected && code != ExitCode::Violated)
+        return {};
     std::vector<std::string> all{verdict_headline(report)};
     for (const ResultLine& line : verdict_lines(report))
         all.push_back(fmt::format("  {:<10} {}", line.label, line.text));
@@ -208,6 +184,7 @@ std::string also_held_text(const GateReport& report) {
 
 std::vector<std::string> gate_warnings(const GateReport& report) {
     std::vector<std::string> all = unfired_warnings(report.all);
+    for (std::string& warning : fencing_warnings(report)) all.push_back(std::move(warning));
     for (const Tally& tally : report.all.tallies)
         if (const std::string warning = warning_of(tally); !warning.empty())
             all.push_back(tally.scenario() + ": " + warning);

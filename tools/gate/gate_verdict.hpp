@@ -12,12 +12,16 @@ namespace lockstep::harness {
 /// "PASSED  70 runs (50 new seeds, 20 fixed) of your worker orders, 2.1 simulated hours"
 std::string verdict_headline(const GateReport& report);
 
-/// The lines below the headline. Only a gate that has passed says that a promise held. If the gate
-/// has tested several pieces of code, each gets its own lines.
+/// The lines below the headline. A failed gate says what broke and what still held; an undecided or
+/// inconclusive one says of no promise that it held. If the gate has tested several pieces of code,
+/// each gets its own lines.
 std::vector<ResultLine> verdict_lines(const GateReport& report);
 
-/// The headline and its lines as plain text. Empty unless the gate has passed.
+/// The headline and its lines as plain text. Empty unless the gate has passed or failed.
 std::vector<std::string> verdict_sentences(const GateReport& report);
+
+/// False for the models of other locks beside other code: their faults are no part of the answer.
+bool has_own_verdict(const GateReport& report, const RunCounts& counts);
 
 /// Returns the tallies of the scenarios that have tested this code.
 std::vector<Tally> tallies_of(const GateReport& report, const RunCounts& counts);

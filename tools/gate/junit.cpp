@@ -3,6 +3,7 @@
 #include "core/base/format.hpp"
 #include "harness/report/batch_unchecked.hpp"
 #include "harness/verdict/failure_kinds.hpp"
+#include "harness/verdict/promise_lines.hpp"
 
 #include <algorithm>
 #include <string>
@@ -140,7 +141,46 @@ JunitCase demands_case(std::string name, const std::vector<std::string>& doubts,
     return one;
 }
 
+/// Returns the first failure of each scenario that has broken this promise, with its command.
+std::string broken_by(properties::PromiseId id, std::span<const Tally> tallies,
+                      std::span<const Repeat> repeats) {
+    const auto is_part = [id](const properties::Report& report) {
+        return report.first &&
+               std::ranges::count(properties::named_promise(id).parts, report.id) > 0;
+    };
+    std::string text;
+    for (std::size_t i = 0; i < tallies.size(); ++i)
+        for (const Failure& failure : tallies[i].failures()) {
+            const auto report = std::ranges::find_if(failure.violated, is_part);
+            if (report == failure.violated.end()) continue;
+            text += fmt::format("{} seed {}: {}\n{}", tallies[i].scenario(), failure.seed,
+                                report->first->evidence, again(repeats[i], failure.seed));
+            break;
+        }
+    return text;
+}
+
 }  // namespace
+
+JunitSuite promise_suite(std::span<const Tally> tallies, std::span<const Repeat> repeats,
+                         bool of_worker) {
+    JunitSuite suite{"promises", {}};
+    for (const PromiseLine& line : promise_lines(tallies, of_worker)) {
+        JunitCase& one = suite.cases.emplace_back();
+        one.name = properties::named_promise(line.id).words;
+        one.message = fmt::format("{}: {}", word_for(line.result), line.text);
+        one.body = one.message + "\n";
+        if (line.has_failed) {
+            one.result = CaseResult::Failed;
+            one.kind = "broken";
+            one.body += broken_by(line.id, tallies, repeats);
+        } else if (line.result != PromiseResult::Held) {
+            one.result = CaseResult::Skipped;
+            if (line.result == PromiseResult::Broken) one.message += ", as the scenario intends";
+        }
+    }
+    return suite;
+}
 
 std::string junit_case_of(const std::optional<PropertyId>& property) {
     return property ? group_of(*property) : endings_name;
@@ -163,6 +203,7 @@ std::vector<JunitSuite> junit_suites(const Batch& batch) {
 
 std::string batch_junit(const Batch& batch) {
     auto suites = junit_suites(batch);
+    suites.insert(suites.begin(), promise_suite(batch.tallies, batch.repeats, false));
     if (!batch.shard)
         suites.push_back({"all scenarios",
                           {demands_case("marks, faults and expectations", batch_doubts(batch),

@@ -4,6 +4,7 @@
 #include "support/text/junit.hpp"
 
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,6 +20,9 @@ std::string junit_case_of(const std::optional<properties::PropertyId>& property)
 /// their evidence and the commands that reproduce them. Doubts are errors. A group that no run
 /// exercised is skipped.
 std::vector<JunitSuite> junit_suites(const Batch& batch);
+/// Returns a case for each promise, named in words. `repeats` has one entry for each tally.
+JunitSuite promise_suite(std::span<const Tally> tallies, std::span<const Repeat> repeats,
+                         bool of_worker);
 std::string batch_junit(const Batch& batch);
 
 }  // namespace lockstep::harness

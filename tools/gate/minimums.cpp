@@ -31,6 +31,8 @@ std::uint64_t hits_in(const Tally& tally, Feat feat, const std::string& name) {
             const auto& property = tally.properties()[static_cast<std::size_t>(*id)];
             return feat == Feat::Violation ? property.violated : property.judged;
         }
+        case Feat::Risk:
+            break;
     }
     return 0;
 }
@@ -97,7 +99,7 @@ std::vector<std::string> words_of(const std::string& line) {
 }  // namespace
 
 std::string_view to_string(Feat feat) {
-    return feat_names.at(static_cast<std::size_t>(feat));
+    return feat == Feat::Risk ? "risk" : feat_names.at(static_cast<std::size_t>(feat));
 }
 
 std::vector<Rate> measured_rates(const Batch& batch) {
@@ -195,6 +197,9 @@ std::vector<Minimum> minimums(const Batch& batch, const std::vector<Rate>& rates
 }
 
 std::string missed_text(const Minimum& minimum) {
+    if (minimum.feat == Feat::Risk)
+        return fmt::format("all scenarios: {} in {} of {} runs; expected at least {}", minimum.name,
+                           minimum.found, minimum.runs, minimum.least);
     std::string what;
     if (minimum.feat == Feat::Mark)
         what = fmt::format("required mark '{}' was reached", minimum.name);

@@ -11,9 +11,10 @@
 namespace lockstep::harness {
 
 /// Something that a run may achieve: reach a required mark, fire a kind of fault, violate a
-/// property as expected, or give a property something to judge.
-enum class Feat : std::uint8_t { Mark, Fault, Violation, Judged };
-/// "mark", "fault", "violation", "judged"
+/// property as expected, or give a property something to judge. `Risk` puts one of the two promises
+/// to the test; files of rates do not have it.
+enum class Feat : std::uint8_t { Mark, Fault, Violation, Judged, Risk };
+/// "mark", "fault", "violation", "judged", "risk"
 std::string_view to_string(Feat feat);
 
 /// The number of runs of a healthy build that achieved something.

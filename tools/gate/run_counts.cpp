@@ -2,6 +2,7 @@
 
 #include "harness/built_in.hpp"
 #include "harness/services.hpp"
+#include "harness/strength_meter.hpp"
 #include "harness/verdict/promises.hpp"
 #include "harness/verdict/result_lines.hpp"
 #include "properties/facts/property_traits.hpp"
@@ -120,6 +121,9 @@ void count_run(std::vector<RunCounts>& all, const std::vector<scenario::Scenario
         ran.reserve(counts.scenarios.size());
         for (const std::size_t i : counts.scenarios) ran.push_back(scenarios[i]);
         counts.subject = subject_text(ran);
+        scenario::Resolved longest = harness::resolve(scenario, outcome.seed);
+        longest.ttl = std::max(longest.ttl, scenario.lease.ttl.max);
+        counts.takeover = std::max(counts.takeover, takeover_time(longest));
     }
     const Judgement judgement = judge(demands, outcome);
     if (!judgement.as_expected()) {

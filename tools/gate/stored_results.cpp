@@ -77,6 +77,7 @@ Result<StoredResults> StoredResults::open(const std::string& directory) {
     if (version == 3) results.layout_ = ResultsLayout::Third;
     if (version == 4) results.layout_ = ResultsLayout::Fourth;
     if (version == 5) results.layout_ = ResultsLayout::Fifth;
+    if (version == 6) results.layout_ = ResultsLayout::Sixth;
     results.salt_ = hash_bytes(body);
     results.begin_ = at;
     results.subjects_.resize(results.identity_.scenarios.size());

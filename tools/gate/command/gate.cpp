@@ -18,6 +18,7 @@
 #include "tools/gate/failure_files.hpp"
 #include "tools/gate/gate_runs.hpp"
 #include "tools/gate/gate_totals.hpp"
+#include "tools/gate/promise_risks.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -387,10 +388,16 @@ ExitCode gate(const GateArguments& arguments) {
     if (!in.regressions.empty() && !report.interrupted && told_seeds)
         fmt::print(stderr, "gate: replaying the regressions ({})\n", in.regressions.size());
     report.regressions = harness::replay_regressions(
-        in.regressions, harness::exit_code(report) != ExitCode::Violated);
+        in.regressions, harness::exit_code(report) != ExitCode::Violated,
+        [](const harness::RegressionFile& file) {
+            fmt::print(stderr,
+                       "gate: the regression {} now runs differently, so other seeds are tried\n",
+                       harness::printable(file.path));
+        });
     report.interrupted = report.interrupted || harness::StopSignals::caught();
     harness::set_standings(report, in.known, today());
     report.minimums = harness::minimums(report.all, in.rates);
+    harness::add_minimums_of_promises(report);
     write_repros(arguments, in, begin, report);
     report.elapsed = std::chrono::duration_cast<std::chrono::milliseconds>(
         std::chrono::steady_clock::now() - begin);

@@ -79,13 +79,13 @@ Scenario with_lease(const Scenario& scenario, std::uint64_t seed, Duration lease
 
 const properties::Report* broken_promise(const harness::Outcome& outcome) {
     using enum properties::PromiseId;
-    const properties::NamedPromise& exclusion = properties::named_promise(ExclusionUnderFencing);
-    for (const auto ids :
-         {properties::named_promise(NoLostGrant).parts, exclusion.parts, exclusion.spoilt_by})
+    for (const auto id : {NoLostGrant, ExclusionUnderFencing}) {
+        if (harness::result_of(id, outcome) != harness::PromiseResult::Broken) continue;
         for (const properties::Report& report : outcome.reports)
             if (report.verdict == properties::Verdict::Violated &&
-                std::ranges::count(ids, report.id) > 0)
+                std::ranges::count(properties::named_promise(id).parts, report.id) > 0)
                 return &report;
+    }
     return nullptr;
 }
 
@@ -97,7 +97,7 @@ Result<ScenarioSweep> sweep_scenario(
         return Error{
             "the adversary has no workers that could lose a lease; try the scenario four-faults",
             {}};
-    if (service.face.locks_by_connection || !harness::uses_key(service.face, "lease.ttl"))
+    if (!harness::has_lease(service))
         return Error{
             fmt::format("the service {} has no lease; choose another with --set service=raft",
                         service.name),

@@ -14,6 +14,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <map>
 #include <optional>
 #include <sstream>
 #include <string>
@@ -160,6 +161,20 @@ void add_rows(std::vector<Term>& terms, std::string_view section, std::string_vi
     }
 }
 
+/// JUnit names a case after each family of properties, such as LOCK.
+void add_families(std::vector<Term>& terms) {
+    std::map<std::string, std::vector<std::string>> families;
+    for (const auto id : properties::all_properties()) {
+        const auto& one = properties::describe(id);
+        families[std::string(one.code.substr(0, one.code.find('-')))].push_back(
+            fmt::format("- {} {}: {}", one.code, one.name, one.promise));
+    }
+    for (auto& [name, members] : families) {
+        members.insert(members.begin(), "A family of properties:");
+        terms.push_back({name, std::move(members)});
+    }
+}
+
 std::vector<Term> all_terms() {
     std::vector<Term> terms;
     for (const auto& promise : properties::named_promises()) terms.push_back(term_of(promise));
@@ -180,6 +195,7 @@ std::vector<Term> all_terms() {
         terms.push_back({std::string(harness::to_string(mark)),
                          {fmt::format("A mark: {}.", harness::meaning(mark))}});
     }
+    add_families(terms);
     return terms;
 }
 

@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <ostream>
+#include <stdexcept>
 #include <utility>
 
 namespace lockstep {
@@ -89,6 +90,11 @@ CheckResult held(const Plan& plan, const Evidence& evidence, std::vector<std::st
     return {CheckResult::Kind::Held, [report = std::move(text)] { return report; }};
 }
 
+Search::Risks Search::risks() const {
+    throw std::logic_error(
+        "only the runs of explore() and run() count late writes and grants at risk");
+}
+
 std::string why_no_repeat() {
     return "does not repeat: its second run differs from its first. Look for a static variable or "
            "a capture by reference that a worker changes, and for real clocks, random numbers or "
@@ -101,6 +107,14 @@ Runs::Runs(std::shared_ptr<own::Search> search) : search_(std::move(search)) {}
 
 CheckResult Runs::check(const Promise& promise) const {
     return search_->check(promise.names_);
+}
+
+bool Runs::had_late_write() const {
+    return search_->risks().late_write;
+}
+
+bool Runs::had_grant_at_risk() const {
+    return search_->risks().grant_at_risk;
 }
 
 std::ostream& operator<<(std::ostream& out, const Runs& runs) {

@@ -28,6 +28,12 @@ public:
     /// `names` are those of matchers, properties and the user's promises.
     virtual CheckResult check(std::vector<std::string> names) = 0;
     virtual std::string summary() const = 0;
+
+    struct Risks {
+        bool late_write = false;
+        bool grant_at_risk = false;
+    };
+    virtual Risks risks() const;
 };
 
 /// Each matcher also demands the rules Own and Deadlock.

@@ -79,6 +79,9 @@ void add_marks(const Run& run, harness::Outcome& outcome) {
     for (harness::MarkCount& mark : marks)
         if (mark.mark == to_string(harness::Mark::StaleWriteRefused)) mark.reached = refused;
     outcome.effects.add(harness::Effect::LateWritesRefused, refused);
+    const bool has_accepted_one =
+        std::ranges::count(run.objections(), "stale-write", &Journal::Objection::kind) > 0;
+    if (refused > 0 || has_accepted_one) outcome.effects.add(harness::Effect::RunsWithLateWrite);
     marks.push_back({"worker-wrote", all});
     marks.push_back({"worker-wrote-under-lock", locked});
     if (run.evidence.has(Evidence::UsedToken)) marks.push_back({"worker-used-token", 1});

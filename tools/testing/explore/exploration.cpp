@@ -2,6 +2,7 @@
 #include "core/base/format.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/debugger.hpp"
+#include "harness/effects.hpp"
 #include "harness/judge.hpp"
 #include "harness/verdict/promises.hpp"
 #include "scenarios/scenario_values.hpp"
@@ -45,6 +46,7 @@ public:
     std::string summary() const override {
         return fmt::format("{} run{} of {}", runs_, runs_ == 1 ? "" : "s", plan_.scenario);
     }
+    Risks risks() const override { return risks_; }
 
 private:
     struct Failure {
@@ -90,6 +92,7 @@ private:
     std::set<PropertyId> judged_;
     std::set<std::string> marks_;
     bool faults_fired_ = false;
+    Risks risks_;
 };
 
 Exploration::Exploration(std::shared_ptr<const Plan> test, std::uint64_t first_seed,
@@ -176,6 +179,8 @@ void Exploration::count(const harness::Outcome& outcome) {
     for (const harness::MarkCount& mark : outcome.marks)
         if (mark.reached > 0) marks_.insert(mark.mark);
     for (const harness::FaultCount& fault : outcome.faults) faults_fired_ |= fault.started > 0;
+    risks_.late_write |= outcome.effects[harness::Effect::RunsWithLateWrite] > 0;
+    risks_.grant_at_risk |= outcome.effects[harness::Effect::RunsWithGrantAtRisk] > 0;
     if (!outcome.exercise.no_grant) evidence_.add(Evidence::Granted);
     if (outcome.exercise.weakness != harness::Weakness::NoRival) evidence_.add(Evidence::Contended);
     if (judged_.contains(PropertyId::Fence2)) evidence_.add(Evidence::JudgedUpdate);

@@ -1,0 +1,35 @@
+#include "tools/gate/needed_budget.hpp"
+
+#include <algorithm>
+#include <cmath>
+
+namespace lockstep::harness {
+
+std::chrono::seconds needed_budget(const GateReport& report) {
+    using Seconds = std::chrono::duration<double>;
+    const auto real = [](std::uint64_t count) { return static_cast<double>(count); };
+    Seconds used{};  // processor time, as are `fixed` and `needed`
+    for (const ServiceTime& one : report.service_times) used += one.time;
+    const Seconds usual_run = used / real(std::max<std::uint64_t>(totals(report.all).runs, 1));
+    Seconds needed{};
+    Seconds fixed = used;
+    std::uint64_t fixed_runs = totals(report.all).runs;
+    for (const RandomSearch& search : report.searches) {
+        needed += (search.runs > 0 ? Seconds(search.time) / real(search.runs) : usual_run) *
+                  real(search.least);
+        fixed -= search.time;
+        fixed_runs -= std::min(fixed_runs, search.runs);
+    }
+    needed += (fixed_runs > 0 ? fixed / real(fixed_runs) : usual_run) *
+              real((report.corpus_seeds + report.min_seeds) * report.all.tallies.size());
+    // Further runs take their turns meanwhile, and the scenarios that have not run yet may be
+    // slower.
+    constexpr double allowance = 2;
+    const double wall = Seconds(report.elapsed).count();
+    const double estimate = used.count() > 0 ? wall * (needed / used) * allowance : 0;
+    const double enough = std::max(estimate, Seconds(report.budget).count() * 2);
+    const double unit = enough > 60 ? 60 : enough > 10 ? 10 : 1;
+    return std::chrono::seconds(static_cast<std::int64_t>(std::ceil(enough / unit) * unit));
+}
+
+}  // namespace lockstep::harness
