@@ -7,6 +7,7 @@
 
 #include <chrono>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace lockstep::test::two_promises {
@@ -14,6 +15,12 @@ namespace {
 
 using namespace std::chrono_literals;
 
+/// Without workers of its own, a test runs the built-in ones, on the store of core/resource.
+Test built_in_workers() {
+    return Test("calm").set("cluster.clients", "3").set("workload.hold", "300ms");
+}
+
+/// Users' workers have another store, with many keys.
 void add_to_balance(Worker& me) {
     auto lock = me.locks().acquire("account");
     if (!lock) return;
@@ -22,45 +29,59 @@ void add_to_balance(Worker& me) {
     if (balance) me.store().write("balance", *balance + 1, lock->token());
 }
 
-rc::Gen<std::string> fault() {
-    const auto kind = rc::gen::element<std::string>(
-        "pause aim=holder", "pause aim=leader",                                  // pauses
-        "clock-drift aim=holder rate=-30%", "clock-drift aim=leader rate=0.5%",  // drift
-        "cut aim=holder", "cut aim=leader",                                      // partitions
-        "crash-kill aim=leader", "crash-power aim=leader");                      // failovers
+rc::Gen<std::string> at_some_time(rc::Gen<std::string> kind) {
     return rc::gen::apply(
         [](const std::string& what, std::int64_t at, std::int64_t lasts) {
             return "kind=" + what + " at=" + std::to_string(at) + "s for=" + std::to_string(lasts) +
                    "s";
         },
-        kind, gen::between(3, 15), gen::between(1, 12));
+        std::move(kind), gen::between(3, 15), gen::between(1, 15));
 }
 
-Runs drawn_run(const char* fencing) {
-    const auto faults = *rc::gen::resize(8, rc::gen::container<std::vector<std::string>>(fault()));
-    return Test("calm")
-        .workers(3, add_to_balance)
-        .with({{"run.faults_for=30s", "workload.think=50ms..300ms"}, faults})
+/// Each run pauses a holder between its check and its write, and has up to eight other faults.
+Runs drawn_run(const Test& test) {
+    const auto stall = rc::gen::just<std::string>("pause aim=trigger when.point=before-write");
+    const auto other = rc::gen::element<std::string>(
+        "pause aim=holder", "pause aim=leader",                                  // pauses
+        "clock-drift aim=holder rate=-30%", "clock-drift aim=leader rate=0.5%",  // drift
+        "cut aim=holder", "cut aim=leader",                                      // partitions
+        "crash-kill aim=leader", "crash-power aim=leader");                      // failovers
+    const auto faults =
+        *rc::gen::resize(8, rc::gen::container<std::vector<std::string>>(at_some_time(other)));
+    return test.with({{"run.faults_for=30s", "workload.think=50ms..300ms"}, faults})
+        .fault(*at_some_time(stall))
         .with(*gen::cluster())
         .with(*gen::lease(2s, 6s))
-        .set("resource.fencing", fencing)
         .run(*gen::seed());
 }
 
 }  // namespace
 
 TEST_CASE("two promises: mutual exclusion under fencing, and no lost grant", "[rapid]") {
-    const auto property = [] {
-        gen::require(drawn_run("fenced"), MutualExclusion() && NoLostGrant());
+    const Test test = GENERATE(built_in_workers(), Test("calm").workers(3, add_to_balance));
+    int cases = 0;
+    int late_writes = 0;
+    int grants_at_risk = 0;
+    const auto property = [&] {
+        const Runs run = drawn_run(test);
+        gen::require(run, MutualExclusion() && NoLostGrant());
+        ++cases;
+        if (run.had_late_write()) ++late_writes;
+        if (run.had_grant_at_risk()) ++grants_at_risk;
     };
-    check_property("two promises", property, at_most_cases(few_or_all(20, 200)));
+    check_property("two promises", property, at_most_cases(few_or_all(20, 100)));
+
+    // A pass means little unless enough cases have put each promise to the test.
+    CHECK(late_writes * 10 >= cases);
+    CHECK(grants_at_risk * 10 >= cases);
 }
 
 TEST_CASE("two promises: without fencing, the same faults break the first one", "[rapid]") {
+    const Test test = Test("calm").workers(3, add_to_balance).set("resource.fencing", "none");
     bool is_broken = false;
     const auto look = [&] {
-        is_broken = is_broken || drawn_run("none").check(MutualExclusion()).kind() ==
-                                     CheckResult::Kind::Violated;
+        is_broken = is_broken ||
+                    drawn_run(test).check(MutualExclusion()).kind() == CheckResult::Kind::Violated;
     };
     check_property("without fencing", look, at_most_cases(200));
     CHECK(is_broken);
