@@ -10,10 +10,15 @@ bool are_on_one_side(const Fault& one, const Fault& other) {
     const auto spares = [](const Fault& fault, const Aim& aim) {
         return std::ranges::count(fault.peers, "!" + aim.name) > 0;
     };
-    Fault moved = other;
-    moved.aim = one.aim;
-    moved.peers = one.peers;
-    return moved == one && spares(one, other.aim) && spares(other, one.aim);
+    if (!spares(one, other.aim) || !spares(other, one.aim)) return false;
+    // Apart from that, the two must be equal, and have the same other side.
+    const auto without_both = [&](Fault fault) {
+        fault.aim = {};
+        std::erase(fault.peers, "!" + one.aim.name);
+        std::erase(fault.peers, "!" + other.aim.name);
+        return fault;
+    };
+    return without_both(one) == without_both(other);
 }
 
 }  // namespace

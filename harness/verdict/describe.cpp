@@ -65,7 +65,7 @@ std::vector<std::string> peers_named(const std::string& word, const Outcome& out
 }
 
 /// Makes `part` a fault between the two sides of its partition. `side` has the names of the aimed
-/// processes, or their roles where no process is known.
+/// processes, or their roles where no process is known. `part.peers` must not name that side.
 void name_both_sides(sim::Fault& part, std::vector<std::string> side, const Outcome& outcome) {
     constexpr std::size_t most_named = 12;
     std::vector<std::string> left_out = side;
@@ -87,12 +87,17 @@ void name_both_sides(sim::Fault& part, std::vector<std::string> side, const Outc
     };
     std::ranges::stable_sort(side, {}, place_of);
     side.erase(std::unique(side.begin(), side.end()), side.end());
-    const bool is_known = place_of(side.back()) < std::ssize(outcome.process_names);
     const auto braced = [](const std::vector<std::string>& names) {
         return "{" + joined(names) + "}";
     };
     part.aim = {sim::Aim::By::Process, braced(side)};
-    part.peers = {is_known && other_side.size() <= most_named ? braced(other_side) : joined(words)};
+    // Only the run knows which process an excluded role has spared.
+    if (other_side.size() > most_named ||
+        std::ranges::any_of(left_out, [&](const std::string& name) {
+            return place_of(name) == std::ssize(outcome.process_names);
+        }))
+        return;
+    part.peers = {braced(other_side)};
 }
 
 }  // namespace
@@ -151,8 +156,10 @@ std::string Names::fault_at(std::uint32_t position, sim::ProcessId hit, const Hi
     sim::Fault told = plan_[position];
     if (const sim::FaultParts parts = sim::parts_of(plan_, position); parts.size() > 1) {
         std::vector<std::string> side;
-        for (auto part = static_cast<std::uint32_t>(parts.begin); part < parts.end; ++part)
+        for (auto part = static_cast<std::uint32_t>(parts.begin); part < parts.end; ++part) {
             side.push_back(hits.contains(part) ? process(hits.at(part)) : plan_[part].aim.name);
+            std::erase(told.peers, "!" + plan_[part].aim.name);
+        }
         name_both_sides(told, std::move(side), outcome_);
     }
     using By = sim::Aim::By;

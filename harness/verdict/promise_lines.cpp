@@ -73,7 +73,10 @@ std::string risk_text(std::span<const Tally> tallies, PromiseId id) {
         text = fmt::format("{} had a grant that outlived its {}", grouped(*runs), maker);
     const std::uint64_t uncounted =
         counts[PromiseResult::Held] - counts.of_held[Effect::RunsWithRiskCounts];
-    return uncounted == 0 ? text : fmt::format("{} (unknown for {})", text, grouped(uncounted));
+    if (uncounted == 0) return text;
+    return std::ranges::any_of(tallies, &Tally::has_adversary)
+               ? fmt::format("{} (not counted in the adversary's {})", text, grouped(uncounted))
+               : fmt::format("{} (unknown for {})", text, grouped(uncounted));
 }
 
 std::vector<PromiseLine> promise_lines(std::span<const Tally> tallies, bool of_worker) {

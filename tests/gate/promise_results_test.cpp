@@ -3,11 +3,14 @@
 #include "harness/catalogue.hpp"
 #include "harness/effects.hpp"
 #include "harness/report/counts_json.hpp"
+#include "harness/services.hpp"
+#include "sim/fault_parts.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/harness/fixtures.hpp"
 #include "tests/support/patterns.hpp"
 #include "tools/gate/gate_verdict.hpp"
 #include "tools/gate/promise_risks.hpp"
+#include "tools/repro/shrink/simpler.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -179,6 +182,24 @@ TEST_CASE("promises: a partition is one fault with one line, which names both si
     CHECK_FALSE(first_match(run.out, R"(FAULT +cut between \{n., n., worker-.\} and )"
                                      R"(\{n., n., n., worker-., worker-., store\} for 30s)")
                     .empty());
+}
+
+TEST_CASE("promises: a partition stays one fault when it shrinks") {
+    const Folder folder;
+    folder.write("s.toml",
+                 "cluster.clients = 3\n"
+                 "fault = [{ kind = 'cut', aim = ['n1', 'worker-a'], at = '9s', for = '20s' }]");
+    const auto scenario = harness::load_scenario(folder.path() + "/s.toml", {}).value();
+    const auto pinned = scenario::pinned(scenario, harness::resolve(scenario, 2));
+    REQUIRE(pinned.faults.size() == 2);
+    const std::vector<harness::Candidate> candidates = harness::simpler(pinned);
+    CHECK(std::ranges::any_of(candidates, [](const harness::Candidate& one) {
+        return one.scenario.faults.size() == 2 && one.scenario.faults[1].duration == seconds(10);
+    }));
+    for (const harness::Candidate& one : candidates) {
+        INFO(one.what);
+        CHECK(sim::count_whole_faults(one.scenario.faults) <= 1);
+    }
 }
 
 TEST_CASE("promises: a failure needs its faults only after a trial has shown that") {

@@ -196,6 +196,23 @@ void merge_parts_of_partitions(Telling& t, std::vector<Place>& shown) {
     });
 }
 
+/// A lease that ends early does its harm a moment later, when the next client gets the lock.
+void add_second_holder(const Telling& t, Explanation& told) {
+    if (properties::traits_of(t.violation.id).topic != properties::Topic::EarlyEnd) return;
+    const auto& reports = t.log.outcome().reports;
+    const auto overlap =
+        std::ranges::find(reports, properties::PropertyId::Belief1, &properties::Report::id);
+    if (overlap == reports.end() || !overlap->first) return;
+    for (Place place = t.at + 1; place < t.log.size() && t.log.time(place) <= overlap->first->at;
+         ++place) {
+        const auto* grant = t.log.event<events::GrantTold>(place);
+        if (grant == nullptr || t.log.time(place) != overlap->first->at) continue;
+        told.story.push_back({t.log.time(place), t.log.process(place),
+                              t.words.text(place) + ": two holders at once", false, place, false});
+        return;
+    }
+}
+
 /// A client's timer can report a loss just before the simulator reports the deadline that caused
 /// it. Tells both in one step, with the cause first.
 void put_deadlines_first(Telling& t, std::vector<Place>& shown) {
@@ -465,6 +482,7 @@ Explanation explain(const Outcome& outcome, const scenario::Resolved& settings,
         out.story.back().process = sim::ProcessId();
         out.story.back().at = violation.at;
     }
+    add_second_holder(t, out);
     out.begins = out.story.front().at;
     out.harm = t.harm.empty() ? violation.evidence : t.harm;
     out.cause = of_worker != nullptr ? of_worker->cause : cause_of(t);

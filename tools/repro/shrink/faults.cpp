@@ -2,10 +2,12 @@
 #include "core/base/format.hpp"
 #include "harness/server_names.hpp"
 #include "scenarios/scenario_fields.hpp"
+#include "sim/fault_parts.hpp"
 #include "sim/fault_traits.hpp"
 #include "tools/repro/as_kind.hpp"
 #include "tools/repro/shrink/candidates.hpp"
 
+#include <algorithm>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -18,7 +20,8 @@ using sim::FaultKind;
 
 constexpr std::int64_t shortest = milliseconds(1).ns;
 
-/// Offers variants of one fault of a scenario.
+/// Offers variants of one fault of a scenario. The parts of a partition change together, so that
+/// it stays one fault.
 class Weaker {
 public:
     Weaker(Candidates& to, std::size_t position)
@@ -26,6 +29,14 @@ public:
 
     void offer(Fault changed, std::string_view what) {
         Scenario scenario = to_.origin();
+        const sim::FaultParts parts = sim::parts_of(scenario.faults, position_);
+        for (std::size_t i = position_ + 1; i < parts.end; ++i) {
+            Fault part = changed;
+            part.aim = scenario.faults[i].aim;
+            if (std::ranges::count(part.peers, "!" + changed.aim.name) == 0)
+                std::ranges::replace(part.peers, "!" + part.aim.name, "!" + changed.aim.name);
+            scenario.faults[i] = std::move(part);
+        }
         scenario.faults[position_] = std::move(changed);
         to_.offer(std::move(scenario), fmt::format("fault {}: {}", position_ + 1, what));
     }
@@ -143,7 +154,8 @@ void smaller_numbers(Weaker& weaker) {
 }  // namespace
 
 void with_simpler_faults(Candidates& to) {
-    for (std::size_t i = 0; i < to.origin().faults.size(); ++i) {
+    const sim::FaultPlan& faults = to.origin().faults;
+    for (std::size_t i = 0; i < faults.size(); i = sim::parts_of(faults, i).end) {
         Weaker weaker(to, i);
         weaker_kinds(weaker, to.origin());
         fewer_peers(weaker);
