@@ -119,13 +119,14 @@ std::optional<std::uint32_t> trigger_number(const std::string& service, sim::Tri
 }
 
 /// A request may wait for a rewrite of the log, and for the appends of all other workers. Returns
-/// zero if bytes cost time, because the size of a snapshot is not known, and for services that make
-/// no such promise.
+/// zero if bytes or messages cost time, because the size of a snapshot and the load are not known,
+/// and for services that make no such promise.
 Duration longest_request(const scenario::Resolved& settings) {
     const ServiceEntry* service = find_service(settings.service);
     const bool forwards = service != nullptr && service->built_in_as == "lockstepd";
     if (settings.service != "raft" && !forwards) return {};
     if (settings.server_link.per_kib.ns > 0 || settings.disk.per_kib.ns > 0) return {};
+    if (settings.message_cost.ns > 0) return {};
     const std::uint64_t workers =
         settings.clients.size() * settings.sessions + settings.rude_clients.size() * 4;
     const auto appends = static_cast<std::int64_t>(1 + 2 * workers / settings.append_entries);
@@ -179,7 +180,8 @@ bool can_be_judged(const scenario::Resolved& settings, properties::PropertyId id
         return has_evidence(service, id);
     if (services::lockstepd::crowds.in(settings)) return false;  // they disturb each waiter
     const Duration notice = settings.server_link.delay.max * 5 + settings.client_link.delay.max +
-                            settings.disk.sync_max + settings.timer_resolution;
+                            settings.disk.sync_max + settings.timer_resolution +
+                            settings.longest_queue();
     // No event reports a short tail.
     const std::int64_t tails =
         std::int64_t{settings.server_link.delay.tail_ppm} * 5 + settings.client_link.delay.tail_ppm;
@@ -305,6 +307,8 @@ void Simulation::set_links() {
                                            settings_.server_link);
     for (std::uint32_t p = 1; p <= world_.processes(); ++p)
         world_.process(sim::ProcessId(p)).disk().set_model(settings_.disk);
+    for (std::uint32_t p = 1; p <= servers; ++p)
+        world_.process(sim::ProcessId(p)).set_message_cost(settings_.message_cost);
 }
 
 /// Adds the probe client. Call this after the injector has counted the processes, so that no fault
@@ -361,14 +365,16 @@ properties::Setup Simulation::setup() const {
     setup.large_table = settings_.large_table;
     setup.leaders_make_way = bound_raft(settings_.service) == nullptr &&
                              (settings_.service != "raft" || services::pre_vote.in(settings_));
-    setup.client_delay = settings_.client_link.delay.max;
-    setup.vote_time = settings_.server_link.delay.max * 2 + settings_.disk.sync_max;
+    setup.client_delay = settings_.client_link.delay.max + settings_.longest_queue();
+    setup.vote_time =
+        settings_.server_link.delay.max * 2 + settings_.disk.sync_max + settings_.longest_queue();
     setup.entry_bytes_time = (settings_.server_link.per_kib + settings_.disk.per_kib) / 8;
     // AVAIL-4 in docs/properties.md: an append that was overtaken may wait for the next heartbeat.
     const Duration overtaken =
         settings_.server_link.mode == sim::LinkMode::Datagram ? setup.heartbeat : Duration();
     setup.entry_time =
-        ((settings_.server_link.delay.max + settings_.disk.sync_max) * 2 + overtaken) /
+        ((settings_.server_link.delay.max + settings_.disk.sync_max) * 2 + overtaken +
+         settings_.longest_queue()) /
             static_cast<std::int64_t>(std::max<std::uint64_t>(1, settings_.append_entries)) +
         setup.entry_bytes_time;
     const auto duplicates = [](const sim::LinkModel& link) {

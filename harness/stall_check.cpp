@@ -28,7 +28,7 @@ Duration few_requests(const scenario::Resolved& settings) {
     const Duration request = (message(settings.client_link) + message(settings.server_link) +
                               settings.disk.sync_max + settings.disk.per_kib) *
                              2;
-    return (request + settings.timer_resolution) * 3;
+    return (request + settings.timer_resolution + settings.longest_queue()) * 3;
 }
 
 /// Models may stall by design, and so may workers that make a mistake or give up too soon.

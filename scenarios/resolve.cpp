@@ -47,6 +47,7 @@ void draw_numbers(const Scenario& s, Drawer& draw, Resolved& r) {
     r.limits = s.limits;
     r.sessions = s.cluster.sessions;
     r.timer_resolution = s.cluster.timer_resolution;
+    r.message_cost = s.cluster.message_cost;
     r.election_min = draw.duration("raft.election_timeout_min", s.raft.election_min);
     r.election_max = draw.duration("raft.election_timeout_max", s.raft.election_max);
     r.heartbeat = s.raft.heartbeat;
@@ -207,6 +208,13 @@ Duration Resolved::longest_turn() const {
     if (workload.kind == WorkloadKind::Drain) turn = turn + workload.drain;
     if (workload.kind == WorkloadKind::Election) turn = turn + workload.period;
     return turn + ttl;
+}
+
+Duration Resolved::longest_queue() const {
+    // A worker has a request and a renewal under way. For each, a leader exchanges two messages
+    // with the worker, and two with each other server.
+    const std::size_t requests = 2 * (clients.size() * sessions + rude_clients.size() * 4 + 1);
+    return message_cost * static_cast<std::int64_t>(requests * 2 * servers.size());
 }
 
 Resolved resolve(const Scenario& scenario, std::uint64_t seed, const Vocabulary& words) {

@@ -88,6 +88,8 @@ struct Cluster {
     std::uint32_t shards = 1;      ///< independent Raft groups
     std::uint32_t group_size = 0;  ///< the first voters of each group; 0: all servers
     std::uint32_t spares = 0;  ///< further servers; there is one for each add and replace anyway
+    /// The processor time that a server needs for each message that it receives or sends.
+    Duration message_cost{};
     bool operator==(const Cluster&) const = default;
 };
 

@@ -62,6 +62,7 @@ void Checker::cluster() {
     number("cluster.sessions", s_.cluster.sessions, 1, limits::sessions);
     number("cluster.zones", s_.cluster.zones, 0, limits::zones);
     span("cluster.timer_resolution", s_.cluster.timer_resolution, Duration{}, seconds(1));
+    span("cluster.message_cost", s_.cluster.message_cost, Duration{}, seconds(1));
     if (s_.cluster.zones > s_.cluster.servers)
         object("cluster.zones", fmt::format("found {}; expected at most the number of servers, {}",
                                             s_.cluster.zones, s_.cluster.servers));
@@ -176,6 +177,13 @@ void Checker::surroundings() {
                         "election timeout is {}; use shorter delays or longer election timeouts, "
                         "or set run.budget = \"unlimited\"",
                         to_string(vote), to_string(s_.raft.election_min.min)));
+    const Duration round = s_.cluster.message_cost * 2 * (s_.cluster.servers - 1);
+    if (round >= s_.raft.heartbeat)
+        object("cluster.message_cost",
+               fmt::format("a leader needs {} for one round of heartbeats, but raft.heartbeat is "
+                           "{}; use a lower cost or rarer heartbeats, or set run.budget = "
+                           "\"unlimited\"",
+                           to_string(round), to_string(s_.raft.heartbeat)));
 }
 
 void Checker::workload() {

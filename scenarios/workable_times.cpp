@@ -7,7 +7,10 @@ namespace lockstep::scenario {
 std::optional<TimeConflict> conflict_of_times(const Scenario& scenario) {
     const Lease& lease = scenario.lease;
     const RaftSettings& raft = scenario.raft;
-    const Duration message = scenario.network.delay.max + scenario.network.per_kib;
+    const std::int64_t workers = std::int64_t{scenario.cluster.clients} * scenario.cluster.sessions;
+    // A message may wait at a server behind one of each other process.
+    const Duration message = scenario.network.delay.max + scenario.network.per_kib +
+                             scenario.cluster.message_cost * (workers + scenario.cluster.servers);
     const Duration sync = scenario.disk.sync.max + scenario.disk.per_kib;
     const Duration request = message * 4 + sync * 2 + scenario.cluster.timer_resolution;
     const auto usable = [&](Duration span) {
@@ -16,7 +19,6 @@ std::optional<TimeConflict> conflict_of_times(const Scenario& scenario) {
     const Duration whole_run =
         scenario.run.faults_for + lease.ttl.max +
         (scenario.run.budget == Budget::Recoverable ? shortest_quiet(scenario) : Duration());
-    const std::int64_t workers = std::int64_t{scenario.cluster.clients} * scenario.cluster.sessions;
     const Duration turn = scenario.workload.think.max + scenario.workload.hold.max + request;
     if (usable(lease.ttl.min) < lease.ttl.min / 3 + request * 3)
         return {{{"network.delay", "disk.sync", "lease.margin"},

@@ -85,6 +85,8 @@ std::exception_ptr Process::end() {
     backlog_.clear();
     going_on_ = false;
     going_on_sequence_ = 0;
+    busy_until_ = {};
+    has_paid_message_ = false;
     start_waits_ = false;
     if (failing_) --halts_;
     failing_ = false;
@@ -117,6 +119,8 @@ Payload& Process::draft() {
 
 void Process::send_draft(ProcessId to) {
     LOCKSTEP_ASSERT(alive_, "process {} sends a message, but is down", name_);
+    if (message_cost_.ns > 0) [[unlikely]]
+        charge_message();
     world_.network_.send_draft(id_, to);
 }
 
@@ -293,6 +297,8 @@ void Process::take(std::uint32_t slot) {
 void Process::arrived(InFlight& message, std::uint32_t slot) {
     if (stopped(0) || going_on_)
         put_off({Item::What::Message, slot, message.envelope.from.value});
+    else if (message_cost_.ns > 0) [[unlikely]]
+        wait_for_processor({Item::What::Message, slot, message.envelope.from.value});
     else
         take_now(message, slot);
 }

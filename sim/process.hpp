@@ -139,6 +139,11 @@ public:
     /// end.
     void point(std::uint32_t point);
 
+    /// Makes each message that the process receives or sends take this much of its one processor.
+    /// The program gets a message when that time is over. What it sends leaves at once, and delays
+    /// the next message that it gets. Other work waits behind the messages that came before it.
+    void set_message_cost(Duration cost) { message_cost_ = cost; }
+
     /// Null while the process is down.
     Program* program() { return program_.get(); }
     /// The fibers of this life, for debuggers.
@@ -205,7 +210,10 @@ private:
     bool valid(const Item& item) const;
     void drop(const Item& item);
     void go_on();
+    void go_on_at(SimTime when);
     void interleave();
+    void wait_for_processor(const Item& message);
+    void charge_message();
     std::size_t next_waiting() const;
     static std::uint32_t strand_of(const Item& item) {
         return item.what == Item::What::Fiber ? item.slot : 0;
@@ -262,6 +270,10 @@ private:
     std::deque<Item> backlog_;
     bool going_on_ = false;  ///< a step is queued that runs the next item of the backlog
     std::uint64_t going_on_sequence_ = 0;
+
+    Duration message_cost_;
+    SimTime busy_until_;             ///< when the processor has done all work that was charged
+    bool has_paid_message_ = false;  ///< the next message of the backlog has been charged
 };
 
 }  // namespace lockstep::sim

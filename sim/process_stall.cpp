@@ -1,5 +1,5 @@
 // Runs the work of a process, or lets it wait in the backlog while the process or a strand is
-// stopped.
+// stopped, or while its processor is busy.
 #include "core/base/assert.hpp"
 #include "sim/network.hpp"
 #include "sim/process.hpp"
@@ -134,9 +134,21 @@ void Process::go_on() {
     const bool start = start_waits_ && !stopped(0);
     if (!start && next_waiting() == backlog_.size()) return;
     interleave();
-    if (going_on_) return;
+    if (!going_on_) go_on_at(world_.now_);
+}
+
+void Process::go_on_at(SimTime when) {
     going_on_ = true;
-    going_on_sequence_ = world_.push(world_.now_, StepKind::Backlog, id_.value, id_.value, 0);
+    going_on_sequence_ = world_.push(when, StepKind::Backlog, id_.value, id_.value, 0);
+}
+
+[[gnu::noinline]] void Process::charge_message() {
+    busy_until_ = std::max(busy_until_, world_.now_) + message_cost_;
+}
+
+[[gnu::noinline]] void Process::wait_for_processor(const Item& message) {
+    backlog_.push_back(message);
+    go_on_at(world_.now_);
 }
 
 void Process::backlog_due(const QueueEntry& entry) {
@@ -153,16 +165,19 @@ void Process::backlog_due(const QueueEntry& entry) {
     }
     for (std::size_t i = next_waiting(); i < backlog_.size(); i = next_waiting()) {
         const Item item = backlog_[i];
+        if (item.what == Item::What::Message && message_cost_.ns > 0) {
+            has_paid_message_ = !has_paid_message_;
+            if (has_paid_message_) {
+                charge_message();
+                return go_on_at(busy_until_);
+            }
+        }
         backlog_.erase(backlog_.begin() + static_cast<std::ptrdiff_t>(i));
         if (!valid(item)) {
             drop(item);
             continue;
         }
-        if (next_waiting() < backlog_.size()) {
-            going_on_ = true;
-            going_on_sequence_ =
-                world_.push(world_.now_, StepKind::Backlog, id_.value, id_.value, 0);
-        }
+        if (next_waiting() < backlog_.size()) go_on_at(world_.now_);
         perform(item);
         return;
     }
