@@ -54,6 +54,14 @@ public:
           finds_own_node_(finds_own_node.in(settings)),
           checks_owner_(checks_owner.in(settings)) {}
 
+    /// The real client has no timeout for a single ping. So an answer ends the silence even if it
+    /// comes after the model has turned to the next server (SendThread::run in ClientCnxn.java).
+    bool on_message(sim::Envelope& message) override {
+        if (message.payload.holds<kv::Reply>() && !message.payload.get<kv::Reply>().refused)
+            end_silence();
+        return QueueClient::on_message(message);
+    }
+
 private:
     static Settings session_of(const scenario::Resolved& settings) {
         Settings session = Settings::of_library(settings, systems::zookeeper.retry_every);
