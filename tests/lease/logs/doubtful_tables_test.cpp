@@ -51,6 +51,18 @@ TEST_CASE("doubtful-tables: a word in a service's name refuses no column") {
     CHECK(program::says(answer, " 9.1 s"));
 }
 
+TEST_CASE("doubtful-tables: the worst of several averages is never read in silence") {
+    for (const char* name :
+         {"max_node_avg_pause_ms", "worst_pod_mean_pause_ms", "Max pod-average pause (ms)",
+          "max_avg_node_pause_ms", "maxNodeAvgPauseMs", "longest_host_median_gc_pause_ms",
+          "max_pod_avg_ms", "node_avg_max_pause_ms", "Max average-node pause (ms)",
+          "Worst node average pause", "max_pod_p50_stall_ms", "max_node_ratio_pause_ms"}) {
+        INFO(name);
+        CHECK(header_is(name) != "read");
+    }
+    CHECK(program::says(Cases().lockstep_says("data average-of-worst-node.csv"), "an average"));
+}
+
 TEST_CASE("doubtful-tables: --column reads a doubtful header with a warning, but no rate()") {
     for (const char* name :
          {"avg-pause-ms", "mean worker pause", "avg_checkout_pause_max", "checkout-avg",

@@ -104,11 +104,20 @@ bool is_other_word(const std::string& word) {
                       "rolling min weighted hourly daily weekly");
 }
 
+/// True if the word at this position stands between a word such as "max" and the event, as in
+/// "max_node_avg_pause". "Max" may then pick the worst of several averages.
+bool follows_longest(const std::vector<std::string>& all, std::size_t at) {
+    const auto word = all.begin() + static_cast<std::ptrdiff_t>(at);
+    const std::vector<std::string> before(all.begin(), word);
+    return has_any(before, words_for_longest) && !has_any(before, words_for_events) &&
+           has_any({word, all.end()}, words_for_events);
+}
+
 /// Returns the identifier without the words that belong to a service's name, as "rate" does in
 /// "exchange-rate-api". `all` are the words of the whole header, and the identifier's begin at
-/// `first`.
+/// `first`. `only_if_sure` keeps a word that could also be a statistic.
 std::string without_name_words(const std::string& identifier, const std::vector<std::string>& all,
-                               std::size_t first) {
+                               std::size_t first, bool only_if_sure) {
     const auto words = words_of_name(identifier);
     const bool is_only_name = std::ranges::none_of(words, names_measurement);
     const bool is_like_pod = std::ranges::count(identifier, '-') > 1;
@@ -126,20 +135,24 @@ std::string without_name_words(const std::string& identifier, const std::vector<
         has_measured = has_measured || names_measurement(word);
         if (has_measured && !(follows && leads)) continue;
         bool is_name = false;
-        if (is_one_of(word, words_for_shares) || word == "share")
+        bool is_sure = !follows_longest(all, at);
+        if (is_one_of(word, words_for_shares) || word == "share") {
             is_name =
                 leads || (has_event && (follows || (word == "rate" && at == 0 && is_other(1))));
-        else if (is_one_of(word, words_for_averages) || is_one_of(word, words_for_usual) ||
-                 word == "min" || word.starts_with("avg"))
+            is_sure = is_sure || (leads && follows);
+        } else if (is_one_of(word, words_for_averages) || is_one_of(word, words_for_usual) ||
+                   word == "min" || word.starts_with("avg")) {
             // These may stand before any noun, as in "mean worker pause", so they need more proof.
             is_name = (leads && is_only_name && (has_event || has_longest || is_like_pod)) ||
                       (has_longest && i > 0 && at + 1 < all.size() && (follows || leads));
-        if (is_name) kept[i] = "x";
+            is_sure = is_sure && leads && is_only_name && !has_any(words, words_for_longest);
+        }
+        if (is_name && (is_sure || !only_if_sure)) kept[i] = "x";
     }
     return kept == words ? identifier : joined(kept, "_");
 }
 
-std::string without_service_names(std::string_view query) {
+std::string without_service_names(std::string_view query, bool only_if_sure) {
     std::vector<std::string> pieces;  // an identifier, the character behind it, an identifier, ...
     std::vector<std::string> all;
     while (!query.empty()) {
@@ -150,7 +163,7 @@ std::string without_service_names(std::string_view query) {
     }
     for (std::size_t i = 0, first = 0; i < pieces.size(); i += 2) {
         const std::size_t count = words_of_name(pieces[i]).size();
-        pieces[i] = without_name_words(pieces[i], all, first);
+        pieces[i] = without_name_words(pieces[i], all, first, only_if_sure);
         first += count;
     }
     return joined(pieces, "");
@@ -179,9 +192,12 @@ NameDoubt doubt_about(std::string_view name, Measure measure, bool is_asked_for)
     if (statistic.empty()) return {};
     const bool is_certain = computes_statistic(name, query, measure);
     // The work grows with the square of the words, and no service has such a long name.
-    const bool is_service = !is_certain && query.size() < 1'000 &&
-                            statistic_in(name, without_service_names(query), measure).empty();
-    if (is_service && has_any(words_of_name(query), words_for_longest)) return {};
+    const auto is_only_in_name = [&](bool surely) {
+        return statistic_in(name, without_service_names(query, surely), measure).empty();
+    };
+    const bool is_service = !is_certain && query.size() < 1'000 && is_only_in_name(false);
+    if (is_service && has_any(words_of_name(query), words_for_longest) && is_only_in_name(true))
+        return {};
     const std::string shown = harness::printable(name.substr(0, 100));
     if (is_service || (is_asked_for && !is_certain))
         return {fmt::format(
