@@ -4,6 +4,7 @@
 #include "harness/catalogue.hpp"
 #include "harness/services.hpp"
 #include "harness/verdict/verdict.hpp"
+#include "scenarios/scenario_toml.hpp"
 #include "support/text/paths.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/cli/progress.hpp"
@@ -25,7 +26,6 @@ namespace lockstep::cli {
 namespace {
 
 constexpr const char* usual_leases = "2s..60s";
-constexpr std::uint64_t leases_in_a_range = 9;
 constexpr const char* folder_of_sweep_repros = ".lockstep/lease";
 
 bool has_typed(const LeaseArguments& arguments, std::string_view option) {
@@ -33,20 +33,18 @@ bool has_typed(const LeaseArguments& arguments, std::string_view option) {
 }
 
 std::optional<Error> option_of_logs(const LeaseArguments& arguments) {
-    constexpr std::array<std::string_view, 10> own{"scenario", "--lease",  "--points", "--seeds",
-                                                   "--set",    "--jobs",   "--json",   "--html",
-                                                   "--plots",  "--verbose"};
+    constexpr std::array<std::string_view, 12> own{"scenario", "--lease", "--renew", "--points",
+                                                   "--seeds",  "--set",   "--jobs",  "--json",
+                                                   "--csv",    "--html",  "--plots", "--verbose"};
     using Advice = std::pair<std::string_view, std::string_view>;
-    constexpr std::array<Advice, 10> instead{{{"--renew", "--set lease.renew_every=2s"},
-                                              {"--deadline", "--set lease.margin=1s"},
-                                              {"--lock-delay", "--set lease.lock_delay=15s"},
-                                              {"--preset", "--set service=NAME"},
-                                              {"--rtt", "--set network.delay=1ms..5ms"},
-                                              {"--disk", "--set disk.sync=1ms..5ms"},
-                                              {"--job", "--set workload.hold=1s..5s"},
-                                              {"--seed", "--seeds N"},
-                                              {"--span", "--seeds N"},
-                                              {"--csv", "--json FILE"}}};
+    constexpr std::array<Advice, 8> instead{{{"--deadline", "--set lease.margin=1s"},
+                                             {"--lock-delay", "--set lease.lock_delay=15s"},
+                                             {"--preset", "--set service=NAME"},
+                                             {"--rtt", "--set network.delay=1ms..5ms"},
+                                             {"--disk", "--set disk.sync=1ms..5ms"},
+                                             {"--job", "--set workload.hold=1s..5s"},
+                                             {"--seed", "--seeds N"},
+                                             {"--span", "--seeds N"}}};
     for (const std::string& option : arguments.given) {
         if (std::ranges::count(own, option) > 0) continue;
         const auto* advice = std::ranges::find(instead, option, &Advice::first);
@@ -61,23 +59,53 @@ std::optional<Error> option_of_logs(const LeaseArguments& arguments) {
     return std::nullopt;
 }
 
-Result<std::vector<Duration>> leases_of_sweep(const LeaseArguments& arguments) {
-    const auto choice =
+Result<lease::SweepAxes> axes_of_sweep(const LeaseArguments& arguments) {
+    const auto leases =
         lease::parse_choice("--lease", arguments.lease.empty() ? usual_leases : arguments.lease);
-    if (!choice) return choice.error();
-    if (!choice.value().is_range() && choice.value().kind != lease::Choice::Kind::Fixed)
+    if (!leases) return leases.error();
+    if (!leases.value().is_range() && leases.value().kind != lease::Choice::Kind::Fixed)
         return error_of(fmt::format("--lease: found '{}'; expected 15s, 5s,10s,30s or 2s..60s",
                                     arguments.lease));
-    return choice.value().round_values(
-        {}, has_typed(arguments, "--points") ? arguments.points : leases_in_a_range);
+    const bool never_renews = arguments.renew == "never";
+    const auto renewals = lease::parse_choice("--renew", never_renews ? "" : arguments.renew);
+    if (!renewals) return renewals.error();
+    lease::SweepAxes axes{leases.value(), renewals.value(), never_renews};
+    if (has_typed(arguments, "--points")) axes.points = arguments.points;
+    return axes;
 }
 
-Result<scenario::Scenario> scenario_of_sweep(const LeaseArguments& arguments) {
-    if (arguments.scenario.empty())
-        return error_of(
-            "--seeds and --set need a scenario, as in `lease four-faults --seeds 100`; "
-            "for logs, --span sets the simulated time");
-    auto loaded = load_scenario(arguments.scenario, {{}, arguments.sets, {}, arguments.sets_from});
+bool is_replaced_by_renew(const LeaseArguments& arguments, const std::string& set) {
+    return !arguments.renew.empty() && set.starts_with("lease.renew_every=");
+}
+
+/// The sweep checks --set against each of its leases. So if the scenario's own lease does not fit
+/// these settings, the shortest lease that fits takes its place.
+Result<scenario::Scenario> load_for_sweep(const LeaseArguments& arguments,
+                                          const lease::SweepAxes& axes) {
+    std::vector<std::string> sets = arguments.sets;
+    std::erase_if(sets, [&](const auto& set) { return is_replaced_by_renew(arguments, set); });
+    const auto load = [&] {
+        return load_scenario(arguments.scenario, {{}, sets, {}, arguments.sets_from});
+    };
+    auto own = load();
+    if (own || sets.empty()) return own;
+    Error at_last_lease = own.error();
+    sets.emplace_back();
+    for (const Duration lease : axes.leases()) {
+        sets.back() = lease::RowSetting{lease}.sets().front();
+        auto other = load();
+        if (other) return other;
+        at_last_lease = other.error();
+    }
+    // An error that ends as before has nothing to do with the lease, and should not mention it.
+    const std::string& message = at_last_lease.message;
+    if (own.error().message.ends_with(message.substr(message.rfind(':') + 1))) return own;
+    return at_last_lease;
+}
+
+Result<scenario::Scenario> scenario_of_sweep(const LeaseArguments& arguments,
+                                             const lease::SweepAxes& axes) {
+    auto loaded = load_for_sweep(arguments, axes);
     std::error_code code;
     if (!loaded && !arguments.scenario.ends_with(".toml") &&
         std::filesystem::is_regular_file(arguments.scenario, code))
@@ -87,18 +115,19 @@ Result<scenario::Scenario> scenario_of_sweep(const LeaseArguments& arguments) {
     return loaded;
 }
 
-/// Returns a command for the failing run. If `--set lease.ttl` would draw other faults, this writes
-/// the run to a file.
+/// Returns a command for the row's failing run. If --set would give other faults or times, this
+/// writes the run to a file.
 std::string command_for_failure(const LeaseArguments& arguments, const scenario::Scenario& original,
-                                Duration lease, const harness::Outcome& failure) {
+                                const lease::LeaseRow& row, const harness::Outcome& failure) {
     const auto written_out = [&](const scenario::Scenario& scenario) {
         return scenario::pinned(scenario, harness::resolve(scenario, failure.seed));
     };
-    const scenario::Scenario ran = written_out(lease::with_lease(original, failure.seed, lease));
+    const scenario::Scenario ran = written_out(lease::run_of(original, row, failure.seed));
     harness::Repeat repeat{arguments.scenario, arguments.sets, arguments.reproduce_without_config};
-    std::erase_if(repeat.sets,
-                  [](const std::string& set) { return set.starts_with("lease.ttl="); });
-    repeat.sets.push_back("lease.ttl=" + sim::to_string(lease));
+    std::erase_if(repeat.sets, [&](const std::string& set) {
+        return set.starts_with("lease.ttl=") || is_replaced_by_renew(arguments, set);
+    });
+    for (std::string& set : row.setting.sets()) repeat.sets.push_back(std::move(set));
     if (const auto typed = harness::load_scenario(repeat.scenario, repeat.sets);
         typed && written_out(typed.value()) == ran)
         return repeat_command(repeat, failure.seed);
@@ -109,8 +138,10 @@ std::string command_for_failure(const LeaseArguments& arguments, const scenario:
     std::filesystem::create_directories(folder_of_sweep_repros, code);
     auto file = OutputFile::open("the repro", path);
     if (!file) return "none, because " + harness::error_text(file.error());
-    file.value().write(
-        to_toml(harness::make_repro(ran, failure, harness::fingerprints(failure).at(0))));
+    // A run that lacks an expected violation has no fingerprint.
+    const auto prints = harness::fingerprints(failure);
+    file.value().write(prints.empty() ? scenario::to_toml(ran)
+                                      : to_toml(harness::make_repro(ran, failure, prints.front())));
     if (const std::string why = file.value().close(); !why.empty()) return "none, because " + why;
     return harness::repeat_command(
         {path, {}, std::filesystem::exists(harness::settings_file, code)}, failure.seed);
@@ -118,9 +149,10 @@ std::string command_for_failure(const LeaseArguments& arguments, const scenario:
 
 std::string command_of_sweep(const LeaseArguments& arguments) {
     return fmt::format(
-        "{} lease {} --lease {} --seeds {}{}{}{}", harness::program_name(),
+        "{} lease {} --lease {}{} --seeds {}{}{}{}", harness::program_name(),
         harness::shell_path(arguments.scenario),
         harness::shell_word(arguments.lease.empty() ? usual_leases : arguments.lease),
+        arguments.renew.empty() ? "" : " --renew " + harness::shell_word(arguments.renew),
         arguments.seeds,
         has_typed(arguments, "--points") ? fmt::format(" --points {}", arguments.points) : "",
         arguments.sets.empty() ? "" : " ", sets_text(arguments.sets));
@@ -131,7 +163,8 @@ ExitCode report_sweep(const LeaseArguments& arguments, const lease::ScenarioSwee
         fmt::print("{}",
                    scenario_text(sweep, harness::printing_for(STDOUT_FILENO, arguments.verbose)));
     const auto error = write_lease_files(
-        arguments, {.json = [&] { return scenario_json(sweep, version_number()); },
+        arguments, {.csv = [&] { return scenario_csv(sweep); },
+                    .json = [&] { return scenario_json(sweep, version_number()); },
                     .html = [&] { return scenario_page(sweep); },
                     .plots = [&] { return lease::plots_of(scenario_drawings(sweep)); }});
     return error ? bad_input(*error) : exit_code(sweep);
@@ -145,11 +178,15 @@ bool is_about_scenario(const LeaseArguments& arguments) {
 }
 
 ExitCode sweep_leases(const LeaseArguments& arguments) {
-    const auto loaded = scenario_of_sweep(arguments);
+    if (arguments.scenario.empty())
+        return bad_input(
+            error_of("--seeds and --set need a scenario, as in `lease four-faults --seeds 100`; "
+                     "for logs, --span sets the simulated time"));
+    const auto axes = axes_of_sweep(arguments);
+    if (!axes) return bad_input(axes.error());
+    const auto loaded = scenario_of_sweep(arguments, axes.value());
     if (!loaded) return bad_input(loaded.error());
     const scenario::Scenario& scenario = loaded.value();
-    const auto leases = leases_of_sweep(arguments);
-    if (!leases) return bad_input(leases.error());
     if (const auto fits = check_seeds(1, arguments.seeds); !fits) return bad_input(fits.error());
     if (const auto error = check_lease_files(arguments, {path_of(arguments.scenario)}))
         return bad_input(*error);
@@ -158,10 +195,12 @@ ExitCode sweep_leases(const LeaseArguments& arguments) {
         if (set.starts_with("lease.ttl=") && !scenario.swarm)
             fmt::print(stderr, "lease: --set {} has no effect, because --lease names the leases\n",
                        set);
+        else if (is_replaced_by_renew(arguments, set))
+            fmt::print(stderr, "lease: --set {} has no effect, because of --renew\n", set);
 
     Progress progress("lease");
     auto swept =
-        lease::sweep_scenario(scenario, leases.value(), arguments.seeds, jobs_of(arguments.jobs),
+        lease::sweep_scenario(scenario, axes.value(), arguments.seeds, jobs_of(arguments.jobs),
                               [&](const harness::ExploreProgress& now) { progress.show(now); });
     progress.finish();
     if (!swept) return bad_input(swept.error());
@@ -173,7 +212,7 @@ ExitCode sweep_leases(const LeaseArguments& arguments) {
     sweep.command = command_of_sweep(arguments);
     for (lease::LeaseRow& row : sweep.rows)
         if (row.failure)
-            row.reproduce = command_for_failure(arguments, scenario, row.lease, *row.failure);
+            row.reproduce = command_for_failure(arguments, scenario, row, *row.failure);
     return report_sweep(arguments, sweep);
 }
 

@@ -157,8 +157,8 @@ private:
     void add_scenario() {
         command_.add_option("scenario", arguments_.scenario,
                             "Compares leases in this scenario, without logs");
-        group_ = "With a scenario (also --lease, --points, --jobs, --html, --plots, --json)";
-        number("--seeds", arguments_.seeds, "Runs of each lease (default 400)");
+        group_ = "With a scenario (also --lease, --renew, --points, --jobs, and files of results)";
+        number("--seeds", arguments_.seeds, "Runs of each row (default 400)");
         add_sets(&command_, arguments_.sets);
         command_.get_option("--set")->group(group_);
     }

@@ -3,9 +3,12 @@
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/effects.hpp"
+#include "harness/services.hpp"
 #include "harness/verdict/exercise.hpp"
 #include "harness/verdict/failure_kinds.hpp"
 #include "harness/verdict/result_lines.hpp"
+#include "scenarios/known_systems.hpp"
+#include "scenarios/scenario_values.hpp"
 #include "sim/fault_traits.hpp"
 #include "tools/lease/model/statistics.hpp"
 
@@ -23,6 +26,15 @@ using harness::PromiseResult;
 using properties::PromiseId;
 
 constexpr std::array both_promises{PromiseId::ExclusionUnderFencing, PromiseId::NoLostGrant};
+
+/// With fewer, the p99 would be the longest takeover, and would grow with the seeds.
+constexpr std::size_t takeovers_for_p99 = 100;
+
+/// "15 s", or "15 s renewed every 2 s" if the sweep has several intervals.
+std::string row_name(const LeaseRow& row) {
+    return harness::span_text(row.setting.lease) +
+           (row.listed_renewal ? " renewed every " + harness::span_text(*row.listed_renewal) : "");
+}
 
 std::uint64_t in_all_rows(const ScenarioSweep& sweep, Effect effect) {
     std::uint64_t sum = 0;
@@ -98,8 +110,7 @@ std::string promises_text(const LeaseRow& row) {
 void add_notes_on(const LeaseRow& row, std::vector<std::string>& notes) {
     const auto add = [&](const std::string& what) {
         if (!what.empty())
-            notes.push_back(
-                fmt::format("With a lease of {}: {}.", harness::span_text(row.lease), what));
+            notes.push_back(fmt::format("With a lease of {}: {}.", row_name(row), what));
     };
     add(progress_doubt(row.tally.exercise(), row.tally.demands()));
     for (const harness::StrayCrash& crash : row.tally.stray_crashes()) add(stray_crash_text(crash));
@@ -141,30 +152,55 @@ void add_missed_faults(const ScenarioSweep& sweep, std::span<const harness::Tall
 }
 
 void add_notes_on_takeovers(const ScenarioSweep& sweep, std::vector<std::string>& notes) {
-    const auto leases_where = [&](auto applies) {
-        std::vector<std::string> leases;
-        for (const LeaseRow& row : sweep.rows)
-            if (row.tally.runs() > 0 && applies(row.tally.effects()))
-                leases.push_back(harness::span_text(row.lease));
-        return joined(leases);
-    };
-    const std::string without_crash =
-        leases_where([](const harness::Effects& row) { return row[Effect::HolderCrashes] == 0; });
+    std::vector<std::string> without_crash;
+    bool has_few = false;
+    for (const LeaseRow& row : sweep.rows) {
+        if (row.tally.runs() > 0 && row.takeovers.empty()) without_crash.push_back(row_name(row));
+        has_few |= !row.takeovers.empty() && row.takeovers.size() < takeovers_for_p99;
+    }
     if (!without_crash.empty())
         notes.push_back(fmt::format(
             "No holder crashed{}, so there was no takeover. That needs a \"crash-kill\" with aim = "
             "\"holder\", while a worker has the lock.",
-            in_all_rows(sweep, Effect::HolderCrashes) > 0 ? " with a lease of " + without_crash
-                                                          : ""));
-    // Fewer than one in a hundred do not reach the p99.
-    const std::string unwanted = leases_where([](const harness::Effects& row) {
-        return row[Effect::UnwantedTakeovers] * 100 > row[Effect::HolderCrashes];
-    });
-    if (!unwanted.empty())
-        notes.push_back(
-            fmt::format("With a lease of {}, takeovers include time in which nobody asked for the "
-                        "lock. Raise cluster.clients, or lower workload.think.",
-                        unwanted));
+            in_all_rows(sweep, Effect::HolderCrashes) > 0
+                ? " with a lease of " + joined(without_crash)
+                : ""));
+    if (has_few)
+        notes.push_back(fmt::format("A p99 needs {} takeovers. Raise --seeds.", takeovers_for_p99));
+}
+
+void add_notes_on_renewals(const ScenarioSweep& sweep, std::vector<std::string>& notes) {
+    if (std::ranges::none_of(sweep.rows, reports_renewals))
+        notes.emplace_back("The client never renews, or does not report its renewals.");
+    const scenario::Cluster& cluster = sweep.scenario.cluster;
+    bool seldom = false;
+    bool often = false;
+    bool is_unlike_library = false;
+    const auto* system = systems::find(harness::find_service(sweep.scenario.service)->built_in_as);
+    for (const LeaseRow& row : sweep.rows) {
+        const auto in_a_minute = figures_of(sweep, row).renewals_a_minute;
+        if (!row.client.renewal || !in_a_minute) continue;
+        const double of_one_worker = 60 / in_seconds(*row.client.renewal);
+        seldom |= *in_a_minute < of_one_worker / 2;
+        often |= *in_a_minute > 1.5 * of_one_worker * cluster.clients * cluster.sessions;
+        is_unlike_library |=
+            system != nullptr && !system->renewal_is_setting && !row.setting.renewal_key.empty() &&
+            std::abs(of_one_worker * in_seconds(system->renew_every.of(row.setting.lease)) - 60) >
+                1;
+    }
+    if (seldom)
+        notes.emplace_back(
+            "Renewals are rarer than their interval suggests: this client does not renew all the "
+            "time, for example in a short hold.");
+    if (often)
+        notes.emplace_back(
+            "Renewals are more frequent than their interval suggests, for example because a client "
+            "retries while the service does not answer.");
+    if (is_unlike_library)
+        notes.push_back(fmt::format(
+            "{} always renews after {}/{} of the lease. Other intervals hold only if your program "
+            "renews by itself.",
+            system->client, system->renew_every.times, system->renew_every.over));
 }
 
 }  // namespace
@@ -179,7 +215,8 @@ RowFigures figures_of(const ScenarioSweep& sweep, const LeaseRow& row) {
     }
     if (can_refuse_writes(sweep)) figures.late_writes = effects[Effect::LateWritesRefused];
     figures.takeover_median = takeover_quantile(row, 0.5);
-    figures.takeover_p99 = takeover_quantile(row, 0.99);
+    if (row.takeovers.size() >= takeovers_for_p99)
+        figures.takeover_p99 = takeover_quantile(row, 0.99);
     if (const double time = in_seconds(row.tally.figures().measured);
         time > 0 && reports_renewals(row))
         figures.renewals_a_minute = static_cast<double>(effects[Effect::Renewals]) * 60 / time;
@@ -187,11 +224,26 @@ RowFigures figures_of(const ScenarioSweep& sweep, const LeaseRow& row) {
     return figures;
 }
 
+std::optional<Duration> renewal_shown(const LeaseRow& row) {
+    if (Duration asked; !row.refusal.empty() && !scenario::parse(row.setting.renewal_value, asked))
+        return asked;
+    return row.client.renewal;
+}
+
+std::string base_of_counts(const ScenarioSweep& sweep) {
+    return fmt::format("in {} run{}", harness::grouped(sweep.seeds), sweep.seeds == 1 ? "" : "s");
+}
+
 std::vector<std::string> sweep_notes(const ScenarioSweep& sweep) {
     std::vector<std::string> notes;
+    if (sweep.scenario.run.exact_times || sweep.scenario.repro)
+        notes.emplace_back(
+            "With run.exact_times, the faults are not shifted, so the figures cover only that "
+            "timing. At another point between two renewals, a fault may cost far more or less.");
+    if (!sweep.left_out.empty()) notes.push_back(sweep.left_out);
     if (in_all_rows(sweep, Effect::LeasesLostOfFaultTime) == 0)
         notes.push_back(fmt::format(
-            R"(No living holder lost its lease. That needs a {}"gc-pause" or "partition" with aim = "holder".)",
+            R"(No living holder's lease expired. That needs a {}"gc-pause" or "partition" with aim = "holder".)",
             can_lose_leases(sweep) ? "shorter lease, or a longer " : ""));
     else if (!can_refuse_writes(sweep))
         notes.emplace_back(
@@ -202,16 +254,7 @@ std::vector<std::string> sweep_notes(const ScenarioSweep& sweep) {
             "\"holder\", "
             "which outlasts the lease.");
     add_notes_on_takeovers(sweep, notes);
-    if (std::ranges::none_of(sweep.rows, reports_renewals))
-        notes.emplace_back("The client never renews, or does not report its renewals.");
-    const auto seldom_renews = [&](const LeaseRow& row) {
-        const double in_a_minute = figures_of(sweep, row).renewals_a_minute.value_or(unbounded);
-        return row.client.renewal && in_a_minute < 60 / in_seconds(*row.client.renewal) / 2;
-    };
-    if (std::ranges::any_of(sweep.rows, seldom_renews))
-        notes.emplace_back(
-            "Renewals are rarer than their interval suggests: this client does not renew all the "
-            "time, for example in a short hold.");
+    add_notes_on_renewals(sweep, notes);
     if (std::ranges::any_of(sweep.scenario.draws, [](const scenario::Choice& drawn) {
             return drawn.key != "lease.ttl" &&
                    (drawn.key.starts_with("lease.") || drawn.key.starts_with("service_settings."));
@@ -239,7 +282,7 @@ std::string failure_text(const LeaseRow& row) {
     if (report == nullptr && !row.tally.failures().front().violated.empty())
         report = &row.tally.failures().front().violated.front();
     return fmt::format(
-        "With a lease of {}, seed {} {}", harness::span_text(row.lease), row.failure->seed,
+        "With a lease of {}, seed {} {}", row_name(row), row.failure->seed,
         report == nullptr || !report->first
             ? "did not finish: " + row.failure->end_detail
             : fmt::format("violates {} {}: {}", properties::code_of(report->id),

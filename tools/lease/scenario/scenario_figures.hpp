@@ -28,6 +28,11 @@ struct RowFigures {
 };
 RowFigures figures_of(const ScenarioSweep& sweep, const LeaseRow& row);
 
+/// Returns the interval at which the row's client renewed. For a refused row, that of --renew.
+std::optional<Duration> renewal_shown(const LeaseRow& row);
+/// "in 400 runs"
+std::string base_of_counts(const ScenarioSweep& sweep);
+
 /// Says what is missing from the table, and what to change for it.
 std::vector<std::string> sweep_notes(const ScenarioSweep& sweep);
 

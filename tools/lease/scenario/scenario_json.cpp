@@ -5,6 +5,7 @@
 #include "harness/verdict/result_lines.hpp"
 #include "support/text/json_writer.hpp"
 #include "tools/lease/model/statistics.hpp"
+#include "tools/lease/scenario/row_remarks.hpp"
 #include "tools/lease/scenario/scenario_figures.hpp"
 #include "tools/lease/scenario/scenario_report.hpp"
 
@@ -39,23 +40,32 @@ std::string json_of(const std::optional<T>& figure) {
     return figure ? json_of(*figure) : "null";
 }
 
+std::string json_of(std::vector<std::string> texts) {
+    for (std::string& text : texts) text = json_of(text);
+    return "[" + joined(texts, ",") + "]";
+}
+
 std::string row_json(const ScenarioSweep& sweep, const LeaseRow& row) {
     const RowFigures figures = figures_of(sweep, row);
+    // Readers of earlier releases expect the keys of the p99 wherever there is a median.
+    std::optional<Estimate> p99 = figures.takeover_p99;
+    if (!p99 && figures.takeover_median) p99 = Estimate{unbounded, {unbounded, unbounded}};
     return JsonObject()
-        .raw("lease_s", json_of(row.lease))
+        .raw("lease_s", json_of(row.setting.lease))
         .raw("refused", json_of(row.refusal))
         .number("runs", row.tally.runs())
-        .raw("renewal_s", json_of(row.client.renewal))
+        .raw("renewal_s", json_of(renewal_shown(row)))
         .raw("deadline_s", json_of(row.client.deadline))
         .raw("leases_lost", json_of(figures.leases_lost))
         .raw("leases_lost_per_run", json_of(figures.losses_in_a_run))
         .raw("late_writes_refused", json_of(figures.late_writes))
         .number("holder_crashes", std::uint64_t{row.takeovers.size()})
         .raw("takeover_median_s", json_of(figures.takeover_median))
-        .raw("takeover_p99_s", json_of(figures.takeover_p99))
+        .raw("takeover_p99_s", json_of(p99))
         .raw("renewals_per_minute", json_of(figures.renewals_a_minute))
         .raw("promises", json_of(figures.promises))
         .number("broken_runs", row.broken_runs)
+        .raw("remarks", json_of(row_remarks(sweep, row)))
         .raw("failure", json_of(failure_text(row)))
         .raw("again", json_of(row.reproduce))
         .raw("counts", harness::counts_json({&row.tally, 1}))
@@ -68,8 +78,6 @@ std::string scenario_json(const ScenarioSweep& sweep, const std::string& version
     std::vector<std::string> rows;
     rows.reserve(sweep.rows.size());
     for (const LeaseRow& row : sweep.rows) rows.push_back(row_json(sweep, row));
-    std::vector<std::string> notes = sweep_notes(sweep);
-    for (std::string& note : notes) note = json_of(note);
     return JsonObject()
                .raw("lockstep",
                     JsonObject().text("version", version).text("build", harness::build_id()).str())
@@ -78,8 +86,9 @@ std::string scenario_json(const ScenarioSweep& sweep, const std::string& version
                .text("scenario", sweep.scenario.name)
                .raw("tested", json_of(harness::subject_and_client({&sweep.scenario, 1})))
                .number("seeds", sweep.seeds)
+               .raw("faults_shifted", shifts_faults(sweep.scenario) ? "true" : "false")
                .raw("again", json_of(sweep.command))
-               .raw("notes", "[" + joined(notes, ",") + "]")
+               .raw("notes", json_of(sweep_notes(sweep)))
                .raw("rows", "[\n" + joined(rows, ",\n") + "\n]")
                .str() +
            "\n";

@@ -1,98 +1,188 @@
 #include "core/base/format.hpp"
+#include "support/text/plot/plot_text.hpp"
 #include "tools/lease/model/statistics.hpp"
 #include "tools/lease/page/plot_frame.hpp"
 #include "tools/lease/scenario/scenario_figures.hpp"
 #include "tools/lease/scenario/scenario_report.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
+#include <map>
+#include <set>
 #include <utility>
 
 namespace lockstep::lease {
 namespace {
 
-/// One figure for each lease in seconds.
+/// One figure for each value on the x axis. Times are in seconds.
 using Curve = std::vector<std::pair<double, Estimate>>;
+/// One curve for each value of the other axis. With only one axis, that value is zero.
+using Curves = std::map<double, Curve>;
 
-Curve curve_of(const ScenarioSweep& sweep, std::optional<Estimate> RowFigures::* figure) {
-    Curve curve;
-    for (const LeaseRow& row : sweep.rows)
-        if (const std::optional<Estimate> estimate = figures_of(sweep, row).*figure)
-            curve.emplace_back(in_seconds(row.lease), *estimate);
-    return curve;
-}
-
-Frame frame_around(const Curve& points) {
-    Extent x;
-    double highest = 0;
-    for (const auto& [lease, estimate] : points) {
-        x.take(lease);
-        highest = std::max(highest, std::isfinite(estimate.interval.high) ? estimate.interval.high
-                                                                          : estimate.value);
+/// The axis with more values runs from left to right.
+bool has_renewals_on_x(const ScenarioSweep& sweep) {
+    std::set<Duration> leases;
+    std::set<Duration> renewals;
+    for (const LeaseRow& row : sweep.rows) {
+        if (!row.refusal.empty()) continue;
+        leases.insert(row.setting.lease);
+        renewals.insert(row.listed_renewal.value_or(Duration{}));
     }
-    x.widen(2, 1.12);
-    Frame frame;
-    frame.x = Scale::of(x.low, x.high, plot_area.left, plot_area.right);
-    frame.y = Scale::linear(0, highest * 1.08, plot_area.bottom - zero_lift, plot_area.top);
-    return frame;
+    return renewals.size() > leases.size();
 }
 
-void draw_curve(Canvas& canvas, const Frame& frame, const Curve& curve, bool is_main) {
-    std::vector<Place> line;
-    line.reserve(curve.size());
-    for (const auto& [lease, estimate] : curve) line.push_back(frame.at(lease, estimate.value));
-    canvas.polyline(line, is_main ? "series" : "second");
-    for (const auto& [lease, estimate] : curve) {
-        canvas.open("setting", fmt::format("lease {:g} s: {:.3g}", lease, estimate.value));
-        const Place at = frame.at(lease, estimate.value);
-        if (std::isfinite(estimate.interval.high)) {
-            draw_whisker(canvas, frame, at.x, estimate.interval);
-        } else {  // a short arrow, because one to the top of the plot would hide the curve
-            canvas.line({at.x, frame.y.at(estimate.interval.low)}, {at.x, at.y - 10}, "whisker");
-            canvas.polygon({{at.x, at.y - 16}, {at.x + 3, at.y - 9}, {at.x - 3, at.y - 9}},
-                           "arrow");
+Curves curves_of(const ScenarioSweep& sweep, std::optional<Estimate> RowFigures::* figure,
+                 double factor = 1) {
+    Curves curves;
+    for (const LeaseRow& row : sweep.rows) {
+        const std::optional<Estimate> estimate = figures_of(sweep, row).*figure;
+        if (!estimate) continue;
+        double x = in_seconds(row.setting.lease);
+        double other = in_seconds(row.listed_renewal.value_or(Duration{}));
+        if (has_renewals_on_x(sweep)) std::swap(x, other);
+        const auto [low, high] = estimate->interval;
+        curves[other].emplace_back(
+            x, Estimate{estimate->value * factor, {low * factor, high * factor}});
+    }
+    return curves;
+}
+
+class SweepPlot {
+public:
+    SweepPlot(const ScenarioSweep& sweep, Drawing& plot)
+        : canvas_(plot.canvas), renewals_on_x_(has_renewals_on_x(sweep)) {}
+
+    /// Call it for all curves, before draw_frame().
+    void make_room_for(const Curves& curves) {
+        for (const auto& [other, curve] : curves)
+            for (const auto& [x, estimate] : curve) {
+                x_.take(x);
+                for (const double y : {estimate.value, estimate.interval.high}) y_.take(y);
+            }
+    }
+
+    /// `may_be_logarithmic`: the figure is never zero.
+    void draw_frame(const std::string& y_title, bool may_be_logarithmic) {
+        x_.widen(2, 1.12);
+        frame_.x = Scale::of(x_.low, x_.high, plot_area.left, plot_area.right);
+        const bool is_logarithmic = may_be_logarithmic && y_.high > 10 * y_.low;
+        if (is_logarithmic) y_.widen(2, 1.3);
+        frame_.y = is_logarithmic ? Scale::of(y_.low, y_.high, plot_area.bottom, plot_area.top)
+                                  : Scale::linear(0, y_.high * 1.08, plot_area.bottom - zero_lift,
+                                                  plot_area.top);
+        draw_axes(canvas_, frame_,
+                  renewals_on_x_ ? "renewal interval, s (log scale)" : "lease, s (log scale)",
+                  is_logarithmic ? y_title + " (log scale)" : y_title);
+    }
+
+    /// Returns true if the names of the curves have taken the place of the legend.
+    bool draw_lines(const Curves& curves) {
+        constexpr std::array styles{"series", "limit", "graceful", "want", "second", "limit-soft"};
+        const bool has_names = curves.begin()->first > 0;
+        double left = 2;
+        const auto write = [&](const std::string& text) {
+            canvas_.text({left, 38}, text, "tick");
+            left += text_width(text, 14) + 10;
+        };
+        if (has_names) write(renewals_on_x_ ? "lease:" : "renews every:");
+        std::size_t number = 0;
+        for (const auto& [other, curve] : curves) {
+            const char* style = styles.at(number++ % styles.size());
+            for (std::size_t i = 1; i < curve.size(); ++i)
+                canvas_.line(place_of(curve[i - 1]), place_of(curve[i]), style);
+            if (!has_names) continue;
+            canvas_.line({left, 33}, {left + 22, 33}, style);
+            left += 26;
+            write(fmt::format("{:g} s", other));
         }
-        canvas.circle(at, is_main ? 4 : 2.5, is_main ? "dot" : "dot2");
-        canvas.close();
+        return has_names;
     }
-}
 
-Drawing losses_against_lease(const Curve& losses) {
+    /// Draws dots, or else short horizontal bars. A bar stays visible right above a dot.
+    void draw_marks(const Curves& curves, bool as_dots) {
+        for (const auto& [other, curve] : curves)
+            for (const auto& point : curve) {
+                const Place at = place_of(point);
+                canvas_.open("setting", title_of(point, other));
+                draw_interval(at, point.second.interval);
+                if (as_dots)
+                    canvas_.circle(at, 3.5, "dot");
+                else
+                    canvas_.line({at.x - 7, at.y}, {at.x + 7, at.y}, "worst");
+                canvas_.close();
+            }
+    }
+
+    bool has_arrows() const { return has_arrows_; }
+
+private:
+    Place place_of(const Curve::value_type& point) const {
+        return frame_.at(point.first, point.second.value);
+    }
+
+    std::string title_of(const Curve::value_type& point, double other) const {
+        const double renewal = renewals_on_x_ ? point.first : other;
+        return fmt::format("lease {:g} s{}: {:.3g}", renewals_on_x_ ? other : point.first,
+                           renewal > 0 ? fmt::format(", renewed every {:g} s", renewal) : "",
+                           point.second.value);
+    }
+
+    void draw_interval(Place at, const Interval& interval) {
+        if (std::isfinite(interval.high)) return draw_whisker(canvas_, frame_, at.x, interval);
+        has_arrows_ = true;
+        // A short arrow, because one to the top of the plot would hide the curve.
+        canvas_.line({at.x, frame_.y.at(interval.low)}, {at.x, at.y - 10}, "whisker");
+        canvas_.polygon({{at.x, at.y - 16}, {at.x + 3, at.y - 9}, {at.x - 3, at.y - 9}}, "arrow");
+    }
+
+    Canvas& canvas_;
+    const bool renewals_on_x_;
+    Extent x_;
+    Extent y_;
+    Frame frame_;
+    bool has_arrows_ = false;
+};
+
+Drawing losses_plot(const ScenarioSweep& sweep, const Curves& losses) {
     Drawing plot{"losses",
-                 "Leases that living holders lost",
-                 "A holder loses its lease if it cannot renew before its deadline. More --seeds "
-                 "narrow the intervals.",
+                 "Leases that expired while their holders lived",
+                 "A lease expires if its holder cannot renew it in time. The thin bars are 95% "
+                 "intervals, which more --seeds make narrower.",
                  plot_width,
                  plot_height,
                  {}};
-    const Frame frame = frame_around(losses);
-    draw_axes(plot.canvas, frame, "lease, s (log scale)", "lost leases in a run, on average");
-    Legend(plot.canvas).add(Legend::Sign::Whisker, "95% interval");
-    draw_curve(plot.canvas, frame, losses, true);
+    SweepPlot drawn(sweep, plot);
+    drawn.make_room_for(losses);
+    drawn.draw_frame("leases expired " + base_of_counts(sweep), false);
+    if (!drawn.draw_lines(losses)) Legend(plot.canvas).add(Legend::Sign::Whisker, "95% interval");
+    drawn.draw_marks(losses, true);
     return plot;
 }
 
-Drawing takeover_against_lease(const Curve& median, const Curve& p99) {
+Drawing takeover_plot(const ScenarioSweep& sweep, const Curves& median, const Curves& p99) {
     Drawing plot{"takeover",
                  "Takeover: from a holder's crash to the next grant",
-                 "The others wait until the dead holder's lease has expired.",
+                 fmt::format("The others wait until the dead holder's lease has expired. A dot is "
+                             "the median{}.",
+                             p99.empty() ? "" : ", and the bar above it the p99"),
                  plot_width,
                  plot_height,
                  {}};
-    Curve both = median;
-    both.insert(both.end(), p99.begin(), p99.end());
-    if (std::ranges::any_of(
-            both, [](const auto& point) { return std::isinf(point.second.interval.high); }))
-        plot.caption += " An arrow means that there were too few crashes for an upper bound.";
-    const Frame frame = frame_around(both);
-    draw_axes(plot.canvas, frame, "lease, s (log scale)",
-              "seconds until a worker has the lock again");
-    Legend signs(plot.canvas);
-    signs.add(Legend::Sign::Dot, "p99");
-    signs.add(Legend::Sign::SmallDot, "median");
-    signs.add(Legend::Sign::Whisker, "95% interval");
-    draw_curve(plot.canvas, frame, median, false);
-    draw_curve(plot.canvas, frame, p99, true);
+    SweepPlot drawn(sweep, plot);
+    drawn.make_room_for(median);
+    drawn.make_room_for(p99);
+    drawn.draw_frame("seconds until a worker has the lock again", true);
+    if (!drawn.draw_lines(median)) {
+        Legend signs(plot.canvas);
+        signs.add(Legend::Sign::Line, "median");
+        if (!p99.empty()) signs.add(Legend::Sign::Tick, "p99");
+        signs.add(Legend::Sign::Whisker, "95% interval");
+    }
+    drawn.draw_marks(p99, false);
+    drawn.draw_marks(median, true);
+    if (drawn.has_arrows())
+        plot.caption += " An arrow means that there were too few takeovers for an upper bound.";
     return plot;
 }
 
@@ -100,10 +190,12 @@ Drawing takeover_against_lease(const Curve& median, const Curve& p99) {
 
 std::vector<Drawing> scenario_drawings(const ScenarioSweep& sweep) {
     std::vector<Drawing> plots;
-    if (const Curve losses = curve_of(sweep, &RowFigures::losses_in_a_run); !losses.empty())
-        plots.push_back(losses_against_lease(losses));
-    if (const Curve median = curve_of(sweep, &RowFigures::takeover_median); !median.empty())
-        plots.push_back(takeover_against_lease(median, curve_of(sweep, &RowFigures::takeover_p99)));
+    if (const Curves losses =
+            curves_of(sweep, &RowFigures::losses_in_a_run, static_cast<double>(sweep.seeds));
+        !losses.empty())
+        plots.push_back(losses_plot(sweep, losses));
+    if (const Curves median = curves_of(sweep, &RowFigures::takeover_median); !median.empty())
+        plots.push_back(takeover_plot(sweep, median, curves_of(sweep, &RowFigures::takeover_p99)));
     return plots;
 }
 

@@ -2,10 +2,12 @@
 #include "tools/lease/scenario/scenario_report.hpp"
 
 #include "core/base/format.hpp"
+#include "core/base/joined.hpp"
 #include "harness/verdict/result_lines.hpp"
 #include "support/text/html.hpp"
 #include "tools/lease/model/statistics.hpp"
 #include "tools/lease/page/page_style.hpp"
+#include "tools/lease/scenario/row_remarks.hpp"
 #include "tools/lease/scenario/scenario_figures.hpp"
 
 #include <algorithm>
@@ -18,21 +20,21 @@ namespace {
 using harness::escaped;
 using harness::grouped;
 
-constexpr std::size_t sweep_columns = 9;
+constexpr std::size_t sweep_columns = 10;
 using Cells = std::array<std::string, sweep_columns>;
 
 /// The two lines above the table.
-std::array<Cells, 2> headings() {
-    return {
-        {{"", "renews", "", "leases", "late writes", "takeover", "takeover", "renewals", "both"},
-         {"lease", "every", "deadline", "lost", "refused", "median", "p99", "a minute",
-          "promises"}}};
+std::array<Cells, 2> headings(const ScenarioSweep& sweep) {
+    return {{{"", "renews", "", "leases expired", "late writes", "takeovers", "", "", "renewals",
+              "both"},
+             {"lease", "every", "deadline", base_of_counts(sweep), "refused", "counted", "median",
+              "p99", "a minute", "promises"}}};
 }
 
 constexpr std::array legend{
-    "A holder that cannot renew stops at its deadline. \"Lost\" counts living holders, in all "
-    "runs.",
-    "A takeover lasts from a holder's crash to the next grant. Renewals are those of all workers.",
+    "A holder that cannot renew stops at its deadline. \"Expired\" counts only living holders.",
+    "A takeover lasts from a holder's crash to the next grant. All counts cover all runs.",
+    "Renewals are those of all workers, and include retries.",
     "The promises are mutual exclusion under fencing, and no lost grant."};
 
 std::string hundredths(double seconds) {
@@ -40,29 +42,37 @@ std::string hundredths(double seconds) {
 }
 
 Cells cells_of(const ScenarioSweep& sweep, const LeaseRow& row) {
-    const std::string lease = fmt::format("{:g} s", in_seconds(row.lease));
-    if (!row.refusal.empty()) return {lease, "-", "-", "-", "-", "-", "-", "-", "not run"};
+    const std::string lease = fmt::format("{:g} s", in_seconds(row.setting.lease));
+    const std::optional<Duration> interval = renewal_shown(row);
+    const std::string renewal = interval ? hundredths(in_seconds(*interval)) : "-";
+    if (!row.refusal.empty()) return {lease, renewal, "-", "-", "-", "-", "-", "-", "-", "not run"};
     const RowFigures figures = figures_of(sweep, row);
     const auto count = [](std::optional<std::uint64_t> n) { return n ? grouped(*n) : "-"; };
     const auto takeover = [](const std::optional<Estimate>& time) -> std::string {
         return time ? fmt::format("{:.{}f} s", time->value, time->value < 1 ? 2 : 1) : "-";
     };
     return {lease,
-            row.client.renewal ? hundredths(in_seconds(*row.client.renewal)) : "-",
+            renewal,
             row.client.deadline ? hundredths(in_seconds(*row.client.deadline)) : "none",
             count(figures.leases_lost),
             count(figures.late_writes),
+            grouped(row.takeovers.size()),
             takeover(figures.takeover_median),
             takeover(figures.takeover_p99),
             figures.renewals_a_minute ? fmt::format("{:.1f}", *figures.renewals_a_minute) : "-",
             figures.promises};
 }
 
-std::array<std::string, 2> introduction(const ScenarioSweep& sweep) {
-    return {fmt::format("{} on {}.", sweep.scenario.name,
-                        harness::subject_and_client({&sweep.scenario, 1})),
-            fmt::format("Each lease gets the same {} seed{}, with the same faults.",
-                        grouped(sweep.seeds), sweep.seeds == 1 ? "" : "s")};
+std::vector<std::string> introduction(const ScenarioSweep& sweep) {
+    std::vector<std::string> lines{
+        fmt::format("{} on {}.", sweep.scenario.name,
+                    harness::subject_and_client({&sweep.scenario, 1})),
+        fmt::format("Each row gets the same {} seed{}, with the same faults.", grouped(sweep.seeds),
+                    sweep.seeds == 1 ? "" : "s")};
+    if (shifts_faults(sweep.scenario))
+        lines.emplace_back(
+            "Each seed shifts the faults, so that they meet all points between two renewals.");
+    return lines;
 }
 
 /// Failures of later rows are mostly the same. A broken promise comes before any other failure.
@@ -78,17 +88,22 @@ std::vector<const LeaseRow*> failures_to_show(const ScenarioSweep& sweep, bool a
 std::string html_table(const ScenarioSweep& sweep) {
     std::string out = R"(<div class="scroll" tabindex="0"><table><thead><tr>)";
     for (std::size_t i = 0; i < sweep_columns; ++i)
-        out += fmt::format("<th>{}<br/>{}</th>", headings()[0].at(i), headings()[1].at(i));
+        out +=
+            fmt::format("<th>{}<br/>{}</th>", headings(sweep)[0].at(i), headings(sweep)[1].at(i));
     out += "</tr></thead><tbody>\n";
     for (const LeaseRow& row : sweep.rows) {
         const Cells cells = cells_of(sweep, row);
         out += row.failure ? R"(<tr class="no">)" : "<tr>";
-        for (std::size_t i = 0; i < (row.refusal.empty() ? sweep_columns : 1); ++i)
+        for (std::size_t i = 0; i < (row.refusal.empty() ? sweep_columns : 2); ++i)
             out += fmt::format("<td>{}</td>", escaped(cells.at(i)));
         if (!row.refusal.empty())
             out += fmt::format(R"(<td class="left wrap" colspan="{}">refused: {}</td>)",
-                               sweep_columns - 1, escaped(row.refusal));
+                               sweep_columns - 2, escaped(row.refusal));
         out += "</tr>\n";
+        for (const std::string& remark : row_remarks(sweep, row))
+            out += fmt::format(
+                "<tr><td></td><td class=\"left wrap unknown\" colspan=\"{}\">{}</td></tr>\n",
+                sweep_columns - 1, escaped(remark));
     }
     return out + "</tbody></table></div>\n";
 }
@@ -105,11 +120,13 @@ std::string scenario_text(const ScenarioSweep& sweep, const harness::Printing& h
         for (const std::string& text : texts) cells.push_back({text, tone});
         table.row(cells);
     };
-    for (const Cells& line : headings()) add_row(line, Tone::Faint);
+    for (const Cells& line : headings(sweep)) add_row(line, Tone::Faint);
     for (const LeaseRow& row : sweep.rows) {
         add_row(cells_of(sweep, row), row.failure ? Tone::Bad : Tone::Plain);
+        for (const std::string& remark : row_remarks(sweep, row))
+            table.note({harness::wrapped(remark, 2, how.width), Tone::Warn});
         if (!row.refusal.empty())
-            table.note({"refused: " + row.refusal, Tone::Warn});
+            table.note({harness::wrapped("refused: " + row.refusal, 2, how.width), Tone::Warn});
         else if (how.verbose)
             table.note({"injected " + harness::faults_line({&row.tally, 1}).text, Tone::Faint});
     }
@@ -128,9 +145,9 @@ std::string scenario_text(const ScenarioSweep& sweep, const harness::Printing& h
 }
 
 std::string scenario_page(const ScenarioSweep& sweep) {
-    const auto [subject, seeds] = introduction(sweep);
-    std::string out = page_head("What the lease trades in " + sweep.scenario.name) +
-                      fmt::format("<p>{} {}</p>\n</header>\n<main>\n", escaped(subject), seeds);
+    std::string out =
+        page_head("What the lease trades in " + sweep.scenario.name) +
+        fmt::format("<p>{}</p>\n</header>\n<main>\n", escaped(joined(introduction(sweep), " ")));
     for (const LeaseRow* row : failures_to_show(sweep, false))
         out += fmt::format("<p class=\"no\">{}</p>\n<pre>{}</pre>\n", escaped(failure_text(*row)),
                            escaped(row->reproduce));

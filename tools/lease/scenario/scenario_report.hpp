@@ -13,9 +13,10 @@ namespace lockstep::lease {
 
 std::string scenario_text(const ScenarioSweep& sweep, const harness::Printing& how);
 std::string scenario_page(const ScenarioSweep& sweep);
+std::string scenario_csv(const ScenarioSweep& sweep);
 std::string scenario_json(const ScenarioSweep& sweep, const std::string& version);
 
-/// Plots losses and takeovers against the lease. Leaves out a plot that would have no figure.
+/// Plots expired leases and takeovers. Leaves out a plot that would have no figure.
 std::vector<Drawing> scenario_drawings(const ScenarioSweep& sweep);
 
 }  // namespace lockstep::lease

@@ -1,15 +1,7 @@
 #include "tools/lease/scenario/scenario_sweep.hpp"
 
-#include "core/base/format.hpp"
-#include "harness/built_in.hpp"
 #include "harness/effects.hpp"
-#include "harness/services.hpp"
-#include "harness/unused_settings.hpp"
 #include "harness/verdict/exercise.hpp"
-#include "scenarios/choices.hpp"
-#include "scenarios/known_systems.hpp"
-#include "scenarios/pinned_check.hpp"
-#include "support/text/text.hpp"
 #include "tools/lease/model/statistics.hpp"
 
 #include <algorithm>
@@ -20,42 +12,6 @@ namespace {
 
 using harness::Effect;
 using scenario::Scenario;
-
-/// Returns std::nullopt if the client chooses the interval, from its lease.
-std::optional<Duration> renewal_of(const Scenario& scenario, std::uint64_t seed) {
-    // A repro has written the client's choice out.
-    if (scenario.repro && scenario.lease.renew_every == scenario.lease.ttl.max / 3) return {};
-    if (std::ranges::count(scenario.draws, "lease.renew_every", &scenario::Choice::key) == 0)
-        return scenario.lease.renew_every;
-    std::vector<std::string> notes;
-    return scenario::choose(scenario, seed, notes).lease.renew_every;
-}
-
-/// A model runs with any lease, but its figures would mislead if the real system grants another.
-std::string refusal_of_system(const harness::ServiceEntry& service, Duration lease) {
-    const systems::System* system = systems::find(service.built_in_as);
-    if (system == nullptr || system->granted(lease) == lease) return "";
-    const std::string limit = harness::span_text(system->granted(lease));
-    if (lease < system->shortest_lease)
-        return fmt::format("with its default settings, {} grants no lease below {}", system->title,
-                           limit);
-    if (lease > system->longest_lease)
-        return fmt::format("with its default settings, {} grants no lease above {}", system->title,
-                           limit);
-    return fmt::format("{} grants only whole seconds", system->title);
-}
-
-/// Rows can be compared only if they have the same seeds. So one seed can rule a lease out.
-std::string refusal_of_settings(const Scenario& scenario, std::uint64_t seeds, Duration lease) {
-    const bool is_drawn = std::ranges::any_of(scenario.draws, [](const scenario::Choice& choice) {
-        return choice.key.starts_with("lease.");
-    });
-    for (std::uint64_t seed = 1; seed <= (is_drawn ? seeds : 1); ++seed)
-        if (const auto objection = scenario::check_pinned(with_lease(scenario, seed, lease)))
-            return fmt::format("{}{}: {}", seed > 1 ? fmt::format("in seed {}, ", seed) : "",
-                               objection->key, objection->message);
-    return "";
-}
 
 void count_run(LeaseRow& row, const harness::Outcome& outcome) {
     row.tally.add(outcome);
@@ -69,12 +25,16 @@ void count_run(LeaseRow& row, const harness::Outcome& outcome) {
 
 }  // namespace
 
-Scenario with_lease(const Scenario& scenario, std::uint64_t seed, Duration lease) {
-    Scenario changed = scenario::pinned(scenario, harness::resolve(scenario, seed));
-    changed.lease.ttl = {lease, lease};
-    changed.lease.renew_every = renewal_of(scenario, seed);
-    if (changed.run.quiet < scenario::shortest_quiet(changed)) changed.run.quiet.reset();
-    return changed;
+Scenario run_of(const Scenario& scenario, const LeaseRow& row, std::uint64_t seed) {
+    Scenario run = with_setting(scenario, seed, row.setting);
+    if (!shifts_faults(scenario)) return run;
+    // The client's times were measured with seed 1. Other seeds may draw another interval.
+    const bool is_drawn =
+        std::ranges::count(scenario.draws, "lease.renew_every", &scenario::Choice::key) > 0;
+    const auto renewal =
+        is_drawn && run.lease.renew_every ? run.lease.renew_every : row.client.renewal;
+    shift_faults(run, seed, renewal.value_or(row.setting.lease));
+    return run;
 }
 
 const properties::Report* broken_promise(const harness::Outcome& outcome) {
@@ -90,33 +50,19 @@ const properties::Report* broken_promise(const harness::Outcome& outcome) {
 }
 
 Result<ScenarioSweep> sweep_scenario(
-    const Scenario& scenario, const std::vector<Duration>& leases, std::uint64_t seeds,
-    unsigned jobs, const std::function<void(const harness::ExploreProgress&)>& on_progress) {
-    const harness::ServiceEntry& service = *harness::find_service(scenario.service);
-    if (harness::is_adversary(service.name))
-        return Error{
-            "the adversary has no workers that could lose a lease; try the scenario four-faults",
-            {}};
-    if (!harness::has_lease(service))
-        return Error{
-            fmt::format("the service {} has no lease; choose another with --set service=raft",
-                        service.name),
-            {}};
+    const Scenario& scenario, const SweepAxes& axes, std::uint64_t seeds, unsigned jobs,
+    const std::function<void(const harness::ExploreProgress&)>& on_progress) {
+    const auto planned = plan_rows(scenario, axes, seeds);
+    if (!planned) return planned.error();
     const auto demands = harness::demands_of(scenario, 1);
     if (!demands) return demands.error();
 
-    ScenarioSweep sweep{scenario, seeds};
+    ScenarioSweep sweep{scenario, seeds, planned.value().left_out};
     std::vector<std::size_t> accepted;
-    for (const Duration lease : leases) {
-        std::string refusal = refusal_of_system(service, lease);
-        if (refusal.empty()) refusal = refusal_of_settings(scenario, seeds, lease);
-        if (refusal.empty()) accepted.push_back(sweep.rows.size());
-        sweep.rows.push_back({lease, {scenario.name, demands.value()}, std::move(refusal)});
+    for (const PlannedRow& row : planned.value().rows) {
+        if (row.refusal.empty()) accepted.push_back(sweep.rows.size());
+        sweep.rows.push_back({row, {scenario.name, demands.value()}});
     }
-    if (accepted.empty())
-        return Error{fmt::format("--lease: each of these leases is refused; for {}: {}",
-                                 harness::span_text(leases.back()), sweep.rows.back().refusal),
-                     {}};
     const auto row_of = [&](std::size_t subject) -> LeaseRow& {
         return sweep.rows[accepted[subject]];
     };
@@ -127,7 +73,7 @@ Result<ScenarioSweep> sweep_scenario(
     sweep.exploration = harness::explore(
         plan,
         [&](std::size_t subject, std::uint64_t seed) {
-            return watch_client(with_lease(scenario, seed, row_of(subject).lease));
+            return watch_client(with_setting(scenario, seed, row_of(subject).setting));
         },
         [&](std::size_t subject, const harness::Outcome& outcome) {
             row_of(subject).client = client_times_in(outcome);
@@ -139,7 +85,7 @@ Result<ScenarioSweep> sweep_scenario(
     sweep.exploration = harness::explore(
         plan,
         [&](std::size_t subject, std::uint64_t seed) {
-            return harness::run(with_lease(scenario, seed, row_of(subject).lease), seed);
+            return harness::run(run_of(scenario, row_of(subject), seed), seed);
         },
         [&](std::size_t subject, const harness::Outcome& outcome) {
             count_run(row_of(subject), outcome);

@@ -5,6 +5,7 @@
 #include "harness/verdict/tally.hpp"
 #include "scenarios/scenario.hpp"
 #include "tools/lease/scenario/client_times.hpp"
+#include "tools/lease/scenario/sweep_rows.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -12,15 +13,14 @@
 #include <string>
 #include <vector>
 
-/// `lockstep lease SCENARIO` runs the whole simulator for several leases, each with the same seeds
-/// and faults. The other folders of tools/lease use a model of the service instead.
+/// `lockstep lease SCENARIO` runs the whole simulator for several leases and renewal intervals,
+/// each with the same seeds and faults. The other folders of tools/lease use a model of the service
+/// instead.
 namespace lockstep::lease {
 
-/// The runs with one lease.
-struct LeaseRow {
-    Duration lease;
+/// The runs with one lease and one renewal interval.
+struct LeaseRow : PlannedRow {
     harness::Tally tally;
-    std::string refusal = {};  ///< why this lease has no runs
     ClientTimes client = {};
     std::vector<double> losses = {};  ///< of living holders, for each run
     /// The seconds after each crash of a holder, in ascending order. Infinite if the run ended
@@ -34,26 +34,25 @@ struct LeaseRow {
 
 struct ScenarioSweep {
     scenario::Scenario scenario;
-    std::uint64_t seeds = 0;  ///< each lease has the seeds 1 to this
+    std::uint64_t seeds = 0;  ///< each row has the seeds 1 to this
+    std::string left_out;     ///< see PlannedRows
     std::vector<LeaseRow> rows = {};
     harness::Exploration exploration = {};
     std::string command = {};  ///< that repeats the sweep; its caller sets it
 };
 
-/// Returns the run of this seed with another lease, and with all that the seed draws written out.
-/// `--set lease.ttl` would not do: random faults, and the time for them, grow with the lease. So
-/// they are drawn for the scenario's own lease.
-scenario::Scenario with_lease(const scenario::Scenario& scenario, std::uint64_t seed,
-                              Duration lease);
+/// Returns the scenario that this seed runs in this row. The row must know its client's times.
+scenario::Scenario run_of(const scenario::Scenario& scenario, const LeaseRow& row,
+                          std::uint64_t seed);
 
 /// Returns the report of a violated property that belongs to mutual exclusion under fencing or to
 /// "no lost grant", or null. It also counts if the scenario intends it, or has no fencing.
 const properties::Report* broken_promise(const harness::Outcome& outcome);
 
-/// Returns an error if the service has no lease, or refuses all of these.
+/// Fails like plan_rows().
 Result<ScenarioSweep> sweep_scenario(
-    const scenario::Scenario& scenario, const std::vector<Duration>& leases, std::uint64_t seeds,
-    unsigned jobs, const std::function<void(const harness::ExploreProgress&)>& on_progress);
+    const scenario::Scenario& scenario, const SweepAxes& axes, std::uint64_t seeds, unsigned jobs,
+    const std::function<void(const harness::ExploreProgress&)>& on_progress);
 
 harness::ExitCode exit_code(const ScenarioSweep& sweep);
 

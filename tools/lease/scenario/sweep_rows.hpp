@@ -1,0 +1,44 @@
+#pragma once
+
+#include "core/base/result.hpp"
+#include "tools/lease/model/setting.hpp"
+#include "tools/lease/scenario/row_runs.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+/// Chooses the leases and renewal intervals that a sweep over a scenario runs.
+namespace lockstep::lease {
+
+/// The values of --lease, --renew and --points.
+struct SweepAxes {
+    Choice lease;
+    Choice renew = {};
+    bool never_renews = false;
+    std::optional<std::size_t> points = {};
+
+    /// Returns the leases before any is refused.
+    std::vector<Duration> leases() const;
+};
+
+struct PlannedRow {
+    RowSetting setting;
+    /// The interval, if --renew has several. Rows with the same value form a curve.
+    std::optional<Duration> listed_renewal;
+    std::string refusal;  ///< why this row has no runs
+};
+
+struct PlannedRows {
+    std::vector<PlannedRow> rows;  ///< by lease, and then by renewal
+    std::string left_out;          ///< a sentence about the refused part of a range, or empty
+};
+
+/// A value that the user has listed gets its row, even if it is refused. A range has only accepted
+/// values. Returns an error if the service has no lease, or if no row can run.
+Result<PlannedRows> plan_rows(const scenario::Scenario& scenario, const SweepAxes& axes,
+                              std::uint64_t seeds);
+
+}  // namespace lockstep::lease
