@@ -7,6 +7,7 @@
 // * In these outages, connections are refused or time out. The advice does not cover a request that
 //   hangs on an open connection, or a DynamoDB heartbeat that is stored but answered with an error.
 #include "core/base/format.hpp"
+#include "tests/lease/advised_model.hpp"
 #include "tests/lease/lease_program.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/effort.hpp"
@@ -14,35 +15,11 @@
 
 #include <nlohmann/json.hpp>
 
-#include <map>
 #include <string>
 #include <string_view>
 
 namespace lockstep::test::advised_survival {
 namespace {
-
-std::string model_of(std::string_view preset, const nlohmann::json& setting) {
-    const auto time = [&](const char* key) {
-        return static_cast<int>(setting.at(key).get<double>() * 1'000);
-    };
-    const std::string client_go =
-        fmt::format("'kubernetes'\nservice_settings.renew_deadline = '{}ms'", time("deadline_s"));
-    const std::map<std::string_view, std::string> services{
-        {"lockstep", "'lockstepd'\nservice_settings.client = 'library'"},
-        {"embedded", "'raft'"},
-        {"etcd", "'etcd'"},
-        {"kubernetes", client_go},
-        {"openshift", client_go + "\nservice_settings.release_on_cancel = true"},
-        {"consul", "'consul'"},
-        {"zookeeper", "'zookeeper'"},
-        {"zookeeper-least", "'zookeeper'"},
-        {"dynamodb", "'dynamodb'"},
-        {"redisson", "'redis'\nservice_settings.appendonly = 'yes'"}};
-    return fmt::format(
-        "service = {}\nlease = {{ ttl = '{}ms', renew_every = '{}ms' }}\n"
-        "workload = {{ kind = 'election', hold = '{}ms', must_survive = true }}\n",
-        services.at(preset), time("lease_s"), time("renew_s"), time("lease_s") * 5 + 60'000);
-}
 
 void check_preset(std::string_view preset, int seeds) {
     INFO(preset);
@@ -55,7 +32,8 @@ void check_preset(std::string_view preset, int seeds) {
             .advised();
     const auto explore = [&](const char* fault, double length_s) {
         in.write("s.toml",
-                 model_of(preset, advice.at("setting")) +
+                 advised_model::scenario_of(preset, advice.at("setting")) +
+                     "workload.must_survive = true\n" +
                      fmt::format("fault = [{{ {}, at = '10s..50s', for = '{:.0f}ms' }}]\n", fault,
                                  length_s * 1'000));
         const program::Answer answer = in.lockstep_says(fmt::format(

@@ -105,6 +105,7 @@ std::string objection_to(const SettingResult& row, const Chooser& chooser, const
                          const std::vector<Want>& wants) {
     if (!works(row.figures)) return "never renews";
     if (is_now(row, sweep) && !why_now_is_unsafe(sweep).empty()) return "not safe";
+    if (!fits_inputs(row.setting, sweep)) return "no room for --rtt";
     for (const Want& want : wants)
         if (judge(want, row.figures, sweep.observed).met == Met::No) return "misses a target";
     if (!qualifies(row, sweep, wants)) return "may miss a target";

@@ -99,6 +99,13 @@ private:
             add(unlisted_lines(sweep_, conclusions_));
             return false;
         }
+        if (recommended == nullptr && std::ranges::none_of(sweep_.results, [this](const auto& one) {
+                return fits_inputs(one.setting, sweep_);
+            })) {
+            refuse("None of these settings leaves room for your round trips. Try longer leases.");
+            add(unlisted_lines(sweep_, conclusions_));
+            return true;
+        }
         if (!has_trouble(sweep_, conclusions_.wants)) {
             add(lines_without_inputs(sweep_));
             return false;
@@ -280,6 +287,10 @@ private:
         for (std::size_t w = 0; w < conclusions_.wants.size(); ++w)
             line(verdict(conclusions_.wants[w], conclusions_.answer.judged[i][w]), Kind::Want);
         tell_apart();
+        for (const std::string& lever : conclusions_.levers)
+            out_.push_back({Kind::Warning, lever, Tone::Warn, false,
+                            &lever == &conclusions_.levers.front() ? Rank::Essential : Rank::Caveat,
+                            "lever"});
         tell_now_misses();
         tell_comparison(nullptr);
         tell_harms(result(i), "would cost the lease");

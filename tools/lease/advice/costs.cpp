@@ -28,8 +28,14 @@ double lost_time(const SettingResult& result, const Sweep& sweep, const Prices& 
                     whole_month_s);
 }
 
+bool fits_inputs(const Setting& setting, const Sweep& sweep) {
+    return why_unfit(setting, sweep.round_trips).empty() &&
+           !unsafe_with_drift(setting, sweep.drift, sweep.round_trips.slowest);
+}
+
 bool qualifies(const SettingResult& result, const Sweep& sweep, const std::vector<Want>& wants) {
-    return works(result.figures) && std::ranges::all_of(wants, [&](const Want& want) {
+    return works(result.figures) && fits_inputs(result.setting, sweep) &&
+           std::ranges::all_of(wants, [&](const Want& want) {
                return judge(want, result.figures, sweep.observed).met == Met::Yes;
            });
 }

@@ -20,7 +20,9 @@ inline constexpr double whole_month_s = 30 * 86'400.0;
 /// Returns the seconds that the setting loses in a month, by lost leases and by waits.
 double lost_time(const SettingResult& result, const Sweep& sweep, const Prices& prices);
 
-/// True if the setting works, and provably meets all targets.
+/// False if the setting has too little room for the round trips or the drift of the inputs.
+bool fits_inputs(const Setting& setting, const Sweep& sweep);
+/// True if the setting works, fits the inputs, and provably meets all targets.
 bool qualifies(const SettingResult& result, const Sweep& sweep, const std::vector<Want>& wants);
 /// Returns the reason why today's setting is never recommended, or an empty text.
 std::string why_now_is_unsafe(const Sweep& sweep);

@@ -22,6 +22,8 @@ struct Conclusions {
     std::string emitted;  ///< the answer as settings of another system, if requested
     std::string command;  ///< reproduces the whole sweep
     std::string asked;    ///< options for the answer, such as " --want 'losses < 1/month'"
+    /// If no setting meets the targets: what else would, and at which risk.
+    std::vector<std::string> levers = {};
 };
 
 /// Formats a number with three digits, for people. Infinity becomes "?", because the value is

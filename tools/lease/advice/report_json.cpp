@@ -237,6 +237,8 @@ std::string sweep_json(const Sweep& sweep, const Conclusions& conclusions) {
     json["marked"] = results_json(sweep.marked);
     if (sweep.now) json["now"] = result_json(*sweep.now);
     if (sweep.now_is_scaled) json["now_is_scaled"] = true;
+    json["slow_round_trip_s"] = in_seconds(sweep.round_trips.slow);
+    json["slowest_round_trip_s"] = in_seconds(sweep.round_trips.slowest);
     json["unlisted_total"] = sweep.unlisted_total;
     json["unlisted"] = results_json(sweep.unlisted);
     if (sweep.shards == 1) put_answer(json, sweep, conclusions);

@@ -223,6 +223,12 @@ Sweep parsed(const Json& json, std::string& command) {
     sweep.now_is_scaled = json.value("now_is_scaled", false);
     sweep.searched_for = json.value("searched_for", std::vector<std::string>{});
     sweep.drift = {json.value("drift_ppm", std::int64_t{0})};
+    // Reports up to release 0.8.0 have their round trips only among the inputs.
+    if (json.contains("slowest_round_trip_s"))
+        sweep.round_trips = {duration(json.at("slow_round_trip_s")),
+                             duration(json.at("slowest_round_trip_s"))};
+    else if (const Input* trips = find_input(sweep.inputs, Input::Kind::RoundTrips))
+        sweep.round_trips.slowest = longest_event(*trips);
     sweep.unlisted_total = json.value("unlisted_total", std::uint64_t{0});
     if (json.contains("unlisted"))
         for (const Json& one : json.at("unlisted")) sweep.unlisted.push_back(result(one));

@@ -1,5 +1,6 @@
 #include "tools/lease/advice/search.hpp"
 
+#include "tools/lease/advice/costs.hpp"
 #include "tools/lease/advice/grid.hpp"
 #include "tools/lease/advice/margins.hpp"
 #include "tools/lease/advice/target_limits.hpp"
@@ -277,7 +278,8 @@ private:
         const Duration renewal = shape.renew.values(lease, 1).front();
         if (renewal.ns <= 0 || renewal >= lease) return;
         if (choices_.round_deadline)
-            if (const auto deadline = longest_deadline(base, lease, renewal, world_.drift))
+            if (const auto deadline = longest_deadline(base, lease, renewal, world_.drift,
+                                                       inputs_.round_trips.slowest))
                 shape.deadline = exactly(*deadline);
         const auto settings = settings_of(shape);
         if (!settings) return;
@@ -291,11 +293,11 @@ private:
     }
 
     void add(const Setting& setting, std::vector<SettingResult>& to) const {
-        if (unsafe_with_drift(setting, world_.drift)) return;
+        if (!fits_inputs(setting, inputs_)) return;
         SettingResult& made = to.emplace_back();
         made.setting = setting;
         made.expected = expectation_.of(setting);
-        made.figures.outage_borne = outage_borne(setting);
+        made.figures.outage_borne = outage_borne(setting, inputs_.round_trips.slow);
     }
 
     Tier tier_of(Duration renewal_at_most) {
@@ -337,8 +339,7 @@ private:
         return renews_freely_ && choices_.round_deadline && !base.name.empty() &&
                !base.system.empty() && !is_of_own_clients(base) &&
                choices_.lock_delay.kind == Choice::Kind::Unset &&
-               base.renew_every <= choices_.rarest_renewal &&
-               !unsafe_with_drift(base, world_.drift);
+               base.renew_every <= choices_.rarest_renewal && fits_inputs(base, inputs_);
     }
 
     /// Finds by simulation which settings of the chain meet the targets.

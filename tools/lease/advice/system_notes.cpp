@@ -1,6 +1,7 @@
 #include "tools/lease/advice/system_notes.hpp"
 
 #include "core/base/format.hpp"
+#include "scenarios/scenario_fields.hpp"
 #include "support/text/text.hpp"
 #include "tools/lease/advice/answer_parts.hpp"
 #include "tools/lease/advice/costs.hpp"
@@ -29,13 +30,18 @@ bool has_own_renewal(const Setting& setting) {
     return std::abs((setting.renew_every - usual).ns) > usual.ns / 100;
 }
 
-std::string release_text(const Setting& setting) {
+std::string release_text(const Setting& setting, Duration round_trip) {
     return fmt::format(
         "With ReleaseOnCancel, a cut-off leader tries to release for a second renewDeadline, and "
-        "can free the next leader's lease. {}",
+        "can free the next leader's lease. {}{}",
         needs_room_for_release(setting)
             ? "So the preset's deadline is cut to fit into the lease twice."
-            : "OpenShift's times accept this risk.");
+            : "OpenShift's times accept this risk.",
+        round_trip.ns > 0
+            ? fmt::format(" It works until its release is answered, so with any setting it can "
+                          "overlap with the next leader for {}.",
+                          harness::span_text(round_trip))
+            : "");
 }
 
 bool any_setting(const Sweep& sweep, bool (*has)(const Setting&)) {
@@ -52,6 +58,23 @@ void add_notes_of_own_clients(const Sweep& sweep, std::vector<AnswerLine>& notes
         notes.push_back(warning_line(
             "Lockstep's clients renew at least three times in a lease. The figures for rarer "
             "renewals hold for a client that retries as they do."));
+}
+
+/// Names today's setting if it does not fit the round trips, and the first such of the sweep.
+void add_notes_on_round_trips(const Sweep& sweep, std::vector<AnswerLine>& notes) {
+    const auto add = [&](const char* words, const Setting& setting) {
+        const std::string why = why_unfit(setting, sweep.round_trips);
+        if (!why.empty())
+            notes.push_back(
+                warning_line(fmt::format(fmt::runtime(words), setting_text(setting), why),
+                             AnswerLine::Rank::Essential));
+        return !why.empty();
+    };
+    if (sweep.now && why_now_is_unsafe(sweep).empty())
+        add("Your current setting, {}, has too little room for your round trips: {}.",
+            sweep.now->setting);
+    for (const SettingResult& one : sweep.results)
+        if (add("{} is ruled out: {}.", one.setting)) break;
 }
 
 /// Old reports name their system only in their command.
@@ -73,10 +96,13 @@ std::vector<AnswerLine> client_lines(const Sweep& sweep, std::string_view comman
     };
     if (setting.system.empty() && !names_other_system(command))
         assume(
-            "the embedded client (core/client), as in scenarios; HTTP clients: --preset lockstep",
+            fmt::format("the embedded client (core/client) with a drift bound of {}; a scenario's "
+                        "default is {}",
+                        scenario::text_of(setting.drift_bound),
+                        scenario::text_of(scenario::Lease().drift_bound)),
             Rank::Comparison);
     if (!is_of_own_clients(setting)) return lines;
-    assume("Lockstep's HTTP client (C++, Python, lockstepctl); as in scenarios: --preset embedded",
+    assume("Lockstep's HTTP client (C++, Python, lockstepctl); for core/client: --preset embedded",
            Rank::Comparison);
     const Setting usual = own_client_defaults();
     if (!has_own_deadline(setting))
@@ -109,6 +135,13 @@ std::vector<AnswerLine> system_notes(const Sweep& sweep, std::string_view comman
         add_notes_of_own_clients(sweep, notes);
         return notes;
     }
+    add_notes_on_round_trips(sweep, notes);
+    if (sweep.now && has_own_deadline(sweep.now->setting) && overlaps_after_cut(*system) &&
+        !has_own_deadline(sweep.results.front().setting))
+        notes.push_back(warning_line(
+            "Keep the timer of your program, and let it end before the new lease does. Without it, "
+            "a cut-off holder works beside the next one.",
+            Rank::Essential));
     const std::string library = system == &patroni
                                     ? std::string(system->version)
                                     : fmt::format("({} {})", system->client, system->version);
@@ -116,7 +149,8 @@ std::vector<AnswerLine> system_notes(const Sweep& sweep, std::string_view comman
                                              system->warning, fencing_advice(*system)),
                                  Rank::Essential));
     if (const Setting& first = sweep.results.front().setting; first.release_on_cancel)
-        notes.push_back(warning_line(release_text(first), Rank::Essential));
+        notes.push_back(
+            warning_line(release_text(first, sweep.round_trips.slowest), Rank::Essential));
     if (system == &systems::kubernetes)
         notes.push_back(
             warning_line("If requests hang in an outage instead of failing, a shorter outage can "

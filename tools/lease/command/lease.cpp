@@ -12,6 +12,7 @@
 #include "tools/lease/command/lease_emit.hpp"
 #include "tools/lease/command/lease_files.hpp"
 #include "tools/lease/command/lease_input.hpp"
+#include "tools/lease/command/lease_levers.hpp"
 #include "tools/lease/command/lease_notes.hpp"
 #include "tools/lease/command/lease_scenario.hpp"
 #include "tools/lease/command/lease_tables.hpp"
@@ -286,6 +287,8 @@ ExitCode advise(const LeaseArguments& arguments) {
     LeaseSettings settings{"", true};
     if (!part) {
         if (const auto error = answer(sweep, asked)) return bad_input(*error);
+        conclusions.levers = levers_for(arguments, arguments.from.empty() ? &plan.world : nullptr,
+                                        sweep, conclusions);
         settings.brief = plain_settings(sweep, conclusions);
     }
     if (!part && !arguments.emit.empty()) {

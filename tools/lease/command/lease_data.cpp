@@ -294,6 +294,7 @@ std::optional<Error> add_unanswered(lease::Conditions& world, lease::Source unan
                                     bool with_slow_answers) {
     std::string what = "unanswered pings";
     lease::Source slow;
+    world.slowest_answer = lease::longest_of(world.round_trip);
     if (with_slow_answers) slow.series = lease::take_slow_answers(world.round_trip.series);
     if (slow.from_series()) {
         what = unanswered.from_series() ? "unanswered pings and answers slower than 1 s"

@@ -89,7 +89,7 @@ Result<LeaseSettings> lease_emit(const std::string& system, const lease::Sweep& 
         return only_a_sentence(
             fmt::format("Nothing is recommended, so there are no settings for {}.", system), false);
     const lease::Setting& setting = recommended->setting;
-    const auto emitted = lease::emit(system, setting);
+    const auto emitted = lease::emit(system, setting, sweep.round_trips.slowest);
     if (conclusions.answer.keep_now && setting.system == system &&
         !(emitted && was_simulated(emitted.value().setting, setting) &&
           lease::support_of(sweep, conclusions).is_full()))

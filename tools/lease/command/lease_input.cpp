@@ -151,6 +151,21 @@ void complete_choices(const LeaseArguments& arguments, lease::Choices& choices) 
     choices.emit = arguments.emit;
 }
 
+/// If today's setting is safer than its preset, the advice has to stay that safe.
+void keep_safety_of_now(lease::Setting& now, lease::Choices& choices) {
+    lease::Setting with_room = now;
+    with_room.accepts_slow_release = false;
+    if (now.accepts_slow_release && lease::why_unsafe(with_room).empty()) {
+        now = with_room;
+        choices.base.accepts_slow_release = false;
+        choices.base.name.clear();
+    }
+    // The program stops by its own timer, which the library lacks.
+    if (choices.deadline.kind == lease::Choice::Kind::Unset && lease::has_own_deadline(now) &&
+        lease::overlaps_after_cut(*lease::system_named(now.system)))
+        choices.deadline = scaled(std::max(now.deadline, now.lease * 2 / 3), now);
+}
+
 std::optional<Error> read_settings(const LeaseArguments& arguments, lease::Choices& choices,
                                    lease::SweepPlan& plan) {
     auto base = base_setting(arguments);
@@ -177,6 +192,8 @@ std::optional<Error> read_settings(const LeaseArguments& arguments, lease::Choic
         *choice = read.value();
         if (choice->is_range()) plan.axes.emplace_back(option + 2);
     }
+    if (plan.now) keep_safety_of_now(*plan.now, choices);
+    choices.slowest_answer = lease::round_trips_of(plan.world).slowest;
     // Beside two other ranges, the lease of a preset stays as it is.
     const bool has_own_lease =
         !arguments.preset.empty() && (plan.axes.size() >= 2 || arguments.fidelity != "lease");
@@ -319,8 +336,16 @@ std::optional<Error> read_lease_sources(const LeaseArguments& arguments, lease::
 
 Result<lease::SweepPlan> lease_plan(const LeaseArguments& arguments,
                                     const std::vector<lease::Want>& wants) {
+    lease::Conditions world;
+    if (const auto error = read_lease_sources(arguments, world)) return *error;
+    return lease_plan(arguments, wants, std::move(world));
+}
+
+Result<lease::SweepPlan> lease_plan(const LeaseArguments& arguments,
+                                    const std::vector<lease::Want>& wants,
+                                    lease::Conditions world) {
     lease::SweepPlan plan;
-    if (const auto error = read_lease_sources(arguments, plan.world)) return *error;
+    plan.world = std::move(world);
     const auto needs_failovers = [](const lease::Want& want) {
         return want.metric->figure == &lease::Figures::failover_adds;
     };

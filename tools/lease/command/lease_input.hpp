@@ -15,6 +15,10 @@ namespace lockstep::cli {
 Result<lease::SweepPlan> lease_plan(const LeaseArguments& arguments,
                                     const std::vector<lease::Want>& wants);
 
+/// The same for inputs that have been read.
+Result<lease::SweepPlan> lease_plan(const LeaseArguments& arguments,
+                                    const std::vector<lease::Want>& wants, lease::Conditions world);
+
 /// Reads the pauses, outages and other inputs.
 std::optional<Error> read_lease_sources(const LeaseArguments& arguments, lease::Conditions& world);
 

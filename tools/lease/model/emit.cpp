@@ -27,20 +27,31 @@ std::string go_text(Duration d) {
 }
 
 /// client-go tries to release for up to renewDeadline before it cancels the leader's context.
-std::string release_advice(const Setting& s) {
-    const std::string works = harness::span_text(s.believes_for() + s.deadline);
+std::string release_advice(const Setting& s, Duration round_trip) {
+    const std::string works =
+        harness::span_text(std::min(round_trip, s.deadline) + s.believes_for() + s.deadline);
     if (s.accepts_slow_release)
         return fmt::format(
             "ReleaseOnCancel is on, as always in library-go. If its requests hang, a cut-off "
             "leader works for up to {}.",
             works);
+    const bool is_slow = round_trip > slowest_harmless_release;
+    if (s.release_on_cancel && is_slow)
+        return fmt::format(
+            "ReleaseOnCancel is not safe with your round trips, so leave it off. A leader that "
+            "gives up works until its release is answered, for up to {} beside the next leader. "
+            "Without it, a takeover after a deploy is as slow as after a crash.",
+            harness::span_text(round_trip));
     if (s.release_on_cancel)
         return fmt::format(
             "Turn ReleaseOnCancel on, and end your work before you cancel the context. A cut-off "
             "leader works for up to {}, which is within the lease. This needs client-go 0.31 or "
             "later.",
             works);
-    if (s.deadline * 2 <= longest_safe_deadline(s))
+    if (is_slow)
+        return "Leave ReleaseOnCancel off (the default). With it, a leader that gives up works "
+               "beside the next one until its release is answered.";
+    if (s.deadline * 2 + round_trip <= longest_safe_deadline(s))
         return fmt::format(
             "ReleaseOnCancel is off in these figures. You may turn it on for faster deploys, if "
             "your work ends before you cancel the context. A cut-off leader then works for up to "
@@ -54,7 +65,7 @@ std::string release_advice(const Setting& s) {
         works);
 }
 
-Result<Emitted> kubernetes(const Setting& setting) {
+Result<Emitted> kubernetes(const Setting& setting, Duration round_trip) {
     const Duration lease = systems::kubernetes.granted(setting.lease);
     const Duration asked = down(setting.stops_working_after());
     const auto renewing = [&](Duration every) {
@@ -63,6 +74,9 @@ Result<Emitted> kubernetes(const Setting& setting) {
         safe.release_on_cancel = setting.release_on_cancel;
         safe.accepts_slow_release = setting.accepts_slow_release;
         safe.deadline = std::min(asked, down(longest_safe_deadline(safe)));
+        // Times that were chosen for another client leave no room for the round trip yet.
+        if (setting.system != safe.system)
+            safe.deadline = std::min(asked, down(longest_safe_deadline(safe, round_trip)));
         return safe;
     };
     Emitted made;
@@ -101,7 +115,7 @@ Result<Emitted> kubernetes(const Setting& setting) {
         go_text(s.lease), go_text(s.deadline), go_text(s.renew_every));
     made.notes.emplace_back(
         "In Go (client-go, controller-runtime), set LeaseDuration, RenewDeadline and RetryPeriod.");
-    made.notes.push_back(release_advice(s));
+    made.notes.push_back(release_advice(s, round_trip));
     return made;
 }
 
@@ -167,7 +181,11 @@ const std::vector<std::string>& emit_names() {
 }
 
 Result<Emitted> emit(std::string_view system, const Setting& setting) {
-    auto made = system == "kubernetes"       ? kubernetes(setting)
+    return emit(system, setting, {});
+}
+
+Result<Emitted> emit(std::string_view system, const Setting& setting, Duration round_trip) {
+    auto made = system == "kubernetes"       ? kubernetes(setting, round_trip)
                 : system == own_clients.name ? lockstep_clients(setting)
                                              : etcd(setting);
     if (!made) return made;

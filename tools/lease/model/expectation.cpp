@@ -1,5 +1,6 @@
 #include "tools/lease/model/expectation.hpp"
 
+#include "tools/lease/model/occurrences.hpp"
 #include "tools/lease/model/statistics.hpp"
 #include "tools/lease/model/system_rules.hpp"
 #include "tools/lease/model/tolerance.hpp"
@@ -61,6 +62,10 @@ Duration usual_answer(const Conditions& world) {
                      : (trips.shortest + trips.longest) / 2;
 }
 
+Duration recovery_from_pause(const Conditions& world) {
+    return std::max(usual_answer(world), seldom_exceeded(world.round_trip) * 3);
+}
+
 double assumed_stops_a_month(const Source& source) {
     const double months = in_months(source.shortest / 2 + source.longest / 2);
     return months > 0 ? std::min(source.per_day * 30, 1 / months) : source.per_day * 30;
@@ -73,7 +78,7 @@ double pause_borne_s(const Setting& setting, Ppm drift, Duration answer) {
 }
 
 Expectation::Expectation(const Conditions& world, Duration retry_every)
-    : drift_(world.drift), answer_(usual_answer(world)) {
+    : drift_(world.drift), answer_(usual_answer(world)), recovery_(recovery_from_pause(world)) {
     for (const auto& [kind, source] : stop_parts(world)) {
         const bool is_pause = kind == Harm::Kind::Pause;
         const std::vector<Stops> more = stops_of(*source, is_pause ? answer_ : retry_every / 2);
@@ -122,7 +127,7 @@ Expected Expectation::of(const Setting& setting) const {
     made.deploy_wait_s = releases_at_exit(setting)
                              ? until_next_poll_s(setting) + in_seconds(answer_)
                              : made.crash_wait_s;
-    made.pause_borne_s = pause_borne_s(setting, drift_, answer_);
+    made.pause_borne_s = pause_borne_s(setting, drift_, recovery_);
     return made;
 }
 

@@ -287,14 +287,17 @@ Counts total(const RawResult& raw) {
 /// The client sends a renewal, and repeats it after every `retry_every`. The last attempt before
 /// the deadline is the last that can save the lease. The worst outage begins just before the first
 /// attempt. It must be over before the last attempt, which jitter may bring forward.
-Duration outage_borne(const Setting& setting) {
+Duration outage_borne(const Setting& setting, Duration round_trip) {
     // A known system's client goes on with its attempts during the grace.
     const Duration tries_for =
         setting.system.empty() ? setting.stops_working_after() : setting.believes_for();
     const Duration grace = setting.believes_for() - tries_for;
-    const std::int64_t room = (tries_for - setting.renew_every).ns;
-    const std::int64_t retry = setting.retry_every.ns;
+    // The last answer was on its way for one round trip. A new connection and a renewal take two.
+    const std::int64_t room = (tries_for - setting.renew_every - round_trip * 3).ns;
+    const std::int64_t retry = waiting_for_answers(setting, round_trip).retry_every.ns;
     if (room <= 0) return {};
+    // If attempts take time, they keep no rhythm, and the last one may fail just before the end.
+    if (round_trip > milliseconds(20)) return {std::max<std::int64_t>(room - retry, 0)};
     // Without grace, an attempt at the deadline itself is too late, because its answer takes time.
     constexpr Duration answer = milliseconds(20);
     const std::int64_t late = grace.ns > 0 ? grace.ns / 2 : -answer.ns;
@@ -345,11 +348,12 @@ void fill_in(SettingResult& result, const RawResult& raw, const Conditions& cond
         raw, resampling,
         each_bin(raw, [](const Bin& b) { return static_cast<double>(b.counts.renewals); }),
         1'000 / bin);
-    const Skew skew = skew_survived(setting);
+    const RoundTrips round_trips = round_trips_of(conditions);
+    const Skew skew = skew_survived(setting, round_trips.slow);
     f.skew_ratio = skew.ratio;
     f.skew = skew.time;
-    f.outage_borne = outage_borne(setting);
-    f.pause_borne_s = pause_borne_s(setting, conditions.drift, usual_answer(conditions));
+    f.outage_borne = outage_borne(setting, round_trips.slow);
+    f.pause_borne_s = pause_borne_s(setting, conditions.drift, recovery_from_pause(conditions));
 }
 
 }  // namespace lockstep::lease

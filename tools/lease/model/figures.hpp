@@ -25,6 +25,6 @@ void fill_in(SettingResult& result, const RawResult& raw, const Conditions& cond
 
 /// Returns the longest outage of the service that costs no lease, whenever it comes. Measured round
 /// trips are not considered.
-Duration outage_borne(const Setting& setting);
+Duration outage_borne(const Setting& setting, Duration round_trip = {});
 
 }  // namespace lockstep::lease

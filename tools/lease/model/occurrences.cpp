@@ -204,6 +204,27 @@ Duration longest_of(const Source& source) {
     return longest;
 }
 
+Duration seldom_exceeded(const Source& source) {
+    constexpr std::uint64_t one_in = 1'000;
+    const data::Series& series = source.series;
+    if (!series.points.empty()) {
+        std::vector<Duration> lengths;
+        lengths.reserve(series.points.size());
+        for (const data::Point& point : series.points) lengths.push_back(point.length);
+        const auto nth = lengths.end() - 1 - static_cast<std::ptrdiff_t>(lengths.size() / one_in);
+        std::ranges::nth_element(lengths, nth);
+        return *nth;
+    }
+    std::uint64_t all = 0;
+    for (const data::Bucket& bucket : series.buckets) all += bucket.count;
+    std::uint64_t longer = all;
+    for (const data::Bucket& bucket : series.buckets) {
+        longer -= bucket.count;
+        if (longer <= all / one_in) return std::min(bucket.up_to, longest_of(source));
+    }
+    return source.longest;
+}
+
 Lengths::Lengths(const Source& source, std::uint64_t seed, const char* purpose)
     : source_(source),
       seed_(hash_words(seed, hash_name(purpose))),

@@ -320,6 +320,15 @@ Setting typed_setting(const Choices& choices, Duration lease, Duration deadline,
     if (deadline_is_free && needs_room_for_release(setting))
         setting.deadline =
             std::min(deadline, typed_down(longest_safe_deadline(setting), seconds(3)));
+    if (deadline_is_free && system != nullptr &&
+        system->deadline == systems::Deadline::FromNextRenewal && choices.slowest_answer.ns > 0) {
+        Setting cut = setting;
+        cut.deadline =
+            typed_down(longest_safe_deadline(setting, choices.slowest_answer), seconds(3));
+        // If no deadline fits, the setting is simulated as it is, and why_unfit() rules it out.
+        if (cut.deadline < setting.deadline && cut.deadline.ns > 0 && why_not(cut).empty())
+            setting = cut;
+    }
     // Our own client works until just before its lease ends. A second less would cost a short lease
     // much of its room.
     if ((choices.round_deadline &&
@@ -331,12 +340,13 @@ Setting typed_setting(const Choices& choices, Duration lease, Duration deadline,
 }
 
 /// Returns the setting as it will be simulated, or the reason why it must not be recommended.
-Result<Setting> candidate_of(const Setting& setting, const std::string& emit_for) {
+Result<Setting> candidate_of(const Setting& setting, const Choices& choices) {
+    const std::string& emit_for = choices.emit;
     std::string why = emit_for.empty() ? why_not(setting) : "";
     if (why.empty()) why = why_unsafe(setting);
     if (!why.empty()) return Error{why, "", 0, 0};
     if (emit_for.empty()) return setting;
-    const auto emitted = emit(emit_for, setting);
+    const auto emitted = emit(emit_for, setting, choices.slowest_answer);
     if (!emitted) return emitted.error();
     return emitted.value().setting;
 }
@@ -364,7 +374,7 @@ std::vector<Setting> grid(const Choices& choices, std::size_t points, std::strin
                                 harness::span_text(lease));
                         continue;
                     }
-                    const auto tried = candidate_of(setting, choices.emit);
+                    const auto tried = candidate_of(setting, choices);
                     if (!tried && why.empty()) why = tried.error().message;
                     if (tried && std::ranges::find(settings, tried.value()) == settings.end())
                         settings.push_back(tried.value());

@@ -58,6 +58,12 @@ struct Setting {
     bool operator==(const Setting&) const = default;
 };
 
+/// The round trips that a setting must leave room for. Both are zero if the user gave none.
+struct RoundTrips {
+    Duration slow;  ///< at most one in a thousand takes longer
+    Duration slowest;
+};
+
 /// Returns the reason why a setting is impossible, such as "renewals every 30 s are too rare for a
 /// lease of 60 s; ...", or an empty text if it is possible.
 std::string why_not(const Setting& setting);
@@ -128,6 +134,9 @@ struct Choices {
     bool keeps_renewal = false;
     /// Where the user has left the renewal open and the system can set it, it is never rarer.
     Duration rarest_renewal = Duration::max();
+    /// Where the user has left the deadline open, it leaves room for an answer that takes this
+    /// long.
+    Duration slowest_answer = {};
 };
 /// Returns the possible settings in ascending order, without impossible and unsafe ones.
 Result<std::vector<Setting>> settings_of(const Choices& choices);

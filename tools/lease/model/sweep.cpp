@@ -12,6 +12,7 @@
 #include "tools/lease/model/model.hpp"
 #include "tools/lease/model/rate.hpp"
 #include "tools/lease/model/statistics.hpp"
+#include "tools/lease/model/system_rules.hpp"
 
 #include <algorithm>
 #include <atomic>
@@ -158,7 +159,8 @@ public:
         : plan_(plan),
           sweep_(sweep),
           expectation_(plan.world, plan.settings.front().retry_every),
-          bin_(plan.fidelity == Fidelity::Full ? seconds(3'600) : bin_of(plan.world)) {
+          bin_(plan.fidelity == Fidelity::Full ? seconds(3'600) : bin_of(plan.world)),
+          slow_answer_(sweep.round_trips.slow + seldom_exceeded(plan.world.disk)) {
         bins_ = static_cast<std::uint64_t>(plan.span.ns / bin_.ns);
         if (plan.budget.count() > 0) until_ = Clock::now() + plan.budget;
         const auto settings = all_settings(plan);
@@ -265,7 +267,13 @@ private:
         constexpr std::uint64_t fewest = 40'000;
         const std::uint64_t shared = 2'000'000 / sweep_.total;
         const auto renewals = static_cast<double>(is_searched ? fewest : std::max(shared, fewest));
-        const double bins = renewals * in_seconds(setting.renew_every) / in_seconds(bin_);
+        // A holder whose answers come after its next retry never stops to renew.
+        const Duration gap = slow_answer_ < setting.retry_every * 9 / 10
+                                 ? setting.renew_every
+                                 : std::min(setting.renew_every, setting.retry_every);
+        // A takeover is measured only when the lease has expired.
+        const double span_s = std::max(renewals * in_seconds(gap), 3 * in_seconds(setting.lease));
+        const double bins = span_s / in_seconds(bin_);
         return static_cast<std::uint64_t>(std::clamp(bins, 1.0, static_cast<double>(bins_)));
     }
 
@@ -299,9 +307,10 @@ private:
         const bool is_searched = plan_.searched || is_unlisted(result);
         // A long span is meant for the user's own settings.
         const auto usual = static_cast<std::uint64_t>(default_span(plan_.world).ns / bin_.ns);
+        const Setting simulated = waiting_for_answers(result.setting, slow_answer_);
         const std::uint64_t bins =
-            std::min(bins_for(result.setting, is_searched), is_unlisted(result) ? usual : bins_);
-        const RawResult raw = raw_result(result.setting, bins, is_searched);
+            std::min(bins_for(simulated, is_searched), is_unlisted(result) ? usual : bins_);
+        const RawResult raw = raw_result(simulated, bins, is_searched);
         if (raw.bins.size() < bins) {
             const std::lock_guard lock(mutex_);
             sweep_.whole = false;
@@ -317,9 +326,13 @@ private:
 
     /// Deploys disturb the other figures, so the additional ones get a simulation of their own.
     void time_releases(SettingResult& result) const {
-        const Setting& setting = result.setting;
+        const Setting setting = waiting_for_answers(result.setting, slow_answer_);
+        // If each renewal has to be simulated, deploys come as often as their releases allow.
+        const bool hurries = releases_at_exit(setting) &&
+                             !FastForward(setting, plan_.world, plan_.seed, bin_).possible();
         const Duration handover =
-            setting.lease + setting.expires_late + setting.lock_delay + usual_outage;
+            usual_outage + (hurries ? slow_answer_ * 4
+                                    : setting.lease + setting.expires_late + setting.lock_delay);
         // Up to half of the deploys may find the holder without the lock.
         constexpr std::int64_t deploys = 2 * enough_releases;
         const Duration span =
@@ -356,6 +369,7 @@ private:
     const Expectation expectation_;
     std::vector<SettingResult> results_;
     const Duration bin_;
+    const Duration slow_answer_;
     std::uint64_t bins_ = 0;
     std::optional<Clock::time_point> until_;
     /// For each setting, the first that is equal except for its name.
@@ -370,6 +384,11 @@ private:
 };
 
 }  // namespace
+
+RoundTrips round_trips_of(const Conditions& world) {
+    return {seldom_exceeded(world.round_trip),
+            std::max(longest_of(world.round_trip), world.slowest_answer)};
+}
 
 std::vector<const Source*> parts_of(const Source& source) {
     std::vector<const Source*> parts{&source};
@@ -449,6 +468,7 @@ Result<Sweep> sweep_without_results(const SweepPlan& plan) {
     result.searched = plan.searched;
     result.now_is_scaled = plan.now_is_scaled;
     result.is_list = plan.is_list;
+    result.round_trips = round_trips_of(plan.world);
     result.drift = plan.world.drift;
     result.span = plan.span;
     result.seed = plan.seed;

@@ -62,7 +62,10 @@ struct Conditions {
     /// holds the lock, works for this time, and writes.
     Duration work = milliseconds(100);
     Source disk_stalls = {};  ///< sweep() takes them from a log in `disk`
+    /// The slowest round trip of a short log, whose slow answers have been moved to the outages.
+    Duration slowest_answer = {};
 };
+RoundTrips round_trips_of(const Conditions& world);
 
 /// How much of the lock service is simulated.
 enum class Fidelity : std::uint8_t {
@@ -284,6 +287,7 @@ struct Sweep {
     std::vector<std::string> searched_for = {};
     bool now_is_scaled = false;
     bool is_list = false;
+    RoundTrips round_trips = {};
 };
 
 /// True if the budget ended the simulation of this setting early.

@@ -128,6 +128,12 @@ Setting with_times(const Setting& base, Duration lease, Duration deadline, Durat
     return setting;
 }
 
+Setting waiting_for_answers(Setting setting, Duration answer) {
+    if (!setting.system.empty() && !is_of_own_clients(setting))
+        setting.retry_every = std::max(setting.retry_every, answer + answer / 8);
+    return setting;
+}
+
 std::string why_refused(const System& system, const Setting& setting) {
     if (std::string why = why_lease_refused(system, setting.lease); !why.empty()) return why;
     if (setting.lock_delay > system.longest_lock_delay)
@@ -154,12 +160,37 @@ std::string why_refused(const System& system, const Setting& setting) {
 }
 
 /// Leaves as much room for clocks and answers as Lockstep's own client does.
-Duration longest_safe_deadline(const Setting& setting) {
+Duration longest_safe_deadline(const Setting& setting, Duration round_trip) {
     const Setting own;
     const Duration safe = std::max(protected_for(setting), Duration{});
+    const Duration room = shrink(safe, own.drift_bound) - own.margin - setting.deadline_grace;
     // client-go tries to release for another renewDeadline, before it stops the leader's work.
-    return (shrink(safe, own.drift_bound) - own.margin - setting.deadline_grace) /
-           (needs_room_for_release(setting) ? 2 : 1);
+    const std::int64_t deadlines = needs_room_for_release(setting) ? 2 : 1;
+    // The client waits for no answer longer than for its deadline.
+    return (room - std::min(round_trip, std::max(room, Duration{}) / (deadlines + 1))) / deadlines;
+}
+
+std::string why_unfit(const Setting& setting, const RoundTrips& round_trips) {
+    const System* system = system_named(setting.system);
+    if (system == nullptr || system->deadline != Deadline::FromNextRenewal) return "";
+    if (round_trips.slowest.ns > 0 &&
+        setting.deadline > longest_safe_deadline(setting, round_trips.slowest)) {
+        const Duration answer = std::min(round_trips.slowest, setting.deadline);
+        return fmt::format(
+            "{} starts to count when the last answer arrives. If that answer takes {}, a cut-off "
+            "leader works for {}, and a second leader can start after {}",
+            system->client, span_text(answer),
+            span_text(answer + setting.believes_for() +
+                      (needs_room_for_release(setting) ? setting.deadline : Duration{})),
+            span_text(std::max(protected_for(setting), Duration{})));
+    }
+    // NewFromKubeconfig in client-go's package resourcelock. Patroni waits for retry_timeout.
+    const Duration timeout =
+        system == &patroni ? setting.deadline : std::max(setting.deadline / 2, seconds(1));
+    if (timeout > round_trips.slow + round_trips.slow / 10) return "";
+    return fmt::format(
+        "{} gives up on a request after {}, which leaves no margin for a round trip of {}",
+        system->client, span_text(timeout), span_text(round_trips.slow));
 }
 
 std::string why_unsafe(const Setting& setting) {
@@ -180,13 +211,17 @@ std::string why_unsafe(const Setting& setting) {
             : "a longer lease");
 }
 
-bool unsafe_with_drift(const Setting& setting, Ppm drift) {
+bool unsafe_with_drift(const Setting& setting, Ppm drift, Duration round_trip) {
     const System* system = system_named(setting.system);
     const double rate = 1 - static_cast<double>(drift.value) / 1e6;
     Setting judged = setting;
     judged.release_on_cancel = needs_room_for_release(setting);
     return system != nullptr && system->deadline == Deadline::FromNextRenewal &&
-           skew_survived(judged).ratio * rate < 1;
+           skew_survived(judged, std::min(round_trip, setting.deadline)).ratio * rate < 1;
+}
+
+bool overlaps_after_cut(const System& system) {
+    return system.deadline == Deadline::None || system.deadline == Deadline::FromAnswer;
 }
 
 bool has_own_deadline(const Setting& setting) {
@@ -210,8 +245,8 @@ Duration wait_after_expiry(const Setting& setting) {
     return retry * ((setting.lock_delay.ns + retry.ns - 1) / retry.ns);
 }
 
-Skew skew_survived(const Setting& setting) {
-    const auto late = notices_late(setting, {});
+Skew skew_survived(const Setting& setting, Duration round_trip) {
+    const auto late = notices_late(setting, round_trip);
     if (!late) return {};
     const bool plain = setting.system.empty();
     const Duration safe = plain ? setting.lease : protected_for(setting);

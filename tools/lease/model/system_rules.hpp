@@ -40,6 +40,9 @@ const systems::System* system_named(std::string_view name);
 std::string server_change_for(const Setting& setting);
 /// False if the next holder has to wait for the lease after a deploy.
 bool releases_at_exit(const Setting& setting);
+/// A Kubernetes leader works until its release is answered, and the next one may start when that
+/// release is stored. With slower round trips than this, the advice is to do without releases.
+inline constexpr Duration slowest_harmless_release = milliseconds(100);
 /// True if the lease must also cover the time for which a cut-off leader tries to release.
 bool needs_room_for_release(const Setting& setting);
 
@@ -48,16 +51,30 @@ Setting defaults_of(const systems::System& system, Duration lease);
 /// Returns `base` with these three times, and with all values that follow from them.
 Setting with_times(const Setting& base, Duration lease, Duration deadline, Duration renew_every);
 
+/// The simulated holder repeats a renewal until the newest one is answered. If answers take longer
+/// than its retry interval, it never rests. The libraries of other systems wait for their answers,
+/// so this returns their setting with a retry interval that outlasts `answer`.
+Setting waiting_for_answers(Setting setting, Duration answer);
+
 /// Returns the reason why the system does not accept the setting, or an empty text.
 std::string why_refused(const systems::System& system, const Setting& setting);
 /// Returns a reason if the chosen deadline lets a cut-off holder work beyond its lease, or else an
 /// empty text. Such a setting can be simulated, but is never recommended.
 std::string why_unsafe(const Setting& setting);
 /// True if only the slow clock makes a cut-off leader work beside the next one.
-bool unsafe_with_drift(const Setting& setting, Ppm drift);
-/// Returns the longest deadline to which why_unsafe() does not object. May be negative.
-Duration longest_safe_deadline(const Setting& setting);
+bool unsafe_with_drift(const Setting& setting, Ppm drift, Duration round_trip = {});
+/// Returns the longest deadline that is safe if an answer takes up to `round_trip`. May be
+/// negative.
+///
+/// client-go's and Patroni's loops begin to wait when the answer to a renewal arrives. The lease
+/// began when the service stored that renewal, which may be a whole round trip earlier.
+Duration longest_safe_deadline(const Setting& setting, Duration round_trip = {});
+/// Returns a reason if the setting is unsafe with the slowest round trip, or if the client would
+/// not wait for a slow one. Such a setting is never recommended, either.
+std::string why_unfit(const Setting& setting, const RoundTrips& round_trips);
 
+/// True if no setting of the library stops a cut-off holder before the next one starts.
+bool overlaps_after_cut(const systems::System& system);
 /// True if the setting has a deadline that the library lacks, so that the program has to keep it.
 bool has_own_deadline(const Setting& setting);
 /// Returns how long a cut-off holder may work after Setting::believes_for(), or std::nullopt if it
@@ -71,6 +88,6 @@ struct Skew {
     double ratio = 0;  ///< below 1: they do so even with perfect clocks. 0: there is no deadline
     Duration time;     ///< within one lease; never negative
 };
-Skew skew_survived(const Setting& setting);
+Skew skew_survived(const Setting& setting, Duration round_trip = {});
 
 }  // namespace lockstep::lease
