@@ -1,6 +1,7 @@
 #include "harness/report/export_json.hpp"
 
 #include "core/base/format.hpp"
+#include "harness/effects.hpp"
 #include "harness/report/batch_unchecked.hpp"
 #include "harness/report/counts_json.hpp"
 #include "harness/report/unfired_faults.hpp"
@@ -359,6 +360,9 @@ std::string outcome_json(const Outcome& outcome, const Demands& demands, const R
     if (outcome.downtime)
         json["downtime"] = {{"longest_ns", outcome.downtime->length.ns},
                             {"from_ns", outcome.downtime->from.ns}};
+    json["renewals"] = outcome.effects[Effect::Renewals];
+    json["takeovers_ns"] = Json::array();
+    for (const Duration takeover : outcome.takeovers) json["takeovers_ns"].push_back(takeover.ns);
     add_answers(json, tally);
     json["doubt"] = why_inconclusive(outcome, demands);
     json["warning"] = warning_of(outcome, demands);

@@ -23,8 +23,8 @@ struct ShownClaim {
     std::vector<const char*> lines;  ///< each must match a line, in this order
 };
 
-const std::array<ShownClaim, 19>& shown_claims() {
-    static const std::array<ShownClaim, 19> all{{
+const std::array<ShownClaim, 21>& shown_claims() {
+    static const std::array<ShownClaim, 21> all{{
         {"holder-crashes",
          {"kill of worker", "lease expired [5-9]\\.\\d+ s after its crash; job is free",
           "grants job", "a lease of 30 s +2\\d(\\.\\d)? s"}},
@@ -60,8 +60,10 @@ const std::array<ShownClaim, 19>& shown_claims() {
           "a single consumer, paused +lost update", "a single consumer, delayed +lost update",
           "neither +lost update"}},
         {"servers-and-shards",
-         {"3 servers +[67]\\d\\d +1(\\.\\d)? s", "5 servers +[67]\\d\\d +none",
-          "7 servers +[67]\\d\\d +none", "4 shards of 3 servers +2,\\d\\d\\d "}},
+         {"ten times slower", "3 servers, 64 workers +1,0\\d\\d +2(\\.\\d)? s",
+          "5 servers, 64 workers +9\\d\\d +none", "7 servers, 64 workers +8\\d\\d +none",
+          "3 servers, 16 workers +4\\d\\d ", "3 servers, 256 workers +1,[01]\\d\\d ",
+          "4 shards of 3, 256 workers +3,\\d\\d\\d "}},
         {"one-renewal",
          {"one renewal keeps all 100 locks", "100 locks in a session +15 ",
           "1 lock in a session +15 ", "100 locks in Redis +1,\\d\\d\\d "}},
@@ -80,6 +82,15 @@ const std::array<ShownClaim, 19>& shown_claims() {
         {"consensus-latency", {"Raft, 3 servers +6 ms", "Raft, 5 servers +6 ms", "Redis +2 ms"}},
         {"dynamodb-version",
          {"refuses worker-.'s write", "writes name a version +safe", "plain writes +lost update"}},
+        {"lease-middle",
+         {"10 s, renewed after a third +0 +[6-9]\\.\\d s +[23]\\d ",
+          "15 s, renewed after a third +0 +1[0-4]\\.\\d s ", "3 s, renewed after a third +[3-5] ",
+          "60 s, renewed after a third +0 +[45]\\d", "every 0.5 s +0 +9\\.\\d s +[12]\\d\\d ",
+          "every 9 s \\(etcd\\) +[1-6] "}},
+        {"redlock-drift",
+         {"clock of redis-. 10% fast", "faults +5 clock drifts$",
+          "10% fast, 1% allowed +two holders at once", "0.9% fast, 1% allowed +safe",
+          "10% fast, 11% allowed +safe"}},
     }};
     return all;
 }

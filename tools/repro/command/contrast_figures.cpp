@@ -1,6 +1,7 @@
 #include "tools/repro/command/contrast_figures.hpp"
 
 #include "core/base/assert.hpp"
+#include "harness/effects.hpp"
 #include "harness/services.hpp"
 #include "sim/envelope.hpp"
 #include "support/text/text.hpp"
@@ -12,6 +13,7 @@
 namespace lockstep::cli {
 namespace {
 
+using harness::Effect;
 using harness::grouped;
 using harness::Outcome;
 
@@ -27,6 +29,12 @@ std::string span_or_none(Duration span) {
                                                 : tenth * ((span + tenth / 2).ns / tenth.ns));
 }
 
+std::string longest_takeover(const Outcome& outcome) {
+    if (outcome.effects[Effect::HolderCrashes] > outcome.takeovers.size()) return "to the end";
+    return span_or_none(outcome.takeovers.empty() ? Duration{}
+                                                  : std::ranges::max(outcome.takeovers));
+}
+
 struct ContrastColumn {
     std::string_view name;
     std::string_view heading;
@@ -34,14 +42,16 @@ struct ContrastColumn {
 };
 
 constexpr std::array contrast_columns{
-    ContrastColumn{
-        "takeover", "blocked after a crash",
-        [](const Outcome&, const ContrastCounts& c) { return span_or_none(c.longest_takeover); }},
+    ContrastColumn{"takeover", "blocked after a crash",
+                   [](const Outcome& o, const ContrastCounts&) { return longest_takeover(o); }},
     ContrastColumn{"losses", "locks lost",
-                   [](const Outcome&, const ContrastCounts& c) { return grouped(c.lost_locks); }},
+                   [](const Outcome& o, const ContrastCounts&) {
+                       return grouped(o.effects[Effect::LeasesLost]);
+                   }},
     ContrastColumn{"renewals", "renewals a minute",
-                   [](const Outcome& o, const ContrastCounts& c) {
-                       return rate_text(c.renewals, seconds(60), o.figures.measured);
+                   [](const Outcome& o, const ContrastCounts&) {
+                       return rate_text(o.effects[Effect::Renewals], seconds(60),
+                                        o.figures.measured);
                    }},
     ContrastColumn{"woken", "woken by a release",
                    [](const Outcome&, const ContrastCounts& c) { return grouped(c.most_woken); }},
@@ -81,10 +91,6 @@ ContrastMeter::ContrastMeter(const scenario::Resolved& settings)
     : notice_kind_(harness::message_kind(*harness::find_service(settings.service), "kv-notice")) {}
 
 void ContrastMeter::on_grant(const world::Stamp& stamp) {
-    holder_ = stamp.process;
-    if (holder_died_)
-        counts_.longest_takeover = std::max(counts_.longest_takeover, stamp.at - *holder_died_);
-    holder_died_.reset();
     // A service with a queue of its own sends no notice, but tells the next waiter of its grant.
     if (woken_) counts_.most_woken = std::max<std::uint64_t>(counts_.most_woken, 1);
     if (has_faults_) return;
@@ -96,8 +102,6 @@ void ContrastMeter::on_grant(const world::Stamp& stamp) {
 void ContrastMeter::on_event(const world::Stamp& stamp, const events::Event& event) {
     if (is_over_) return;
     if (std::holds_alternative<events::GrantTold>(event)) on_grant(stamp);
-    if (std::holds_alternative<events::RenewalSent>(event)) ++counts_.renewals;
-    if (std::holds_alternative<events::LossTold>(event)) ++counts_.lost_locks;
     if (std::holds_alternative<events::ReleaseCalled>(event)) woken_ = 0;
     if (const auto* call = std::get_if<events::CallAccepted>(&event);
         call != nullptr && call->first)
@@ -108,11 +112,9 @@ void ContrastMeter::on_event(const world::Stamp& stamp, const events::Event& eve
     }
 }
 
-void ContrastMeter::on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) {
+void ContrastMeter::on_world_event(const world::Stamp& /*stamp*/, const sim::WorldEvent& event) {
     if (std::holds_alternative<sim::Stopping>(event)) is_over_ = true;
     if (std::holds_alternative<sim::FaultStarted>(event)) has_faults_ = true;
-    if (std::holds_alternative<sim::ProcessStopped>(event) && stamp.process == holder_)
-        holder_died_ = stamp.at;
 }
 
 void ContrastMeter::on_message(sim::SimTime /*at*/, const sim::Envelope& message,

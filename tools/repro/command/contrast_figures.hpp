@@ -16,16 +16,13 @@ namespace lockstep::cli {
 
 struct ContrastCounts {
     std::uint64_t acquires = 0;
-    std::uint64_t renewals = 0;
-    std::uint64_t lost_locks = 0;   ///< holders that lived, and learned of a loss
     std::uint64_t calls = 0;        ///< that took effect
     std::uint64_t most_woken = 0;   ///< by one release
     std::uint64_t calm_grants = 0;  ///< before the first fault
     Duration calm;                  ///< from the first of these to the last
-    Duration longest_takeover;      ///< from a holder's crash to the next grant
 };
 
-/// Counts what Outcome::figures lacks, until the workers are told to finish. It needs
+/// Counts what the run's Outcome lacks, until the workers are told to finish. It needs
 /// RunOptions::observe_io.
 class ContrastMeter final : public world::Observer {
 public:
@@ -44,8 +41,6 @@ private:
     ContrastCounts counts_;
     std::optional<std::uint64_t> woken_;  ///< since the last release, until somebody asks again
     std::optional<sim::SimTime> first_grant_;
-    std::optional<sim::SimTime> holder_died_;
-    sim::ProcessId holder_;
     bool has_faults_ = false;
     bool is_over_ = false;
 };
