@@ -50,7 +50,8 @@ TEST_CASE("late writes: the draws stay within the kinds that a scenario allows")
         const scenario::Scenario some = random_faults({std::string("swarm.kinds=") + kinds});
         for (std::uint64_t seed = 1; seed <= 50; ++seed)
             for (const sim::Fault& fault : harness::resolve(some, seed).plan)
-                REQUIRE(std::ranges::count(some.swarm.value().kinds, fault.kind) == 1);
+                REQUIRE(std::ranges::count(some.swarm.value_or(scenario::Swarm()).kinds,
+                                           fault.kind) == 1);
     }
 }
 

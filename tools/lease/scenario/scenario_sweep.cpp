@@ -39,7 +39,10 @@ Scenario run_of(const Scenario& scenario, const LeaseRow& row, std::uint64_t see
 
 const properties::Report* broken_promise(const harness::Outcome& outcome) {
     using enum properties::PromiseId;
-    for (const auto id : {NoLostGrant, ExclusionUnderFencing}) {
+    // As in the gate's verdict, plain mutual exclusion stands in where nothing is fenced.
+    const bool is_fenced =
+        harness::result_of(ExclusionUnderFencing, outcome) != harness::PromiseResult::NoFencing;
+    for (const auto id : {NoLostGrant, is_fenced ? ExclusionUnderFencing : Exclusion}) {
         if (harness::result_of(id, outcome) != harness::PromiseResult::Broken) continue;
         for (const properties::Report& report : outcome.reports)
             if (report.verdict == properties::Verdict::Violated &&
