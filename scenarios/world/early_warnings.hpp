@@ -13,7 +13,8 @@ namespace lockstep::world {
 inline bool is_early_warning(std::string_view promise) {
     constexpr auto promises = std::to_array<std::string_view>(
         {"backup-covers-leases", "damaged-log-is-refused", "deadline-within-hold",
-         "deadline-within-lease", "refused-log-is-unchanged", "restore-is-quiet"});
+         "deadline-within-lease", "old-reply-changes-nothing", "refused-log-is-unchanged",
+         "restore-is-quiet"});
     return std::ranges::count(promises, promise) > 0;
 }
 

@@ -84,6 +84,7 @@ std::vector<world::KeyCondition> layer_conditions() {
         {"service_settings.shards", "the layer node or client", plays<Node, Client>},
         {"service_settings.asks_releases", "the layer node or client", plays<Node, Client>},
         {"service_settings.one_address", "the layer client", plays<Client>},
+        {"service_settings.overloads", "the layer client", plays<Client>},
         {"service_settings.renewals_in_lease", "the layer client", plays<Client>}};
     for (const char* key :
          {"lease.checkpoint_every", "lease.lock_delay", "service_settings.colliding_names",
@@ -118,6 +119,7 @@ world::ServiceFace adversary_face() {
                      adversary::expiries_at_once,
                      adversary::lowers_lease_max,
                      adversary::one_address,
+                     adversary::overloads,
                      adversary::asks_releases,
                      adversary::renewals_in_lease,
                      {scenario::moves_setting, scenario::drawn_moves,

@@ -18,6 +18,8 @@ namespace {
 constexpr std::uint64_t most_calls_in_a_second = 600;
 /// docs/server/client.md: a shorter lease need not survive a connection that dies silently.
 constexpr Duration shortest_lease_for_dead_connections = milliseconds(1'500);
+/// docs/server/client.md: the pauses of a client that backs off grow to this length.
+constexpr Duration longest_backoff = seconds(10);
 
 HttpCall meaning_of(const holder::Call& call, const Process& process, const Stage& stage) {
     // In the order of holder::Call::Verb.
@@ -99,6 +101,7 @@ private:
     void on_calm() override;
     void on_end() override;
     bool is_idle() const override;
+    bool is_changing() const override { return is_overloaded() || Nodes::is_changing(); }
 
     ClientJudge& client_judge() { return judge_ ? *judge_ : judge_.emplace(stage, http()); }
     NodeId server_for(const holder::Call& call, const Process& process) const;
@@ -106,6 +109,8 @@ private:
     void start_process(Seat& seat, Choices& choices);
     void kill(Seat& seat, Choices& choices);
     void forget_connections();
+    void overload(Choices& choices);
+    bool is_overloaded() const { return stage.now.time < overloaded_until_; }
     void slow_down(Choices& choices);
     void lose_routes(Choices& choices);
     void run(Seat& seat);
@@ -120,14 +125,16 @@ private:
     std::deque<Connection> connections_;
     std::vector<std::size_t> places_;  ///< by the HttpJudge's number; from one, and zero for none
     std::optional<sim::SimTime> forgotten_;  ///< when the firewall last forgot the connections
-    bool has_second_cluster_ = false;        ///< at the addresses of the unreachable servers
-    Servers unreachable_ = 0;                ///< for all clients
+    sim::SimTime overloaded_until_;
+    bool has_second_cluster_ = false;  ///< at the addresses of the unreachable servers
+    Servers unreachable_ = 0;          ///< for all clients
 };
 
 void Clients::act(Move::Kind kind, Host& host, Choices& choices) {
     using enum Move::Kind;
     if (kind == Open || kind == Read || kind == Revoke || kind == Stop)
         return Nodes::act(kind, host, choices);
+    if (kind == Forget && overloads.in(stage.settings)) return overload(choices);
     if (kind == Forget) return forget_connections();
     if (kind == Slow && one_address.in(stage.settings)) return lose_routes(choices);
     if (kind == Slow) return slow_down(choices);
@@ -177,6 +184,19 @@ void Clients::forget_connections() {
                 process.has_left_call = true;
         }
     }
+}
+
+/// The servers close idle connections, and let each new handshake wait in vain. The clients then
+/// back off. That excuses late acquires and releases for a while, but no late renewal.
+void Clients::overload(Choices& choices) {
+    if (is_overloaded()) return;
+    const Duration lasts =
+        std::min(stage.settings.ttl, longest_backoff) / std::int64_t(1 + choices.below(8));
+    overloaded_until_ = stage.now.time + lasts;
+    end_calm();
+    stage.tell(NoteKind::Fault, {}, "FAULT: no server finishes a TLS handshake for {} ms",
+               lasts.ns / million);
+    for (Seat& seat : seats_) seat.idle.clear();
 }
 
 void Clients::slow_down(Choices& choices) {
@@ -279,6 +299,11 @@ void Clients::connect(Seat& seat, const holder::Call& call) {
         seat.idle.erase(idle);
     }
     if (connection.dead) process.met_dead_connection = stage.now.time;
+    if (is_overloaded()) {
+        connection.answer = {.kind = holder::Answer::Kind::NotSent, .is_overloaded = true};
+        process.hold_up(stage.now.time + longest_backoff + stage.soon());
+        return post(place, Packet::Part::Answer);
+    }
     // A server that is no member has not been started yet, or has been turned off.
     if ((members() & ~unreachable_ & only(server)) == 0) {
         connection.answer.kind = holder::Answer::Kind::NotSent;

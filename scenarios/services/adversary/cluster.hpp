@@ -33,6 +33,8 @@ inline constexpr world::Setting<bool> failing_syncs{
 inline constexpr world::Setting<bool> one_address{
     "one_address", false,
     "clients are given one server and must learn the others, of which some become unreachable"};
+inline constexpr world::Setting<bool> overloads{
+    "overloads", false, "with the move `forget`, the servers finish no TLS handshake for a while"};
 
 /// How many servers are members at first. They have the lowest ids.
 std::uint32_t founders_of(const scenario::Resolved& settings);

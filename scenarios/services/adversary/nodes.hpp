@@ -30,6 +30,7 @@ protected:
     void act(Move::Kind kind, Host& host, Choices& choices) override;
     std::string describe(const Packet& packet) const override;
     bool is_idle() const override { return http_->is_idle(); }
+    bool is_changing() const override;
 
 private:
     struct Program {
@@ -55,7 +56,6 @@ private:
     bool is_stopping(const Host& host) const override {
         return programs_[host.id.value - 1].stopping;
     }
-    bool is_changing() const override;
     void check_leftovers() override;
 
     void collect(Host& host);

@@ -2,6 +2,7 @@
 
 #include "scenarios/audit/call_audit.hpp"
 #include "scenarios/audit/deadline_audit.hpp"
+#include "scenarios/audit/old_reply_audit.hpp"
 #include "scenarios/world/audited.hpp"
 #include "scenarios/world/payloads.hpp"
 
@@ -15,6 +16,7 @@ struct ClientDriver::Audits {
 
     audit::DeadlineAudit deadlines;
     std::optional<audit::CallAudit> calls{};  ///< only with run.audits
+    audit::OldReplyAudit old_replies{};       ///< likewise, because it copies the client
     std::optional<wire::Reply> reply{};       ///< of this step
 };
 
@@ -38,7 +40,8 @@ ClientDriver::ClientDriver(const ClientDriver& other)
       timer_(other.timer_),
       holds_(other.holds_),
       route_(other.route_),
-      directory_(other.directory_) {}
+      directory_(other.directory_),
+      newest_roster_(other.newest_roster_) {}
 ClientDriver::~ClientDriver() = default;
 
 void ClientDriver::join(Route route, const wire::Roster& directory) {
@@ -49,7 +52,8 @@ void ClientDriver::join(Route route, const wire::Roster& directory) {
 void ClientDriver::look_up_servers() {
     if (effects.send.empty()) return;
     unanswered_since_ = std::min(unanswered_since_, now());
-    if (now() - unanswered_since_ >= seconds(1)) client.learn(*directory_, effects);
+    if (now() - unanswered_since_ >= seconds(1) && directory_->since > newest_roster_)
+        client.learn(*directory_, effects);
 }
 
 void ClientDriver::step(client::Input&& input) {
@@ -57,6 +61,7 @@ void ClientDriver::step(client::Input&& input) {
         if (!std::holds_alternative<wire::NotLeader>(received->reply))
             unanswered_since_ = LocalTime::never();
         if (audits_) audits_->deadlines.before(client, received->reply);
+        if (audits_ && audits_->calls) audits_->old_replies.before(*received);
         if (audits_ && audits_->calls &&
             std::holds_alternative<wire::RequestReply>(received->reply))
             audits_->reply = received->reply;
@@ -77,8 +82,10 @@ void ClientDriver::carry_out() {
         audits_->reply.reset();
     }
     if (audits_)
-        world::always_audited(recorder_, world::Judge::Audits, process_.id(),
-                              [this] { audits_->deadlines.after(client, effects, now()); });
+        world::always_audited(recorder_, world::Judge::Audits, process_.id(), [this] {
+            audits_->deadlines.after(client, effects, now());
+            if (audits_->calls) audits_->old_replies.after(client, effects, now());
+        });
     for (auto& send : effects.send) route_.send(process_, send.to, std::move(send.request));
     process_.set_timer(timer_, client.wake_at());
 }
@@ -99,6 +106,8 @@ void ClientDriver::watch(const events::Event& event) {
         forget_hold(events::grant_deadline_key(released->lock, released->token));
     } else if (const auto* lost = std::get_if<events::LossTold>(&event)) {
         forget_hold(events::grant_deadline_key(lost->lock, lost->token));
+    } else if (const auto* learned = std::get_if<events::ServersLearned>(&event)) {
+        newest_roster_ = std::max(newest_roster_, learned->index);
     } else if (std::holds_alternative<events::CloseCalled>(event)) {
         while (!holds_.empty()) forget_hold(holds_.back());
     }

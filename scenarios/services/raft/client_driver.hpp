@@ -25,7 +25,8 @@ public:
     sim::TimerId timer() const { return timer_; }
     const Route& route() const { return route_; }
     /// Makes this a client of one group. If it gets no answers for a second, it reads `directory`,
-    /// as a real client would ask DNS again.
+    /// as a real client would ask DNS again. It gets no roster that it has known before, because
+    /// that would hide a client that forgets one.
     void join(Route route, const wire::Roster& directory);
     /// Passes the input to `client`.
     void step(client::Input&& input);
@@ -51,6 +52,7 @@ private:
     std::unique_ptr<Audits> audits_;    ///< null in a copy
     Route route_;
     const wire::Roster* directory_ = nullptr;
+    LogIndex newest_roster_;  ///< that the client has ever learned
     LocalTime unanswered_since_ = LocalTime::never();
 };
 

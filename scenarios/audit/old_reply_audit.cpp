@@ -1,0 +1,51 @@
+#include "scenarios/audit/old_reply_audit.hpp"
+
+#include "core/wire/codec.hpp"
+#include "scenarios/audit/objection.hpp"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+#include <variant>
+
+namespace lockstep::audit {
+namespace {
+
+/// A client may send a request at any time, for example because an old reply names another leader.
+bool is_more_than_sending(const events::Event& event) {
+    return !std::holds_alternative<events::OpenSent>(event) &&
+           !std::holds_alternative<events::RenewalSent>(event) &&
+           !std::holds_alternative<events::CancelSent>(event);
+}
+
+}  // namespace
+
+void OldReplyAudit::after(const client::Client& client, const client::Effects& effects,
+                          LocalTime now) {
+    constexpr std::size_t kept_for_each_kind = 4;
+    const std::optional<client::Receive> received = std::exchange(current_, std::nullopt);
+    if (std::ranges::none_of(effects.events, is_more_than_sending)) return;
+    if (received)
+        for (const events::Event& event : effects.events) {
+            if (!is_more_than_sending(event)) continue;
+            std::deque<client::Receive>& kept = replies_[event.index()];
+            if (kept.size() == kept_for_each_kind) kept.pop_front();
+            kept.push_back(*received);
+        }
+    client::Client copy = client;
+    client::Effects again;
+    copy.step(client::Tick{}, now, again);  // what is due now is no effect of a reply
+    for (const auto& [kind, kept] : replies_)
+        for (const client::Receive& old : kept) {
+            again.clear();
+            copy.step(client::Receive(old), now, again);
+            std::erase_if(again.events, std::not_fn(is_more_than_sending));
+            LOCKSTEP_DEMAND(
+                "old-reply-changes-nothing", again.events.empty() && again.notices.empty(),
+                "if an earlier reply of n{} came again now ({}), it would report {}",
+                old.from.value, wire::to_string(old.reply),
+                again.events.empty() ? "a notice" : events::kind_name(again.events[0].index()));
+        }
+}
+
+}  // namespace lockstep::audit
