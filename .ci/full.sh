@@ -10,6 +10,7 @@ drills      faults against real servers of lockstepd
 libraft     the Raft kit finds the known bugs of the installed libraft
 finds       lockstep verify finds the bugs of the libraries in examples/finds
 search      the default gate, with its random search
+upgrades    rolling upgrades from the last release, and a real break that script/gate must block
 bugs        the exploration finds planted bugs, and passes harmless changes (a quarter of them)
 packages    the archive, the Debian packages and FetchContent
 compilers   ten seeds give the same runs with -O2, and with clang and libc++
@@ -115,6 +116,14 @@ stage_finds() {
 stage_search() {
     script/build dev lockstep
     build/dev/lockstep gate --base "$turn" --out build/gate --junit build/gate.xml || fail "gate"
+}
+
+stage_upgrades() {
+    local release
+    release=$(grep -oE '"[0-9a-f]{7}"' tests/released/release.hpp | tail -1 | tr -d '"')
+    script/gate "$release" lockstepd-chaos --base "$turn" --seeds 2 --corpus 2 --mixed-runs 2000 --budget 60m \
+        --out build/gate || fail "upgrades from $release"
+    indented /usr/bin/python3 -B tests/gate/upgrades_test.py || fail "tests/gate/upgrades_test.py"
 }
 
 stage_bugs() {

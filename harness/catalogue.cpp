@@ -5,6 +5,7 @@
 #include "harness/judge.hpp"
 #include "harness/marks.hpp"
 #include "harness/missing_setting.hpp"
+#include "harness/mixed_variants.hpp"
 #include "harness/own_worker.hpp"
 #include "harness/services.hpp"
 #include "harness/unused_settings.hpp"
@@ -13,6 +14,7 @@
 #include "scenarios/run_length.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "scenarios/scenario_toml.hpp"
+#include "scenarios/world/upgrade_plan.hpp"
 
 #include <algorithm>
 #include <array>
@@ -293,6 +295,27 @@ void keep_former_defaults(scenario::Scenario& scenario) {
     if (service->built_in_as == "dynamodb") keep("timeout", "1s");
 }
 
+/// Returns the swarm of which `name` is the mixed variant, or std::nullopt.
+std::optional<scenario::Scenario> swarm_for_mixed(const std::string& name) {
+    const std::string source(source_of_mixed(name));
+    if (source.empty() || is_path(name) || find_file(name) != nullptr ||
+        own_worker(name) != nullptr)
+        return std::nullopt;
+    auto plain = load_scenario(source, {});
+    if (!plain || !has_mixed_variant(plain.value())) return std::nullopt;
+    return std::move(plain).value();
+}
+
+Result<scenario::Scenario> load_mixed(scenario::Scenario scenario, const std::string& name,
+                                      const std::vector<std::string>& sets) {
+    make_mixed(scenario, name);
+    if (auto error = scenario::apply_sets(scenario, sets)) return *std::move(error);
+    world::name_base(scenario);
+    if (const auto objection = check_program(scenario))
+        return Error{fmt::format("{}: {}", scenario.name, objection->message), {}};
+    return scenario;
+}
+
 }  // namespace
 
 bool is_scenario_path(const std::string& name_or_path) {
@@ -326,6 +349,8 @@ std::vector<CatalogueFile> catalogue_files() {
 
 Result<scenario::Scenario> load_scenario(const std::string& name_or_path,
                                          const std::vector<std::string>& sets) {
+    if (auto plain = swarm_for_mixed(name_or_path))
+        return load_mixed(*std::move(plain), name_or_path, sets);
     const std::string source = source_of(name_or_path);
     auto loaded = load(source, {default_service(), nullptr});
     if (!loaded) return loaded;
@@ -345,6 +370,7 @@ Result<scenario::Scenario> load_scenario(const std::string& name_or_path,
     keep_former_defaults(scenario);
     fit_servers(scenario, source, sets);
     audit_lockstepd(scenario, source, sets);
+    if (is_node(scenario.service)) world::name_base(scenario);
     if (auto error = objection_to(scenario, source, sets)) return *std::move(error);
     if (auto error = refuse_fencing(scenario, source, sets)) return *std::move(error);
     // The catalogue demands marks and shares only of the service for which a scenario was written.

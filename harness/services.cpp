@@ -21,6 +21,7 @@
 #include "scenarios/services/raft/raft_service.hpp"
 #include "scenarios/services/raft/server_settings.hpp"
 #include "scenarios/world/payloads.hpp"
+#include "scenarios/world/upgrade_plan.hpp"
 #include "sim/fault_traits.hpp"
 
 #include <algorithm>
@@ -449,6 +450,8 @@ std::optional<scenario::Objection> check_service(const scenario::Scenario& scena
     if (auto wrong = world::check_settings(scenario.service_settings, entry->face.settings))
         return scenario::Objection{"service_settings." + wrong->key, std::move(wrong->message)};
     if (auto wrong = check_drawn_settings(*entry, scenario)) return wrong;
+    if (entry->built_in_as == "lockstepd")
+        if (auto wrong = world::check_base(scenario)) return wrong;
     if (auto wrong = check_worker(scenario)) return wrong;
     if (auto wrong = check_size(*entry, scenario)) return wrong;
     if (auto wrong = check_abilities(*entry, scenario)) return wrong;

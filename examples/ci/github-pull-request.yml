@@ -1,4 +1,4 @@
-# Gates a pull request. Also builds the base branch, to tell new failures from old ones.
+# Gates a pull request. Also builds its base, to test upgrades and to tell new failures from old ones.
 name: gate
 on: [pull_request]
 env:
@@ -10,21 +10,18 @@ jobs:
     container: buildpack-deps:trixie-scm  # Debian 13 with git
     steps:
       - uses: actions/checkout@v4
-      - uses: actions/checkout@v4
         with:
-          ref: ${{ github.base_ref }}
-          path: base
+          fetch-depth: 0  # script/gate takes the base from the history
       - uses: actions/cache@v4  # the two builds share this cache, so only changed files are compiled
         with:
           path: /tmp/ccache
           key: ccache-${{ github.sha }}
           restore-keys: ccache-
-      - run: script/bootstrap && script/build dev lockstep
-      - run: base/script/bootstrap && base/script/build dev lockstep
+      - run: git config --global --add safe.directory "$PWD" && script/bootstrap --gate
       - run: |
+          # The checkout is a merge into the base branch, so its first parent is the base.
           # shellcheck disable=SC2086  # SCENARIOS is a list
-          build/dev/lockstep gate $SCENARIOS --pr --baseline base/build/dev/lockstep \
-            --junit gate.xml --out gate-results
+          script/gate HEAD^1 $SCENARIOS --pr --junit gate.xml --out gate-results
       - run: LOCKSTEP_ALL_CASES=1 script/test small_worlds  # every placement of a few faults in the core
       - uses: actions/upload-artifact@v4
         if: failure()

@@ -25,6 +25,23 @@ gate:
     paths: [gate-results]
     reports: {junit: gate.xml}
 
+# Tests upgrades from the base of a merge request, and compares the figures of both.
+gate-change:
+  stage: test
+  needs: []
+  rules: [{if: '$CI_PIPELINE_SOURCE == "merge_request_event"'}]
+  variables:
+    GIT_DEPTH: "0"  # script/gate takes the base from the history
+  script:
+    - apt-get update && apt-get install -y git
+    - script/bootstrap --gate
+    - script/gate "$CI_MERGE_REQUEST_DIFF_BASE_SHA" $SCENARIOS --pr --junit gate.xml --out gate-results
+    - LOCKSTEP_ALL_CASES=1 script/test small_worlds  # every placement of a few faults in the core
+  artifacts:
+    when: always
+    paths: [gate-results]
+    reports: {junit: gate.xml}
+
 explore:
   stage: test
   needs: [build]

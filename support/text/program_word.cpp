@@ -32,6 +32,8 @@ bool shell_finds(const std::string& name, const std::string& file) {
 }  // namespace
 
 std::string program_word(const std::string& name) {
+    // The program that script/gate links exists on no other machine, and not after the next edit.
+    if (const char* script = std::getenv("LOCKSTEP_STARTED_BY")) return script;
     const std::string started = program_invocation_name;
     const bool needs_folder = started.ends_with("/" + name) && !shell_finds(name, started);
     if (!needs_folder) return shell_word(name);

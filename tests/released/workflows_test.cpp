@@ -19,12 +19,15 @@ constexpr const char* make_repository = R"sh(
 mkdir -p repo/script repo/tests/lock artifacts bin unpacked
 printf '#!/bin/sh\nexec "%s" "$@"\n' "$PROGRAM" >unpacked/lockstep
 echo 'cp "$LOCKSTEP_ARCHIVE" "$3"' >bin/curl
+echo true >bin/git
+echo true >bin/apt-get
 echo 'touch "$HOME/packages"' >repo/script/bootstrap
 echo 'test -n "$LOCKSTEP_ALL_CASES"' >repo/script/test
 echo 'to=$(dirname "$0")/../build/$1
       test -f "$HOME/packages" && mkdir -p "$to" && cp "$ROOT/unpacked/$2" "$to"' >repo/script/build
+echo 'test -f "$HOME/packages" && shift && exec "$PROGRAM" gate "$@"' >repo/script/gate
 echo '"$PROGRAM" run mine.toml --history a.jsonl; test -s a.jsonl' >repo/tests/lock/run
-chmod +x unpacked/lockstep bin/curl repo/script/* repo/tests/lock/run
+chmod +x unpacked/lockstep bin/* repo/script/* repo/tests/lock/run
 tar czf archive.tar.gz unpacked
 sed -e '/^\[\[expect/,$d' -e "s/\"none\"/\"$FENCING\"/" "$SCENARIO" >repo/mine.toml
 )sh";
@@ -60,12 +63,12 @@ public:
 
 private:
     bool passes(const std::string& folder, const std::string& script) {
-        const auto answer = program::shell(
-            fmt::format("mkdir -p {0}/{1} && cd {0}/{1} && env -i HOME=$PWD ROOT={0} "
-                        "PATH=\"{0}/bin:$PATH\" PROGRAM='{2}' SCENARIOS=mine.toml SEEDS=8 "
-                        "GITHUB_RUN_NUMBER=7 CI_PIPELINE_IID=7 "
-                        "LOCKSTEP_ARCHIVE={0}/archive.tar.gz sh -e {3}",
-                        root_.path(), folder, places::program, root_.write("job.sh", script)));
+        const auto answer = program::shell(fmt::format(
+            "mkdir -p {0}/{1} && cd {0}/{1} && env -i HOME=$PWD ROOT={0} "
+            "PATH=\"{0}/bin:$PATH\" PROGRAM='{2}' SCENARIOS=mine.toml SEEDS=8 "
+            "GITHUB_RUN_NUMBER=7 CI_PIPELINE_IID=7 CI_MERGE_REQUEST_DIFF_BASE_SHA=5c372e7 "
+            "LOCKSTEP_ARCHIVE={0}/archive.tar.gz sh -e {3}",
+            root_.path(), folder, places::program, root_.write("job.sh", script)));
         log_ += answer.out;
         return answer.code == 0;
     }
@@ -144,7 +147,7 @@ TEST_CASE("workflows: each example passes, and fails after a violation") {
     check_workflow("github-pull-request.yml", {"gate"});
     check_workflow("github-nightly.yml", {"merge"});
     check_workflow("github-own-lock.yml", {"lock"});
-    check_workflow("gitlab-ci.yml", {"gate", "merge"});
+    check_workflow("gitlab-ci.yml", {"gate", "gate-change", "merge"});
 }
 
 }  // namespace lockstep::test::workflows

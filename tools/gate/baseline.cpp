@@ -26,15 +26,10 @@ using Verdict = BaselineAnswer::Verdict;
 /// Stop reading the output of `run --json` after this many bytes.
 constexpr std::size_t longest_answer = std::size_t{16} << 20;
 
-struct Answer {
-    std::string out;
-    int exit_code = -1;
-    int signal = 0;
-    std::string trouble;  ///< why the program could not run or did not finish
-};
+}  // namespace
 
-Answer run_program(const std::vector<std::string>& words, std::chrono::milliseconds patience) {
-    Answer answer;
+ProgramOutput output_of(const std::vector<std::string>& words, std::chrono::milliseconds patience) {
+    ProgramOutput answer;
     std::array<int, 2> pipe{};
     if (::pipe2(pipe.data(), O_CLOEXEC) != 0) {
         answer.trouble = std::strerror(errno);
@@ -69,6 +64,8 @@ Answer run_program(const std::vector<std::string>& words, std::chrono::milliseco
     if (answer.exit_code == 127) answer.trouble = "it cannot be started";
     return answer;
 }
+
+namespace {
 
 BaselineAnswer no_answer(std::string why) {
     return {Verdict::CouldNotTell, std::move(why)};
@@ -138,7 +135,7 @@ BaselineAnswer ask_baseline(const BaselineQuestion& question) {
     BaselineAnswer answer = no_answer("it was not started");
     for (const std::string& scenario : {question.file, question.name}) {
         if (scenario.empty()) continue;
-        const Answer said = run_program(
+        const ProgramOutput said = output_of(
             {question.program, "run", scenario, "--seed", seed, "--json", "-", "--no-config"},
             question.patience);
         if (!said.trouble.empty()) return no_answer(said.trouble);

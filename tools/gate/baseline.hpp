@@ -5,8 +5,18 @@
 
 #include <chrono>
 #include <string>
+#include <vector>
 
 namespace lockstep::harness {
+
+struct ProgramOutput {
+    std::string out;
+    int exit_code = -1;
+    int signal = 0;
+    std::string trouble;  ///< why the program could not run or did not finish
+};
+/// Runs the command, and kills it after `patience`.
+ProgramOutput output_of(const std::vector<std::string>& words, std::chrono::milliseconds patience);
 
 struct BaselineQuestion {
     std::string program;  ///< another build of this program

@@ -62,6 +62,8 @@ std::string missing_runs(const GateReport& report) {
                                     counted(report.min_seeds, "fresh seed")));
     for (const UnfiredKind& fault : report.unfired)
         if (!fault.has_tried_all) parts.push_back(unfired_text(report, fault));
+    if (const auto& mixed = report.change.upgrades; mixed && mixed->runs < mixed->least)
+        parts.push_back(fmt::format("only {} of {} mixed runs", mixed->runs, mixed->least));
     std::uint64_t done = 0;
     std::uint64_t least = 0;
     for (const RandomSearch& search : report.searches) {
@@ -144,6 +146,24 @@ std::string baseline_words(const BaselineAnswer& answer) {
     return "";
 }
 
+std::string baseline_words(const GateFailure& failure) {
+    switch (failure.versions) {
+        case GateFailure::Versions::NotMixed:
+            break;
+        case GateFailure::Versions::Both:
+            return "it breaks upgrades: with only old or only new servers, the seed does not fail "
+                   "in this way";
+        case GateFailure::Versions::Old:
+            return "pre-existing: it also fails with only old servers, and the change may be its "
+                   "repair";
+        case GateFailure::Versions::New:
+            return failure.baseline.verdict == Verdict::FailsToo
+                       ? "pre-existing: it fails with only new servers, and with only old ones"
+                       : "an ordinary failure: it also fails with only new servers";
+    }
+    return baseline_words(failure.baseline);
+}
+
 std::string also_text(const GateFailure& failure) {
     std::string list;
     for (const auto id : failure.also)
@@ -155,15 +175,21 @@ std::uint64_t seed_of(std::string_view base) {
     return hash_bytes(std::as_bytes(std::span(base))) >> 16;
 }
 
-void set_standings(GateReport& report, const std::vector<KnownFailure>& known, Day today) {
+void set_standings(GateReport& report, const std::vector<KnownFailure>& all_known, Day today) {
+    const std::vector<KnownFailure> known = known_of_base(all_known, "");
+    const std::vector<KnownFailure> intended =
+        known_of_base(all_known, report.change.upgrades.value_or(Upgrades()).base);
     for (GateFailure& failure : report.failures) {
-        const KnownFailure* found = find_known(known, failure.why);
-        const bool may_pass = report.pr && failure.stage == GateStage::Fresh &&
-                              failure.baseline.verdict == Verdict::FailsToo;
+        const bool is_of_base = failure.versions == GateFailure::Versions::Old;
+        const std::vector<KnownFailure>& entries =
+            failure.versions == GateFailure::Versions::Both ? intended : known;
+        const KnownFailure* found = is_of_base ? nullptr : find_known(entries, failure.why);
+        const bool may_pass = is_of_base || (report.pr && failure.stage == GateStage::Fresh &&
+                                             failure.baseline.verdict == Verdict::FailsToo);
         failure.standing = standing_of(found, today, may_pass);
         failure.known = found == nullptr ? "" : about(*found);
         if (failure.standing == Standing::Blocks)
-            failure.unmatched_known = unmatched_known(report, known, failure.why);
+            failure.unmatched_known = unmatched_known(report, entries, failure.why);
     }
     for (GateRegression& regression : report.regressions) {
         if (!failed(regression)) continue;
@@ -190,6 +216,11 @@ std::vector<std::string> too_little(const GateReport& report) {
                 fmt::format("{} seed {} had no result within the time limit; reproduce: {}",
                             batch->tallies[seed.subject].scenario(), seed.seed,
                             repeat_command(batch->repeats[seed.subject], seed.seed)));
+    for (const GivenUp& seed : report.all.exploration.given_up)
+        if (seed.subject >= report.fresh.tallies.size() && report.change.upgrades)
+            all.push_back(
+                fmt::format("a mixed run had no result within the time limit; reproduce: {}",
+                            repeat_command(report.all.repeats[seed.subject], seed.seed)));
     for (const GateRegression& regression : report.regressions)
         if (regression.result == Replayed::TimedOut) {
             all.push_back(fmt::format("{} had no result within the time limit; reproduce: {}",
@@ -230,6 +261,8 @@ std::vector<std::string> gate_doubts(const GateReport& report) {
             all.push_back(
                 fmt::format("{}: the program that wrote this file now computes another digest",
                             regression.file));
+    if (const auto& mixed = report.change.upgrades; mixed && !mixed->impossible.empty())
+        all.push_back(mixed->impossible + ", or gate without upgrades: --mixed-runs 0");
     for (const UnfiredKind& fault : report.unfired)
         if (fault.has_tried_all) all.push_back(unfired_text(report, fault));
     for (const Minimum& minimum : report.minimums)

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "harness/report/batch.hpp"
+#include "tools/gate/change.hpp"
 #include "tools/gate/known.hpp"
 #include "tools/gate/minimums.hpp"
 #include "tools/gate/run_counts.hpp"
@@ -39,6 +40,8 @@ struct BaselineAnswer {
 };
 std::string baseline_words(const BaselineAnswer& answer);
 struct GateFailure;
+/// Says what the control runs and the baseline have shown. May be empty.
+std::string baseline_words(const GateFailure& failure);
 /// "LIN-1, LOCK-2"
 std::string also_text(const GateFailure& failure);
 
@@ -65,6 +68,13 @@ struct GateFailure {
     /// An entry of known.toml for the same property that matches no failure: perhaps a mistyped
     /// one.
     std::string unmatched_known = {};
+    /// For a failure that a mixed run has found: with which servers it shows.
+    enum class Versions : std::uint8_t {
+        NotMixed,
+        Both,  ///< only with servers of both versions: the change breaks upgrades
+        Old,   ///< also with only old servers: the change may be its repair
+        New,   ///< also with only new servers: an ordinary failure
+    } versions = Versions::NotMixed;
 };
 
 /// The result of replaying a repro from the regressions folder.
@@ -177,6 +187,7 @@ struct GateReport {
     bool has_own_rates = false;
     std::vector<UnfiredKind> unfired = {};
     std::uint64_t further_fixed_runs = 0;  ///< planned for such faults, in `corpus`
+    ChangeReport change = {};  ///< mixed runs count in `all`, but not in `corpus` or `fresh`
 };
 
 /// Returns the reasons why the gate is undecided, such as an unfinished corpus. Empty if there are
@@ -195,7 +206,7 @@ std::uint64_t seed_of(std::string_view base);
 
 /// Decides which failures block. A known failure passes until it expires. A failure that the
 /// baseline has, too, passes if a fresh seed found it and the gate checks a pull request (`pr`).
-void set_standings(GateReport& report, const std::vector<KnownFailure>& known, Day today);
+void set_standings(GateReport& report, const std::vector<KnownFailure>& all_known, Day today);
 
 /// Returns the whole report for a terminal.
 std::string gate_text(const GateReport& report, const Paint& paint, std::size_t width = 0);

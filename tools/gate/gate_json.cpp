@@ -33,7 +33,11 @@ Json failure_json(const GateReport& report, const GateFailure& one) {
               {"blocks", blocks(one.standing)},
               {"again", one.again}};
     if (!one.known.empty()) json["known"] = one.known;
-    if (const auto words = baseline_words(one.baseline); !words.empty()) json["baseline"] = words;
+    if (const auto words = baseline_words(one); !words.empty()) json["baseline"] = words;
+    if (one.versions != GateFailure::Versions::NotMixed)
+        json["fails_with"] = one.versions == GateFailure::Versions::Both  ? "both"
+                             : one.versions == GateFailure::Versions::Old ? "old"
+                                                                          : "new";
     if (!one.repro.empty()) json["repro"] = one.repro;
     return json;
 }
@@ -126,6 +130,44 @@ Json summary_json(const GateReport& report) {
             {"failures", failures}};
 }
 
+void add_change(const ChangeReport& change, Json& json) {
+    if (const auto& mixed = change.upgrades)
+        json["upgrades"] = {{"base", mixed->base},
+                            {"runs", mixed->runs},
+                            {"with_both_versions", mixed->with_both()},
+                            {"upgraded", mixed->upgraded},
+                            {"rolled_back", mixed->rolled_back},
+                            {"left_mixed", mixed->left_mixed},
+                            {"not_as_expected", mixed->failed},
+                            {"left_out", left_out_of_upgrades()}};
+    if (const auto& code = change.changed) {
+        Json never_ran = Json::array();
+        for (const UnrunLines& one : code->never_ran)
+            never_ran.push_back({{"file", one.file},
+                                 {"first_line", one.first},
+                                 {"last_line", one.last},
+                                 {"function", one.function},
+                                 {"statements", one.statements}});
+        json["changed"] = {{"statements", code->statements},
+                           {"never_ran", never_ran},
+                           {"not_measured", code->not_measured}};
+    }
+    if (const auto& compared = change.compared) {
+        Json shifts = Json::array();
+        for (const Shift& one : compared->shifts)
+            shifts.push_back({{"scenario", one.scenario},
+                              {"figure", one.figure},
+                              {"unit", one.is_time ? "ns" : "count"},
+                              {"before", one.before},
+                              {"after", one.after}});
+        json["compared"] = {{"scenarios", compared->scenarios},
+                            {"runs", compared->pairs},
+                            {"different", compared->differing},
+                            {"shifts", shifts},
+                            {"not_compared", compared->not_compared}};
+    }
+}
+
 }  // namespace
 
 std::string gate_json(const GateReport& report, const Provenance& provenance) {
@@ -161,6 +203,7 @@ std::string gate_json(const GateReport& report, const Provenance& provenance) {
     Json minimums = Json::array();
     for (const auto& one : report.minimums) minimums.push_back(minimum_json(one));
     json["minimums"] = std::move(minimums);
+    add_change(report.change, json);
     json["not_checked"] = unchecked_demands(report);
     json["unused_settings"] = report.unused_settings;
     json["warnings"] = gate_warnings(report);

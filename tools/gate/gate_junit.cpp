@@ -17,7 +17,7 @@ std::string text_of(const GateFailure& failure, std::uint64_t runs, std::uint64_
                                   of_runs, to_string(failure.standing), failure.evidence);
     if (!failure.also.empty()) out += "also violated: " + also_text(failure) + "\n";
     if (!failure.known.empty()) out += failure.known + "\n";
-    const std::string baseline = baseline_words(failure.baseline);
+    const std::string baseline = baseline_words(failure);
     if (!baseline.empty()) out += baseline + "\n";
     out += "  reproduce: " + failure.again + "\n";
     if (!failure.repro.empty()) out += "  repro: " + failure.repro + "\n";

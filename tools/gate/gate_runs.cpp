@@ -139,8 +139,8 @@ public:
         for (Batch* batch : {&report_.corpus, &report_.fresh, &report_.all})
             if (const auto error = begin_batch(*batch)) return *error;
         plan_stages();
-        take_turns();
-        look_for_unfired_faults();
+        if (!plan_.has_failed) take_turns();
+        if (!plan_.has_failed) look_for_unfired_faults();
         std::erase_if(report_.unfired, [&](const UnfiredKind& fault) { return has_fired(fault); });
         count_searches();
         if (!report_.interrupted) run_twice();

@@ -67,7 +67,7 @@ std::string failures_table(const GateReport& report) {
         std::string note = one.known.empty() ? "" : markdown_escaped(one.known);
         if (!one.also.empty())
             note += (note.empty() ? "" : "; ") + markdown_escaped("also " + also_text(one));
-        if (const auto words = baseline_words(one.baseline); !words.empty())
+        if (const auto words = baseline_words(one); !words.empty())
             note += (note.empty() ? "" : "; ") + markdown_escaped(words);
         out += markdown_row(
             {std::string(to_string(one.standing)), markdown_escaped(joined(distinct.scenarios)),
@@ -127,6 +127,10 @@ std::string gate_markdown(const GateReport& report) {
         out += "**Warning:** " + markdown_escaped(warning) + "\n\n";
     if (const auto verdict = verdict_sentences(report); !verdict.empty())
         out += markdown_block(joined(verdict, "\n") + "\n") + "\n";
+    std::string change;
+    for (const ResultLine& line : change_lines(report.change, true))
+        change += fmt::format("- **{}:** {}\n", line.label, markdown_escaped(line.text));
+    if (!change.empty()) out += change + "\n";
     out += fmt::format("After {}.\n\n", runs_sentence(report));
     out += "| stage | runs | planned | failed |\n|---|---|---|---|\n";
     out += fmt::format("| regressions | {} | {} | {} |\n", replayed, report.regressions.size(),
@@ -170,6 +174,15 @@ std::string gate_annotations(const GateReport& report) {
                               fmt::format("{}: {}", one.scenario, to_string(one.result)),
                               one.evidence.empty() ? one.again : one.evidence + "\n" + one.again,
                               one.file);
+    const ChangedCode changed = report.change.changed.value_or(ChangedCode());
+    for (const UnrunLines& lines : changed.never_ran)
+        out +=
+            fmt::format("::warning file={},line={},endLine={},title=never ran::{}\n",
+                        workflow_value(lines.file, true), lines.first, lines.last,
+                        workflow_value(fmt::format("No run of the gate executed {} in {}.",
+                                                   counted(lines.statements, "changed statement"),
+                                                   lines.function),
+                                       false));
     for (const auto& line : too_little(report)) out += annotation(true, "undecided", line);
     const auto doubts = gate_doubts(report);
     constexpr std::size_t shown = 10;  // GitHub shows at most ten annotations for each step

@@ -45,6 +45,8 @@ std::string summary_line(std::string_view label, const std::string& text, std::s
 /// The verdict, and the way to repeat the seeds.
 std::string verdict_block(const GateReport& report, const Printing& how) {
     std::vector<ResultLine> lines = verdict_lines(report);
+    for (ResultLine& line : change_lines(report.change, how.verbose))
+        lines.push_back(std::move(line));
     if (report.further_fixed_runs > 0)
         lines.push_back({"note", "A kind of fault had not fired, so the gate added fixed seeds."});
     if (report.fresh.exploration.total > 0)
@@ -127,7 +129,7 @@ std::string minimums_line(const GateReport& report, std::size_t width) {
 std::string standing_line(const GateFailure& failure) {
     std::string line(to_string(failure.standing));
     if (!failure.known.empty()) line += ": " + failure.known;
-    const std::string baseline = baseline_words(failure.baseline);
+    const std::string baseline = baseline_words(failure);
     if (failure.standing == Standing::PreExisting) return baseline;
     if (!baseline.empty()) line += "; " + baseline;
     if (failure.standing == Standing::Blocks && failure.stage == GateStage::Corpus &&
@@ -167,6 +169,10 @@ std::string failure_lines(const GateReport& report, const DistinctFailure& disti
                                : "");
     if (const std::string needs = reproduce_needs(report, failure); !needs.empty())
         out += fmt::format("      {}\n", printable(needs));
+    if (failure.versions == GateFailure::Versions::Both && failure.standing == Standing::Blocks)
+        out += fmt::format(
+            "      if this difference is intended, add it to known.toml, with base = \"{}\"\n",
+            report.change.upgrades.value_or(Upgrades()).base);
     if (!failure.unmatched_known.empty())
         out += fmt::format("      a known failure has another kind or fault class: {}\n",
                            failure.unmatched_known);

@@ -32,7 +32,8 @@ std::string why_it_ended(const GateReport& report) {
 std::vector<StageCount> stage_counts(const GateReport& report) {
     const Totals corpus = totals(report.corpus);
     const Totals fresh = totals(report.fresh);
-    const std::uint64_t scenarios = report.all.tallies.size();
+    const std::uint64_t scenarios =
+        (report.change.upgrades ? report.corpus : report.all).tallies.size();
     std::vector<StageCount> stages{
         {"corpus", corpus.runs, report.corpus_seeds * scenarios + report.further_fixed_runs,
          corpus.failed, report.corpus.exploration.out_of_time},
@@ -46,6 +47,9 @@ std::vector<StageCount> stage_counts(const GateReport& report) {
     if (report.swarm.total > 0)
         stages.push_back({"swarm seeds", report.swarm.done, report.swarm.total, report.swarm_failed,
                           report.swarm.out_of_time});
+    if (const auto& mixed = report.change.upgrades; mixed && mixed->planned > 0)
+        stages.insert(stages.begin(), {"mixed runs", mixed->runs, mixed->planned, mixed->failed,
+                                       mixed->out_of_time});
     return stages;
 }
 

@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "scenarios/scenario_toml.hpp"
+#include "scenarios/world/upgrade_plan.hpp"
 #include "support/input/document.hpp"
 
 #include <algorithm>
@@ -17,11 +18,22 @@ namespace {
 constexpr std::string_view expected_fingerprint =
     "expected a fingerprint, as in \"FENCE-2/lost-update\". Lockstep prints it with each failure";
 
+std::string take_bases(KnownFailure& known, const scenario::Setting& setting) {
+    const bool is_list = setting.field.shape == scenario::Shape::List;
+    known.bases =
+        is_list && !setting.words.empty() ? setting.words : std::vector{setting.field.value};
+    for (const std::string& commit : known.bases)
+        if (const auto expected = world::base_setting().objection(commit))
+            return fmt::format("base: found '{}'; expected {}", commit, *expected);
+    return "";
+}
+
 /// Stores the setting in `known`. Returns the reason if the setting is not valid, or "".
 std::string take(KnownFailure& known, std::string_view key, const scenario::Setting& setting) {
     const std::string& value = setting.field.value;
+    if (key == "base") return take_bases(known, setting);
     if (key != "link" && key != "owner" && key != "expires")
-        return fmt::format("found the key '{}'; expected link, owner or expires", key);
+        return fmt::format("found the key '{}'; expected link, owner, expires or base", key);
     if (setting.field.shape != scenario::Shape::Text || value.empty())
         return fmt::format("{}: found '{}'; expected a text or a date", key, value);
     if (key == "link") known.link = value;
@@ -135,6 +147,16 @@ Result<std::vector<KnownFailure>> load_known(const std::string& path) {
                                      to_string(known.fingerprint), lacks),
                          path, known.line};
     return all;
+}
+
+std::vector<KnownFailure> known_of_base(std::vector<KnownFailure> known, std::string_view commit) {
+    const auto is_it = [commit](std::string_view base) {
+        return commit.starts_with(base) || base.starts_with(commit);
+    };
+    std::erase_if(known, [&](const KnownFailure& one) {
+        return commit.empty() ? !one.bases.empty() : std::ranges::none_of(one.bases, is_it);
+    });
+    return known;
 }
 
 const KnownFailure* find_known(const std::vector<KnownFailure>& known,

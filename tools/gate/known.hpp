@@ -21,6 +21,9 @@ struct KnownFailure {
     std::string owner;  ///< who works on the failure
     Day expires = 0;    ///< the last day on which the failure passes
     int line = 0;
+    /// Unless empty, this is an intended difference from these commits. It then excuses only the
+    /// mixed runs with one of them.
+    std::vector<std::string> bases = {};
 };
 
 /// Reads a file of known failures (docs/ci.md):
@@ -33,6 +36,8 @@ struct KnownFailure {
 /// An error gives the line. Errors are: a fingerprint or property that does not exist, an unknown
 /// or missing key, and an invalid date.
 Result<std::vector<KnownFailure>> load_known(const std::string& path);
+/// Returns the intended differences from this commit. For "", returns the ordinary entries.
+std::vector<KnownFailure> known_of_base(std::vector<KnownFailure> known, std::string_view commit);
 /// Returns the known failure with this fingerprint, or null. An entry without a cause stands for
 /// failures with any cause. An entry with the same cause comes before it.
 const KnownFailure* find_known(const std::vector<KnownFailure>& known,

@@ -4,6 +4,7 @@
 #include "harness/services.hpp"
 #include "harness/verdict/result_lines.hpp"
 #include "properties/facts/property_traits.hpp"
+#include "scenarios/world/upgrade_plan.hpp"
 
 #include <algorithm>
 
@@ -73,6 +74,8 @@ std::string blame_settings(const scenario::Resolved& settings, PropertyId id) {
 }  // namespace
 
 std::string why_it_never_passes(const Repro& repro, const Outcome& outcome) {
+    if (is_own_service(repro.scenario.service) && world::needs_base(repro.scenario))
+        return "it needs the core of one other commit (service_settings.base)";
     if (!repro.fingerprint.property || is_intended(repro)) return "";
     const scenario::Resolved settings = harness::resolve(repro.scenario, outcome.seed);
     // A bug can be what brings the failure about: a lease ends early, and a store without fencing

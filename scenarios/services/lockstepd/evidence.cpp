@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "scenarios/services/lockstepd/scene.hpp"
+#include "scenarios/world/upgrade_plan.hpp"
 
 #include <algorithm>
 #include <sstream>
@@ -167,6 +168,7 @@ void Evidence::check_refusal(const Exchange& exchange) {
 void Evidence::check_wait(const Exchange& exchange) {
     const Call& call = exchange.call;
     if (call.wait.ns == 0 || !call.session.empty() || leave_every.in(scene_.settings).ns > 0 ||
+        world::upgrade.in(scene_.settings) != world::Upgrade::None ||
         !scene_.weather.clocks_sound() || !scene_.weather.disks_honest())
         return;
     sink_->checked(PropertyId::Time4);

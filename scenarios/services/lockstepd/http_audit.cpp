@@ -17,12 +17,6 @@ events::Operation operation_of(Verb verb) {
                                       : static_cast<events::Operation>(verb);
 }
 
-bool knows_leaders(const node::Node& node) {
-    for (std::uint32_t group = 0; group < node.config().groups; ++group)
-        if (!node.server(group).replica().leader()) return false;
-    return true;
-}
-
 }  // namespace
 
 HttpAudit::HttpAudit(Scene& scene)
@@ -51,7 +45,7 @@ bool HttpAudit::crowded() const {
     return 2 * open >= scene_.fewest_calls;
 }
 
-const HttpAudit::Record* HttpAudit::received(const sim::Process& server, const node::Node& node,
+const HttpAudit::Record* HttpAudit::received(const sim::Process& server, const NodeFacts& node,
                                              node::CallId id) {
     const auto found = calls_.find(id);
     if (found == calls_.end() || found->second.server) return nullptr;
@@ -62,7 +56,7 @@ const HttpAudit::Record* HttpAudit::received(const sim::Process& server, const n
     record.too_late = servers_[server.id().value].leaving;
     record.joining = !scene_.serves_all(record.call.change.server);
     const node::Config& config = scene_.config;
-    record.has_room = knows_leaders(node) && node.open_calls() <= config.calls_max;
+    record.has_room = node.knows_leaders && node.open_calls <= config.calls_max;
     record.due = record.began + record.call.wait +
                  (record.call.verb == Verb::Change ? config.change_timeout : config.call_timeout);
     note_crowd(record);
@@ -138,7 +132,7 @@ void HttpAudit::stepped(const sim::Process& server, LocalTime wake_at, bool tick
 }
 
 std::optional<HttpAudit::Record> HttpAudit::answered(const sim::Process& server,
-                                                     const node::Node& node,
+                                                     const NodeFacts& node,
                                                      const node::Effects::Answer& given) {
     const auto found = calls_.find(given.call);
     const bool one_answer = found != calls_.end() && found->second.server == server.id();
@@ -222,13 +216,13 @@ void HttpAudit::check_form(const Record& record, const Answer& answer, bool at_o
 
 /// What a server says about itself.
 void HttpAudit::check_report(const Record& record, const Answer& answer, std::string_view body,
-                             const node::Node& node) {
+                             const NodeFacts& node) {
     const Verb verb = record.call.verb;
     if (verb == Verb::Status) {
-        LOCKSTEP_DEMAND("status-is-true", describes(body, node), "{}, with a wrong status",
-                        told(record, answer));
+        LOCKSTEP_DEMAND("status-is-true", node.inside == nullptr || describes(body, *node.inside),
+                        "{}, with a wrong status", told(record, answer));
     } else if (verb == Verb::Health) {
-        const bool may_serve = !record.too_late && knows_leaders(node);
+        const bool may_serve = !record.too_late && node.knows_leaders;
         const bool must_serve = may_serve && scene_.serves_all(record.server) &&
                                 scene_.weather.healthy_since(record.received);
         LOCKSTEP_DEMAND("status-is-true", answer.ok() ? may_serve : !must_serve, "{}",

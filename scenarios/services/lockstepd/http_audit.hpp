@@ -43,15 +43,22 @@ public:
         bool crowded = false;    ///< and it had such a crowd
     };
 
+    /// What the audit knows of the node that takes or answers a call.
+    struct NodeFacts {
+        bool knows_leaders = true;
+        std::size_t open_calls = 0;
+        const node::Node* inside = nullptr;  ///< null for a node of the base
+    };
+
     explicit HttpAudit(Scene& scene);
 
     node::CallId sent(sim::ProcessId caller, const Call& call);
     /// Returns nullptr for a copy that the network has made, which TCP would drop.
-    const Record* received(const sim::Process& server, const node::Node& node, node::CallId id);
+    const Record* received(const sim::Process& server, const NodeFacts& node, node::CallId id);
     /// Returns false unless this server has still to answer the call, and knew of no hang-up.
     bool hung_up(const sim::Process& server, node::CallId id);
     /// Returns the call, unless it was not open.
-    std::optional<Record> answered(const sim::Process& server, const node::Node& node,
+    std::optional<Record> answered(const sim::Process& server, const NodeFacts& node,
                                    const node::Effects::Answer& answer);
     /// Call this before the claims get the reports of a step.
     void reports(sim::ProcessId server) { reporter_ = server; }
@@ -104,7 +111,7 @@ private:
     bool meets_quiet(const Record& record) const;
     bool meets_limit(const Record& record, const Answer& answer) const;
     void check_report(const Record& record, const Answer& answer, std::string_view body,
-                      const node::Node& node);
+                      const NodeFacts& node);
     void check_expiry(const Record& record, const Answer& answer, const sim::Process& server) const;
     bool crowded() const;
     std::string told(const Record& record, const Answer& answer) const;

@@ -11,6 +11,7 @@
 #include "scenarios/services/lockstepd/wrapper_client.hpp"
 #include "scenarios/services/raft/deployment.hpp"
 #include "scenarios/world/guest_service.hpp"
+#include "scenarios/world/upgrade_plan.hpp"
 
 #include <optional>
 #include <string_view>
@@ -109,7 +110,8 @@ world::ServiceFace lockstepd_face() {
         face.settings.end(),
         {lockstepd::revokes, lockstepd::crowds, lockstepd::connections, lockstepd::moves,
          lockstepd::send_queue, lockstepd::address_length, lockstepd::lost_at,
-         lockstepd::name_bytes, lockstepd::at_least, lockstepd::watches});
+         lockstepd::name_bytes, lockstepd::at_least, lockstepd::watches, world::upgrade,
+         world::versions, world::base_setting()});
     face.keys = {"lease.ttl",
                  "lease.renew_every",
                  "lease.drift_bound",

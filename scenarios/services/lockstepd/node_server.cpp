@@ -7,8 +7,10 @@
 #include "sim/disk.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <span>
 #include <string>
+#include <type_traits>
 #include <variant>
 
 namespace lockstep::services::lockstepd {
@@ -19,6 +21,15 @@ Duration longest_leave(const Scene& scene) {
     return scene.config.change_timeout + scene.settings.election_max;
 }
 
+template <class Node>
+HttpAudit::NodeFacts facts_of(const Node& node) {
+    HttpAudit::NodeFacts facts{.open_calls = node.open_calls()};
+    for (std::uint32_t group = 0; group < node.config().groups; ++group)
+        if (!node.server(group).replica().leader()) facts.knows_leaders = false;
+    if constexpr (std::is_same_v<Node, node::Node>) facts.inside = &node;
+    return facts;
+}
+
 }  // namespace
 
 NodeServer::NodeServer(sim::Process& process, Scene& scene, Restore* restore)
@@ -26,6 +37,7 @@ NodeServer::NodeServer(sim::Process& process, Scene& scene, Restore* restore)
       scene_(scene),
       restore_(restore),
       desk_(process, scene),
+      life_(world::life_from(scene.settings, process.id(), process.true_now())),
       config_(scene.config) {
     const scenario::Resolved& settings = scene.settings;
     config_.self = process.id();
@@ -40,47 +52,70 @@ NodeServer::NodeServer(sim::Process& process, Scene& scene, Restore* restore)
     }
     if (scene.hosts.used()) config_.address = scene.hosts.choose_address(process);
     if (restore != nullptr) restore->configure(process, config_);
+    if (life_.is_old) {
+        LOCKSTEP_ASSERT(!world::linked_base().empty(), "an old server needs script/gate");
+        const auto on_opened = [this] {
+            stored_.emplace_back();  // only to count the logs; the base keeps their contents
+            open_next_log();
+        };
+        old_.emplace(process, config_,
+                     BaseNode::Owner{on_opened, std::bind_front(&NodeServer::on_durable, this),
+                                     std::bind_front(&NodeServer::report_of_log, this)});
+        return;
+    }
     for (std::uint32_t group = 0; group < config_.groups; ++group) {
         const auto report = [this, group](const events::Event& event) {
             report_of_log(group, event);
         };
-        const auto on_durable = [this, group](PersistId id) {
-            if (audit_) audit_->synced(group, id);
-            step([&](node::Node& node) { node.on_persisted(group, id, now(), effects_); });
-        };
-        logs_.emplace_back(process, report, on_durable, config_.identity(group));
-        scene.log_audits.watch(process.id(), logs_.back());
+        const auto durable = [this, group](PersistId id) { on_durable(group, id); };
+        logs_.emplace_back(process, report, durable, config_.identity(group));
+        // The audit must see each write of each life, and it does not see those of the base.
+        if (world::upgrade.in(settings) == world::Upgrade::None)
+            scene.log_audits.watch(process.id(), logs_.back());
     }
 }
 
 void NodeServer::start(sim::Process& process) {
     scene_.audit.started(process.id());
+    if (world::upgrade.in(scene_.settings) != world::Upgrade::None)
+        scene_.recorder.note_as(
+            world::NoteKind::Milestone, process.id(), "runs {}",
+            old_ ? "the old version, commit " + world::linked_base() : "the new version");
+    if (life_.ends != sim::SimTime::never())
+        process.set_timer(Upgrade, process.now() + (life_.ends - process.true_now()));
     // A power loss may bring a removed file back, so this is done at each start.
     if (scene_.groups.has_lost_disk(process.id()))
         for (const std::string& file : process.disk().files()) process.disk().remove(file);
     open_next_log();
 }
 
-std::optional<raft::Stored> NodeServer::first_state(std::uint32_t group) const {
+std::optional<FirstState> NodeServer::first_state(std::uint32_t group) const {
     raft::Membership members = scene_.groups[group].first;
     if (scene_.groups.has_lost_disk(process_.id())) return std::nullopt;
-    if (!members.votes(process_.id())) return raft::Stored();
+    if (!members.votes(process_.id())) return FirstState();
     for (raft::Member& member : members.members)
         member.address = scene_.hosts.first_address(member.id);
     if (restore_ != nullptr)
         if (auto restored = restore_->first_state(members, group)) return restored;
-    return node::restored_state(members, Groups::first_index(group), quiet.in(scene_.settings));
+    return FirstState{members, Groups::first_index(group), quiet.in(scene_.settings)};
 }
 
 void NodeServer::open_next_log() {
     const auto group = static_cast<std::uint32_t>(stored_.size());
     if (group == config_.groups) return begin();
+    const std::optional<FirstState> first = first_state(group);
+    if (old_) return old_->open_next_log(first);
+    std::optional<raft::Stored> content;
+    if (first)
+        content = first->members.members.empty()
+                      ? raft::Stored()
+                      : node::restored_state(first->members, first->first, first->quiet);
     logs_[group].open(
         [this](raft::Stored stored) {
             stored_.push_back(std::move(stored));
             open_next_log();
         },
-        first_state(group));
+        std::move(content));
 }
 
 /// Without one of its logs, the node does not begin. So it is missing in all other groups, too.
@@ -96,16 +131,34 @@ void NodeServer::report_of_log(std::uint32_t group, const events::Event& event) 
 
 template <class Step>
 void NodeServer::step(const Step& step, bool ticks) {
-    if (!node_ || failed()) return;
-    step(*node_);
-    report(*node_, ticks);
+    if (failed()) return;
+    if (node_) {
+        step(*node_);
+        report(*node_, ticks);
+    } else if (old_ && old_->has_begun()) {
+        step(*old_);
+        report(*old_, ticks);
+    }
+}
+
+void NodeServer::on_durable(std::uint32_t group, PersistId id) {
+    if (audit_) audit_->synced(group, id);
+    step([&](auto& node) { node.on_persisted(group, id, now(), effects_); });
 }
 
 void NodeServer::begin() {
-    node::Node& node =
+    if (old_) {
+        old_->begin(process_.prng().next(), now(), effects_);
+        return on_begun(*old_);
+    }
+    node::Node& today =
         node_.emplace(config_, std::move(stored_), Prng(process_.prng().next()), now(), effects_);
-    if (scene_.settings.audits) audit_.emplace(node, process_, scene_);
-    if (scene_.hosts.used()) sockets_.emplace(process_, scene_, node);
+    if (scene_.settings.audits) audit_.emplace(today, process_, scene_);
+    on_begun(today);
+}
+
+void NodeServer::on_begun(auto& node) {
+    if (scene_.hosts.used()) sockets_.emplace(process_, scene_, config_, node);
     for (std::uint32_t group = 0; group < config_.groups; ++group) learn_addresses(node, group);
     if (const sim::SimTime move = scene_.hosts.moving_time(process_.id());
         move != sim::SimTime::never() && move > process_.true_now())
@@ -117,7 +170,7 @@ void NodeServer::begin() {
 
 void NodeServer::on_message(sim::Process& process, sim::Envelope& message) {
     sim::Payload& payload = message.payload;
-    if (!node_ || failed()) return;
+    if (!runs() || failed()) return;
     if (payload.holds<PeerFrame>())
         return on_frame(message.from, payload.get<PeerFrame>(), payload.kind());
     if (sockets_ && payload.holds<LinkSignal>()) {
@@ -129,7 +182,7 @@ void NodeServer::on_message(sim::Process& process, sim::Envelope& message) {
     if (payload.holds<HangUp>()) {
         const node::CallId id = payload.get<HangUp>().id;
         if (scene_.audit.hung_up(process, id))
-            step([&](node::Node& node) { node.on_hangup(id, now(), effects_); });
+            step([&](auto& node) { node.on_hangup(id, now(), effects_); });
         return;
     }
     for (std::uint32_t group = 0; group < config_.groups; ++group)
@@ -138,11 +191,13 @@ void NodeServer::on_message(sim::Process& process, sim::Envelope& message) {
 }
 
 void NodeServer::on_request(const HttpRequest& message) {
-    if (!node_) return;
-    const HttpAudit::Record* record = scene_.audit.received(process_, *node_, message.id);
+    HttpAudit::NodeFacts facts;
+    if (node_) facts = facts_of(*node_);
+    if (old_) facts = facts_of(*old_);
+    const HttpAudit::Record* record = scene_.audit.received(process_, facts, message.id);
     if (record == nullptr) return;
     const Text& text = message.request;
-    step([&](node::Node& node) {
+    step([&](auto& node) {
         node.on_request(message.id, {text.method, text.target, text.body, text.key, text.role},
                         now(), effects_);
         if (const std::uint64_t key = node.key_of(message.id); key != 0 && record->call.ask)
@@ -161,7 +216,7 @@ void NodeServer::on_frame(sim::ProcessId from, const PeerFrame& frame, std::uint
     if (!is_first_copy(frame.number)) return;
     if (sockets_ && !sockets_->on_frame(from, frame)) return flush_links();
     report_resets();
-    step([&](node::Node& node) {
+    step([&](auto& node) {
         if (audit_ && kind == sim::PayloadTraits<PeerFrame>::kind_of_asks)
             audit_->before_frame(frame.bytes);
         const std::string refusal = node.on_frame(frame.bytes.bytes(), now(), effects_);
@@ -172,7 +227,7 @@ void NodeServer::on_frame(sim::ProcessId from, const PeerFrame& frame, std::uint
 void NodeServer::report_resets() {
     if (!sockets_) return;
     for (const NodeId member : sockets_->take_resets())
-        step([&](node::Node& node) { node.on_link_reset(member, now(), effects_); });
+        step([&](auto& node) { node.on_link_reset(member, now(), effects_); });
 }
 
 void NodeServer::flush_links() {
@@ -187,10 +242,10 @@ void NodeServer::on_reset(sim::Process& process, sim::ProcessId peer) {
         return flush_links();
     }
     if (peer.value <= scene_.settings.servers.size())
-        return step([&](node::Node& node) { node.on_link_reset(peer, now(), effects_); });
+        return step([&](auto& node) { node.on_link_reset(peer, now(), effects_); });
     for (const node::CallId id : scene_.audit.open_calls(process.id(), peer))
         if (scene_.audit.hung_up(process, id))
-            step([&](node::Node& node) { node.on_hangup(id, now(), effects_); });
+            step([&](auto& node) { node.on_hangup(id, now(), effects_); });
 }
 
 bool NodeServer::on_connections_die(sim::ProcessId peer) {
@@ -205,9 +260,10 @@ bool NodeServer::keeps_dead_connection(sim::ProcessId peer) const {
 
 void NodeServer::on_timer(sim::Process& process, sim::TimerId timer) {
     if (failed()) return;
-    if (timer == Tick) step([&](node::Node& node) { node.tick(now(), effects_); }, true);
+    if (timer == Tick) step([&](auto& node) { node.tick(now(), effects_); }, true);
     if (timer == Flush) flush();
     if (timer == Signal) on_signal();
+    if (timer == Upgrade) stop_for_upgrade();
     if (timer == Links && sockets_) {
         sockets_->tick();
         flush_links();
@@ -224,16 +280,32 @@ void NodeServer::on_timer(sim::Process& process, sim::TimerId timer) {
 }
 
 /// Like a fault, a restart is over before the run heals.
+bool NodeServer::has_time_to_leave() const {
+    return (process_.true_now() + longest_leave(scene_)).ns < scene_.settings.faults_for.ns;
+}
+
+/// The next life runs the other version.
+void NodeServer::stop_for_upgrade() {
+    if (leaving_since_ || process_.true_now().ns >= scene_.settings.faults_for.ns) return;
+    // On a fast clock, the timer fires before the time from which a start changes the version.
+    if (process_.true_now() < life_.ends)
+        return process_.set_timer(
+            Upgrade, process_.now() + (life_.ends - process_.true_now()) + milliseconds(1));
+    if (!life_.is_killed && runs() && has_time_to_leave()) return on_signal();
+    scene_.recorder.note(process_.id(), "is killed, to change its version");
+    process_.fail();
+}
+
 void NodeServer::on_signal() {
-    if ((process_.true_now() + longest_leave(scene_)).ns >= scene_.settings.faults_for.ns) return;
+    if (leaving_since_ || !has_time_to_leave()) return;
     scene_.recorder.note(process_.id(), "gets SIGTERM");
     scene_.audit.leaves(process_);
     leaving_since_ = process_.true_now();
     process_.set_timer(Exit, process_.now() + longest_leave(scene_));
-    step([&](node::Node& node) { node.leave(now(), effects_); });
+    step([&](auto& node) { node.leave(now(), effects_); });
 }
 
-void NodeServer::report(node::Node& node, bool ticked) {
+void NodeServer::report(auto& node, bool ticked) {
     const Seen before = seen_;
     scene_.audit.reports(process_.id());
     seen_.frames = effects_.frames.size();
@@ -261,12 +333,12 @@ void NodeServer::report(node::Node& node, bool ticked) {
         flush();
 }
 
-void NodeServer::take(const node::Node& node, const node::Effects::Report& report) {
+void NodeServer::take(const auto& node, const node::Effects::Report& report) {
     if (std::holds_alternative<events::MembersChanged>(report.event))
         learn_addresses(node, report.group);
     if (const auto* commit = std::get_if<events::CommitAdvanced>(&report.event);
         commit != nullptr && commit->as_leader) {
-        const raft::Replica& replica = node.server(report.group).replica();
+        const auto& replica = node.server(report.group).replica();
         // When a cut heals, all calls that it has held up arrive at once. Until the leader has
         // worked them off, the trouble is not over. A backlog without a fault excuses nothing.
         constexpr std::uint64_t backlog = 256;
@@ -277,8 +349,8 @@ void NodeServer::take(const node::Node& node, const node::Effects::Report& repor
     scene_.claims.take(process_, report);
 }
 
-void NodeServer::take(const node::Node& node, node::Effects::Answer& answer) {
-    const auto record = scene_.audit.answered(process_, node, answer);
+void NodeServer::take(const auto& node, node::Effects::Answer& answer) {
+    const auto record = scene_.audit.answered(process_, facts_of(node), answer);
     if (!record) return;
     if (record->caller == process_.id())
         desk_.on_answer(record->id, answer.response.status);
@@ -288,7 +360,7 @@ void NodeServer::take(const node::Node& node, node::Effects::Answer& answer) {
                                std::move(answer.response.body)}});
 }
 
-void NodeServer::learn_addresses(const node::Node& node, std::uint32_t group) {
+void NodeServer::learn_addresses(const auto& node, std::uint32_t group) {
     for (const raft::Member& member : node.server(group).replica().members().members)
         scene_.addresses.emplace(member.id, member.address);
     if (sockets_) scene_.hosts.set_logged(process_.id(), node.addresses());
@@ -296,9 +368,9 @@ void NodeServer::learn_addresses(const node::Node& node, std::uint32_t group) {
 
 /// Tells the operator and the clients of committed members. A late call may have added a learner
 /// for which the run has no process.
-void NodeServer::follow_members(const node::Node& node) {
+void NodeServer::follow_members(const auto& node) {
     for (std::uint32_t group = 0; group < config_.groups; ++group) {
-        const raft::Replica& replica = node.server(group).replica();
+        const auto& replica = node.server(group).replica();
         const raft::Membership& committed = replica.members_at(replica.commit_index());
         if (committed.since <= scene_.groups[group].known.since) continue;
         raft::Membership running = committed;
@@ -320,8 +392,13 @@ void NodeServer::flush() {
     }
     for (auto& [caller, response] : responses_) process_.send_value(caller, std::move(response));
     responses_.clear();
-    for (const node::Effects::Write& write : effects_.writes)
-        if (!failed()) logs_[write.group].write(std::span(&write.persist, 1));
+    for (const node::Effects::Write& write : effects_.writes) {
+        if (failed()) break;
+        if (old_)
+            old_->write_next();
+        else
+            logs_[write.group].write(std::span(&write.persist, 1));
+    }
     effects_.clear();
     seen_ = {};
     flush_links();

@@ -2,11 +2,13 @@
 
 #include "core/node/node.hpp"
 #include "scenarios/services/lockstepd/admin_desk.hpp"
+#include "scenarios/services/lockstepd/base_node.hpp"
 #include "scenarios/services/lockstepd/messages.hpp"
 #include "scenarios/services/lockstepd/node_audit.hpp"
 #include "scenarios/services/lockstepd/scene.hpp"
 #include "scenarios/services/lockstepd/sockets.hpp"
 #include "scenarios/world/raft_log.hpp"
+#include "scenarios/world/upgrade_plan.hpp"
 #include "sim/process.hpp"
 
 #include <cstddef>
@@ -20,7 +22,8 @@ namespace lockstep::services::lockstepd {
 
 class Restore;
 
-/// Runs node::Node in a simulated process, as serve/daemon does on a real machine.
+/// Runs node::Node in a simulated process, as serve/daemon does on a real machine. An old
+/// server of an upgrade runs a BaseNode instead. Each `auto& node` below is one of the two.
 class NodeServer final : public sim::Program {
 public:
     NodeServer(sim::Process& process, Scene& scene, Restore* restore = nullptr);
@@ -33,7 +36,7 @@ public:
     bool keeps_dead_connection(sim::ProcessId peer) const override;
 
 private:
-    enum Timer : std::uint8_t { Tick, Flush, Signal, Exit, Links, Move };
+    enum Timer : std::uint8_t { Tick, Flush, Signal, Exit, Links, Move, Upgrade };
     /// How much of `effects_` has been reported already.
     struct Seen {
         std::size_t frames = 0;
@@ -42,10 +45,13 @@ private:
         std::size_t answers = 0;
     };
 
-    std::optional<raft::Stored> first_state(std::uint32_t group) const;
+    std::optional<FirstState> first_state(std::uint32_t group) const;
     void open_next_log();
     void report_of_log(std::uint32_t group, const events::Event& event);
+    void on_durable(std::uint32_t group, PersistId id);
     void begin();
+    void on_begun(auto& node);
+    bool runs() const { return node_ || (old_ && old_->has_begun()); }
     /// Runs one step of the node, unless the node does not run.
     template <class Step>
     void step(const Step& step, bool ticks = false);
@@ -54,12 +60,14 @@ private:
     void on_frame(sim::ProcessId from, const PeerFrame& frame, std::uint16_t kind);
     void report_resets();
     void flush_links();
+    bool has_time_to_leave() const;
     void on_signal();
-    void report(node::Node& node, bool ticked);
-    void take(const node::Node& node, const node::Effects::Report& report);
-    void take(const node::Node& node, node::Effects::Answer& answer);
-    void learn_addresses(const node::Node& node, std::uint32_t group);
-    void follow_members(const node::Node& node);
+    void stop_for_upgrade();
+    void report(auto& node, bool ticked);
+    void take(const auto& node, const node::Effects::Report& report);
+    void take(const auto& node, node::Effects::Answer& answer);
+    void learn_addresses(const auto& node, std::uint32_t group);
+    void follow_members(const auto& node);
     void flush();
     bool failed() const { return failed_; }
     node::Now now() const { return {process_.now(), process_.wall().ns / million}; }
@@ -68,11 +76,13 @@ private:
     Scene& scene_;
     const Restore* restore_;  ///< null unless the run loses its cluster
     AdminDesk desk_;
+    const world::PlannedLife life_;
     node::Config config_;
     bool batches_ = false;  ///< it collects the effects of all steps of one instant
     std::deque<world::RaftLog> logs_;
     std::vector<raft::Stored> stored_;  ///< of the logs that are open, until the node begins
     std::optional<node::Node> node_;
+    std::optional<BaseNode> old_;     ///< in place of `node_` and `logs_`
     std::optional<NodeAudit> audit_;  ///< of `node_`; absent without run.audits
     std::optional<Sockets> sockets_;  ///< of `node_`; absent if frames go by member id
     node::Effects effects_;

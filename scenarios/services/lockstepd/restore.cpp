@@ -234,12 +234,12 @@ std::uint64_t Restore::highest_token() const {
     return highest;
 }
 
-std::optional<raft::Stored> Restore::first_state(const raft::Membership& members,
-                                                 std::uint32_t group) const {
+std::optional<FirstState> Restore::first_state(const raft::Membership& members,
+                                               std::uint32_t group) const {
     if (!plan_) return std::nullopt;
     // As in the old cluster, the groups stay apart, so that no two sessions have one number.
     const std::uint64_t apart = Groups::first_index(group).value - Groups::first_index(0).value;
-    return node::restored_state(members, LogIndex(plan_->first.value + apart), plan_->quiet);
+    return FirstState{members, LogIndex(plan_->first.value + apart), plan_->quiet};
 }
 
 Duration longest_restore(const scenario::Resolved& settings) {

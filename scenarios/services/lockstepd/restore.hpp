@@ -3,6 +3,7 @@
 #include "core/node/backup.hpp"
 #include "core/node/config.hpp"
 #include "scenarios/resolve.hpp"
+#include "scenarios/services/lockstepd/base_node.hpp"
 #include "scenarios/services/lockstepd/settings.hpp"
 #include "scenarios/world/service.hpp"
 #include "sim/process.hpp"
@@ -35,8 +36,8 @@ public:
     /// Sets the options of this life of a server.
     void configure(sim::Process& process, node::Config& config);
     /// The first log of a group in the new cluster. std::nullopt before the loss.
-    std::optional<raft::Stored> first_state(const raft::Membership& members,
-                                            std::uint32_t group) const;
+    std::optional<FirstState> first_state(const raft::Membership& members,
+                                          std::uint32_t group) const;
 
 private:
     class Server;

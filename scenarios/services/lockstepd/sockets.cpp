@@ -25,11 +25,12 @@ node::Hello greeting_of(const node::Config& config) {
 
 }  // namespace
 
-Sockets::Sockets(sim::Process& process, Scene& scene, const node::Node& node)
+Sockets::Sockets(sim::Process& process, Scene& scene, const node::Config& config,
+                 const node::AddressBook& node)
     : process_(process),
       scene_(scene),
       settings_(link_settings(scene)),
-      links_(greeting_of(node.config()), settings_, node),
+      links_(greeting_of(config), settings_, node),
       busy_until_(scene.settings.servers.size() + 1),
       sweep_at_(process.now()) {}
 

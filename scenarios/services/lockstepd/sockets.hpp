@@ -19,7 +19,8 @@ namespace lockstep::services::lockstepd {
 /// connections of two processes share their simulated link, its throughput and its resets.
 class Sockets {
 public:
-    Sockets(sim::Process& process, Scene& scene, const node::Node& node);
+    Sockets(sim::Process& process, Scene& scene, const node::Config& config,
+            const node::AddressBook& node);
 
     /// Returns true if the frame is for the node.
     bool on_frame(sim::ProcessId from, const PeerFrame& frame);

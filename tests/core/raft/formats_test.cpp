@@ -2,7 +2,10 @@
 #include "core/base/format.hpp"
 #include "core/base/hash.hpp"
 #include "core/lock/command.hpp"
+#include "core/lock/order.hpp"
 #include "core/lock/table.hpp"
+#include "core/node/ask.hpp"
+#include "core/node/greeting.hpp"
 #include "core/raft/codec.hpp"
 #include "core/raft/identity.hpp"
 #include "core/raft/members.hpp"
@@ -120,6 +123,94 @@ lock::Table table() {
     return filled;
 }
 
+std::map<std::string, lock::Order> orders() {
+    const lock::Order plain{.caller = blob("caller"),
+                            .key = 0x1112131415161718,
+                            .name = blob("job"),
+                            .session = SessionId(3),
+                            .token = FencingToken(4),
+                            .ttl = seconds(5),
+                            .waits = true,
+                            .via = NodeId(6)};
+    lock::Order extended = plain;
+    extended.value = blob("value");
+    extended.at_least = seconds(7);
+    return {{"plain", plain}, {"extended", extended}};
+}
+
+/// Has a private and a shared session, the latter with two locks and closing, and two waiters.
+lock::Table table_with_callers() {
+    using Kind = lock::Order::Kind;
+    const auto acquire = [](const char* caller, std::uint64_t key, const char* name,
+                            SessionId session) {
+        return lock::Order{.caller = blob(caller),
+                           .key = key,
+                           .name = blob(name),
+                           .session = session,
+                           .ttl = seconds(9),
+                           .waits = true,
+                           .via = NodeId(2),
+                           .value = blob("value"),
+                           .at_least = seconds(60)};
+    };
+    const SessionId shared(1);
+    lock::Table filled;
+    lock::Outcome outcome;
+    for (const lock::Order& order : std::vector<lock::Order>{
+             {.kind = Kind::Open,
+              .caller = blob("a"),
+              .key = 11,
+              .ttl = seconds(8),
+              .via = NodeId(1)},
+             acquire("a", 12, "job", shared),
+             acquire("a", 13, "other", shared),
+             acquire("b", 14, "job", {}),
+             acquire("c", 15, "job", {}),
+             {.kind = Kind::CloseLater, .caller = blob("a"), .session = shared}})
+        filled.apply(order, filled.applied().next(), outcome);
+    return filled;
+}
+
+/// What the members of lockstepd send each other, beside Raft's messages.
+std::map<std::string, node::Content> letters() {
+    using node::Ask, node::LockView, node::Reply;
+    const Term term(7);
+    const LockView held{"job", "a", FencingToken(4), seconds(5), 3, {"b", "c"}};
+    LockView timed = held;
+    timed.times = {seconds(1), seconds(2), true, false};
+    LockView with_extras = held;
+    with_extras.times = {seconds(1), seconds(2), false, true, seconds(3)};
+    with_extras.value = "value";
+    const auto reply = [](std::vector<LockView> locks, std::uint64_t needs) {
+        return Reply{8,          Reply::Status::Done,           SessionId(3), FencingToken(4),
+                     seconds(5), events::ChangeStatus::TooMany, NodeId(6),    std::move(locks),
+                     needs};
+    };
+    return {
+        {"ask", Ask{Ask::Kind::List, 8, term, orders().at("plain"), {}, "after", 9}},
+        {"ask-extended", Ask{Ask::Kind::Revoke, 8, term, orders().at("extended"), {}, "", 9, 10}},
+        {"ask-change", Ask{Ask::Kind::Move,
+                           8,
+                           term,
+                           {},
+                           {events::ChangeKind::Promote, NodeId(3), "host:7", LogIndex(4)}}},
+        {"reply", reply({held, {"free"}}, 0)},
+        {"reply-extended", reply({timed, with_extras, held}, 10)},
+        {"wake", node::Wake{0x1112131415161718}}};
+}
+
+std::string frame_of(const node::Content& content) {
+    Writer out;
+    node::encode({own.member, own.group, content}, {peer.cluster, peer.member, peer.groups}, out);
+    return hex(out.bytes());
+}
+
+std::string hex(const lock::Order& order) {
+    Writer out;
+    lock::encode(order, out);
+    return hex(out.bytes());
+}
+
 Bytes frame_from(const raft::Identity& sender) {
     Writer out;
     server::encode(server::Frame{sender, messages().at("vote")}, out);
@@ -159,6 +250,16 @@ Samples samples() {
     all["snapshot.first"] = hex(first.bytes());
     all["frame"] = hex(frame_from(peer));
     all["log-file"] = hex(log_file());
+    for (const auto& [name, order] : orders()) all["entry.order-" + name] = hex(order);
+    for (const auto& [name, content] : letters()) all["letter." + name] = frame_of(content);
+    Writer callers;
+    table_with_callers().encode(callers);
+    all["snapshot.callers"] = hex(callers.bytes());
+    all["snapshot.callers-hash"] = fmt::format("{:016x}", table_with_callers().state_hash());
+    all["link.greeting"] = hex(
+        node::encode_hello({peer.cluster, peer.groups, peer.member, "host:7", own.member}).bytes());
+    all["link.addresses"] =
+        hex(node::encode_addresses({{NodeId(1), "a:7"}, {NodeId(2), "b:7"}}).bytes());
     return all;
 }
 
@@ -289,6 +390,28 @@ TEST_CASE("raft: the stored samples are read whole") {
     CHECK(raft::decode_members(found.stored.snapshot.members) == members(200));
     REQUIRE(found.stored.entries.size() == 3);
     CHECK(hex(found.stored.entries.back().command.bytes()) == hex(blob("later").bytes()));
+}
+
+TEST_CASE("raft: the stored samples of lockstepd are read whole") {
+    const Samples stored = stored_samples();
+    for (const auto& [name, expected] : orders()) {
+        const std::string& sample = stored.at("entry.order-" + name);
+        CHECK(hex(lock::decode_order(unhex(sample)).value_or(lock::Order())) == sample);
+    }
+    std::set<std::size_t> kinds{0};  // Raft's messages have their own samples
+    for (const auto& [name, expected] : letters()) {
+        const std::string& sample = stored.at("letter." + name);
+        const auto letter = node::open_letter(unhex(sample), {own.cluster, own.member, own.groups});
+        REQUIRE(letter);
+        CHECK(frame_of(letter.value().content) == sample);
+        kinds.insert(expected.index());
+    }
+    CHECK(kinds.size() == std::variant_size_v<node::Content>);
+    const auto read = lock::Table::decode(unhex(stored.at("snapshot.callers")));
+    const lock::Table opened = read.value_or(lock::Table());
+    CHECK(opened.state_hash() == table_with_callers().state_hash());
+    CHECK(opened.session_count() == 3);
+    CHECK(opened.holder(opened.number_of("other")) == SessionId(1));
 }
 
 TEST_CASE("raft: a frame of another version, cluster or group is refused") {

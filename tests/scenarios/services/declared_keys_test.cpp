@@ -70,6 +70,9 @@ const std::map<std::string, std::string>& companions() {
 const std::map<std::string, std::string>& exceptions() {
     static const std::map<std::string, std::string> all{
         {"adversary:moves", "it holds the moves of a repro; the tests of repros play them"},
+        {"lockstepd:upgrade", "it needs a base; tests/gate/upgrades_test.py has one"},
+        {"lockstepd:versions", "it needs a base, too"},
+        {"lockstepd:base", "it only names the commit that a repro needs"},
         {"kubernetes:renewal_compares",
          "it needs a leader that renews after it has seen its successor, which these runs lack"}};
     return all;

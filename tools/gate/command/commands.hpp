@@ -46,6 +46,7 @@ struct GateArguments {
     std::string adversary_seeds = {};  ///< empty: as for `swarm_seeds`, like the next
     std::string min_random_runs = {};
     bool verbose = false;
+    std::string mixed_runs = {};  ///< empty: the default
 };
 ExitCode gate(const GateArguments& arguments);
 

@@ -7,17 +7,21 @@
 #include "harness/services.hpp"
 #include "harness/unused_settings.hpp"
 #include "harness/verdict/result_lines.hpp"
+#include "scenarios/world/upgrade_plan.hpp"
 #include "support/text/program_word.hpp"
 #include "support/text/text.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/cli/progress.hpp"
 #include "tools/gate/baseline.hpp"
+#include "tools/gate/changed_code.hpp"
 #include "tools/gate/checkout.hpp"
 #include "tools/gate/command/commands.hpp"
 #include "tools/gate/command/gate_files.hpp"
+#include "tools/gate/comparison.hpp"
 #include "tools/gate/failure_files.hpp"
 #include "tools/gate/gate_runs.hpp"
 #include "tools/gate/gate_totals.hpp"
+#include "tools/gate/mixed_runs.hpp"
 #include "tools/gate/promise_risks.hpp"
 
 #include <algorithm>
@@ -42,6 +46,8 @@ constexpr std::size_t looked_into = 8;
 constexpr std::uint64_t catalogue_corpus = 2;
 constexpr std::uint64_t catalogue_seeds = 10;
 constexpr std::uint64_t usual_adversary_seeds = 10'000;
+constexpr std::uint64_t usual_mixed_runs = 2'000;
+constexpr std::uint64_t few_mixed_runs = 200;
 /// A gate that ends sooner needs no lines about its progress.
 constexpr std::chrono::seconds silent_for{5};
 constexpr const char* default_regressions = "scenarios/regressions";
@@ -230,8 +236,14 @@ Result<Inputs> read_inputs(const GateArguments& arguments) {
         if (!known) return known.error();
         in.known = std::move(known).value();
     }
-    in.plan.every_failure_blocks =
-        in.known.empty() && (!arguments.pr || arguments.baseline.empty());
+    if (world::linked_base().empty() && number_or(arguments.mixed_runs, 0) > 0)
+        return Error{
+            "--mixed-runs: this program has no core of another commit; type: script/gate BASE "
+            "--mixed-runs " +
+                arguments.mixed_runs,
+            {}};
+    in.plan.every_failure_blocks = harness::known_of_base(in.known, "").empty() &&
+                                   (!arguments.pr || arguments.baseline.empty());
     in.plan.causes_decide = std::ranges::any_of(in.known, [](const harness::KnownFailure& known) {
         return known.fingerprint.cause.has_value();
     });
@@ -321,10 +333,24 @@ void write_repros(const GateArguments& arguments, const Inputs& in, GateTime beg
         options.shrink_for = within_budget(in.shrink_for, in.plan, begin);
         const auto& name = in.plan.repeats[failure.subject].scenario;
         say(options.shrink ? "shrinking" : "explaining", name, failure);
-        harness::write_failure(in.plan.scenarios[failure.subject], name, options, failure);
+        harness::write_failure(harness::scenario_of(in.plan, failure), name, options, failure);
         for (harness::GateFailure& other : report.failures)
             if (other.why == failure.why && blocks(other.standing)) other.repro = failure.repro;
     }
+}
+
+/// Returns std::nullopt if this program has no core of a base.
+Result<std::optional<harness::MixedRuns>> run_upgrades(
+    const GateArguments& arguments, const harness::GatePlan& plan,
+    const std::vector<harness::KnownFailure>& known, GateTime begin,
+    const harness::GateProgress& show) {
+    if (world::linked_base().empty()) return std::optional<harness::MixedRuns>();
+    const bool is_whole = has_usual_seeds(arguments) && arguments.scenarios.empty();
+    auto mixed = harness::run_mixed(
+        plan, number_or(arguments.mixed_runs, is_whole ? usual_mixed_runs : few_mixed_runs), known,
+        begin, show);
+    if (!mixed) return mixed.error();
+    return std::optional(std::move(mixed).value());
 }
 
 }  // namespace
@@ -333,7 +359,7 @@ ExitCode gate(const GateArguments& arguments) {
     const auto begin = std::chrono::steady_clock::now();
     auto read = read_inputs(arguments);
     if (!read) return bad_input(read.error());
-    const Inputs& in = read.value();
+    Inputs& in = read.value();
     auto files = GateFiles::open(arguments);
     if (!files) return bad_input(files.error());
     const bool is_quiet =
@@ -348,12 +374,26 @@ ExitCode gate(const GateArguments& arguments) {
     Progress progress("gate");
     const auto show = [&](const std::string& stage, const harness::ExploreProgress& p) {
         // The stages that run new seeds share one count.
-        const bool has_own_count = stage == "second runs" || stage == "causes";
+        const bool has_own_count = stage == "second runs" || stage == "causes" ||
+                                   stage == "mixed runs" || stage == "comparing with the baseline";
         if (!arguments.verbose && std::chrono::steady_clock::now() < begin + silent_for) return;
         if (!std::exchange(told_seeds, true)) fmt::print(stderr, "{}\n", harness::printable(seeds));
         progress.enter(has_own_count ? stage : "running " + stage + "; in total");
         progress.show(p);
     };
+    // Remove expired entries. Otherwise an expired failure could be hidden behind a known one in
+    // the same run.
+    auto known_still = in.known;
+    std::erase_if(known_still,
+                  [](const harness::KnownFailure& known) { return known.expires < today(); });
+    harness::watch_changed_code();
+    std::optional<harness::Comparison> compared;
+    if (!arguments.baseline.empty())
+        compared = harness::compare_with_baseline(in.plan, !arguments.scenarios.empty(),
+                                                  arguments.baseline, arguments.out, show);
+    auto mixed = run_upgrades(arguments, in.plan, known_still, begin, show);
+    if (!mixed) return bad_input(mixed.error());
+    in.plan.has_failed = mixed.value() && mixed.value()->blocks;
     auto ran = harness::run_corpus_and_fresh(in.plan, begin, show);
     progress.finish();
     if (!ran) return bad_input(ran.error());
@@ -364,6 +404,13 @@ ExitCode gate(const GateArguments& arguments) {
     report.base_from = in.base_from;
     report.unused_settings = harness::unused_warnings(in.plan.scenarios, arguments.sets);
     report.reproduce_needs = in.reproduce_needs;
+    report.interrupted = report.interrupted || harness::StopSignals::caught();
+    harness::find_reasons(in.plan, harness::known_of_base(known_still, ""), report, show);
+    progress.finish();
+    report.change.changed = harness::changed_code();
+    report.change.compared = std::move(compared);
+    ask_baseline(arguments, in.plan, begin, report);
+    if (mixed.value()) harness::add_mixed_runs(*std::move(mixed).value(), in.plan, report);
     const auto tested = harness::those_that_ran(in.plan.scenarios, report.all.tallies);
     report.subject = harness::subject_text(tested);
     const auto is_users = [](const harness::RunCounts& counts) {
@@ -373,15 +420,6 @@ ExitCode gate(const GateArguments& arguments) {
     if (!tested.empty() && std::ranges::none_of(report.run_counts, is_users))
         report.subject += " (not your code)";
     if (tested.size() == 1) report.client = harness::client_text(tested.front());
-    report.interrupted = report.interrupted || harness::StopSignals::caught();
-    // Remove expired entries. Otherwise an expired failure could be hidden behind a known one in
-    // the same run.
-    auto known_still = in.known;
-    std::erase_if(known_still,
-                  [](const harness::KnownFailure& known) { return known.expires < today(); });
-    harness::find_reasons(in.plan, known_still, report, show);
-    progress.finish();
-    ask_baseline(arguments, in.plan, begin, report);
     harness::set_standings(report, in.known, today());
     // A bug can make the search around each regression take minutes. So it comes last, and only if
     // it can still change the verdict.

@@ -12,7 +12,7 @@ void add_gate_files(CLI::App* command, GateArguments& arguments) {
         command->add_option(name, value, help)->type_name("FILE");
     };
     file("--known", arguments.known, "Known failures to let pass (default known.toml)");
-    file("--baseline", arguments.baseline, "Another build, to see whether it fails, too");
+    file("--baseline", arguments.baseline, "Another build, to compare failures and figures");
     file("--rates", arguments.rates, "Rates of a healthy build (default: the catalogue's)");
     file("--junit", arguments.junit, "Writes a JUnit report; - for stdout");
     file("--json", arguments.json, "Writes the results as JSON; - for stdout");
@@ -166,6 +166,8 @@ void add_gate(CommandLine& line) {
            "New seeds that must finish in time (default: a tenth)");
     number("--min-random-runs", arguments.min_random_runs,
            "Random runs that must finish (up to 1000; with --seeds, 0)");
+    number("--mixed-runs", arguments.mixed_runs,
+           "In script/gate: upgrades (default 2000; with --seeds, 200)");
     add_jobs(command, arguments.jobs);
     const auto span = [&](const char* name, std::string& value, const char* help) {
         command->add_option(name, value, help)->type_name("SPAN")->check(wall_time());

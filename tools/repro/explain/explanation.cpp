@@ -10,6 +10,7 @@
 #include "tools/repro/explain/tell_background.hpp"
 #include "tools/repro/explain/tell_moves.hpp"
 #include "tools/repro/explain/traces.hpp"
+#include "tools/repro/explain/versions.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -452,6 +453,7 @@ Explanation explain(const Outcome& outcome, const scenario::Resolved& settings,
     out.begins = violation.at;
     out.harm = violation.evidence;
     out.cause = violation.evidence;
+    out.versions = versions_text(outcome, settings);
     if (log.size() == 0) return out;
     const Causality causes(log);
     const WorkerFailure* of_worker = tell_worker(t);

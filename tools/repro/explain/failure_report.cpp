@@ -112,6 +112,7 @@ std::string explanation_text(const Explanation& explanation, const std::vector<s
                              const Paint& paint, std::size_t width) {
     std::string out = wrapped(printable(explanation.harm), 0, width, paint, Tone::Strong) + "\n";
     out += story_text(explanation, names, paint, width);
+    out += labelled("versions", explanation.versions, paint, width);
     out += labelled("cause", explanation.cause, paint, width);
     out += labelled("fencing", explanation.fencing, paint, width);
     return out;

@@ -4,6 +4,7 @@
 #include "harness/built_in.hpp"
 #include "support/text/text.hpp"
 #include "tools/repro/explain/tell_moves.hpp"
+#include "tools/repro/explain/versions.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -174,6 +175,7 @@ Explanation last_steps(const Outcome& outcome, const scenario::Resolved& setting
     const Chronicle log(outcome);
     const Phrases words(log, settings);
     out.at = sim::SimTime{} + outcome.simulated;
+    out.versions = versions_text(outcome, settings);
     // A timer leaves no record. So an earlier record does not tell which process failed.
     const LoggedEvent& last = outcome.log.back();
     const sim::ProcessId active = last.at == out.at ? last.process : sim::ProcessId();

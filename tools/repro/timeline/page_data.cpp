@@ -7,6 +7,7 @@
 #include "support/text/base64.hpp"
 #include "tools/repro/explain/chronicle.hpp"
 #include "tools/repro/explain/phrases.hpp"
+#include "tools/repro/explain/versions.hpp"
 #include "tools/repro/story/story_writer.hpp"
 
 #include <nlohmann/json.hpp>
@@ -283,6 +284,11 @@ private:
                  {"kind", i < outcome_.process_kinds.size()
                               ? properties::to_string(outcome_.process_kinds[i])
                               : "server"}});
+        if (const std::string text = versions_text(outcome_, settings_); !text.empty()) {
+            run["upgrade"] = text;
+            for (sim::ProcessId id(1); id.value <= settings_.servers.size(); id = id.next())
+                run["processes"][id.value - 1]["runs"] = versions_of(outcome_, settings_, id);
+        }
         run["locks"] = Json::array();
         for (const std::string& name : outcome_.lock_names)
             run["locks"].push_back(shortened(name, 80));

@@ -3,6 +3,11 @@
 const choice = { rows: "involved", messages: "chain", kinds: new Set(), process: 0 };
 run.kinds.forEach((_, kind) => choice.kinds.add(kind));
 
+/// Shortens "old, new from 3.204 s" to "old → new".
+function versionsOf(server) {
+  return run.processes[server - 1].runs.split(", ").map((part) => part.split(" ")[0]).join(" → ");
+}
+
 /// Puts faults into lanes, so that no two in a lane overlap.
 function lanesOf(list) {
   const lanes = [];
@@ -126,7 +131,7 @@ function layout() {
   const clock = (id) => (clockOf.has(id) ? 20 : 0);
   for (const id of idsOf("server")) {
     if (shown(id) || choice.messages === "all") {
-      add({ kind: "server", id, label: processName(id), sub: run.groups ? "in group " + run.groups[1] : run.roles.length ? "role, commit" : "", inner: 34 + clock(id) });
+      add({ kind: "server", id, label: processName(id), sub: run.upgrade ? versionsOf(id) : run.groups ? "in group " + run.groups[1] : run.roles.length ? "role, commit" : "", inner: 34 + clock(id) });
     }
   }
   const hidden = run.processes.length - rows.filter((row) => row.id).length;

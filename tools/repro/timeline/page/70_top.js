@@ -14,6 +14,7 @@ function drawTop() {
       " · " + howMany("server") + ", " + howMany("client") +
       (run.groups ? " · " + run.groups[0] + " shards; the servers' rows show group " + run.groups[1] : "");
   drawVerdict();
+  if (run.upgrade) $("verdict").append(html("p", { class: "evidence" }, run.upgrade));
   drawWhy();
   $("command").textContent = run.command;
   $("command").parentElement.hidden = !run.command;

@@ -1,0 +1,68 @@
+#include "harness/mixed_variants.hpp"
+
+#include "harness/services.hpp"
+#include "scenarios/choices.hpp"
+
+#include <algorithm>
+#include <vector>
+
+namespace lockstep::harness {
+namespace {
+
+/// No client notices these limits, so they suit each scenario.
+std::vector<scenario::Choice> unseen_limits() {
+    return {{"limits.ended_nonces", {"32", "1", "1..4"}},
+            {"limits.idle_clients", {"1000", "0..2"}},
+            {"raft.large_table", {"4096", "0..8"}}};
+}
+
+/// Clients with shared sessions want more than the table allows. A limit that is met hides those
+/// behind it, so each is high in half of the seeds. Some workers never get all their locks, so
+/// the run does not demand that the service recovers.
+std::vector<scenario::Choice> full_table() {
+    return {{"service_settings.client", {"session", "session", "drawn", "library"}},
+            {"service_settings.name_bytes", {"67108864"}},
+            {"cluster.servers", {"2", "3", "3"}},
+            {"cluster.shards", {"1"}},
+            {"cluster.clients", {"3", "4"}},
+            {"cluster.locks", {"3", "8"}},
+            {"workload.kind", {"many_locks"}},
+            {"workload.locks_at_once", {"2", "3"}},
+            {"run.faults_for", {"10s"}},
+            {"run.budget", {"unlimited"}},
+            {"limits.sessions", {"10000", "4..6"}},
+            {"limits.locks_per_session", {"1000", "1..2"}},
+            {"limits.waiters", {"10000", "1"}}};
+}
+
+void draw_instead(scenario::Scenario& scenario, std::vector<scenario::Choice> draws) {
+    for (scenario::Choice& draw : draws) {
+        scenario::forget_choices(scenario, draw.key);
+        scenario.draws.push_back(std::move(draw));
+    }
+}
+
+}  // namespace
+
+bool has_mixed_variant(const scenario::Scenario& scenario) {
+    const ServiceEntry* service = find_service(scenario.service);
+    return scenario.swarm && service != nullptr && service->built_in_as == "lockstepd";
+}
+
+std::string_view source_of_mixed(std::string_view name) {
+    if (name == full_table_variant) return "lockstepd-chaos";
+    return name.ends_with(mixed_suffix) ? name.substr(0, name.size() - mixed_suffix.size()) : "";
+}
+
+void make_mixed(scenario::Scenario& scenario, std::string_view name) {
+    scenario.name = name;
+    scenario.draws.push_back({"service_settings.upgrade", {"complete", "rollback", "partial"}});
+    // Two versions often differ only at a limit.
+    draw_instead(scenario, unseen_limits());
+    if (name == full_table_variant) draw_instead(scenario, full_table());
+    // The scenario's demands were measured without these draws.
+    scenario.required_marks.clear();
+    scenario.minimum_share.clear();
+}
+
+}  // namespace lockstep::harness

@@ -1,0 +1,236 @@
+#include "scenarios/services/lockstepd/base_node.hpp"
+
+#include "core/lock/order.hpp"
+#include "core/node/ask.hpp"
+#include "sim/disk.hpp"
+
+#include <array>
+#include <cstring>
+#include <utility>
+
+namespace lockstep::services::lockstepd {
+namespace {
+
+using base_calls::Reading;
+
+std::string_view bytes_as_text(std::span<const std::byte> bytes) {
+    return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
+}
+
+std::span<const std::byte> read_bytes(Reading& in) {
+    const std::string_view text = in.text();
+    return std::as_bytes(std::span(text));
+}
+
+std::uint32_t read_small(Reading& in) {
+    return static_cast<std::uint32_t>(in.word());
+}
+
+/// world::base_misfit() has checked that both sides lay out each event in the same way.
+template <class... Kinds>
+void read_event(Reading& in, std::variant<Kinds...>& event) {
+    using Event = std::variant<Kinds...>;
+    static constexpr std::array<void (*)(Event&, const char*), sizeof...(Kinds)> copy{
+        [](Event& to, const char* from) {
+            std::memcpy(static_cast<void*>(&to.template emplace<Kinds>()), from, sizeof(Kinds));
+        }...};
+    const std::uint64_t kind = in.word();
+    copy.at(kind)(event, in.text().data());
+}
+
+void read_members(Reading& in, raft::Membership& members) {
+    members.since = LogIndex(in.word());
+    members.members.resize(in.word());
+    members.retired.resize(in.word());
+    for (raft::Member& member : members.members)
+        member = {NodeId(read_small(in)), in.word() != 0, std::string(in.text())};
+    for (NodeId& id : members.retired) id = NodeId(read_small(in));
+}
+
+/// Encodes the orders again, in today's format, with the fields that Claims reads.
+node::Effects::Write read_orders(Reading& in) {
+    node::Effects::Write write{read_small(in), {}};
+    for (std::uint64_t left = in.word(); left > 0; --left) {
+        const LogIndex index(in.word());
+        const Term term(in.word());
+        if (in.word() == 0) continue;
+        Writer out;
+        lock::encode(lock::Order{.key = in.word(), .name = node::blob_of(in.text())}, out);
+        write.persist.entries.push_back({index, term, Blob::copy_of(out.bytes())});
+    }
+    return write;
+}
+
+}  // namespace
+
+BaseNode::BaseNode(sim::Process& process, const node::Config& config, Owner owner)
+    : process_(process),
+      config_(config),
+      owner_(std::move(owner)),
+      server_(lockstep_base_server({this,
+                                    [](void* self, std::string_view request) {
+                                        return static_cast<BaseNode*>(self)->serve_log({request});
+                                    }})),
+      groups_(config.groups) {
+    base_calls::Words out;
+    out.put(base_calls::Configure, config.address);
+#define PUT(field) out.put(#field, config.field);
+    LOCKSTEP_BASE_SETTINGS(PUT)
+#undef PUT
+    if (const auto every = config.server.checkpoint_every) out.put("checkpoint_every", every->ns);
+    server_.call(server_.self, out.bytes);
+}
+
+BaseNode::~BaseNode() {
+    server_(base_calls::Destroy);
+}
+
+void BaseNode::open_next_log(const std::optional<FirstState>& first) {
+    base_calls::Words out;
+    out.put(base_calls::OpenLog);
+    if (first) {
+        out.put(first->first.value, first->quiet.ns);
+        for (const raft::Member& member : first->members.members)
+            out.put(member.id.value, member.votes, member.address);
+    }
+    server_.call(server_.self, out.bytes);
+}
+
+std::string BaseNode::step(Effects& effects, base_calls::ToServer what, Now now,
+                           const auto&... more) {
+    return take_results({server_(what, now.local.ns, now.unix_ms, more...)}, effects);
+}
+
+void BaseNode::begin(std::uint64_t seed, Now now, Effects& effects) {
+    step(effects, base_calls::Begin, now, seed);
+    has_begun_ = true;
+}
+
+void BaseNode::on_request(node::CallId id, const node::Request& request, Now now,
+                          Effects& effects) {
+    step(effects, base_calls::Request, now, id.value, request.method, request.target, request.body,
+         request.idempotency_key, static_cast<std::uint64_t>(request.role));
+}
+
+void BaseNode::on_hangup(node::CallId id, Now now, Effects& effects) {
+    step(effects, base_calls::HangUp, now, id.value);
+}
+
+std::string BaseNode::on_frame(std::span<const std::byte> bytes, Now now, Effects& effects) {
+    return step(effects, base_calls::Frame, now, 0, bytes_as_text(bytes));
+}
+
+void BaseNode::on_link_reset(NodeId peer, Now now, Effects& effects) {
+    step(effects, base_calls::LinkReset, now, peer.value);
+}
+
+void BaseNode::on_persisted(std::uint32_t group, PersistId id, Now now, Effects& effects) {
+    step(effects, base_calls::Persisted, now, group, id.value);
+}
+
+void BaseNode::tick(Now now, Effects& effects) {
+    step(effects, base_calls::Tick, now, 0);
+}
+
+void BaseNode::leave(Now now, Effects& effects) {
+    step(effects, base_calls::Leave, now, 0);
+}
+
+node::Addresses BaseNode::addresses() const {
+    node::Addresses found;
+    for (const Group& group : groups_)
+        for (const raft::Member& member : group.members().members)
+            if (!member.address.empty()) found.emplace(member.id, member.address);
+    return found;
+}
+
+std::string BaseNode::take_results(Reading in, Effects& effects) {
+    std::string refusal(in.text());
+    wake_at_ = LocalTime{in.signed_word()};
+    has_left_ = in.word() != 0;
+    open_calls_ = in.word();
+    for (std::uint64_t left = in.word(); left > 0; --left)
+        effects.frames.push_back({NodeId(read_small(in)), node::blob_of(in.text())});
+    for (std::uint64_t left = in.word(); left > 0; --left)
+        effects.answers.push_back(
+            {node::CallId(in.word()), {static_cast<int>(in.word()), std::string(in.text())}});
+    for (std::uint64_t left = in.word(); left > 0; --left)
+        effects.writes.push_back(read_orders(in));
+    const std::uint64_t reports = in.word();
+    for (std::uint64_t left = reports; left > 0; --left) {
+        effects.reports.push_back({read_small(in), {}});
+        read_event(in, effects.reports.back().event);
+    }
+    for (Group& group : groups_) {
+        group.leader_ = NodeId(read_small(in));
+        group.commit_ = LogIndex(in.word());
+        group.last_ = LogIndex(in.word());
+        if (reports == 0) continue;
+        read_members(in, group.newest_);
+        read_members(in, group.committed_);
+    }
+    return refusal;
+}
+
+void BaseNode::tell_owner(base_calls::ToSimulator what, std::uint32_t group, Reading in) {
+    if (what == base_calls::Opened) owner_.on_opened();
+    if (what == base_calls::Durable) owner_.on_durable(group, PersistId(in.word()));
+    if (what == base_calls::Failed) process_.fail();
+    if (what != base_calls::LogEvent) return;
+    events::Event event;
+    read_event(in, event);
+    owner_.on_event(group, event);
+}
+
+/// Does for the base's log files what world::RaftLog does for today's.
+std::string BaseNode::serve_log(Reading in) {
+    const auto what = static_cast<base_calls::ToSimulator>(in.word());
+    const std::uint32_t group = read_small(in);
+    const std::string_view file = in.text();
+    const auto word = [](std::uint64_t value) { return base_calls::Words().put(value).bytes; };
+    const auto on_synced = [&] {
+        return [this, group, purpose = read_small(in)](bool ok) {
+            server_(base_calls::Synced, group, purpose, ok);
+        };
+    };
+    sim::Disk& disk = process_.disk();
+    switch (what) {
+        case base_calls::Exists:
+            return word(disk.exists(file) ? 1 : 0);
+        case base_calls::Read:
+            return std::string(bytes_as_text(disk.read(file)));
+        case base_calls::Size:
+            return word(disk.size(file));
+        case base_calls::Append:
+            return word(disk.append(file, read_bytes(in)) ? 1 : 0);
+        case base_calls::Life:
+            return word(process_.life());
+        case base_calls::Install:
+            disk.install(file, read_bytes(in));
+            disk.outlive_process(file);
+            break;
+        case base_calls::Truncate:
+            disk.truncate(file, in.word());
+            break;
+        case base_calls::Rename:
+            disk.rename(file, in.text());
+            break;
+        case base_calls::Remove:
+            disk.remove(file);
+            break;
+        case base_calls::Sync: {
+            const auto done = on_synced();
+            if (const bool is_of_append = in.word() != 0; !is_of_append) disk.outlive_process(file);
+            disk.sync(file, done);
+            break;
+        }
+        case base_calls::SyncFolder:
+            disk.sync_dir(on_synced());
+            break;
+        default:
+            tell_owner(what, group, in);
+    }
+    return {};
+}
+
+}  // namespace lockstep::services::lockstepd

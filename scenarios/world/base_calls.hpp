@@ -1,0 +1,147 @@
+#pragma once
+
+#include <cstdint>
+#include <cstring>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <variant>
+
+/// All that passes between the simulator and a server that runs the core of another commit, the
+/// base. The two sides are compiled against different headers, so only words and bytes cross.
+/// tools/gate/base/adapter.cpp is the side of the base.
+namespace base_calls {
+
+/// Raise this number if a call changes. script/gate uses the base's own adapter only if the base
+/// has the same number.
+inline constexpr int calls_version = 1;
+
+enum ToServer : std::uint8_t {
+    Configure,
+    OpenLog,
+    Synced,
+    WriteNext,
+    KeyOf,
+    Destroy,
+    // Each of these is a step of node::Node.
+    Begin,
+    Request,
+    HangUp,
+    Frame,
+    LinkReset,
+    Persisted,
+    Tick,
+    Leave,
+};
+
+/// The functions of raft::LogFile::Disk and raft::LogFile::Owner.
+enum ToSimulator : std::uint8_t {
+    Exists,
+    Read,
+    Install,
+    Size,
+    Append,
+    Truncate,
+    Rename,
+    Remove,
+    Sync,
+    SyncFolder,
+    Opened,
+    Durable,
+    LogEvent,
+    Failed,
+    Life,
+};
+
+/// Encodes numbers and texts. The core's own codec may differ between the two sides.
+struct Words {
+    std::string bytes;
+
+    template <class... Parts>
+    Words& put(const Parts&... parts) {
+        (put_one(parts), ...);
+        return *this;
+    }
+    void put_one(std::uint64_t word) {
+        bytes.append(reinterpret_cast<const char*>(&word), sizeof word);
+    }
+    void put_one(std::string_view text) {
+        put_one(text.size());
+        bytes += text;
+    }
+    /// An event crosses as its kind and its memory. See shapes_of().
+    template <class... Kinds>
+    void put_one(const std::variant<Kinds...>& event) {
+        const auto memory = [](const auto& one) {
+            return std::string_view(reinterpret_cast<const char*>(&one), sizeof one);
+        };
+        put(event.index(), std::visit(memory, event));
+    }
+};
+
+struct Reading {
+    std::string_view rest;
+
+    std::string_view take(std::size_t size) {
+        return std::exchange(rest, rest.substr(size)).substr(0, size);
+    }
+    std::uint64_t word() {
+        std::uint64_t word = 0;
+        std::memcpy(&word, take(sizeof word).data(), sizeof word);
+        return word;
+    }
+    std::int64_t signed_word() { return static_cast<std::int64_t>(word()); }
+    std::string_view text() { return take(word()); }
+};
+
+/// One side, as the other side calls it.
+struct Side {
+    void* self;
+    std::string (*call)(void* self, std::string_view request);
+
+    std::string operator()(const auto&... parts) const {
+        return call(self, Words().put(parts...).bytes);
+    }
+    std::uint64_t word(const auto&... parts) const { return Reading{(*this)(parts...)}.word(); }
+};
+
+/// Returns a line for each kind of event, with the names and sizes of its fields. The memory of an
+/// event means the same on both sides if its kind has the same line, in the same place.
+template <class... Kinds>
+std::string shapes_of(const std::variant<Kinds...>& /*any_event*/) {
+    std::string all;
+    const auto add = [&all](const char* name, const auto& value) {
+        all += std::string(name) + " " + std::to_string(sizeof value) + " ";
+    };
+    ((add(Kinds::name, Kinds{}), Kinds{}.visit(add), all += '\n'), ...);
+    return all;
+}
+
+}  // namespace base_calls
+
+/// The numbers in node::Config that the simulator sets. They cross by name, and a base ignores
+/// those that it lacks.
+// clang-format off
+#define LOCKSTEP_BASE_SETTINGS(X) \
+    X(cluster) X(self.value) X(groups) X(call_timeout.ns) X(change_timeout.ns) X(calls_max) \
+    X(waiting_max) X(server.ttl_min.ns) X(server.ttl_max.ns) X(server.snapshot_every) \
+    X(server.hold_max.ns) X(server.lock_delay.ns) X(server.pending) X(server.busy_for.ns) \
+    X(server.large_table) X(server.log_bytes) X(server.text_bytes) X(server.expiries_at_once) \
+    X(server.limits.sessions) X(server.limits.locks_per_session) X(server.limits.waiters) \
+    X(server.limits.requests_per_session) X(server.limits.ended_nonces) \
+    X(server.limits.idle_clients) X(server.raft.election_min.ns) X(server.raft.election_max.ns) \
+    X(server.raft.heartbeat.ns) X(server.raft.max_entries_per_append) X(server.raft.pre_vote) \
+    X(server.raft.max_inflight_appends) X(server.raft.announce_commits) \
+    X(server.raft.max_tail_entries) X(server.raft.max_snapshot_piece) \
+    X(server.raft.max_append_bytes)
+// clang-format on
+
+// Only a program that script/gate has linked has these functions. Elsewhere their addresses are
+// null.
+extern "C" {
+[[gnu::weak]] const char* lockstep_base_commit();
+/// Returns shapes_of() the base's events.
+[[gnu::weak]] const char* lockstep_base_events();
+/// The server lives until the call Destroy.
+[[gnu::weak]] base_calls::Side lockstep_base_server(base_calls::Side simulator);
+}

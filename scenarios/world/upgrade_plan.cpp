@@ -1,0 +1,130 @@
+#include "scenarios/world/upgrade_plan.hpp"
+
+#include "core/base/format.hpp"
+#include "core/base/hash.hpp"
+#include "core/base/prng.hpp"
+#include "core/events/event.hpp"
+#include "scenarios/scenario_fields.hpp"
+#include "scenarios/world/base_calls.hpp"
+
+#include <algorithm>
+
+namespace lockstep::world {
+namespace {
+
+constexpr const char* upgrade_key = "service_settings.upgrade";
+constexpr const char* base_key = "service_settings.base";
+
+std::string service_setting(const scenario::Scenario& scenario, std::string_view name) {
+    for (const auto& [key, text] : scenario.service_settings)
+        if (key == name) return text;
+    return "";
+}
+
+Prng upgrade_draws(const scenario::Resolved& settings, const char* name, std::uint64_t number) {
+    return Prng(hash_words(settings.seed, hash_name(name), number));
+}
+
+/// The server's place in an order that the seed draws for each round. Spares come last.
+std::int64_t place_in_round(const scenario::Resolved& settings, sim::ProcessId server,
+                            std::uint64_t round) {
+    const std::uint64_t first = settings.first_servers();
+    if (server.value > first) return server.value - 1;
+    const std::uint64_t shift = upgrade_draws(settings, "upgrade/order", round).below(first);
+    return static_cast<std::int64_t>((server.value + shift) % first);
+}
+
+/// From one to all but one of the first servers stay old, and every second spare.
+bool stays_old(const scenario::Resolved& settings, sim::ProcessId server) {
+    const std::int64_t first = settings.first_servers();
+    const std::int64_t place = place_in_round(settings, server, 0);
+    if (place >= first) return (place - first) % 2 == 0;
+    return first > 1 && place >= upgrade_draws(settings, "upgrade/new", 0).between(1, first - 1);
+}
+
+}  // namespace
+
+SettingFace base_setting() {
+    return {"base", "", "the commit whose core the old servers of an upgrade run",
+            [](std::string_view text) -> std::optional<std::string> {
+                if (text.size() >= 7 && text.find_first_not_of("0123456789abcdef") == text.npos)
+                    return std::nullopt;
+                return "the hash of a commit, with at least 7 digits";
+            }};
+}
+
+std::string linked_base() {
+    return lockstep_base_commit == nullptr ? "" : lockstep_base_commit();
+}
+
+std::string base_misfit() {
+    const std::string ours = base_calls::shapes_of(events::Event());
+    const std::string theirs = lockstep_base_events();
+    if (ours.starts_with(theirs)) return "";
+    const auto equal =
+        static_cast<std::size_t>(std::ranges::mismatch(theirs, ours).in1 - theirs.begin());
+    const std::size_t line = theirs.substr(0, equal).rfind('\n') + 1;
+    return fmt::format(
+        "the event {} has other fields or another place than in the base, so the checkers cannot "
+        "follow old servers; keep it as it was, and append a new kind of event",
+        theirs.substr(line, theirs.find(' ', line) - line));
+}
+
+bool needs_base(const scenario::Scenario& scenario) {
+    const std::string course = service_setting(scenario, upgrade.name);
+    return service_setting(scenario, versions.name) != "new" &&
+           ((!course.empty() && course != "none") ||
+            std::ranges::count(scenario.draws, upgrade_key, &scenario::Choice::key) > 0);
+}
+
+void name_base(scenario::Scenario& scenario) {
+    if (needs_base(scenario) && !linked_base().empty() && service_setting(scenario, "base").empty())
+        (void)scenario::set_value(scenario, base_key, linked_base());
+}
+
+std::optional<scenario::Objection> check_base(const scenario::Scenario& scenario) {
+    if (!needs_base(scenario)) return std::nullopt;
+    const std::string named = service_setting(scenario, "base");
+    const std::string linked = linked_base();
+    if (linked.empty() || !(linked.starts_with(named) || named.starts_with(linked)))
+        return scenario::Objection{
+            named.empty() ? upgrade_key : base_key,
+            fmt::format("the old servers of this run need the core of {}, which this program "
+                        "lacks; type `script/gate {} --exec` in place of `lockstep`",
+                        named.empty() ? "another commit" : "commit " + named,
+                        named.empty() ? "BASE" : named)};
+    if (std::string why = base_misfit(); !why.empty())
+        return scenario::Objection{base_key, std::move(why)};
+    return std::nullopt;
+}
+
+PlannedLife life_from(const scenario::Resolved& settings, sim::ProcessId server,
+                      sim::SimTime start) {
+    const Upgrade course = upgrade.in(settings);
+    if (course == Upgrade::None) return {};
+    std::int64_t rounds = course == Upgrade::Rollback ? 2 : 1;
+    if (course == Upgrade::Partial && stays_old(settings, server)) rounds = 0;
+    // Each server has a slot in each round. The last slot is free, so that it ends among faults.
+    const auto slots = std::ssize(settings.servers) + 1;
+    PlannedLife life{.is_old = true};
+    for (std::int64_t round = 0; round < rounds; ++round) {
+        const Duration slot = settings.faults_for / (rounds * slots + 1);
+        const auto number = static_cast<std::uint64_t>(round);
+        const sim::SimTime opens =
+            sim::SimTime{} + slot * (round * slots + place_in_round(settings, server, number) + 1);
+        // A server that a fault restarts during its slot changes its version then.
+        if (start >= opens) {
+            life.is_old = !life.is_old;
+            continue;
+        }
+        Prng draws = upgrade_draws(settings, "upgrade/stop", number * 64 + server.value);
+        life.ends = opens + draws.between(Duration(), slot);
+        life.is_killed = draws.below(4) == 0;
+        break;
+    }
+    if (const Versions only = versions.in(settings); only != Versions::Both)
+        life.is_old = only == Versions::Old;
+    return life;
+}
+
+}  // namespace lockstep::world

@@ -1,0 +1,158 @@
+"""usage: mixed_program.py FOLDER COMMIT USE
+
+Links FOLDER/USE/lockstep for script/gate: today's program, with the core of the base beside its own.
+FOLDER/source has the files of the base. For the USE `gate`, the changed statements get counters.
+"""
+
+import argparse
+import hashlib
+import json
+import os
+import re
+import shlex
+import shutil
+import subprocess
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from changed_statements import Changes
+from checkout import CORE, ROOT, Checkout, output_of, refuse
+
+CALLS = Path("scenarios/world/base_calls.hpp")
+ADAPTER = Path("tools/gate/base/adapter.cpp")
+EXPORTED = ("lockstep_base_commit", "lockstep_base_events", "lockstep_base_server")
+# The folders of core/ that no server needs.
+OF_CLIENTS = ("client", "holder", "resource")
+JOBS = int(os.environ.get("CMAKE_BUILD_PARALLEL_LEVEL") or len(os.sched_getaffinity(0)))
+
+
+def tool(build: Path, name: str) -> str:
+    found = re.search(rf"^CMAKE_{name}:\w+=(.*)$", (build / "CMakeCache.txt").read_text(), re.MULTILINE)
+    return found[1] if found else name.lower()
+
+
+def home_of_adapter(source: Path) -> Path:
+    """The base's own adapter fits its classes, even if the change has renamed their functions."""
+    def version(tree: Path) -> list[str]:
+        return re.findall(r"calls_version = \d+", (tree / CALLS).read_text()) if (tree / CALLS).is_file() else []
+    return source if version(source) == version(ROOT) else ROOT
+
+
+def node_compiler(build: Path) -> list[str]:
+    """Returns the compiler, with the options that this build gives to core/node."""
+    steps = map(shlex.split, output_of(["ninja", "-C", build, "-t", "commands", "lockstep_node"]).splitlines())
+    return next(words[:words.index("-MD")] for words in steps if "-MD" in words and "lockstep_node" in words[-3])
+
+
+def sealed_core(folder: Path, commit: str) -> Path:
+    """Returns one object with the whole core of the base, whose only known names are EXPORTED."""
+    source = folder / "source"
+    home = home_of_adapter(source)
+    recipe = hashlib.sha256(b"".join(path.read_bytes() for path in (home / CALLS, home / ADAPTER, Path(__file__))))
+    sealed = folder / f"core-{recipe.hexdigest()[:12]}.o"
+    if sealed.is_file():
+        return sealed
+    print("gate: building the servers of the base, once", flush=True)
+    overlay = source / "build/adapter"
+    for path in (CALLS, ADAPTER):
+        (overlay / path).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copyfile(home / path, overlay / path)
+    # The base's own build may need packages that are long gone. Its core needs none of them.
+    is_built = (folder / "has-baseline").is_file()
+    build = (source if is_built else ROOT) / "build/dev"
+    compiler = [*node_compiler(build), "-iquote", str(overlay), "-iquote", str(source), "-w", "-g0",
+                f"-fmacro-prefix-map={os.path.relpath(source, build)}/=", f"-fmacro-prefix-map={source}/="]
+
+    def compiled(unit: Path, *options: str) -> Path:
+        output_of([*compiler, *options, "-c", unit, "-o", unit.with_suffix(".o")], cwd=build)
+        return unit.with_suffix(".o")
+
+    def library(name: str) -> Path:
+        if is_built:
+            return build / f"liblockstep_{name}.a"
+        unit = overlay / f"{name}.cpp"
+        unit.write_text("".join(f'#include "{file.relative_to(source)}"\n'
+                                for file in sorted(source.glob(f"core/{name}/*.cpp"))))
+        return compiled(unit)
+
+    names = [part.name for part in sorted((source / "core").iterdir()) if part.is_dir() and part.name not in OF_CLIENTS]
+    if is_built and library("assertions").is_file():
+        names.append("assertions")
+    with ThreadPoolExecutor(JOBS) as pool:
+        libraries = list(pool.map(library, names))
+    adapter = compiled(overlay / ADAPTER, f'-DLOCKSTEP_BASE_COMMIT="{commit}"')
+    part, renames = overlay / "core.o", overlay / "renames.txt"
+    # Without groups, the linker cannot take today's copy of an inline function for the base's.
+    output_of([tool(build, "LINKER"), "-r", "-S", "--force-group-allocation", "-o", part, adapter, "--start-group",
+               *libraries, "--end-group"])
+
+    def symbols(*options: str) -> list[str]:
+        return [line.split()[-1] for line in output_of([tool(build, "NM"), *options, part]).splitlines()]
+    renames.write_text("".join(f"{name} {name}.base\n" for name in symbols("--defined-only", "--extern-only")
+                               if name not in EXPORTED))
+    output_of([tool(build, "OBJCOPY"), f"--redefine-syms={renames}", part])
+    if missing := [name for name in symbols("--undefined-only") if "lockstep" in name]:
+        refuse(f"the core of commit {commit} lacks {missing[0]}, and would get today's code for it")
+    return part.replace(sealed)
+
+
+def other_changed_folders(commit: str) -> list[str]:
+    """Returns the folders beside core/ and tests/ in which C++ has changed."""
+    git = ["git", "--no-optional-locks", "-C", str(ROOT)]
+    files = (output_of([*git, "diff", "--name-only", "--no-renames", commit, "--", "*.[ch]pp"])
+             + output_of([*git, "ls-files", "--others", "--exclude-standard", "--", "*.[ch]pp"]))
+    return sorted({name.split("/")[0] + "/" for name in files.splitlines() if "/" in name} - {"core/", "tests/"})
+
+
+def counting_objects(checkout: Checkout, base: Path, commit: str) -> list[Path]:
+    """Returns objects that replace those with changed statements, and one with their list."""
+    changes = Changes(base, ROOT)
+    if others := other_changed_folders(commit):
+        changes.not_measured.append(f"the changes in {', '.join(others)} (outside of core/)")
+    overlay = checkout.work / "counted"
+    shutil.rmtree(overlay, ignore_errors=True)
+    for path, text in changes.counted.items():
+        (overlay / path).parent.mkdir(parents=True, exist_ok=True)
+        (overlay / path).write_text(text, encoding="utf-8")
+    of_core = [unit for unit in checkout.units if CORE.match(unit)]
+    units = {unit: paths for unit in of_core for files in [checkout.files_of(unit)]
+             if (paths := [path for path in changes.counted if ROOT / path in files])}
+
+    def compile_unit(unit: str) -> bool:
+        compiler, source = checkout.units[unit]
+        if source.is_relative_to(ROOT / "core"):  # the build compiles each file by itself
+            source = overlay / source.relative_to(ROOT)
+        relative = os.path.relpath(overlay, checkout.build)  # as ccache passes it on
+        return subprocess.run([*compiler, "-iquote", relative, f"-fmacro-prefix-map={relative}/=", "-w",
+                               "-c", source, "-o", checkout.object_for(unit)],
+                              cwd=checkout.build, capture_output=True, check=False).returncode == 0
+
+    if units:
+        print(f"gate: compiling {', '.join(map(str, changes.counted))} with counters", flush=True)
+    with ThreadPoolExecutor(JOBS) as pool:
+        compiled = [unit for unit, works in zip(units, pool.map(compile_unit, units)) if works]
+    for path in changes.counted:
+        if not any(path in units[unit] for unit in compiled):
+            changes.give_up(path, "it could not be compiled with counters")
+
+    listing = json.dumps({"statements": changes.statements, "not_measured": changes.not_measured})
+    list_source = checkout.work / "changed_statements.cpp"
+    list_object = list_source.with_suffix(".o")
+    list_source.write_text(f'extern "C" const char* lockstep_changed_statements() {{ return R"x({listing})x"; }}\n')
+    output_of([*checkout.units[of_core[0]][0], "-c", list_source, "-o", list_object], cwd=checkout.build)
+    return [*map(checkout.object_for, compiled), list_object]
+
+
+def main(folder: Path, commit: str, use: str) -> None:
+    core = sealed_core(folder, commit)
+    checkout = Checkout(argparse.Namespace(tree=ROOT, build=ROOT / "build/dev"), str(folder / use))
+    program = checkout.work / "lockstep"
+    if use == "gate":
+        checkout.link([*counting_objects(checkout, folder / "source", commit), core])
+    elif not program.is_file() or os.path.getmtime(program) < max(map(os.path.getmtime, (core, checkout.program))):
+        checkout.link([core])
+
+
+if __name__ == "__main__":
+    main(Path(sys.argv[1]), sys.argv[2], sys.argv[3])

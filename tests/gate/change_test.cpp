@@ -1,0 +1,151 @@
+// What a gate says about a change and its base. upgrades_test.py has the runs of two real versions.
+#include "harness/catalogue.hpp"
+#include "harness/services.hpp"
+#include "scenarios/world/upgrade_plan.hpp"
+#include "tests/cli/program.hpp"
+#include "tools/gate/changed_code.hpp"
+#include "tools/gate/comparison.hpp"
+#include "tools/gate/gate.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <array>
+#include <filesystem>
+#include <string>
+#include <vector>
+
+namespace lockstep::test::gate_change {
+namespace {
+
+using harness::GateFailure;
+using harness::Standing;
+using program::says;
+
+TEST_CASE("change: only a large shift in nearly all seeds is clear") {
+    const auto shift = [](auto after, std::int64_t least = 0) {
+        std::vector<harness::FigurePair> pairs;
+        pairs.reserve(20);
+        for (std::int64_t seed = 0; seed < 20; ++seed)
+            pairs.emplace_back(1'000 + seed, after(1'000 + seed));
+        return harness::clear_shift(pairs, least);
+    };
+    CHECK(shift([](auto before) { return before * 2; }) == harness::FigurePair(1'009, 2'019));
+    CHECK(shift([](auto before) { return before - 200; }));
+    CHECK_FALSE(shift([](auto before) { return before; }));
+    CHECK_FALSE(shift([](auto before) { return before + 50; }));
+    CHECK_FALSE(shift([](auto before) { return before + 200; }, 300));
+    CHECK_FALSE(shift([](auto before) { return before % 2 == 0 ? before * 3 : before / 2; }));
+    CHECK_FALSE(shift([](auto before) { return before == 1'000 ? before * 100 : before; }));
+}
+
+TEST_CASE("change: the baseline gets the same seeds, and an old one is named") {
+    const program::Folder folder;
+    const auto gate = [&](const std::string& more, const std::string& filter) {
+        const std::string file = folder.write(
+            "base", "#!/bin/sh\n" + std::string(places::program) + " \"$@\" " + more + filter);
+        std::filesystem::permissions(file, std::filesystem::perms::owner_all);
+        const auto said = folder.lockstep_says(
+            "gate holder-dies-at-the-end-of-trouble --seeds 1 --corpus 0 --baseline ./base --json "
+            "g.json --summary g.md");
+        INFO(said.out);
+        CHECK(said.code == 0);
+        return nlohmann::json::parse(folder.read("g.json")).at("compared");
+    };
+    const auto old = gate("", "| sed s/takeover/other/");
+    CHECK(old.at("runs") == 20);
+    CHECK(old.at("different") == 0);
+    CHECK(old.at("not_compared").at(0) ==
+          "takeover, because the baseline is too old to give this figure");
+    CHECK(says({0, folder.read("g.md")}, "no run differs"));
+
+    const auto shifts = gate("--set raft.heartbeat=200ms", "").at("shifts");
+    CHECK(shifts.at(0).at("figure") == "messages");
+    CHECK(shifts.at(0).at("before") < shifts.at(0).at("after"));
+    CHECK(gate("", "| sed 's/\"plan_epoch\": /&9/'").at("runs") == 0);
+}
+
+TEST_CASE("change: adjacent statements that never ran are one annotation, and block nothing") {
+    nlohmann::json list{{"not_measured", {"core/a.hpp:3 (a header)"}}};
+    for (const int line : {10, 11, 12, 20})
+        list["statements"].push_back({{"file", "core/a.cpp"},
+                                      {"first", line},
+                                      {"last", line},
+                                      {"function", "f"},
+                                      {"follows", line == 11 || line == 12}});
+    harness::GateReport report;
+    const auto text = [&](std::array<unsigned char, 4> ran) {
+        report.change.changed = harness::changed_code(list.dump(), ran);
+        return program::Answer{0, gate_text(report, {}) + gate_annotations(report)};
+    };
+    CHECK(says(text({1, 1, 1, 1}), "does not mean that it is tested"));
+    const auto said = text({1, 0, 0, 0});
+    CHECK(says(said, "4 statements in core/; 3 never ran: core/a.cpp:11-12, core/a.cpp:20"));
+    CHECK(says(said, "not measured: core/a.hpp:3 (a header)"));
+    CHECK(says(said, "::warning file=core/a.cpp,line=11,endLine=12,title=never ran::"));
+    CHECK(exit_code(report) == exit_code(harness::GateReport()));
+}
+
+TEST_CASE("change: an intended difference excuses only the mixed runs with its base") {
+    using enum GateFailure::Versions;
+    const program::Folder folder;
+    const auto load = [&](const std::string& base) {
+        return harness::load_known(folder.write(
+            "known.toml",
+            "[\"RAFT-5/differ\"]\nlink = \"x\"\nowner = \"y\"\nexpires = 2030-01-01\n" + base));
+    };
+    const auto standing = [&](GateFailure::Versions versions, const std::string& base,
+                              harness::Day today = 20290101) {
+        harness::GateReport report;
+        report.change.upgrades = {.base = "abcdef012345"};
+        report.failures.emplace_back().why = {properties::PropertyId::Raft5, "differ"};
+        report.failures.back().versions = versions;
+        set_standings(report, load(base).value(), today);
+        return report.failures.back().standing;
+    };
+    const std::string ours = R"(base = "abcdef0")";
+    CHECK(standing(Both, ours) == Standing::Known);
+    CHECK(standing(Both, R"(base = ["1234567", "abcdef0123456789"])") == Standing::Known);
+    CHECK(standing(Both, ours, 20300102) == Standing::Expired);
+    CHECK(standing(Both, R"(base = "abcdef1")") == Standing::Blocks);
+    CHECK(standing(Both, "") == Standing::Blocks);
+    CHECK(standing(New, ours) == Standing::Blocks);
+    CHECK(standing(NotMixed, ours) == Standing::Blocks);
+    CHECK(standing(New, "") == Standing::Known);
+    CHECK(standing(Old, "", 20300102) == Standing::PreExisting);
+    for (const char* bad : {R"(base = "main")", R"(base = "abc")", R"(base = "")", "base = []"})
+        CHECK_FALSE(load(bad));
+}
+
+TEST_CASE("change: each course of an upgrade ends as it says, before the faults do") {
+    const std::string course = GENERATE("complete", "rollback", "partial");
+    for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+        auto settings = harness::resolve(harness::load_scenario("calm", {}).value(), seed);
+        settings.service_settings = {{"upgrade", course}};
+        int old_at_end = 0;
+        for (sim::ProcessId server(1); server.value <= 3; server = server.next()) {
+            world::PlannedLife life = world::life_from(settings, server, {});
+            CHECK(life.is_old);
+            while (life.ends != sim::SimTime::never()) {
+                REQUIRE(life.ends.ns < settings.faults_for.ns);
+                const bool was_old = life.is_old;
+                life = world::life_from(settings, server, life.ends);
+                REQUIRE(life.is_old != was_old);
+            }
+            old_at_end += life.is_old ? 1 : 0;
+        }
+        CHECK((old_at_end == 0 ? "complete" : old_at_end == 3 ? "rollback" : "partial") == course);
+    }
+}
+
+TEST_CASE("change: a program without a base refuses old servers, and says what to type") {
+    const auto said = program::lockstep_says(
+        "run lockstepd-chaos-mixed --set service_settings.base=abcdef012345");
+    CHECK(said.code == 2);
+    CHECK(says(said, "script/gate abcdef012345 --exec"));
+    CHECK(program::lockstep_says("gate calm --mixed-runs 5").code == 2);
+    CHECK(program::lockstep_says("run lockstepd-chaos-mixed --set service_settings.versions=new")
+              .code == 0);
+}
+
+}  // namespace
+}  // namespace lockstep::test::gate_change

@@ -1,0 +1,105 @@
+#include "tools/gate/change.hpp"
+
+#include "core/base/format.hpp"
+#include "core/base/joined.hpp"
+
+#include <utility>
+
+namespace lockstep::harness {
+namespace {
+
+std::string list_of(std::vector<std::string> items, const char* separator, bool is_whole) {
+    constexpr std::size_t most_named = 6;
+    if (const std::size_t all = items.size(); !is_whole && all > most_named + 1) {
+        items.resize(most_named);
+        items.push_back(fmt::format("and {} more, which --verbose lists", all - most_named));
+    }
+    return joined(items, separator);
+}
+
+void add_upgrades(const Upgrades& upgrades, std::vector<ResultLine>& lines) {
+    if (upgrades.runs == 0) {
+        lines.push_back(
+            {"upgrades", "not tested: no run had servers of both versions", Tone::Warn});
+        return;
+    }
+    lines.push_back(
+        {"upgrades",
+         fmt::format("{} with servers of both versions: {} upgraded, {} rolled back, {} left "
+                     "mixed. The old version is commit {}",
+                     counted(upgrades.with_both(), "run"), grouped(upgrades.upgraded),
+                     grouped(upgrades.rolled_back), grouped(upgrades.left_mixed), upgrades.base)});
+    lines.push_back({"upgrades", "left out: " + joined(left_out_of_upgrades())});
+}
+
+void add_changed(const ChangedCode& code, bool is_whole, std::vector<ResultLine>& lines) {
+    std::vector<std::string> places;
+    std::uint64_t unrun = 0;
+    for (const UnrunLines& one : code.never_ran) {
+        places.push_back(place_of(one));
+        unrun += one.statements;
+    }
+    const std::string all = counted(code.statements, "statement") + " in core/";
+    if (code.statements == 0)
+        lines.push_back({"changed", "no measured statement in core/"});
+    else if (unrun == 0)
+        lines.push_back(
+            {"changed", all + "; each ran at least once, which does not mean that it is tested"});
+    else
+        lines.push_back(
+            {"changed",
+             fmt::format("{}; {} never ran: {}", all, unrun, list_of(places, ", ", is_whole)),
+             Tone::Warn});
+    if (!code.not_measured.empty())
+        lines.push_back({"changed", "not measured: " + list_of(code.not_measured, "; ", is_whole)});
+}
+
+void add_compared(const Comparison& compared, std::vector<ResultLine>& lines) {
+    for (const Shift& shift : compared.shifts) {
+        const auto text = [&shift](std::int64_t mean) {
+            return shift.is_time ? span_text(Duration{mean})
+                                 : grouped(static_cast<std::uint64_t>(mean));
+        };
+        lines.push_back({"compared",
+                         fmt::format("{} {} -> {} ({})", shift.figure, text(shift.before),
+                                     text(shift.after), shift.scenario),
+                         Tone::Warn});
+    }
+    const std::string runs = fmt::format("{} of {}", counted(compared.pairs, "run"),
+                                         counted(compared.scenarios.size(), "scenario"));
+    if (compared.pairs > 0 && compared.differing == 0)
+        lines.push_back({"compared", "no run differs from the baseline's, in " + runs});
+    else if (compared.pairs > 0)
+        lines.push_back(
+            {"compared",
+             fmt::format("{} of {} differ from the baseline's{}", grouped(compared.differing), runs,
+                         compared.shifts.empty() ? "; no figure has shifted clearly" : "")});
+    for (const std::string& what : compared.not_compared)
+        lines.push_back({"compared", "not compared: " + what});
+}
+
+}  // namespace
+
+std::vector<std::string> left_out_of_upgrades() {
+    return {"old clients",
+            "the old version's greeting and connections",
+            "the members' question for each other's release",
+            "all of serve/",
+            "the adversary",
+            "audits inside old servers and of log files"};
+}
+
+std::string place_of(const UnrunLines& lines) {
+    return lines.first == lines.last ? fmt::format("{}:{}", lines.file, lines.first)
+                                     : fmt::format("{}:{}-{}", lines.file, lines.first, lines.last);
+}
+
+std::vector<ResultLine> change_lines(const ChangeReport& change, bool is_whole) {
+    std::vector<ResultLine> lines;
+    if (change.upgrades) add_upgrades(*change.upgrades, lines);
+    if (change.changed) add_changed(*change.changed, is_whole, lines);
+    if (change.compared) add_compared(*change.compared, lines);
+    return lines;
+}
+
+}  // namespace lockstep::harness

@@ -1,0 +1,68 @@
+#include "tools/gate/changed_code.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <cerrno>
+#include <sys/mman.h>
+#include <system_error>
+
+namespace {
+
+/// Shared with the workers, so that a run counts even if its worker is killed.
+// NOLINTNEXTLINE(cppcoreguidelines-avoid-non-const-global-variables): the core passes no context
+std::span<unsigned char> statement_flags;
+
+}  // namespace
+
+extern "C" {
+[[gnu::weak]] const char* lockstep_changed_statements();
+
+void lockstep_statement_ran(unsigned number) {
+    // If all workers wrote each time, they would wait for each other's caches.
+    if (number < statement_flags.size() && statement_flags[number] == 0)
+        statement_flags[number] = 1;
+}
+}
+
+namespace lockstep::harness {
+
+void watch_changed_code() {
+    if (lockstep_changed_statements == nullptr) return;
+    const std::size_t size =
+        nlohmann::json::parse(lockstep_changed_statements()).at("statements").size() + 1;
+    void* flags = ::mmap(nullptr, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (flags == MAP_FAILED) throw std::system_error(errno, std::generic_category(), "mmap");
+    statement_flags = {static_cast<unsigned char*>(flags), size};
+}
+
+std::optional<ChangedCode> changed_code() {
+    if (statement_flags.empty()) return std::nullopt;
+    return changed_code(lockstep_changed_statements(), statement_flags);
+}
+
+ChangedCode changed_code(std::string_view list, std::span<const unsigned char> ran) {
+    const auto json = nlohmann::json::parse(list);
+    ChangedCode code{.not_measured = json.at("not_measured")};
+    bool continues = false;  // the previous statement never ran
+    std::size_t number = 0;
+    for (const auto& statement : json.at("statements")) {
+        const bool never_ran = ran[number++] == 0;
+        if (!statement.value("measured", true)) continue;
+        ++code.statements;
+        const UnrunLines own{statement.at("file"), statement.at("first"), statement.at("last"),
+                             statement.at("function"), 1};
+        UnrunLines* before = continues ? &code.never_ran.back() : nullptr;
+        continues = never_ran;
+        if (!never_ran) continue;
+        if (before != nullptr && before->file == own.file && statement.at("follows") == true) {
+            before->last = std::max(before->last, own.last);
+            ++before->statements;
+        } else {
+            code.never_ran.push_back(own);
+        }
+    }
+    return code;
+}
+
+}  // namespace lockstep::harness

@@ -1,0 +1,278 @@
+#include "tools/gate/comparison.hpp"
+
+#include "core/base/format.hpp"
+#include "core/base/joined.hpp"
+#include "harness/built_in.hpp"
+#include "harness/catalogue.hpp"
+#include "harness/explore/stop_signals.hpp"
+#include "harness/report/export_json.hpp"
+#include "harness/services.hpp"
+#include "scenarios/scenario_toml.hpp"
+#include "tools/gate/baseline.hpp"
+#include "tools/gate/failure_files.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+#include <fstream>
+#include <map>
+#include <set>
+
+namespace lockstep::harness {
+namespace {
+
+/// A signed-rank test needs at least 16 pairs to reach `clear_z`.
+constexpr std::uint64_t compared_seeds = 20;
+constexpr double clear_z = 3.5;
+constexpr std::size_t most_compared = 6;
+/// A dead leader, a dead holder, and no faults. A short budget may reach only the first ones.
+constexpr std::array<std::string_view, 5> telling_scenarios{
+    "leader-crash-after-grant", "holder-dies-at-the-end-of-trouble", "calm-on-lockstepd",
+    "holder-dies-at-the-end-of-trouble-on-lockstepd", "calm"};
+/// A run without faults has shown its figures by then.
+constexpr const char* short_calm = "run.faults_for=15s";
+constexpr const char* unreadable = "the baseline cannot read the scenario";
+
+struct ComparedFigure {
+    const char* name;
+    const char* path;  ///< in the output of `run --json`; of a list, the mean counts
+    bool is_time;
+    std::int64_t least;  ///< a smaller shift does not matter, however clear it is
+};
+constexpr std::array<ComparedFigure, 4> compared_figures{
+    {{"messages", "/messages", false, 20},
+     {"median latency of an acquire", "/figures/acquire_p50_ns", true, milliseconds(2).ns},
+     {"time without a leader", "/downtime/longest_ns", true, milliseconds(20).ns},
+     {"takeover", "/takeovers_ns", true, milliseconds(20).ns}}};
+// In place of a figure.
+constexpr std::int64_t has_no_value = -1;  ///< nothing of this kind happened in the run
+constexpr std::int64_t has_no_key = -2;
+
+std::int64_t figure_in(const nlohmann::json& run, const char* path) {
+    const nlohmann::json::json_pointer pointer(path);
+    if (!run.contains(pointer))
+        return run.value("end", "") == "finished" ? has_no_key : has_no_value;
+    // The loop sees a single number as a list of one, and null as an empty list.
+    std::int64_t sum = 0;
+    std::int64_t count = 0;
+    for (const nlohmann::json& value : run.at(pointer)) {
+        if (!value.is_number_integer()) continue;
+        sum += value.get<std::int64_t>();
+        ++count;
+    }
+    return count > 0 ? sum / count : has_no_value;
+}
+
+/// Runs a seed with both programs, and reads the same JSON of each. Outcome::measured has 1 if the
+/// digests differ, and then each figure of the baseline and of this program. If it is empty,
+/// Outcome::end_detail says why.
+Outcome run_pair(const scenario::Scenario& scenario, std::uint64_t seed, const Repeat& file,
+                 const std::string& baseline, std::chrono::milliseconds patience) {
+    Outcome pair;
+    std::vector<std::string> words{baseline, "run", file.scenario, "--seed", std::to_string(seed),
+                                   "--json", "-",   "--no-config"};
+    for (const std::string& set : file.sets) words.insert(words.end(), {"--set", set});
+    const ProgramOutput said = output_of(words, patience);
+    const auto theirs = nlohmann::json::parse(said.out, nullptr, false);
+    const nlohmann::json::json_pointer epoch("/lockstep/plan_epoch");
+    if (!said.trouble.empty())
+        pair.end_detail = "no result from the baseline: " + said.trouble;
+    else if (said.exit_code == 2)
+        pair.end_detail = unreadable;
+    else if (!theirs.is_object() || !theirs.contains("digest") || !theirs.contains(epoch))
+        pair.end_detail = "the baseline's output is not that of `run --json`";
+    else if (theirs.at(epoch) != scenario::plan_epoch)
+        pair.end_detail = "a seed draws other faults in the baseline, which has another plan epoch";
+    if (!pair.end_detail.empty()) return pair;
+    const auto ours = nlohmann::json::parse(outcome_json(run(scenario, seed), {}, {}, {}));
+    pair.measured = {theirs.at("digest") == ours.at("digest") ? 0 : 1};
+    for (const ComparedFigure& figure : compared_figures)
+        for (const nlohmann::json* side : {&theirs, &ours})
+            pair.measured.push_back(figure_in(*side, figure.path));
+    return pair;
+}
+
+struct ComparedScenario {
+    scenario::Scenario scenario;
+    Repeat repeat;
+};
+
+std::vector<ComparedScenario> scenarios_to_compare(const GatePlan& plan, bool are_named) {
+    std::vector<ComparedScenario> all;
+    for (const std::string_view name : telling_scenarios) {
+        const auto found = std::ranges::find(plan.repeats, name, &Repeat::scenario);
+        if (are_named || found == plan.repeats.end()) continue;
+        Repeat repeat = *found;
+        if (name.starts_with("calm")) repeat.sets.insert(repeat.sets.begin(), short_calm);
+        if (auto loaded = load_scenario(repeat.scenario, repeat.sets))
+            all.push_back({std::move(loaded).value(), std::move(repeat)});
+    }
+    if (!all.empty()) return all;
+    for (std::size_t i = 0; i < plan.scenarios.size(); ++i)
+        if (!is_adversary(plan.scenarios[i].service))  // it has no real timing
+            all.push_back({plan.scenarios[i], plan.repeats[i]});
+    return all;
+}
+
+class Comparer {
+public:
+    Comparer(const GatePlan& plan, const std::string& baseline, const std::string& directory)
+        : plan_(plan), baseline_(baseline), directory_(directory) {}
+
+    void add(const scenario::Scenario& scenario, Repeat repeat) {
+        std::string why = compare(scenario, {write_scenario(scenario, directory_), {}});
+        // An older program refuses the keys that have been added since. Both programs can still
+        // run the user's file, or the baseline's own text of the scenario.
+        if (why == unreadable) {
+            if (!is_scenario_path(repeat.scenario))
+                repeat.scenario = write_baselines_own(repeat.scenario, scenario);
+            if (auto theirs = load_scenario(repeat.scenario, repeat.sets)) {
+                theirs.value().name = scenario.name;
+                why = compare(theirs.value(), repeat);
+            }
+        }
+        if (!why.empty()) skip(scenario.name, why);
+    }
+    void skip(const std::string& scenario, const std::string& why) {
+        skipped_[why].push_back(scenario);
+    }
+
+    std::chrono::milliseconds elapsed() const {
+        return std::chrono::duration_cast<std::chrono::milliseconds>(
+            std::chrono::steady_clock::now() - begin_);
+    }
+
+    Comparison finish() {
+        if (!lacking_.empty())
+            result_.not_compared.push_back(
+                fmt::format("{}, because the baseline is too old to give {}",
+                            joined(std::vector(lacking_.begin(), lacking_.end())),
+                            lacking_.size() == 1 ? "this figure" : "these figures"));
+        for (const auto& [why, scenarios] : skipped_)
+            result_.not_compared.push_back(fmt::format(
+                "{} ({})",
+                scenarios.size() <= 3 ? joined(scenarios) : counted(scenarios.size(), "scenario"),
+                why));
+        return std::move(result_);
+    }
+
+private:
+    std::chrono::milliseconds left() const { return time_left(plan_, begin_, 40); }
+    bool is_in_time() const { return left().count() != 1 && !StopSignals::caught(); }
+    std::chrono::milliseconds patience() const {
+        return left().count() == 0 ? BaselineQuestion().patience : left();
+    }
+
+    /// Returns the file, or "" if the baseline lacks the scenario.
+    std::string write_baselines_own(const std::string& name,
+                                    const scenario::Scenario& scenario) const {
+        const ProgramOutput shown = output_of({baseline_, "show", name}, patience());
+        if (shown.exit_code != 0 || shown.out.empty()) return "";
+        std::string file = write_scenario(scenario, directory_);
+        std::ofstream(file, std::ios::binary) << shown.out;
+        return file;
+    }
+
+    /// Returns why the scenario was not compared, or "".
+    std::string compare(const scenario::Scenario& scenario, const Repeat& file) {
+        if (file.scenario.empty()) return "cannot write the scenario into " + directory_;
+        std::vector<std::vector<std::int64_t>> pairs;
+        std::string why;
+        ExplorePlan seeds{.seeds = compared_seeds, .jobs = plan_.jobs, .budget = left()};
+        seeds.enough = [&why] { return !why.empty(); };
+        if (is_in_time())
+            explore(
+                seeds,
+                [&](std::size_t, std::uint64_t seed) {
+                    return run_pair(scenario, seed, file, baseline_, patience());
+                },
+                [&](std::size_t, const Outcome& pair) {
+                    if (!pair.measured.empty())
+                        pairs.push_back(pair.measured);
+                    else
+                        why = pair.end == End::Crashed ? "a run has crashed" : pair.end_detail;
+                },
+                {});
+        if (pairs.size() < compared_seeds)
+            return is_in_time() && !why.empty() ? why : "no time was left; increase --budget";
+        result_.scenarios.push_back(scenario.name);
+        result_.pairs += pairs.size();
+        for (const auto& pair : pairs) result_.differing += pair[0] == 0 ? 0 : 1;
+        for (std::size_t i = 0; i < compared_figures.size(); ++i) {
+            const ComparedFigure& figure = compared_figures.at(i);
+            std::vector<FigurePair> values;
+            for (const auto& pair : pairs) {
+                const FigurePair one(pair[1 + 2 * i], pair[2 + 2 * i]);
+                if (one.first >= 0 && one.second >= 0) values.push_back(one);
+                if (one.first == has_no_key && one.second >= 0) lacking_.insert(figure.name);
+            }
+            if (const auto means = clear_shift(values, figure.least))
+                result_.shifts.push_back(
+                    {scenario.name, figure.name, figure.is_time, means->first, means->second});
+        }
+        return "";
+    }
+
+    const GatePlan& plan_;
+    const std::string& baseline_;
+    const std::string& directory_;
+    const std::chrono::steady_clock::time_point begin_ = std::chrono::steady_clock::now();
+    Comparison result_;
+    std::set<std::string> lacking_;                            ///< names of figures
+    std::map<std::string, std::vector<std::string>> skipped_;  ///< scenarios, by the reason
+};
+
+/// Wilcoxon's signed-rank test, in its normal approximation. Ties share their ranks.
+double signed_rank_z(std::span<const FigurePair> pairs) {
+    std::vector<std::int64_t> changes;
+    for (const auto& [before, after] : pairs)
+        if (after != before) changes.push_back(after - before);
+    double sum = 0;
+    double squares = 0;
+    for (const std::int64_t change : changes) {
+        double rank = 0.5;
+        for (const std::int64_t other : changes) {
+            if (std::abs(other) < std::abs(change)) rank += 1;
+            if (std::abs(other) == std::abs(change)) rank += 0.5;
+        }
+        sum += change > 0 ? rank : -rank;
+        squares += rank * rank;
+    }
+    return changes.empty() ? 0 : sum / std::sqrt(squares);
+}
+
+}  // namespace
+
+std::optional<FigurePair> clear_shift(std::span<const FigurePair> pairs, std::int64_t least) {
+    if (std::abs(signed_rank_z(pairs)) < clear_z) return std::nullopt;
+    FigurePair sums;
+    for (const auto& [before, after] : pairs) sums = {sums.first + before, sums.second + after};
+    const FigurePair means(sums.first / std::ssize(pairs), sums.second / std::ssize(pairs));
+    if (std::abs(means.second - means.first) < std::max(least, means.first / 10))
+        return std::nullopt;
+    return means;
+}
+
+Comparison compare_with_baseline(const GatePlan& plan, bool are_named, const std::string& baseline,
+                                 const std::string& directory, const GateProgress& on_progress) {
+    Comparer comparer(plan, baseline, directory);
+    const std::vector<ComparedScenario> subjects = scenarios_to_compare(plan, are_named);
+    const std::uint64_t planned = std::min(subjects.size(), most_compared) * compared_seeds;
+    std::size_t taken = 0;
+    for (const auto& [scenario, repeat] : subjects) {
+        if (on_progress && taken < most_compared)
+            on_progress("comparing with the baseline",
+                        {taken * compared_seeds, planned, 0, comparer.elapsed()});
+        if (taken++ < most_compared)
+            comparer.add(scenario, repeat);
+        else
+            comparer.skip(scenario.name,
+                          fmt::format("only the first {} scenarios are compared", most_compared));
+    }
+    if (taken == 0) comparer.skip("the adversary", "its runs have no such figures");
+    return comparer.finish();
+}
+
+}  // namespace lockstep::harness

@@ -1,0 +1,355 @@
+#include "tools/gate/mixed_runs.hpp"
+
+#include "core/base/format.hpp"
+#include "harness/catalogue.hpp"
+#include "harness/explore/stop_signals.hpp"
+#include "harness/mixed_variants.hpp"
+#include "harness/services.hpp"
+#include "scenarios/scenario_fields.hpp"
+#include "scenarios/world/upgrade_plan.hpp"
+#include "tools/gate/seed_order.hpp"
+#include "tools/repro/examine.hpp"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+namespace lockstep::harness {
+namespace {
+
+using Versions = GateFailure::Versions;
+
+constexpr std::uint64_t least_mixed_runs = 100;
+/// The control run of a seed soon takes another course than the mixed run, and may miss a bug of
+/// the base by chance. So the base gets this many further seeds before the mix is blamed.
+constexpr std::uint64_t further_control_seeds = 60;
+
+std::string set_for(Versions versions) {
+    return fmt::format("service_settings.versions={}", versions == Versions::Old ? "old" : "new");
+}
+
+scenario::Scenario with_versions(scenario::Scenario scenario, Versions versions) {
+    if (versions != Versions::Old && versions != Versions::New) return scenario;
+    (void)scenario::set_value(scenario, "service_settings.versions",
+                              versions == Versions::Old ? "old" : "new");
+    // The repro of an ordinary failure needs no other commit.
+    if (versions == Versions::New)
+        std::erase_if(scenario.service_settings,
+                      [](const auto& setting) { return setting.first == "base"; });
+    return scenario;
+}
+
+/// Sees which versions really ran. A planned restart may not happen, or the run may end before it.
+class VersionMeter final : public world::Observer {
+public:
+    enum Course : std::uint8_t { OneVersion, Upgraded, RolledBack, LeftMixed };
+
+    explicit VersionMeter(scenario::Resolved settings) : settings_(std::move(settings)) {}
+
+    void on_event(const world::Stamp& /*stamp*/, const events::Event& /*event*/) override {}
+    void on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) override {
+        if (!std::holds_alternative<sim::ProcessStarted>(event) ||
+            stamp.process.value > settings_.servers.size())
+            return;
+        const bool is_old = world::life_from(settings_, stamp.process, stamp.at).is_old;
+        runs_old_[stamp.process] = is_old;
+        had_new_ = had_new_ || !is_old;
+    }
+
+    Course course() const {
+        const auto old =
+            std::ranges::count_if(runs_old_, [](const auto& one) { return one.second; });
+        if (!had_new_) return OneVersion;
+        if (old == 0) return Upgraded;
+        return old == std::ssize(runs_old_) ? RolledBack : LeftMixed;
+    }
+
+private:
+    const scenario::Resolved settings_;
+    std::map<sim::ProcessId, bool> runs_old_;
+    bool had_new_ = false;
+};
+
+/// Once two replicas differ, the checkers follow only one of them. So what they report later may be
+/// only the echo of that difference.
+void drop_echoes(Outcome& outcome) {
+    using properties::Verdict;
+    const auto differs =
+        std::ranges::find(outcome.reports, properties::PropertyId::Raft5, &properties::Report::id);
+    if (differs == outcome.reports.end() || differs->verdict != Verdict::Violated) return;
+    const std::optional<properties::Violation> difference = differs->first;
+    if (!difference) return;
+    const auto when = std::pair(difference->at, difference->ordinal);
+    for (properties::Report& report : outcome.reports) {
+        if (!report.first || std::pair(report.first->at, report.first->ordinal) <= when) continue;
+        report.verdict = Verdict::NotExercised;
+        report.first.reset();
+        report.violations = 0;
+    }
+    outcome.end = End::Finished;  // also a crash came later
+    outcome.end_detail.clear();
+}
+
+class MixedRunner {
+public:
+    MixedRunner(const GatePlan& plan, const std::vector<KnownFailure>& known,
+                std::chrono::steady_clock::time_point begin, MixedRuns& result)
+        : plan_(plan), known_(known), begin_(begin), result_(result) {}
+
+    void go(const GateProgress& on_progress) {
+        const auto own_begin = std::chrono::steady_clock::now();
+        Upgrades& upgrades = result_.upgrades;
+        // The swarms that fill the table get twice as many seeds.
+        SeedOrder order{{}, seed_of(plan_.base), upgrades.planned};
+        for (std::size_t i = 0; i < result_.scenarios.size(); ++i) {
+            const bool fills = std::ranges::count(result_.scenarios[i].draws, "limits.waiters",
+                                                  &scenario::Choice::key) > 0;
+            (fills ? order.major : order.minor).push_back(i);
+        }
+        for (std::uint64_t place = 0; place < upgrades.planned && !result_.blocks;) {
+            const auto left = upgrades.runs < upgrades.least ? time_left(plan_, begin_, 92)
+                                                             : time_left(plan_, own_begin, 25);
+            upgrades.out_of_time = left.count() == 1;
+            if (upgrades.out_of_time || StopSignals::caught()) break;
+            const std::uint64_t runs =
+                std::min(upgrades.planned - place, std::uint64_t{16} * plan_.jobs);
+            take_turn(order, std::exchange(place, place + runs), runs);
+            if (on_progress)
+                on_progress("mixed runs", {upgrades.runs, upgrades.planned, 0,
+                                           std::chrono::duration_cast<std::chrono::milliseconds>(
+                                               std::chrono::steady_clock::now() - begin_),
+                                           plan_.budget});
+        }
+    }
+
+private:
+    ExplorePlan explore_plan(std::uint64_t first_seed, std::uint64_t seeds) const {
+        ExplorePlan plan{.first_seed = first_seed, .seeds = seeds, .jobs = plan_.jobs};
+        plan.repeat_crashes = true;
+        if (plan_.budget.count() > 0)
+            plan.watchdog = std::clamp(time_left(plan_, begin_), std::chrono::milliseconds(10'000),
+                                       plan.watchdog);
+        return plan;
+    }
+
+    void take_turn(const SeedOrder& order, std::uint64_t first, std::uint64_t runs) {
+        std::vector<std::pair<std::size_t, Outcome>> failed;
+        const Exploration ran = explore(
+            explore_plan(first, runs),  // its "seeds" are places in the order
+            [&](std::size_t, std::uint64_t place) {
+                const auto [subject, seed] = order[place];
+                VersionMeter meter(harness::resolve(result_.scenarios[subject], seed));
+                Outcome outcome = run(result_.scenarios[subject], seed, {.observer = &meter});
+                outcome.measured = {meter.course()};
+                return outcome;
+            },
+            [&](std::size_t, Outcome outcome) {
+                const auto [subject, seed] = order[outcome.seed];
+                outcome.seed = seed;
+                drop_echoes(outcome);
+                count(subject, outcome);
+                if (!fingerprints(outcome).empty())
+                    failed.emplace_back(subject, std::move(outcome));
+            },
+            {});
+        for (const GivenUp& one : ran.given_up)
+            result_.exploration.given_up.push_back({order[one.seed].subject, order[one.seed].seed});
+        result_.upgrades.failed += failed.size();
+        // One failure that blocks is enough. Each further one would cost controls and shrinking.
+        for (const auto& [subject, outcome] : failed)
+            if (!result_.blocks) blame(subject, outcome);
+    }
+
+    void count(std::size_t subject, const Outcome& outcome) {
+        Tally& tally = result_.tallies[subject];
+        tally.add(outcome);
+        count_run(result_.run_counts, result_.scenarios, subject, tally.demands(), outcome);
+        Upgrades& upgrades = result_.upgrades;
+        ++upgrades.runs;
+        if (outcome.measured.empty()) return;  // the worker died
+        if (outcome.measured[0] == VersionMeter::Upgraded) ++upgrades.upgraded;
+        if (outcome.measured[0] == VersionMeter::RolledBack) ++upgrades.rolled_back;
+        if (outcome.measured[0] == VersionMeter::LeftMixed) ++upgrades.left_mixed;
+    }
+
+    /// Returns the control runs that failed. With `wanted`, ends at the first that fails in that
+    /// way.
+    std::vector<Outcome> controls(std::size_t subject, Versions versions, std::uint64_t first_seed,
+                                  std::uint64_t seeds, const Fingerprint* wanted = nullptr) const {
+        const scenario::Scenario scenario = with_versions(result_.scenarios[subject], versions);
+        std::vector<Outcome> failed;
+        ExplorePlan plan = explore_plan(first_seed, seeds);
+        plan.enough = [&failed] { return !failed.empty(); };
+        explore(
+            plan, [&](std::size_t, std::uint64_t seed) { return run(scenario, seed); },
+            [&](std::size_t, const Outcome& outcome) {
+                const std::vector<Fingerprint> found = fingerprints(outcome);
+                if (wanted != nullptr ? std::ranges::count(found, *wanted) > 0 : !found.empty())
+                    failed.push_back(outcome);
+            },
+            {});
+        return failed;
+    }
+
+    /// Finds out whether the new version, the old one, or only their mix makes this run fail.
+    void blame(std::size_t subject, const Outcome& mixed) {
+        std::vector<Fingerprint> open = fingerprints(mixed);
+        // Takes the failures that a control run shows, too.
+        const auto take = [&open](const Outcome& control) {
+            const std::vector<Fingerprint> found = fingerprints(control);
+            std::vector<Fingerprint> taken;
+            for (const Fingerprint& why : found)
+                if (std::erase(open, why) > 0) taken.push_back(why);
+            return taken;
+        };
+        const std::vector<Outcome> only_new = controls(subject, Versions::New, mixed.seed, 1);
+        const std::vector<Outcome> only_old = controls(subject, Versions::Old, mixed.seed, 1);
+        for (const Outcome& control : only_new) {
+            take(control);
+            add_ordinary(subject, control, only_old);
+        }
+        for (const Outcome& control : only_old)
+            add(subject, Versions::Old, control, take(control), {});
+        for (const Fingerprint& why : std::vector(open)) {
+            if (GateFailure* same = find(Versions::Old, why)) {
+                ++same->runs;
+                std::erase(open, why);
+            } else if (find(Versions::Both, why) == nullptr) {
+                for (const Outcome& control :
+                     controls(subject, Versions::Old, mixed.seed + 1, further_control_seeds, &why))
+                    add(subject, Versions::Old, control, take(control), {});
+            }
+        }
+        if (!StopSignals::caught())
+            add(subject, Versions::Both, mixed, open, known_of_base(known_, result_.upgrades.base));
+    }
+
+    void add_ordinary(std::size_t subject, const Outcome& outcome,
+                      const std::vector<Outcome>& only_old) {
+        Tally tally("", {});
+        tally.add(outcome);
+        const scenario::Scenario scenario =
+            with_versions(result_.scenarios[subject], Versions::New);
+        // Entries of known.toml may name a cause. Finding it takes many runs.
+        const std::vector<Fingerprint> plain = fingerprints(outcome);
+        std::vector<Fingerprint> found = plain;
+        if (plan_.causes_decide)
+            found = examine({{&scenario, &tally.failures().front()}}, 1).front();
+        const bool is_old_bug =
+            !only_old.empty() && std::ranges::all_of(plain, [&](const Fingerprint& why) {
+                return std::ranges::count(fingerprints(only_old.front()), why) > 0;
+            });
+        add(subject, Versions::New, outcome, found.empty() ? plain : found,
+            known_of_base(known_, ""), is_old_bug);
+    }
+
+    GateFailure* find(Versions versions, const Fingerprint& why, bool is_old_bug = false) {
+        const auto same = std::ranges::find_if(result_.failures, [&](const GateFailure& one) {
+            return one.versions == versions && one.why == why &&
+                   (one.baseline.verdict == BaselineAnswer::Verdict::FailsToo) == is_old_bug;
+        });
+        return same == result_.failures.end() ? nullptr : &*same;
+    }
+
+    void add(std::size_t subject, Versions versions, const Outcome& outcome,
+             const std::vector<Fingerprint>& found, const std::vector<KnownFailure>& known,
+             bool is_old_bug = false) {
+        const std::optional<Reason> reason = reason_of(found, known);
+        if (!reason) return;
+        if (versions != Versions::Old && !(is_old_bug && plan_.pr) &&
+            find_known(known, reason->why) == nullptr)
+            result_.blocks = true;
+        if (GateFailure* same = find(versions, reason->why, is_old_bug)) {
+            ++same->runs;
+            return;
+        }
+        GateFailure& one = result_.failures.emplace_back();
+        one.stage = GateStage::Fresh;
+        one.versions = versions;
+        one.subject = subject;
+        one.seed = outcome.seed;
+        one.why = reason->why;
+        one.also = reason->also;
+        if (is_old_bug) one.baseline.verdict = BaselineAnswer::Verdict::FailsToo;
+        const properties::Violation* violation = violation_of(outcome, one.why);
+        one.at_ns = violation != nullptr ? violation->at.ns : 0;
+        one.evidence = violation != nullptr ? violation->evidence : outcome.end_detail;
+        Repeat repeat{result_.scenarios[subject].name, {}, plan_.repeats.front().without_config};
+        if (versions != Versions::Both) repeat.sets = {set_for(versions)};
+        one.again = repeat_command(repeat, one.seed);
+    }
+
+    const GatePlan& plan_;
+    const std::vector<KnownFailure>& known_;
+    const std::chrono::steady_clock::time_point begin_;
+    MixedRuns& result_;
+};
+
+/// `first` is the place of the first mixed scenario in the gate's plan.
+void add_counts(const RunCounts& mixed, std::size_t first, std::vector<RunCounts>& all) {
+    auto sum = std::ranges::lower_bound(all, mixed.code, {}, &RunCounts::code);
+    if (sum == all.end() || sum->code != mixed.code)
+        sum = all.insert(sum, {mixed.code, mixed.name, mixed.subject});
+    for (const auto& [kept, runs] : mixed.sound) sum->sound[kept] += runs;
+    sum->beyond_assumptions += mixed.beyond_assumptions;
+    sum->failed += mixed.failed;
+    sum->takeover = std::max(sum->takeover, mixed.takeover);
+    sum->held.insert(mixed.held.begin(), mixed.held.end());
+    sum->broken.insert(mixed.broken.begin(), mixed.broken.end());
+    for (const std::size_t scenario : mixed.scenarios) sum->scenarios.insert(first + scenario);
+}
+
+}  // namespace
+
+Result<MixedRuns> run_mixed(const GatePlan& plan, std::uint64_t runs,
+                            const std::vector<KnownFailure>& known,
+                            std::chrono::steady_clock::time_point begin,
+                            const GateProgress& on_progress) {
+    MixedRuns result{{.base = world::linked_base()}};
+    if (runs > 0) result.upgrades.impossible = world::base_misfit();
+    if (runs == 0 || !result.upgrades.impossible.empty()) return result;
+    result.upgrades.planned = runs;
+    result.upgrades.least = std::min(runs, least_mixed_runs);
+    std::vector<std::string> names{std::string(full_table_variant)};
+    for (const CatalogueFile& file : catalogue_files()) {
+        // Loading all scenarios would take a second.
+        if (file.text.find("\n[swarm") == std::string_view::npos) continue;
+        const auto plain = load_scenario(std::string(file.name), {});
+        if (plain && has_mixed_variant(plain.value()))
+            names.push_back(fmt::format("{}{}", file.name, mixed_suffix));
+    }
+    for (const std::string& name : names) {
+        auto mixed = load_scenario(name, {});
+        if (!mixed) return mixed.error();
+        result.tallies.emplace_back(mixed.value().name, Demands());
+        result.scenarios.push_back(std::move(mixed).value());
+    }
+    MixedRunner(plan, known, begin, result).go(on_progress);
+    return result;
+}
+
+void add_mixed_runs(MixedRuns mixed, GatePlan& plan, GateReport& report) {
+    const std::size_t first = plan.scenarios.size();
+    for (std::size_t i = 0; i < mixed.scenarios.size(); ++i) {
+        plan.repeats.push_back({mixed.scenarios[i].name, {}, plan.repeats.front().without_config});
+        report.all.repeats.push_back(plan.repeats.back());
+        report.all.tallies.push_back(std::move(mixed.tallies[i]));
+        plan.scenarios.push_back(std::move(mixed.scenarios[i]));
+    }
+    for (GateFailure& failure : mixed.failures) {
+        failure.subject += first;
+        failure.of_runs = report.all.tallies[failure.subject].runs();
+        report.failures.push_back(std::move(failure));
+    }
+    for (const GivenUp& one : mixed.exploration.given_up)
+        report.all.exploration.given_up.push_back({first + one.subject, one.seed});
+    for (const RunCounts& counts : mixed.run_counts) add_counts(counts, first, report.run_counts);
+    report.stopped_at_failure = report.stopped_at_failure || mixed.blocks;
+    report.change.upgrades = std::move(mixed.upgrades);
+}
+
+scenario::Scenario scenario_of(const GatePlan& plan, const GateFailure& failure) {
+    return with_versions(plan.scenarios[failure.subject], failure.versions);
+}
+
+}  // namespace lockstep::harness
