@@ -109,7 +109,7 @@ TEST_CASE("lease-files: what is no kept sweep is refused with its name") {
     refused("[1]");
     refused("\xff\x00");
     refused(json.substr(0, json.size() / 2));
-    refused(changed("\"lockstep_lease\": 3", "\"lockstep_lease\": 4"));
+    refused(changed("\"lockstep_lease\": 4", "\"lockstep_lease\": 5"));
     refused(changed("\"lease_s\": 5.0", "\"lease_s\": -5.0"));
     refused(changed("\"lease_s\": 5.0", "\"lease_s\": 1e300"));
     refused(changed("\"lease_s\": 5.0", "\"lease_s\": null"));

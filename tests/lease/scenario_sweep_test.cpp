@@ -196,7 +196,7 @@ TEST_CASE("leases: bad input says what to type") {
     refuses("lease four-faults --deadline 2s", "--set lease.margin=");
     refuses("lease four-faults --renew often", "lease/3");
     refuses("lease four-faults --renew lease/2", "at most a third");
-    refuses("lease four-faults --renew never", "--set service=redis");
+    refuses("lease four-faults --renew never", R"(service = "redis")");
     refuses("lease redlock-trouble --renew 1s --set service_settings.careful_client=false",
             "no effect");
     refuses("lease four-faults --set lease.renew=1s", "did you mean lease.renew_every?");

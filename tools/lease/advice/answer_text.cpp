@@ -130,6 +130,7 @@ private:
         if (unreadable_lines(sweep_) > 0)
             out_.push_back(warning_line(unreadable_text(sweep_), Rank::Essential));
         add(system_notes(sweep_, conclusions_.command));
+        if (recommended != nullptr) add(notes_on_less_room(sweep_, recommended->setting));
         if (recommended != nullptr && !happened(recommended->figures.crash_mean))
             out_.push_back(warning_line(
                 "No takeover after a crash was simulated, so its wait is missing. Raise --span."));

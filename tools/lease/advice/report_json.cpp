@@ -208,7 +208,7 @@ void put_answer(Json& json, const Sweep& sweep, const Conclusions& conclusions) 
 }  // namespace
 
 std::string sweep_json(const Sweep& sweep, const Conclusions& conclusions) {
-    Json json{{"lockstep_lease", 3},
+    Json json{{"lockstep_lease", 4},
               {"command", conclusions.command},
               {"seed", sweep.seed},
               {"span_s", in_seconds(sweep.span)},

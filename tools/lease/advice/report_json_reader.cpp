@@ -188,7 +188,7 @@ double deploys_in(const std::vector<Input>& inputs) {
 }
 
 Sweep parsed(const Json& json, std::string& command) {
-    if (const int version = json.at("lockstep_lease").get<int>(); version < 1 || version > 3)
+    if (const int version = json.at("lockstep_lease").get<int>(); version < 1 || version > 4)
         throw Nonsense{"the file has another version of the format"};
     command = json.at("command").get<std::string>();
     Sweep sweep;

@@ -75,6 +75,15 @@ void add_notes_on_round_trips(const Sweep& sweep, std::vector<AnswerLine>& notes
             sweep.now->setting);
     for (const SettingResult& one : sweep.results)
         if (add("{} is ruled out: {}.", one.setting)) break;
+    // Only the reader of a report of 0.8.0 or before knows the slowest round trip alone.
+    const bool is_old_report = sweep.round_trips.slow.ns == 0 && sweep.round_trips.slowest.ns > 0;
+    if (is_old_report && std::ranges::any_of(sweep.results, [&](const SettingResult& one) {
+            return !why_unfit(one.setting, sweep.round_trips).empty();
+        }))
+        notes.push_back(warning_line(
+            "This report's settings were chosen without room for round trips, so those that are "
+            "left may be far from the best. Ask again, without --from.",
+            AnswerLine::Rank::Essential));
 }
 
 /// Old reports name their system only in their command.
@@ -111,6 +120,19 @@ std::vector<AnswerLine> client_lines(const Sweep& sweep, std::string_view comman
                            (usual.lease - usual.stops_working_after()).ns * 100 / usual.lease.ns),
                Rank::Detail);
     return lines;
+}
+
+std::vector<AnswerLine> notes_on_less_room(const Sweep& sweep, const Setting& advised) {
+    const systems::System* system = system_named(advised.system);
+    if (!sweep.now || system == nullptr || system->deadline != systems::Deadline::FromNextRenewal)
+        return {};
+    const auto room = [](const Setting& one) { return longest_safe_deadline(one) - one.deadline; };
+    // With --rtt, the user has said how slow an answer can be.
+    if (sweep.round_trips.slowest.ns > 0 || room(advised) >= room(sweep.now->setting)) return {};
+    return {
+        warning_line("This leaves less room for a slow answer than your setting, and too slow an "
+                     "answer can give two leaders. Give your slowest with --rtt.",
+                     AnswerLine::Rank::Essential)};
 }
 
 std::vector<AnswerLine> system_notes(const Sweep& sweep, std::string_view command) {

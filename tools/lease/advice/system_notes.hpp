@@ -12,6 +12,9 @@ namespace lockstep::lease {
 /// limits, what no lease prevents, and how to fence. `command` is Conclusions::command. The result
 /// is empty for a sweep that was made without --preset and --emit.
 std::vector<AnswerLine> system_notes(const Sweep& sweep, std::string_view command);
+/// Warns if the advice is safe only with quicker answers than the current setting is, and the user
+/// has given no round trips.
+std::vector<AnswerLine> notes_on_less_room(const Sweep& sweep, const Setting& advised);
 
 /// Says which of Lockstep's two kinds of clients the figures are for, because their deadlines
 /// differ. Empty for other systems, whose clients system_notes() names.

@@ -29,7 +29,7 @@ struct Lever {
 /// Returns the changes that need nothing but another configuration.
 std::vector<Lever> levers_of_settings(const LeaseArguments& arguments,
                                       const std::vector<lease::Want>& wants,
-                                      const lease::Setting& closest) {
+                                      const lease::Setting& closest, Duration round_trip) {
     std::vector<Lever> levers;
     if (closest.lock_delay.ns > 0)
         levers.push_back(
@@ -44,7 +44,8 @@ std::vector<Lever> levers_of_settings(const LeaseArguments& arguments,
         return figure == &lease::Figures::release_p50 || figure == &lease::Figures::release_p99 ||
                figure == &lease::Figures::without_holder;
     };
-    if (!lease::releases_at_exit(closest) && std::ranges::any_of(wants, counts_deploys))
+    if (!lease::releases_at_exit(closest) && round_trip <= lease::slowest_harmless_release &&
+        std::ranges::any_of(wants, counts_deploys))
         levers.push_back({"with --release-on-cancel",
                           "a leader works until its release is answered, and a late release can "
                           "free the next leader's lease",
@@ -181,7 +182,8 @@ std::vector<std::string> levers_for(const LeaseArguments& arguments, const lease
         return search.found;
     }
     const Question asked{arguments, *world};
-    std::vector<Lever> of_settings = levers_of_settings(arguments, conclusions.wants, closest);
+    std::vector<Lever> of_settings =
+        levers_of_settings(arguments, conclusions.wants, closest, sweep.round_trips.slowest);
     search.try_each(of_settings, asked);
     if (!arguments.lease.empty())
         of_settings.push_back({"without --lease", "another lease changes losses and takeovers",

@@ -287,6 +287,10 @@ Counts total(const RawResult& raw) {
 /// The client sends a renewal, and repeats it after every `retry_every`. The last attempt before
 /// the deadline is the last that can save the lease. The worst outage begins just before the first
 /// attempt. It must be over before the last attempt, which jitter may bring forward.
+Duration outage_borne(const Setting& setting) {
+    return outage_borne(setting, {});
+}
+
 Duration outage_borne(const Setting& setting, Duration round_trip) {
     // A known system's client goes on with its attempts during the grace.
     const Duration tries_for =

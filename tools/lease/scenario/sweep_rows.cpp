@@ -119,7 +119,7 @@ private:
         const Scenario tried = with_setting(scenario_, 1, setting);
         if (axes_.never_renews && (service_.built_in_as.empty() || harness::check_service(tried)))
             return Error{fmt::format("--renew never: the client of {} always renews; for one that "
-                                     "need not, add --set service=redis --set cluster.servers=1",
+                                     "need not, use a scenario with service = \"redis\"",
                                      service_.name),
                          {}};
         for (const harness::UnusedSetting& unused : harness::unused_settings(tried, {}))
@@ -265,9 +265,11 @@ Result<PlannedRows> plan_rows(const Scenario& scenario, const SweepAxes& axes,
     if (std::ranges::any_of(planned.rows, &std::string::empty, &PlannedRow::refusal))
         return planned;
     const PlannedRow& last = planned.rows.back();
-    return Error{fmt::format("--lease: each of these leases is refused; for {}: {}",
-                             span_text(last.setting.lease), last.refusal),
-                 {}};
+    return Error{
+        fmt::format("{}: each of these leases is refused; for {}: {}",
+                    axes.renew.kind == Choice::Kind::Unset ? "--lease" : "--lease with --renew",
+                    span_text(last.setting.lease), last.refusal),
+        {}};
 }
 
 }  // namespace lockstep::lease
