@@ -82,6 +82,23 @@ std::string missing_runs(const GateReport& report) {
         budget % 60 == 0 ? fmt::format("{}m", budget / 60) : fmt::format("{}s", budget));
 }
 
+/// A mixed run says nothing about upgrades if no server changed its version, or if it also fails
+/// with only old servers. Returns "" unless that is true of most of the required runs.
+std::string doubt_about_upgrades(const GateReport& report) {
+    const std::optional<Upgrades>& mixed = report.change.upgrades;
+    if (!mixed || mixed->runs < std::max(mixed->least, enough_to_see) || report.stopped_at_failure)
+        return "";
+    std::uint64_t telling = mixed->with_both();
+    for (const GateFailure& failure : report.failures)
+        if (failure.versions == GateFailure::Versions::Old)
+            telling -= std::min(telling, failure.runs);
+    if (telling * 2 >= mixed->least) return "";
+    return fmt::format(
+        "only {} of {} mixed runs tested an upgrade; the others had one version, or also fail with "
+        "only old servers",
+        grouped(telling), grouped(mixed->runs));
+}
+
 }  // namespace
 
 std::string_view to_string(GateStage stage) {
@@ -265,6 +282,8 @@ std::vector<std::string> gate_doubts(const GateReport& report) {
         all.push_back(mixed->impossible + ", or gate without upgrades: --mixed-runs 0");
     for (const UnfiredKind& fault : report.unfired)
         if (fault.has_tried_all) all.push_back(unfired_text(report, fault));
+    if (std::string doubt = doubt_about_upgrades(report); !doubt.empty())
+        all.push_back(std::move(doubt));
     for (const Minimum& minimum : report.minimums)
         if (!minimum.met()) all.push_back(missed_text(minimum));
     for (const Tally& tally : report.all.tallies)

@@ -5,6 +5,7 @@
 #include "harness/explore/stop_signals.hpp"
 #include "harness/mixed_variants.hpp"
 #include "harness/services.hpp"
+#include "properties/facts/property_traits.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "scenarios/world/upgrade_plan.hpp"
 #include "tools/gate/seed_order.hpp"
@@ -20,9 +21,6 @@ namespace {
 using Versions = GateFailure::Versions;
 
 constexpr std::uint64_t least_mixed_runs = 100;
-/// The control run of a seed soon takes another course than the mixed run, and may miss a bug of
-/// the base by chance. So the base gets this many further seeds before the mix is blamed.
-constexpr std::uint64_t further_control_seeds = 60;
 
 std::string set_for(Versions versions) {
     return fmt::format("service_settings.versions={}", versions == Versions::Old ? "old" : "new");
@@ -71,8 +69,9 @@ private:
 };
 
 /// Once two replicas differ, the checkers follow only one of them. So what they report later may be
-/// only the echo of that difference.
-void drop_echoes(Outcome& outcome) {
+/// only the echo of that difference. If `known` excuses the difference, crashes and what clients
+/// and stores suffer still count, because their checkers follow no replica.
+void drop_echoes(Outcome& outcome, const std::vector<KnownFailure>& known) {
     using properties::Verdict;
     const auto differs =
         std::ranges::find(outcome.reports, properties::PropertyId::Raft5, &properties::Report::id);
@@ -80,12 +79,18 @@ void drop_echoes(Outcome& outcome) {
     const std::optional<properties::Violation> difference = differs->first;
     if (!difference) return;
     const auto when = std::pair(difference->at, difference->ordinal);
+    const bool is_excused = find_known(known, fingerprint_of(outcome, *difference)) != nullptr;
     for (properties::Report& report : outcome.reports) {
+        const properties::Topic topic = properties::traits_of(report.id).topic;
+        if (is_excused &&
+            (topic == properties::Topic::Beliefs || topic == properties::Topic::Resource))
+            continue;
         if (!report.first || std::pair(report.first->at, report.first->ordinal) <= when) continue;
         report.verdict = Verdict::NotExercised;
         report.first.reset();
         report.violations = 0;
     }
+    if (is_excused) return;
     outcome.end = End::Finished;  // also a crash came later
     outcome.end_detail.clear();
 }
@@ -146,7 +151,7 @@ private:
             [&](std::size_t, Outcome outcome) {
                 const auto [subject, seed] = order[outcome.seed];
                 outcome.seed = seed;
-                drop_echoes(outcome);
+                drop_echoes(outcome, known_of_base(known_, result_.upgrades.base));
                 count(subject, outcome);
                 if (!fingerprints(outcome).empty())
                     failed.emplace_back(subject, std::move(outcome));
@@ -172,20 +177,15 @@ private:
         if (outcome.measured[0] == VersionMeter::LeftMixed) ++upgrades.left_mixed;
     }
 
-    /// Returns the control runs that failed. With `wanted`, ends at the first that fails in that
-    /// way.
-    std::vector<Outcome> controls(std::size_t subject, Versions versions, std::uint64_t first_seed,
-                                  std::uint64_t seeds, const Fingerprint* wanted = nullptr) const {
+    /// Runs the seed with one version. Returns that run if it fails, or else nothing.
+    std::vector<Outcome> controls(std::size_t subject, Versions versions,
+                                  std::uint64_t seed) const {
         const scenario::Scenario scenario = with_versions(result_.scenarios[subject], versions);
         std::vector<Outcome> failed;
-        ExplorePlan plan = explore_plan(first_seed, seeds);
-        plan.enough = [&failed] { return !failed.empty(); };
         explore(
-            plan, [&](std::size_t, std::uint64_t seed) { return run(scenario, seed); },
+            explore_plan(seed, 1), [&](std::size_t, std::uint64_t) { return run(scenario, seed); },
             [&](std::size_t, const Outcome& outcome) {
-                const std::vector<Fingerprint> found = fingerprints(outcome);
-                if (wanted != nullptr ? std::ranges::count(found, *wanted) > 0 : !found.empty())
-                    failed.push_back(outcome);
+                if (!fingerprints(outcome).empty()) failed.push_back(outcome);
             },
             {});
         return failed;
@@ -202,24 +202,14 @@ private:
                 if (std::erase(open, why) > 0) taken.push_back(why);
             return taken;
         };
-        const std::vector<Outcome> only_new = controls(subject, Versions::New, mixed.seed, 1);
-        const std::vector<Outcome> only_old = controls(subject, Versions::Old, mixed.seed, 1);
+        const std::vector<Outcome> only_new = controls(subject, Versions::New, mixed.seed);
+        const std::vector<Outcome> only_old = controls(subject, Versions::Old, mixed.seed);
         for (const Outcome& control : only_new) {
             take(control);
             add_ordinary(subject, control, only_old);
         }
         for (const Outcome& control : only_old)
             add(subject, Versions::Old, control, take(control), {});
-        for (const Fingerprint& why : std::vector(open)) {
-            if (GateFailure* same = find(Versions::Old, why)) {
-                ++same->runs;
-                std::erase(open, why);
-            } else if (find(Versions::Both, why) == nullptr) {
-                for (const Outcome& control :
-                     controls(subject, Versions::Old, mixed.seed + 1, further_control_seeds, &why))
-                    add(subject, Versions::Old, control, take(control), {});
-            }
-        }
         if (!StopSignals::caught())
             add(subject, Versions::Both, mixed, open, known_of_base(known_, result_.upgrades.base));
     }
