@@ -49,7 +49,8 @@ class Unchanged(unittest.TestCase):
                 def figures(versions):
                     report = json.loads(run(str(program), "run", scenario, "--seed", str(seed), "--json", "-",
                                             "--set", f"service_settings.versions={versions}"))
-                    return {key: report[key] for key in ("messages", "simulated_ns", "figures", "takeovers_ns", "faults")}
+                    keys = ("messages", "simulated_ns", "figures", "takeovers_ns", "faults")
+                    return {key: report[key] for key in keys}
                 without_adapter = figures("new")
                 self.assertEqual(figures("both"), without_adapter, f"{scenario} seed {seed}")
                 self.assertEqual(figures("old"), without_adapter, f"{scenario} seed {seed}")

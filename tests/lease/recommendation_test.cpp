@@ -220,7 +220,8 @@ TEST_CASE("lease-recommendation: slow answers in an excerpt are one incident") {
         CHECK(advice.screen.starts_with("Too little data to choose."));
         CHECK(advice.says("answers slower than 1 s count as outages"));
         CHECK(advice.says("--want 'outage survived > 12s'"));
-        CHECK(advice.figure(10, "losses") == Approx(1));
+        // A shorter lease has so short a deadline that the gap in ping.txt costs it, too.
+        CHECK(advice.figure(20, "losses") == Approx(1));
         CHECK(advice.figure(60, "crash takeover mean") == Approx(62.4).margin(0.5));
     }
     cases.write("month.csv", timed + "1700000003,2\n1702592000,2\n");

@@ -179,6 +179,8 @@ TEST_CASE("keys: each key that a service does not declare gets a warning, and ch
         const scenario::Scenario drawing = world_of(service);
         scenario::Scenario fixed = scenario::pinned(drawing, harness::resolve(drawing, 1));
         fixed.lease.renew_every.reset();
+        // By default, workers wait for the store as long as the lease lasts, with any service.
+        fixed.workload.request_timeout = fixed.lease.ttl.max;
         for (const auto& [key, value] : lease_values()) {
             if (declares(service.face, key)) continue;
             INFO(key);

@@ -141,8 +141,9 @@ TEST_CASE("lockstepd: an untrue answer violates HTTP-1, whatever its words") {
         const node::Node node(config, std::vector<raft::Stored>(1), Prng(1), {}, effects);
         const node::CallId call = scene.audit.sent(
             server.id(), {simulated::Verb::Renew, LockId(1), "a", FencingToken(7)});
-        scene.audit.received(server, node, call);
-        scene.audit.answered(server, node, {call, {status, body}});
+        const simulated::HttpAudit::NodeFacts facts{.inside = &node};
+        scene.audit.received(server, facts, call);
+        scene.audit.answered(server, facts, {call, {status, body}});
         return recorder.findings(world::Judge::Http).promise;
     };
     CHECK(objection(409, R"({"renewed":false,"error":"any words"})").empty());

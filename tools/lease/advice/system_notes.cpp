@@ -60,6 +60,16 @@ void add_notes_of_own_clients(const Sweep& sweep, std::vector<AnswerLine>& notes
             "renewals hold for a client that retries as they do."));
 }
 
+void add_note_on_own_timer(const Sweep& sweep, const systems::System& system,
+                           std::vector<AnswerLine>& notes) {
+    if (sweep.now && has_own_deadline(sweep.now->setting) && overlaps_after_cut(system) &&
+        !has_own_deadline(sweep.results.front().setting))
+        notes.push_back(warning_line(
+            "Keep the timer of your program, and let it end before the new lease does. Without it, "
+            "a cut-off holder works beside the next one.",
+            AnswerLine::Rank::Essential));
+}
+
 /// Names today's setting if it does not fit the round trips, and the first such of the sweep.
 void add_notes_on_round_trips(const Sweep& sweep, std::vector<AnswerLine>& notes) {
     const auto add = [&](const char* words, const Setting& setting) {
@@ -132,7 +142,7 @@ std::vector<AnswerLine> notes_on_less_room(const Sweep& sweep, const Setting& ad
     return {
         warning_line("This leaves less room for a slow answer than your setting, and too slow an "
                      "answer can give two leaders. Give your slowest with --rtt.",
-                     AnswerLine::Rank::Essential)};
+                     AnswerLine::Rank::Caveat)};
 }
 
 std::vector<AnswerLine> system_notes(const Sweep& sweep, std::string_view command) {
@@ -158,12 +168,7 @@ std::vector<AnswerLine> system_notes(const Sweep& sweep, std::string_view comman
         return notes;
     }
     add_notes_on_round_trips(sweep, notes);
-    if (sweep.now && has_own_deadline(sweep.now->setting) && overlaps_after_cut(*system) &&
-        !has_own_deadline(sweep.results.front().setting))
-        notes.push_back(warning_line(
-            "Keep the timer of your program, and let it end before the new lease does. Without it, "
-            "a cut-off holder works beside the next one.",
-            Rank::Essential));
+    add_note_on_own_timer(sweep, *system, notes);
     const std::string library = system == &patroni
                                     ? std::string(system->version)
                                     : fmt::format("({} {})", system->client, system->version);
