@@ -23,6 +23,7 @@ struct ShownClaim {
     std::vector<const char*> lines;  ///< each must match a line, in this order
 };
 
+// NOLINTNEXTLINE(readability-function-size): a table, with one row for each claim
 const std::array<ShownClaim, 21>& shown_claims() {
     static const std::array<ShownClaim, 21> all{{
         {"holder-crashes",
