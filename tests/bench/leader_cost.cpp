@@ -61,6 +61,7 @@ int measure(const std::string& servers) {
 }  // namespace
 }  // namespace lockstep
 
+// NOLINTNEXTLINE(bugprone-exception-escape): a broken benchmark should end with its exception
 int main(int argc, char** argv) {
     return lockstep::measure(argc > 1 ? argv[1] : "3");
 }
