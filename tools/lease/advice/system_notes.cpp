@@ -60,16 +60,6 @@ void add_notes_of_own_clients(const Sweep& sweep, std::vector<AnswerLine>& notes
             "renewals hold for a client that retries as they do."));
 }
 
-void add_note_on_own_timer(const Sweep& sweep, const systems::System& system,
-                           std::vector<AnswerLine>& notes) {
-    if (sweep.now && has_own_deadline(sweep.now->setting) && overlaps_after_cut(system) &&
-        !has_own_deadline(sweep.results.front().setting))
-        notes.push_back(warning_line(
-            "Keep the timer of your program, and let it end before the new lease does. Without it, "
-            "a cut-off holder works beside the next one.",
-            AnswerLine::Rank::Essential));
-}
-
 /// Names today's setting if it does not fit the round trips, and the first such of the sweep.
 void add_notes_on_round_trips(const Sweep& sweep, std::vector<AnswerLine>& notes) {
     const auto add = [&](const char* words, const Setting& setting) {
@@ -102,6 +92,17 @@ bool names_other_system(std::string_view command) {
         return command.find(option) != command.npos;
     };
     return has(" --emit ") || (has(" --preset ") && !has(" --preset embedded"));
+}
+
+void add_notes_on_safety(const Sweep& sweep, const systems::System& system,
+                         std::vector<AnswerLine>& notes) {
+    add_notes_on_round_trips(sweep, notes);
+    if (sweep.now && has_own_deadline(sweep.now->setting) && overlaps_after_cut(system) &&
+        !has_own_deadline(sweep.results.front().setting))
+        notes.push_back(warning_line(
+            "Keep the timer of your program, and let it end before the new lease does. Without it, "
+            "a cut-off holder works beside the next one.",
+            AnswerLine::Rank::Essential));
 }
 
 }  // namespace
@@ -167,8 +168,7 @@ std::vector<AnswerLine> system_notes(const Sweep& sweep, std::string_view comman
         add_notes_of_own_clients(sweep, notes);
         return notes;
     }
-    add_notes_on_round_trips(sweep, notes);
-    add_note_on_own_timer(sweep, *system, notes);
+    add_notes_on_safety(sweep, *system, notes);
     const std::string library = system == &patroni
                                     ? std::string(system->version)
                                     : fmt::format("({} {})", system->client, system->version);
