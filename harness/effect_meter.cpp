@@ -239,9 +239,7 @@ void EffectMeter::report(const scenario::Scenario& scenario, Outcome& outcome) c
     outcome.effects += effects_;
     outcome.takeovers = takeovers_;
     count_partitions_once(outcome.faults);
-    for (const MarkCount& mark : outcome.marks)
-        if (mark.reached > 0 && mark.mark == to_string(Mark::GrantAtRisk))
-            outcome.effects.add(Effect::RunsWithGrantAtRisk);
+    if (run_reached(outcome, Mark::GrantAtRisk)) outcome.effects.add(Effect::RunsWithGrantAtRisk);
     outcome.effects.add(Effect::LateWritesRefused, late_writes());
     if (settings_.resource != scenario::ResourceKind::Store ||
         settings_.fencing != scenario::Fencing::Fenced)

@@ -37,9 +37,9 @@ enum class Effect : std::uint8_t {
     HoldsUnopposed,  ///< no healthy holder had to keep its lock through a fault
     HoldsWithoutLock,
     // What has put the two promises to the test. Each is 0 or 1 for one run.
-    RunsWithRiskCounts,  ///< that have the next two counts; results of 0.8.0 lack them
+    RunsWithRiskCounts,  ///< runs that measured the next two; those of 0.8.0 did not
     /// Fencing had to act: a former holder's write reached the store after a later holder's
-    /// request. That includes a write which the store accepted, and a late copy of a write.
+    /// request. The write counts even if the store accepted it, or if it was only a retry.
     RunsWithLateWrite,
     RunsWithGrantAtRisk,  ///< see Mark::GrantAtRisk
 };

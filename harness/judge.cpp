@@ -18,6 +18,15 @@ using properties::Verdict;
 
 constexpr std::string_view call_applied_twice = "call-applied-twice";
 
+/// Returns the Violation::kind that the property had in this run, or would have had.
+std::string_view kind_of_failure(PropertyId id, const Outcome& outcome) {
+    for (const properties::Report& report : outcome.reports)
+        if (report.id == id && report.first) return report.first->kind;
+    const bool has_calls = outcome.traits.resource == scenario::ResourceKind::Mailer ||
+                           outcome.traits.resource == scenario::ResourceKind::Endpoint;
+    return id == PropertyId::Fence2 && has_calls ? call_applied_twice : "";
+}
+
 std::string all_codes() {
     std::string all;
     for (const PropertyId p : properties::all_properties())
@@ -108,11 +117,11 @@ std::string failure_name(PropertyId id, std::string_view kind) {
 }
 
 std::string failure_name(PropertyId id, const Outcome& outcome) {
-    for (const properties::Report& report : outcome.reports)
-        if (report.id == id && report.first) return failure_name(id, report.first->kind);
-    const bool has_calls = outcome.traits.resource == scenario::ResourceKind::Mailer ||
-                           outcome.traits.resource == scenario::ResourceKind::Endpoint;
-    return failure_name(id, id == PropertyId::Fence2 && has_calls ? call_applied_twice : "");
+    return failure_name(id, kind_of_failure(id, outcome));
+}
+
+bool ran_job_twice(const Outcome& outcome) {
+    return kind_of_failure(PropertyId::Fence2, outcome) == call_applied_twice;
 }
 
 std::string reproduced_text(const std::vector<PropertyId>& violated) {

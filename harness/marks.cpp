@@ -1,5 +1,7 @@
 #include "harness/marks.hpp"
 
+#include "harness/run.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -147,6 +149,13 @@ std::string_view to_string(Mark mark) {
 }
 std::string_view meaning(Mark mark) {
     return texts[static_cast<std::size_t>(mark)].meaning;
+}
+
+bool run_reached(const Outcome& outcome, Mark mark) {
+    const std::string_view name = to_string(mark);
+    return std::ranges::any_of(outcome.marks, [name](const MarkCount& count) {
+        return count.reached > 0 && count.mark == name;
+    });
 }
 
 bool shows_lost_hold(std::string_view mark) {

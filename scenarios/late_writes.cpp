@@ -29,9 +29,11 @@ public:
         const std::uint64_t quarters = run_.resource == ResourceKind::Store ? 3 : 1;
         if (draws_.below(4) >= quarters) return;
         const std::size_t before = run_.plan.size();
-        stall(Duration(), true);
+        const Duration latest = std::max(Duration(), run_.faults_for - takeover_ * 2);
+        // The first stall comes early, so that even a long lease can expire while the faults last.
+        stall(Duration(), latest / 4);
         // Another fault may kill the stalled holder or delay the takeover, so try a second time.
-        if (run_.faults_for > takeover_ * 4) stall(takeover_ * 2, false);
+        if (run_.faults_for > takeover_ * 4) stall(takeover_ * 2, latest);
         if (const std::size_t added = run_.plan.size() - before; added > 0)
             run_.drawn.push_back(fmt::format("swarm late writes: {} planned", added));
     }
@@ -61,15 +63,13 @@ private:
         if (fault.duration > Duration()) run_.plan.push_back(std::move(fault));
     }
 
-    /// The first stall comes early, so that even a long lease can expire while the faults last.
-    void stall(Duration earliest, bool is_first) {
+    void stall(Duration earliest, Duration latest) {
         std::vector<sim::FaultKind> kinds{Pause, Pause};
         if (takeover_ - run_.renew_every < patience_ * 9 / 10) kinds.push_back(Cut);
         if (takeover_ * 5 / 4 <= longest_delay) kinds.insert(kinds.end(), {Delay, Delay});
         const auto kind = one_of(std::move(kinds));
         if (!kind) return;
-        const Duration room = std::max(Duration(), run_.faults_for - takeover_ * 2);
-        const Duration start = between(earliest, is_first ? room / 4 : room);
+        const Duration start = between(earliest, latest);
         // A new leader starts each lease anew, so a takeover can take several leases.
         const Duration length = between(takeover_ * 3 / 2, takeover_ * 4);
         sim::Fault fault;
@@ -87,7 +87,7 @@ private:
         if (company == 1) crash_store(start, *kind == Cut ? patience_ : length);
     }
 
-    /// Each copy of the write is late. The holder stops waiting for an answer, and releases.
+    /// Delays the write and all its retries. The holder gives up, and releases the lock.
     void delay_write(sim::Fault fault, Duration start, Duration length) {
         fault.peers = {"resources"};
         fault.direction = sim::Direction::Out;
@@ -95,8 +95,8 @@ private:
         add(std::move(fault), start, patience_);
     }
 
-    /// A cut loses the write. So it ends while the holder still sends copies, but after the lease,
-    /// which was last renewed some time before the cut.
+    /// A cut drops the write, so only a retry can arrive late. The cut must therefore outlast the
+    /// rest of the lease, but end before the holder stops retrying.
     void cut_off(sim::Fault fault, Duration start) {
         fault.peers = {"others"};
         add(std::move(fault), start, between(patience_ * 3 / 4, patience_ * 19 / 20));
@@ -117,7 +117,7 @@ private:
     /// The store must remember the next holder's token when the late write arrives.
     void crash_store(Duration start, Duration length) {
         const auto kind = one_of({CrashPower, CrashKill});
-        if (!kind || run_.resources.empty()) return;
+        if (!kind) return;
         sim::Fault fault;
         fault.kind = *kind;
         fault.aim = {sim::Aim::By::Process, run_.resources[draws_.below(run_.resources.size())]};

@@ -49,7 +49,7 @@ std::string counts_json(std::span<const Tally> tallies) {
 
     std::vector<std::string> harms;
     for (const Harm& harm : harms_of(tallies))
-        harms.push_back(JsonObject().number("runs", harm.runs).text("harm", harm_text(harm)).str());
+        harms.push_back(JsonObject().number("runs", harm.runs).text("harm", harm.words).str());
     json.raw("failed", "[" + joined(harms, ",") + "]");
 
     JsonObject promises;

@@ -78,23 +78,19 @@ Harm harm_of(const Outcome& outcome, std::span<const PropertyId> unexpected) {
     std::vector<std::string> parts;
     for (const auto& [id, words] : harms_to_users) {
         if (std::ranges::count(unexpected, id) == 0) continue;
-        // Without a store, FENCE-2 counts the calls of a job.
-        const bool is_about_calls =
-            id == PropertyId::Fence2 && failure_name(id, outcome) != failure_name(id);
-        parts.emplace_back(is_about_calls ? "a job ran twice" : words);
+        parts.emplace_back(id == PropertyId::Fence2 && ran_job_twice(outcome) ? "a job ran twice"
+                                                                              : words);
     }
-    if (parts.empty()) return {first_failure_in_words(outcome, unexpected), false, 1};
+    if (parts.empty()) return {first_failure_in_words(outcome, unexpected), 1};
     using enum properties::PromiseId;
     const bool spared_store = result_of(NoLostUpdate, outcome) == PromiseResult::Held &&
                               result_of(LateWritesRefused, outcome) != PromiseResult::Broken &&
                               result_of(LateWritesRefused, outcome) != PromiseResult::Excused;
-    return {joined(parts), spared_store, 1};
+    return {joined(parts) + (spared_store ? "; the store came to no harm" : ""), 1};
 }
 
 void add_harm(std::vector<Harm>& all, const Harm& harm) {
-    const auto same = std::ranges::find_if(all, [&](const Harm& other) {
-        return other.words == harm.words && other.spared_store == harm.spared_store;
-    });
+    const auto same = std::ranges::find(all, harm.words, &Harm::words);
     if (same == all.end())
         all.push_back(harm);
     else
@@ -107,10 +103,6 @@ std::vector<Harm> harms_of(std::span<const Tally> tallies) {
         for (const Harm& harm : tally.harms()) add_harm(all, harm);
     std::ranges::stable_sort(all, std::greater(), &Harm::runs);
     return all;
-}
-
-std::string harm_text(const Harm& harm) {
-    return harm.spared_store ? harm.words + "; the store came to no harm" : harm.words;
 }
 
 }  // namespace lockstep::harness

@@ -14,7 +14,5 @@ Harm harm_of(const Outcome& outcome, std::span<const properties::PropertyId> une
 void add_harm(std::vector<Harm>& all, const Harm& harm);
 /// Sums up several scenarios. The commonest harm comes first.
 std::vector<Harm> harms_of(std::span<const Tally> tallies);
-/// "a lease ended early, two holders overlapped; the store came to no harm"
-std::string harm_text(const Harm& harm);
 
 }  // namespace lockstep::harness

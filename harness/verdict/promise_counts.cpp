@@ -15,6 +15,13 @@ bool is_left_out(properties::PromiseId id, const Effects& effects) {
     return effects[Effect::ExclusionLeftOut] > 0;
 }
 
+PromiseResult commonest_reason(const PromiseCounts& counts) {
+    using enum PromiseResult;
+    return std::ranges::max(
+        {NotExercised, Excused, LeftOut, NoFencing, NoRival, WouldBeExcused, Spoilt}, {},
+        [&](PromiseResult result) { return counts[result]; });
+}
+
 }  // namespace
 
 PromiseResult result_of(properties::PromiseId id, const Outcome& outcome) {
@@ -59,8 +66,7 @@ PromiseResult PromiseCounts::result() const {
     if (failures > 0) return Broken;
     for (const PromiseResult result : {Held, Broken, Excused, Spoilt})
         if ((*this)[result] > 0) return result;
-    return std::ranges::max({NotExercised, LeftOut, NoFencing, NoRival, WouldBeExcused}, {},
-                            [&](PromiseResult result) { return (*this)[result]; });
+    return commonest_reason(*this);
 }
 
 PromiseCounts promise_counts(std::span<const Tally> tallies, properties::PromiseId id) {
@@ -95,10 +101,9 @@ bool fencing_never_acted(const PromiseCounts& of_exclusion_under_fencing) {
 
 std::string why_not_tested(const PromiseCounts& counts, properties::PromiseId id) {
     using enum PromiseResult;
-    const PromiseResult commonest = std::ranges::max(
-        {NotExercised, Excused, LeftOut, NoFencing, NoRival, WouldBeExcused, Spoilt}, {},
-        [&](PromiseResult result) { return counts[result]; });
-    if (commonest == Spoilt) return "a related property was violated, which leaves it open";
+    const PromiseResult commonest = commonest_reason(counts);
+    if (commonest == Spoilt)
+        return "another property failed, so these runs do not show that it held";
     if (commonest == LeftOut) return "the matcher in add_workload() leaves it out";
     if (commonest == NoFencing)
         return "it needs a token in each read and write, and a store that checks it";

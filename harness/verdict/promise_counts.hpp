@@ -39,14 +39,14 @@ struct PromiseCounts {
     /// By PromiseResult.
     std::array<std::uint64_t, static_cast<std::size_t>(PromiseResult::Spoilt) + 1> runs{};
     Effects of_held;  ///< of the runs in which it held
-    std::uint64_t failures =
-        0;  ///< runs that broke it, although their scenario does not intend that
+    /// The runs that broke the promise, except in scenarios that intend to break it.
+    std::uint64_t failures = 0;
 
     std::uint64_t operator[](PromiseResult result) const {
         return runs.at(static_cast<std::size_t>(result));
     }
     void add(properties::PromiseId id, const Outcome& outcome);
-    /// The result of all these runs together. Each report takes its word on a promise from here.
+    /// The result of all these runs together. The verdict, JSON and JUnit all print this one.
     PromiseResult result() const;
 };
 

@@ -102,11 +102,11 @@ std::vector<std::string> harm_lines(std::span<const Tally> tallies) {
         if (harms.size() > most_lines && lines.size() == most_lines - 1)
             rest += harm.runs;
         else
-            lines.push_back(fmt::format("{}: {}", counted(harm.runs, "run"), harm_text(harm)));
+            lines.push_back(fmt::format("{}: {}", counted(harm.runs, "run"), harm.words));
     }
     if (rest > 0)
-        lines.push_back(fmt::format("{}: {} other ways, which --json lists", counted(rest, "run"),
-                                    harms.size() - lines.size()));
+        lines.push_back(fmt::format("{}: {} other kinds of failure; --json lists them",
+                                    counted(rest, "run"), harms.size() - lines.size()));
     return lines;
 }
 

@@ -16,13 +16,6 @@ namespace {
 
 using properties::PropertyId;
 
-bool run_reached(const Outcome& outcome, Mark mark) {
-    const std::string_view name = to_string(mark);
-    return std::ranges::any_of(outcome.marks, [name](const MarkCount& count) {
-        return count.reached > 0 && count.mark == name;
-    });
-}
-
 /// What must happen in a run before a promise means anything.
 struct PromiseRisk {
     std::string_view words;

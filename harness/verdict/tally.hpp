@@ -68,9 +68,8 @@ struct FailureKind {
 
 /// The failed runs in which the same things went wrong.
 struct Harm {
-    std::string words;  ///< "a lease ended early, two holders overlapped"
-    /// Workers have used the store, and it lost no update and accepted no late write.
-    bool spared_store = false;
+    /// "a lease ended early, two holders overlapped; the store came to no harm"
+    std::string words;
     std::uint64_t runs = 0;
 };
 

@@ -32,7 +32,8 @@ inline constexpr Choice<Versions, 3> versions{
 
 /// The setting `base`, in which a repro names its commit.
 SettingFace base_setting();
-/// Returns the commit of the base's core in this program. Empty if the program has none.
+/// script/gate links the core of an older commit, the base, into the program. Returns that commit,
+/// or "" in an ordinary build.
 std::string linked_base();
 /// Returns why the base's events cannot be passed to today's checkers. Empty if they can.
 std::string base_misfit();

@@ -55,7 +55,7 @@ TEST_CASE("change: the baseline gets the same seeds, and an old one is named") {
     CHECK(old.at("runs") == 20);
     CHECK(old.at("different") == 0);
     CHECK(old.at("not_compared").at(0) ==
-          "takeover, because the baseline is too old to give this figure");
+          "takeover, because the baseline does not give this figure");
     CHECK(says({0, folder.read("g.md")}, "no run differs"));
 
     const auto shifts = gate("--set raft.heartbeat=200ms", "").at("shifts");

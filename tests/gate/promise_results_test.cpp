@@ -113,7 +113,8 @@ TEST_CASE("promises: the verdict accounts for each failed run") {
     CHECK(says(verdict, "1 run: a grant was lost, a held lock was granted again; the store came"));
     CHECK(says(verdict, "1 run: a lease ended early, the store let an old request through\n"));
     CHECK_FALSE(says(verdict, "  held "));
-    CHECK(says(gate.run({Live1}).run({Cost1}).run({Time1}).verdict(), "2 runs: 2 other ways"));
+    CHECK(says(gate.run({Live1}).run({Cost1}).run({Time1}).verdict(),
+               "2 runs: 2 other kinds of failure"));
 }
 
 TEST_CASE("promises: only the gate of the catalogue demands that both are put to the test") {

@@ -1,5 +1,4 @@
-// `lockstep lease SCENARIO`: the seeds cover the renewal cycle, --renew is an axis, and each figure
-// shows what it rests on.
+// Tests of `lockstep lease SCENARIO`: shifted faults, --renew, and the counts beside each figure.
 #include "core/base/format.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/services.hpp"

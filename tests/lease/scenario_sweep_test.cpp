@@ -87,13 +87,13 @@ TEST_CASE("leases: the core loses the same share of pauses as the model of lease
 
 TEST_CASE("leases: a takeover takes what is left of the dead holder's lease") {
     const json report = report_of(
-        "pause.toml --lease 6s,30s --seeds 10 --set 'fault[1].kind=crash-kill' --set "
+        "pause.toml --lease 6s,30s --seeds 100 --set 'fault[1].kind=crash-kill' --set "
         "'fault[1].for=1s'");
     for (const json& row : report.at("rows")) {
         INFO(row);
         const double lease = row.at("lease_s");
         CHECK(row["takeover_median_s"]["value"] > lease * 2 / 3);
-        CHECK(row["takeover_median_s"]["value"] < lease + 0.1);
+        CHECK(row["takeover_p99_s"]["value"].get<double>() < lease + 0.1);
         CHECK(row.at("leases_lost").is_null());
         // Two clients renew three times in each lease.
         CHECK(std::abs(row.at("renewals_per_minute").get<double>() / (2 * 3 * 60 / lease) - 1) <

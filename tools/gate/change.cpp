@@ -41,7 +41,7 @@ void add_changed(const ChangedCode& code, bool is_whole, std::vector<ResultLine>
     }
     const std::string all = counted(code.statements, "statement") + " in core/";
     if (code.statements == 0)
-        lines.push_back({"changed", "no measured statement in core/"});
+        lines.push_back({"changed", "no statement of core/ that can be measured"});
     else if (unrun == 0)
         lines.push_back(
             {"changed", all + "; each ran at least once, which does not mean that it is tested"});
@@ -83,9 +83,10 @@ void add_compared(const Comparison& compared, std::vector<ResultLine>& lines) {
 std::vector<std::string> left_out_of_upgrades() {
     return {"old clients",
             "the old version's greeting and connections",
-            "the members' question for each other's release",
+            "the check of each member's release",
             "all of serve/",
             "the adversary",
+            "the limit of requests in a session",
             "audits inside old servers and of log files"};
 }
 

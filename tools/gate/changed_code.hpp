@@ -15,8 +15,8 @@ void watch_changed_code();
 /// Returns std::nullopt unless the statements were watched.
 std::optional<ChangedCode> changed_code();
 
-/// `list` is the JSON that script/lib/changed_statements.py writes. `ran` has a flag for each of
-/// its statements. Public for tests.
+/// For tests. `list` has the changed statements, as JSON from script/lib/changed_statements.py.
+/// `ran[i]` is nonzero if a run has executed statement i.
 ChangedCode changed_code(std::string_view list, std::span<const unsigned char> ran);
 
 }  // namespace lockstep::harness

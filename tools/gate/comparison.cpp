@@ -65,9 +65,9 @@ std::int64_t figure_in(const nlohmann::json& run, const char* path) {
     return count > 0 ? sum / count : has_no_value;
 }
 
-/// Runs a seed with both programs, and reads the same JSON of each. Outcome::measured has 1 if the
-/// digests differ, and then each figure of the baseline and of this program. If it is empty,
-/// Outcome::end_detail says why.
+/// Runs a seed with both programs. The result comes from a worker process, so it travels in
+/// Outcome::measured: {1 if the digests differ, their first figure, our first figure, ...}.
+/// If the baseline gave no result, `measured` is empty, and Outcome::end_detail has the reason.
 Outcome run_pair(const scenario::Scenario& scenario, std::uint64_t seed, const Repeat& file,
                  const std::string& baseline, std::chrono::milliseconds patience) {
     Outcome pair;
@@ -147,7 +147,7 @@ public:
     Comparison finish() {
         if (!lacking_.empty())
             result_.not_compared.push_back(
-                fmt::format("{}, because the baseline is too old to give {}",
+                fmt::format("{}, because the baseline does not give {}",
                             joined(std::vector(lacking_.begin(), lacking_.end())),
                             lacking_.size() == 1 ? "this figure" : "these figures"));
         for (const auto& [why, scenarios] : skipped_)
@@ -175,7 +175,8 @@ private:
         return file;
     }
 
-    /// Returns why the scenario was not compared, or "".
+    /// Adds the scenario to the result, and returns "". If that is not possible, returns the
+    /// reason.
     std::string compare(const scenario::Scenario& scenario, const Repeat& file) {
         if (file.scenario.empty()) return "cannot write the scenario into " + directory_;
         std::vector<std::vector<std::int64_t>> pairs;

@@ -188,6 +188,9 @@ struct GateReport {
     std::vector<UnfiredKind> unfired = {};
     std::uint64_t further_fixed_runs = 0;  ///< planned for such faults, in `corpus`
     ChangeReport change = {};  ///< mixed runs count in `all`, but not in `corpus` or `fresh`
+
+    /// The number of scenarios without the mixed variants, which come last in `all`.
+    std::size_t own_scenarios() const { return (change.upgrades ? corpus : all).tallies.size(); }
 };
 
 /// Returns the reasons why the gate is undecided, such as an unfinished corpus. Empty if there are

@@ -32,8 +32,7 @@ std::string why_it_ended(const GateReport& report) {
 std::vector<StageCount> stage_counts(const GateReport& report) {
     const Totals corpus = totals(report.corpus);
     const Totals fresh = totals(report.fresh);
-    const std::uint64_t scenarios =
-        (report.change.upgrades ? report.corpus : report.all).tallies.size();
+    const std::uint64_t scenarios = report.own_scenarios();
     std::vector<StageCount> stages{
         {"corpus", corpus.runs, report.corpus_seeds * scenarios + report.further_fixed_runs,
          corpus.failed, report.corpus.exploration.out_of_time},

@@ -186,8 +186,7 @@ std::vector<std::string> gate_warnings(const GateReport& report) {
     std::vector<std::string> all = unfired_warnings(report.all);
     for (std::string& warning : fencing_warnings(report)) all.push_back(std::move(warning));
     // Nobody can act on a warning about a mixed variant, which has no file.
-    const std::size_t own = (report.change.upgrades ? report.corpus : report.all).tallies.size();
-    for (const Tally& tally : std::span(report.all.tallies).first(own))
+    for (const Tally& tally : std::span(report.all.tallies).first(report.own_scenarios()))
         if (const std::string warning = warning_of(tally); !warning.empty())
             all.push_back(tally.scenario() + ": " + warning);
     return all;

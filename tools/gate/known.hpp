@@ -21,8 +21,8 @@ struct KnownFailure {
     std::string owner;  ///< who works on the failure
     Day expires = 0;    ///< the last day on which the failure passes
     int line = 0;
-    /// Unless empty, this is an intended difference from these commits. It then excuses only the
-    /// mixed runs with one of them.
+    /// Commits from which this version differs on purpose. An entry that has some excuses a failure
+    /// only in a run whose old servers are built from one of these commits.
     std::vector<std::string> bases = {};
 };
 

@@ -13,6 +13,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <utility>
 
 namespace lockstep::harness {
@@ -99,7 +100,11 @@ class MixedRunner {
 public:
     MixedRunner(const GatePlan& plan, const std::vector<KnownFailure>& known,
                 std::chrono::steady_clock::time_point begin, MixedRuns& result)
-        : plan_(plan), known_(known), begin_(begin), result_(result) {}
+        : plan_(plan),
+          known_(known_of_base(known, "")),
+          intended_(known_of_base(known, result.upgrades.base)),
+          begin_(begin),
+          result_(result) {}
 
     void go(const GateProgress& on_progress) {
         const auto own_begin = std::chrono::steady_clock::now();
@@ -151,7 +156,7 @@ private:
             [&](std::size_t, Outcome outcome) {
                 const auto [subject, seed] = order[outcome.seed];
                 outcome.seed = seed;
-                drop_echoes(outcome, known_of_base(known_, result_.upgrades.base));
+                drop_echoes(outcome, intended_);
                 count(subject, outcome);
                 if (!fingerprints(outcome).empty())
                     failed.emplace_back(subject, std::move(outcome));
@@ -177,15 +182,15 @@ private:
         if (outcome.measured[0] == VersionMeter::LeftMixed) ++upgrades.left_mixed;
     }
 
-    /// Runs the seed with one version. Returns that run if it fails, or else nothing.
-    std::vector<Outcome> controls(std::size_t subject, Versions versions,
-                                  std::uint64_t seed) const {
+    /// Runs the seed with one version. Returns std::nullopt if that run passes.
+    std::optional<Outcome> control_run(std::size_t subject, Versions versions,
+                                       std::uint64_t seed) const {
         const scenario::Scenario scenario = with_versions(result_.scenarios[subject], versions);
-        std::vector<Outcome> failed;
+        std::optional<Outcome> failed;
         explore(
             explore_plan(seed, 1), [&](std::size_t, std::uint64_t) { return run(scenario, seed); },
             [&](std::size_t, const Outcome& outcome) {
-                if (!fingerprints(outcome).empty()) failed.push_back(outcome);
+                if (!fingerprints(outcome).empty()) failed = outcome;
             },
             {});
         return failed;
@@ -202,20 +207,18 @@ private:
                 if (std::erase(open, why) > 0) taken.push_back(why);
             return taken;
         };
-        const std::vector<Outcome> only_new = controls(subject, Versions::New, mixed.seed);
-        const std::vector<Outcome> only_old = controls(subject, Versions::Old, mixed.seed);
-        for (const Outcome& control : only_new) {
-            take(control);
-            add_ordinary(subject, control, only_old);
+        const std::optional<Outcome> only_new = control_run(subject, Versions::New, mixed.seed);
+        const std::optional<Outcome> only_old = control_run(subject, Versions::Old, mixed.seed);
+        if (only_new) {
+            take(*only_new);
+            add_ordinary(subject, *only_new, only_old);
         }
-        for (const Outcome& control : only_old)
-            add(subject, Versions::Old, control, take(control), {});
-        if (!StopSignals::caught())
-            add(subject, Versions::Both, mixed, open, known_of_base(known_, result_.upgrades.base));
+        if (only_old) add(subject, Versions::Old, *only_old, take(*only_old), {});
+        if (!StopSignals::caught()) add(subject, Versions::Both, mixed, open, intended_);
     }
 
     void add_ordinary(std::size_t subject, const Outcome& outcome,
-                      const std::vector<Outcome>& only_old) {
+                      const std::optional<Outcome>& only_old) {
         Tally tally("", {});
         tally.add(outcome);
         const scenario::Scenario scenario =
@@ -225,12 +228,10 @@ private:
         std::vector<Fingerprint> found = plain;
         if (plan_.causes_decide)
             found = examine({{&scenario, &tally.failures().front()}}, 1).front();
-        const bool is_old_bug =
-            !only_old.empty() && std::ranges::all_of(plain, [&](const Fingerprint& why) {
-                return std::ranges::count(fingerprints(only_old.front()), why) > 0;
-            });
-        add(subject, Versions::New, outcome, found.empty() ? plain : found,
-            known_of_base(known_, ""), is_old_bug);
+        const bool is_old_bug = only_old && std::ranges::all_of(plain, [&](const Fingerprint& why) {
+                                    return std::ranges::count(fingerprints(*only_old), why) > 0;
+                                });
+        add(subject, Versions::New, outcome, found.empty() ? plain : found, known_, is_old_bug);
     }
 
     GateFailure* find(Versions versions, const Fingerprint& why, bool is_old_bug = false) {
@@ -270,12 +271,14 @@ private:
     }
 
     const GatePlan& plan_;
-    const std::vector<KnownFailure>& known_;
+    const std::vector<KnownFailure> known_;     ///< the entries without a base
+    const std::vector<KnownFailure> intended_;  ///< the entries that name this base
     const std::chrono::steady_clock::time_point begin_;
     MixedRuns& result_;
 };
 
-/// `first` is the place of the first mixed scenario in the gate's plan.
+/// Adds the counts of the mixed runs to those of the gate. The gate lists the mixed scenarios after
+/// its own, so their indexes rise by `first`.
 void add_counts(const RunCounts& mixed, std::size_t first, std::vector<RunCounts>& all) {
     auto sum = std::ranges::lower_bound(all, mixed.code, {}, &RunCounts::code);
     if (sum == all.end() || sum->code != mixed.code)

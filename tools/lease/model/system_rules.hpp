@@ -51,9 +51,9 @@ Setting defaults_of(const systems::System& system, Duration lease);
 /// Returns `base` with these three times, and with all values that follow from them.
 Setting with_times(const Setting& base, Duration lease, Duration deadline, Duration renew_every);
 
-/// The simulated holder repeats a renewal until the newest one is answered. If answers take longer
-/// than its retry interval, it never rests. The libraries of other systems wait for their answers,
-/// so this returns their setting with a retry interval that outlasts `answer`.
+/// The libraries of other systems wait for the answer to a renewal before they retry, but the
+/// simulated holder retries on a timer. So for those systems, this makes the retry interval longer
+/// than `answer`. Otherwise slow answers would make the holder renew without a break.
 Setting waiting_for_answers(Setting setting, Duration answer);
 
 /// Returns the reason why the system does not accept the setting, or an empty text.

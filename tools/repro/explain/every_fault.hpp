@@ -11,7 +11,8 @@ namespace lockstep::harness {
 /// Like explain(), for a repro. Shrinking has left only the faults that its failure needs.
 Explanation explain_repro(const Outcome& outcome, const scenario::Resolved& settings,
                           const properties::Violation& violation);
-/// Says that the failure needs its faults only if `is_minimal`: each was left out in a trial.
+/// Pass `is_minimal` if trials have shown that the failure goes away without any one fault. The
+/// cause then says "It needs 2 faults", and otherwise "It came after 2 faults".
 Explanation explain_repro(const Outcome& outcome, const scenario::Resolved& settings,
                           const properties::Violation& violation, bool is_minimal);
 /// Like explain(), for a run of any scenario. Finds the needed faults by running it again.
