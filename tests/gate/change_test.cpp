@@ -6,9 +6,11 @@
 #include "tools/gate/changed_code.hpp"
 #include "tools/gate/comparison.hpp"
 #include "tools/gate/gate.hpp"
+#include "tools/gate/mixed_runs.hpp"
 
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
 #include <array>
 #include <filesystem>
 #include <string>
@@ -114,6 +116,54 @@ TEST_CASE("change: an intended difference excuses only the mixed runs with its b
     CHECK(standing(Old, "", 20300102) == Standing::PreExisting);
     for (const char* bad : {R"(base = "main")", R"(base = "abc")", R"(base = "")", "base = []"})
         CHECK_FALSE(load(bad));
+}
+
+TEST_CASE("change: an intended difference does not excuse two holders or a crash after it") {
+    using enum properties::PropertyId;
+    using Ids = std::vector<properties::PropertyId>;
+    harness::Outcome run;
+    // The replicas differ at the second moment.
+    for (const auto& [id, moment] : {std::pair(Raft1, 1), {Raft5, 2}, {Lock1, 3}, {Belief1, 4}})
+        run.reports.push_back({id,
+                               properties::Verdict::Violated,
+                               properties::Violation{id, sim::SimTime{moment}, 0, "", {}, "kind"},
+                               1,
+                               1,
+                               {}});
+    run.end = harness::End::Crashed;
+    const auto left = [](const harness::Outcome& outcome) {
+        Ids ids;
+        for (const properties::Report& report : outcome.reports)
+            if (report.first) ids.push_back(report.id);
+        return ids;
+    };
+    harness::Outcome unknown = run;
+    harness::drop_echoes(unknown, {});
+    CHECK((left(unknown) == Ids{Raft1, Raft5}));
+    CHECK((unknown.end == harness::End::Finished));
+
+    harness::drop_echoes(run, {{.fingerprint = {Raft5, "kind"}, .link = "", .owner = ""}});
+    CHECK((left(run) == Ids{Raft1, Raft5, Belief1}));
+    CHECK((run.end == harness::End::Crashed));
+}
+
+TEST_CASE("change: runs with one version, or that the base fails alone, do not make a pass") {
+    const auto doubts = [](std::uint64_t upgraded, std::uint64_t failed_with_old) {
+        harness::GateReport report;
+        report.change.upgrades = {.base = "abcdef012345",
+                                  .planned = 100,
+                                  .least = 100,
+                                  .runs = 100,
+                                  .upgraded = upgraded};
+        report.failures.emplace_back().versions = GateFailure::Versions::Old;
+        report.failures.back().runs = failed_with_old;
+        return std::ranges::count_if(harness::gate_doubts(report), [](const std::string& doubt) {
+            return doubt.find("tested an upgrade") != std::string::npos;
+        });
+    };
+    CHECK(doubts(90, 5) == 0);
+    CHECK(doubts(10, 0) == 1);
+    CHECK(doubts(90, 80) == 1);
 }
 
 TEST_CASE("change: each course of an upgrade ends as it says, before the faults do") {

@@ -69,33 +69,6 @@ private:
     bool had_new_ = false;
 };
 
-/// Once two replicas differ, the checkers follow only one of them. So what they report later may be
-/// only the echo of that difference. If `known` excuses the difference, crashes and what clients
-/// and stores suffer still count, because their checkers follow no replica.
-void drop_echoes(Outcome& outcome, const std::vector<KnownFailure>& known) {
-    using properties::Verdict;
-    const auto differs =
-        std::ranges::find(outcome.reports, properties::PropertyId::Raft5, &properties::Report::id);
-    if (differs == outcome.reports.end() || differs->verdict != Verdict::Violated) return;
-    const std::optional<properties::Violation> difference = differs->first;
-    if (!difference) return;
-    const auto when = std::pair(difference->at, difference->ordinal);
-    const bool is_excused = find_known(known, fingerprint_of(outcome, *difference)) != nullptr;
-    for (properties::Report& report : outcome.reports) {
-        const properties::Topic topic = properties::traits_of(report.id).topic;
-        if (is_excused &&
-            (topic == properties::Topic::Beliefs || topic == properties::Topic::Resource))
-            continue;
-        if (!report.first || std::pair(report.first->at, report.first->ordinal) <= when) continue;
-        report.verdict = Verdict::NotExercised;
-        report.first.reset();
-        report.violations = 0;
-    }
-    if (is_excused) return;
-    outcome.end = End::Finished;  // also a crash came later
-    outcome.end_detail.clear();
-}
-
 class MixedRunner {
 public:
     MixedRunner(const GatePlan& plan, const std::vector<KnownFailure>& known,
@@ -293,6 +266,30 @@ void add_counts(const RunCounts& mixed, std::size_t first, std::vector<RunCounts
 }
 
 }  // namespace
+
+void drop_echoes(Outcome& outcome, const std::vector<KnownFailure>& known) {
+    using properties::Verdict;
+    const auto differs =
+        std::ranges::find(outcome.reports, properties::PropertyId::Raft5, &properties::Report::id);
+    if (differs == outcome.reports.end() || differs->verdict != Verdict::Violated) return;
+    const std::optional<properties::Violation> difference = differs->first;
+    if (!difference) return;
+    const auto when = std::pair(difference->at, difference->ordinal);
+    const bool is_excused = find_known(known, fingerprint_of(outcome, *difference)) != nullptr;
+    for (properties::Report& report : outcome.reports) {
+        const properties::Topic topic = properties::traits_of(report.id).topic;
+        if (is_excused &&
+            (topic == properties::Topic::Beliefs || topic == properties::Topic::Resource))
+            continue;
+        if (!report.first || std::pair(report.first->at, report.first->ordinal) <= when) continue;
+        report.verdict = Verdict::NotExercised;
+        report.first.reset();
+        report.violations = 0;
+    }
+    if (is_excused) return;
+    outcome.end = End::Finished;  // also a crash came later
+    outcome.end_detail.clear();
+}
 
 Result<MixedRuns> run_mixed(const GatePlan& plan, std::uint64_t runs,
                             const std::vector<KnownFailure>& known,

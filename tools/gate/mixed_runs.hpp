@@ -19,6 +19,11 @@ struct MixedRuns {
     bool blocks = false;  ///< the verdict is certain, so the gate needs no further runs
 };
 
+/// Once two replicas differ, the checkers follow only one of them. So what they report later may be
+/// only the echo of that difference. If `known` excuses the difference, crashes and what clients
+/// and stores suffer still count, because their checkers follow no replica.
+void drop_echoes(Outcome& outcome, const std::vector<KnownFailure>& known);
+
 /// Runs up to `runs` new seeds of the swarms of lockstepd, and stops at a failure that blocks. Once
 /// it has its minimum, it takes at most a quarter of the plan's budget. `known` must not contain
 /// expired entries.
