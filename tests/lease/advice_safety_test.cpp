@@ -48,7 +48,8 @@ struct SlowLeader {
         const double cycle_s = setting.at("renew_s").get<double>() + round_trip_s;
         const double from_s = 15 + 2 * cycle_s;
         const double end_s = from_s + 2 * cycle_s + length_s + 20;
-        constexpr double usual_s = 0.004;
+        // No round trip may be longer than the question said, and a write takes up to this long.
+        constexpr double usual_s = 0.03;
         in.write(
             "s.toml",
             advised_model::scenario_of(preset, setting) +
@@ -99,7 +100,7 @@ void check_drawn_question() {
                                           {"zookeeper-least", 5},
                                           {"redisson", 2.9}});
     const double round_trip_s =
-        drawn_between(one_in(3) ? 0.01 : client.timeout_s / 5, client.timeout_s);
+        drawn_between(one_in(3) ? 0.04 : client.timeout_s / 5, client.timeout_s);
     const Cases in;
     const Advice advice = drawn_question::ask(in, drawn_options(client, round_trip_s));
     RC_ASSERT(advice.code == 0);
@@ -178,6 +179,7 @@ TEST_CASE("advice-safety: a listed or stored setting without that room is never 
     old.erase("slowest_round_trip_s");
     in.write("old.json", old.dump());
     CHECK(in.lockstep_says("lease --from old.json --emit kubernetes").code == 3);
+    CHECK(program::says(in.lockstep_says("lease --from old.json"), "Ask again, without --from"));
 }
 
 TEST_CASE("advice-safety: the slow answers of a short log count, although they become outages") {

@@ -71,11 +71,11 @@ TEST_CASE("applications: a remote call meets each fate of a request") {
     const Promise promise = Holds("answers are true") && Holds("has a reason");
     CHECK_THAT(test.verify(two_turns), promise);
     // Drawn faults need dozens of seeds to cause each fate.
-    const Changes at_store{
-        {"lease.ttl=2s", "workload.think=100ms..500ms"},
-        {"kind=disk-full aim=store at=3s for=3s",
-         "kind=delay aim=store direction=out extra=3s at=8s for=1500ms",
-         "kind=cut aim=store at=16s for=1500ms", "kind=cut aim=store at=24s for=1500ms"}};
+    const Changes at_store{{"lease.ttl=2s", "workload.think=100ms..500ms"},
+                           {"kind=disk-full aim=store at=3s for=3s",
+                            "kind=delay aim=store direction=out extra=3s at=8s for=1500ms",
+                            "kind=cut aim=store at=16s for=1500ms",
+                            "kind=delay aim=store direction=in extra=3s at=24s for=600ms"}};
     CHECK_THAT(few_or_all(test.with(at_store), test).explore(few_or_all(6U, 60U)), promise);
 }
 

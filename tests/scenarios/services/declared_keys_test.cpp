@@ -179,8 +179,9 @@ TEST_CASE("keys: each key that a service does not declare gets a warning, and ch
         const scenario::Scenario drawing = world_of(service);
         scenario::Scenario fixed = scenario::pinned(drawing, harness::resolve(drawing, 1));
         fixed.lease.renew_every.reset();
-        // By default, workers wait for the store as long as the lease lasts, with any service.
-        fixed.workload.request_timeout = fixed.lease.ttl.max;
+        // The time that a stalled worker gets to finish depends on the lease, with any service.
+        const harness::RunOptions until{.until =
+                                            sim::SimTime{harness::resolve(fixed, 1).faults_for.ns}};
         for (const auto& [key, value] : lease_values()) {
             if (declares(service.face, key)) continue;
             INFO(key);
@@ -191,7 +192,8 @@ TEST_CASE("keys: each key that a service does not declare gets a warning, and ch
                                    service.name)});
             // lockstepd refuses its only such key.
             if (!harness::check_service(changed))
-                CHECK(harness::run(changed, 1).digest == harness::run(fixed, 1).digest);
+                CHECK(harness::run(changed, 1, until).digest ==
+                      harness::run(fixed, 1, until).digest);
         }
     }
 }
