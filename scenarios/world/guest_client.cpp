@@ -96,6 +96,7 @@ bool GuestClient::renew_all() {
             return now != nullptr && now->session == session && now->renewed;
         };
         if (!still_held()) continue;
+        if (has_ended_renewals_) return false;
         report_renewal(held.session);
         const auto deadline = renew(lock, held.session, held.grant);
         if (!still_held()) continue;

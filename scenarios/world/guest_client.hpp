@@ -108,6 +108,8 @@ protected:
     void keep_renewing(Duration every);
     /// Ends these renewals for the current grant, and does not tell the application.
     void stop_renewing(LockId lock, SessionId session);
+    /// The same for all grants, also for later ones.
+    void end_renewals() { has_ended_renewals_ = true; }
     /// Starts a fiber of the library, which Habits::renews_with_callbacks applies to.
     void spawn_renewer(const char* name, std::function<void()> body);
 
@@ -151,6 +153,7 @@ protected:
     void lose_all(events::LossReason reason = events::LossReason::SessionOver);
     /// Returns the grant on which the client relies, or null if it does not hold the lock.
     const Grant* holds(LockId lock) const;
+    bool holds_any() const { return !held_.empty(); }
 
     /// Returns the time on the process's clock after this time span, or never() if the span has no
     /// end.
@@ -186,6 +189,7 @@ private:
     const sim::TimerId first_timer_;
     bool open_ = false;
     bool renewing_ = false;  ///< keep_renewing was called
+    bool has_ended_renewals_ = false;
     FlatMap<LockId, Held> held_;
     sim::Condition began_;  ///< a grant began
     Habits habits_;

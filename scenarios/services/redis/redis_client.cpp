@@ -112,7 +112,7 @@ RedisClient::Answer RedisClient::ask(const Ask& ask) {
         held_at = got ? got->revision : 0;
         return std::nullopt;
     };
-    return keep_trying(ask, attempt, [&](LocalTime until) {
+    const Answer answer = keep_trying(ask, attempt, [&](LocalTime until) {
         const WakeUp how = wake_up.in(settings_);
         if (how == WakeUp::Poll || held_at == 0) return pause(retry.in(settings_), until);
         // A server that knows of a later change answers the subscription at once. This stands for
@@ -122,20 +122,24 @@ RedisClient::Answer RedisClient::ask(const Ask& ask) {
             tries_again ? held_at : std::numeric_limits<std::uint64_t>::max();
         redis_.wait_for_change(key, seen, std::min(until, process().now() + settings_.ttl));
     });
+    if (renewal_failed_ && answer.outcome == events::AcquireOutcome::Granted)
+        note("its library has stopped renewing after an earlier error, so the key will expire");
+    return answer;
 }
 
 std::optional<LocalTime> RedisClient::renew(LockId lock, SessionId session, const Grant&) {
-    if (renewal_failed_ && renewal.in(settings_) == Renewal::UntilError) return std::nullopt;
     const std::string key = kv::key_of(lock);
     kv::Transaction renewing{{kv::is_mine(lock, session)}, {kv::refresh(key)}, {}};
     if (renewal.in(settings_) == Renewal::Overwrite)
         renewing = {{}, {kv::put(key, kv::value_of(session), settings_.ttl)}, {}};
     const LocalTime sent = process().now();
     const auto got = redis_.call_replicated(std::move(renewing), wanted_);
-    if (!got) {
+    if (!got && renewal.in(settings_) == Renewal::UntilError) {
+        note("its library stops renewing after an error, so the key will expire");
+        end_renewals();
         renewal_failed_ = true;
-        return std::nullopt;
     }
+    if (!got) return std::nullopt;
     if (!got->met && !careful_) {
         note("finds that its key is gone; the library stops renewing and tells nobody");
         stop_renewing(lock, session);

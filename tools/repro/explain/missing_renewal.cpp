@@ -30,17 +30,6 @@ Place lease_ran_out(const Telling& t, const HoldTale& hold, const SessionTale& s
     return hold.belief_end == t.at && loss != nullptr ? t.at : nowhere;
 }
 
-/// Returns where the client last sent anything to a server, up to the place, or `nowhere`.
-Place last_call_to_server(const Telling& t, sim::ProcessId client, Place by) {
-    for (Place place = by + 1; place-- > 0;) {
-        const auto* line = std::get_if<MessageLine>(&t.log.at(place).what);
-        if (line != nullptr && !line->is_note && t.log.process(place) == client &&
-            line->to.value <= t.settings.servers.size())
-            return place;
-    }
-    return nowhere;
-}
-
 /// Says which servers the process could not reach at the place: "was cut off from n1 and n2".
 /// Returns "" if there are none, or if `wanted` is given and is not among them.
 std::string broken_links(const Telling& t, sim::ProcessId process, Place place,
@@ -123,6 +112,16 @@ bool tell_unrenewed(Telling& t, const HoldTale& hold, const SessionTale& session
 }
 
 }  // namespace
+
+Place last_call_to_server(const Telling& t, sim::ProcessId client, Place by) {
+    for (Place place = by + 1; place-- > 0;) {
+        const auto* line = std::get_if<MessageLine>(&t.log.at(place).what);
+        if (line != nullptr && !line->is_note && t.log.process(place) == client &&
+            line->to.value <= t.settings.servers.size())
+            return place;
+    }
+    return nowhere;
+}
 
 void tell_missing_renewal(Telling& t) {
     using enum properties::Topic;

@@ -8,6 +8,67 @@
 #include <vector>
 
 namespace lockstep::harness {
+namespace {
+
+/// Adds the last note since the renewal to the cause. A note of the holder's own library says why
+/// it has not renewed again.
+void add_reason_of_expiry(Telling& t, const HoldTale& lost, Place renewed) {
+    // A note at the moment of the grant comes before the grant's event.
+    const Place from = t.log.last_by(t.log.time(renewed) - Duration{1}) + 1;
+    t.pivot += last_note(t, lost.client, from, t.at + 1);
+    for (Place place = from; place <= t.at; ++place)
+        if (const auto* line = std::get_if<MessageLine>(&t.log.at(place).what);
+            line != nullptr && line->is_note && t.log.process(place) == lost.client)
+            t.looks_like = "a client library that gives up after its renewals have failed";
+}
+
+/// The lock is gone, and no event says why. `renewed` is the last confirmed renewal, or the grant.
+void tell_silent_loss(Telling& t, const HoldTale& lost, Place renewed) {
+    const std::string holder = t.name(lost.client);
+    const Place call = last_call_to_server(t, lost.client, t.at);
+    const auto since = [&t](Place place) { return t.log.time(t.at) - t.log.time(place); };
+    // A tenth allows for the time that the last answer was under way.
+    const Duration lease = t.settings.usable_ttl() * 9 / 10;
+    // Some models report no renewals. Then only a long silence shows that there were none.
+    const bool is_silent = call != nowhere && since(call) >= lease / 2;
+    if (since(renewed) >= lease && (renewed != lost.told || is_silent)) {
+        t.pivot = fmt::format("{}'s lease expired, because it was not renewed after {}.", holder,
+                              t.words.when(renewed));
+        return add_reason_of_expiry(t, lost, renewed);
+    }
+    t.pivot = fmt::format("The service no longer has {}'s lock, and has not told it.{}", holder,
+                          last_note(t, lost.client, renewed, t.at + 1));
+    t.looks_like = "a service that drops a lock while its holder still relies on it";
+}
+
+void tell_reported_loss(Telling& t, const HoldTale& lost, Place renewed) {
+    const std::string holder = t.name(lost.client);
+    const auto* told = t.log.event<events::LossTold>(t.at);
+    const bool gave_up = told != nullptr && told->reason == events::LossReason::DeadlinePassed;
+    const std::string note = gave_up ? last_note(t, lost.client, renewed, t.at) : "";
+    const SessionTale* session = t.log.session(lost.session);
+    const auto* grant = t.log.event<events::GrantTold>(lost.told);
+    if (!note.empty() && session != nullptr && session->passed == nowhere && grant != nullptr &&
+        grant->deadline != LocalTime::never()) {
+        t.pivot = fmt::format("{} gave the lock up before its deadline.{}", holder, note);
+        t.looks_like = "a client that gives its lock up although its lease still holds";
+        return;
+    }
+    t.pivot = gave_up ? fmt::format("No renewal succeeded in time, so {} gave the lock up.", holder)
+              : told != nullptr ? fmt::format("{} learned that its session was over.", holder)
+                                : fmt::format("The servers let {}'s lease expire.", holder);
+    // Some models report no renewals, so their absence shows nothing.
+    if (renewed != lost.told)
+        t.pivot += fmt::format(" Its last renewal was confirmed at {}.", t.words.when(renewed));
+    t.pivot += note;
+    if (told == nullptr) add_reason_of_expiry(t, lost, renewed);
+    if (gave_up)
+        t.looks_like = note.empty()
+                           ? "an outage that lasts longer than the client waits for a renewal"
+                           : "a client library that gives up after its renewals have failed";
+}
+
+}  // namespace
 
 void tell_needless_loss(Telling& t) {
     tell_facts(t);
@@ -42,28 +103,11 @@ void tell_needless_loss(Telling& t) {
     t.troubles(involved, renewed, t.at, Rank::Linked);
     t.elections(renewed, t.at, Rank::Linked);
 
-    const auto* told = t.log.event<events::LossTold>(t.at);
-    const bool gave_up = told != nullptr && told->reason == events::LossReason::DeadlinePassed;
-    if (told == nullptr && t.log.event<events::SessionEnded>(t.at) == nullptr) {
-        t.pivot = fmt::format("The service no longer has {}'s lock, and has not told it.{}", holder,
-                              last_note(t, lost->client, renewed, t.at + 1));
-        t.looks_like = "a service that drops a lock while its holder still relies on it";
-        t.decide(t.at);
-        return;
-    }
-    t.pivot = gave_up ? fmt::format("No renewal succeeded in time, so {} gave the lock up.", holder)
-              : told != nullptr ? fmt::format("{} learned that its session was over.", holder)
-                                : fmt::format("The servers let {}'s lease expire.", holder);
-    // Some models report no renewals, so their absence shows nothing.
-    if (renewed != lost->told)
-        t.pivot += fmt::format(" Its last renewal was confirmed at {}.", t.words.when(renewed));
-    if (gave_up) {
-        const std::string note = last_note(t, lost->client, renewed, t.at);
-        t.pivot += note;
-        t.looks_like = note.empty()
-                           ? "an outage that lasts longer than the client waits for a renewal"
-                           : "a client library that gives up after its renewals have failed";
-    }
+    if (t.log.event<events::LossTold>(t.at) == nullptr &&
+        t.log.event<events::SessionEnded>(t.at) == nullptr)
+        tell_silent_loss(t, *lost, renewed);
+    else
+        tell_reported_loss(t, *lost, renewed);
     t.decide(t.at);
 }
 

@@ -1,8 +1,14 @@
 // Explains why a client waited too long for a lock.
 #include "core/base/format.hpp"
+#include "harness/services.hpp"
+#include "harness/unused_settings.hpp"
+#include "scenarios/known_systems.hpp"
+#include "scenarios/scenario_values.hpp"
 #include "tools/repro/explain/telling.hpp"
 
 #include <algorithm>
+#include <cstdint>
+#include <string>
 
 namespace lockstep::harness {
 namespace {
@@ -52,16 +58,77 @@ void blame_hung_work(Telling& t, const HoldTale& hold) {
     t.decide(stall->from);
 }
 
-void blame_last_hold(Telling& t, const HoldTale& hold) {
+/// How long a service keeps a lock taken on purpose, if its holder has not released it.
+struct Reserve {
+    std::int64_t leases = 1;
+    Duration lock_delay;
+    Duration retry;  ///< waiters ask again only this often during the lock delay
+};
+
+Reserve reserve_of(const Telling& t) {
+    Reserve reserve;
+    if (const systems::System* system = systems::find(t.settings.service)) {
+        reserve.leases = system->keeps_leases;
+        reserve.retry = system->lock_delay_retry;
+    }
+    const ServiceEntry* service = find_service(t.settings.service);
+    if (service == nullptr) return reserve;
+    const world::ServiceFace& face = service->face;
+    if (uses_key(face, "lease.lock_delay")) reserve.lock_delay = t.settings.lock_delay;
+    const auto alias = std::ranges::find(face.aliases, "lease.lock_delay", &world::KeyAlias::key);
+    if (alias == face.aliases.end()) return reserve;
+    for (const world::SettingFace& setting : face.settings)
+        if (setting.name == alias->setting)
+            (void)scenario::parse(setting.by_default, reserve.lock_delay);
+    for (const auto& [name, text] : t.settings.service_settings)
+        if (name == alias->setting) (void)scenario::parse(text, reserve.lock_delay);
+    return reserve;
+}
+
+/// Returns a sentence with a leading space, or "" if the service waits only for one lease.
+std::string reserve_text(const Telling& t, const Reserve& reserve) {
+    if (reserve.leases == 1 && reserve.lock_delay == Duration{}) return "";
+    std::string text = fmt::format(" Without a release, the service waits for {} of {}",
+                                   reserve.leases == 1   ? "the TTL"
+                                   : reserve.leases == 2 ? "two TTLs"
+                                                         : "several TTLs",
+                                   span_text(t.settings.ttl));
+    if (reserve.lock_delay > Duration{})
+        text += ", and then for the lock delay of " + span_text(reserve.lock_delay);
+    return text + ".";
+}
+
+/// The hold has ended at `freed`, and the client has not got the lock since.
+void blame_free_lock(Telling& t, const HoldTale& hold, Place freed, sim::ProcessId waiter) {
+    t.pivot = fmt::format("{}'s hold of {} ended at {}, and no client got the lock after that.",
+                          t.name(hold.client), t.words.lock(hold.lock), t.words.when(freed));
+    t.looks_like = "a lock without a holder that does not reach its waiter";
+    t.decide(freed);
+    const SessionTale* session = t.log.session(hold.session);
+    const bool has_expired = session != nullptr && session->ended == freed &&
+                             session->reason == events::EndReason::Expired;
+    const Reserve reserve = reserve_of(t);
+    const Place asked = last_call_to_server(t, waiter, t.at);
+    // Without a queue, it is the waiter that must ask again.
+    const bool has_queue =
+        t.last<events::Queued>(t.at, [](const auto&, Place) { return true; }) != nowhere;
+    if (has_expired && reserve.lock_delay > Duration{} &&
+        t.violation.at - t.log.time(freed) <= reserve.lock_delay + reserve.retry) {
+        t.pivot += reserve_text(t, reserve);
+        t.looks_like = "a lock delay that lasts longer than a client may wait";
+    } else if (!has_queue && asked < freed) {
+        t.pivot += fmt::format(" {} last asked at {}.", t.name(waiter), t.words.when(asked));
+        t.looks_like = "a waiter that has not asked again since the lock became free";
+    }
+}
+
+void blame_last_hold(Telling& t, const HoldTale& hold, sim::ProcessId waiter) {
     const std::string holder = t.name(hold.client);
     const std::string lock = t.words.lock(hold.lock);
     const Place began = std::min(hold.granted, hold.told);
     t.about(hold);
     if (const Place freed = known_end(t, hold); freed <= t.at) {
-        t.pivot = fmt::format("{}'s hold of {} ended at {}, and no client got the lock after that.",
-                              holder, lock, t.words.when(freed));
-        t.looks_like = "a lock without a holder that does not reach its waiter";
-        t.decide(freed);
+        blame_free_lock(t, hold, freed, waiter);
     } else if (hold.told > t.at) {
         t.pivot = fmt::format("{} was granted to {} at {}, but this client did not learn of it.",
                               lock, holder, t.words.when(began));
@@ -77,6 +144,7 @@ void blame_last_hold(Telling& t, const HoldTale& hold) {
         t.pivot = fmt::format("{} {} at {}, and the service confirmed no release of {}.", holder,
                               crashed ? "crashed" : "stopped its work",
                               t.words.when(hold.belief_end), lock);
+        t.pivot += reserve_text(t, reserve_of(t));
         t.looks_like = "a lock that stays taken after its holder has stopped";
         t.decide(hold.belief_end);
     }
@@ -110,7 +178,7 @@ void blame_wait(Telling& t) {
                               t.words.lock(asked->lock), grants);
         t.looks_like = "a waiter that does not get its turn";
     } else {
-        blame_last_hold(t, *last);
+        blame_last_hold(t, *last, t.log.process(request));
     }
 }
 
