@@ -5,7 +5,7 @@
 full_stages='slow-tests  the slow cases, the pages with slow examples, and the tests of live, the sandbox and the kit
 old-tests   the tests of the clients, verify() and explore() of the last two releases, with this code
 runtimes    the tests that need Kubernetes, Erlang and .NET; none may be skipped
-servers     lockstep live, with real servers and libraries
+servers     lockstep live with real servers and libraries, and the model of etcd beside real servers
 drills      faults against real servers of lockstepd
 libraft     the Raft kit finds the known bugs of the installed libraft
 finds       lockstep verify finds the bugs of the libraries in examples/finds
@@ -89,6 +89,7 @@ stage_servers() {
         --situation calm,wrapper-killed --expect wrapper-killed=never-told
     live etcd-cluster --ttl 4s --wrapper 'etcdctl --endpoints {servers} lock --ttl {ttl} {lock} -- {job}' \
         --situation calm,minority-killed
+    indented /usr/bin/python3 -B tests/scenarios/services/real_etcd_test.py || fail "the model of etcd differs from real servers"
 }
 
 # The stage `tests` has short runs of the other drills.

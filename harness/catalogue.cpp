@@ -290,6 +290,8 @@ void keep_former_defaults(scenario::Scenario& scenario) {
     };
     if (scenario.repro->version == "0.1.0")
         for (const auto& [name, value] : former_defaults) keep(name, value);
+    if (scenario::is_repro_up_to_0_7(scenario) || scenario.repro->version == "0.8.0")
+        keep("real_connections", "false");
     if (!scenario::is_repro_up_to_0_7(scenario)) return;
     keep("real_errors", "false");
     if (service->built_in_as == "dynamodb") keep("timeout", "1s");

@@ -62,10 +62,11 @@ constexpr std::array recorded{
     Recorded{"dynamodb", "service_settings.hold_on_unavailable=true", 0x64575d9d8d838e93},
 };
 
-std::uint64_t digest_of(const Recorded& one, const char* version) {
+std::uint64_t digest_of(const Recorded& one, const char* version, const char* more_faults = "") {
     const std::string path = std::string(places::build_dir) + "/former-defaults.toml";
     std::ofstream(path) << "service = '" << one.service << "'\n"
-                        << one.setting << trouble << "version = '" << version << "'\n";
+                        << one.setting << trouble << "version = '" << version << "'\n"
+                        << more_faults;
     const auto scenario = harness::load_scenario(path, {});
     if (!scenario) FAIL(harness::error_text(scenario.error()));
     return harness::run(scenario.value(), 1).digest;
@@ -90,6 +91,17 @@ TEST_CASE("repro: models handle errors as before in a repro of version 0.7.0") {
         CHECK((digest_of(one, "0.7.0") == one.digest));
         CHECK((digest_of(one, "0.8.0") != one.digest));
         CHECK((digest_of(one, "0.10.0") != one.digest));
+    }
+}
+
+TEST_CASE("repro: models keep their connections as before in a repro of version 0.8.0") {
+    const char* leader_hangs = "[[fault]]\nkind='pause'\naim='leader'\nat='30s'\nfor='9s'\n";
+    for (const Recorded& one :
+         {Recorded{"etcd", "", 0x4254e5d1a6a4ddc6}, Recorded{"kubernetes", "", 0xf736ceec36e1aac6},
+          Recorded{"zookeeper", "service_settings.careful_client=true", 0x1450a71b068f84be}}) {
+        INFO(one.service);
+        CHECK((digest_of(one, "0.8.0", leader_hangs) == one.digest));
+        CHECK((digest_of(one, "0.9.0", leader_hangs) != one.digest));
     }
 }
 

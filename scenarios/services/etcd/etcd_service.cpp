@@ -40,6 +40,11 @@ bool stays_with_server(const scenario::Resolved& settings) {
                 .in(settings);
 }
 
+bool refreshes_in_turn(const scenario::Resolved& settings) {
+    return kv::has_real_connections(settings) &&
+           settings.server_link.mode == sim::LinkMode::Ordered;
+}
+
 bool goes_on_after_timeout(const scenario::Resolved& settings) {
     if (kv::is_named(keeps_session, settings)) return keeps_session.in(settings);
     return kv::careful_client.in(settings) || kv::is_named(release_compares, settings);
@@ -68,7 +73,8 @@ private:
         // third miss.
         session.stream = {std::min(systems::etcd.retry_every, settings.renew_every),
                           settings.election_min * 5 / 2,
-                          session.keeps_server ? Duration::max() : session.timeout};
+                          session.keeps_server ? Duration::max() : session.timeout,
+                          refreshes_in_turn(settings)};
         return session;
     }
 
@@ -101,7 +107,8 @@ public:
     Etcd(const scenario::Resolved& settings, world::Recorder& recorder)
         : QueueService(settings, recorder,
                        {.late_expiries = old_leader_revokes.in(settings),
-                        .request_timeout = kv::etcd_request_timeout(settings)}) {}
+                        .request_timeout = kv::etcd_request_timeout(settings),
+                        .refreshes_in_turn = refreshes_in_turn(settings)}) {}
 
     std::unique_ptr<world::LockClient> make_client(sim::Process& process,
                                                    world::ClientSlot slot) override {
@@ -119,8 +126,9 @@ std::unique_ptr<world::Service> make_etcd(const scenario::Resolved& settings,
 world::ServiceFace etcd_face() {
     world::ServiceFace face;
     face.about = "etcd's lock: a queue of keys that belong to leases";
-    face.settings = {checks_own_key,     old_leader_revokes, release_compares,     keeps_session,
-                     kv::careful_client, kv::renewal_thread, leaves_silent_server, kv::real_errors};
+    face.settings = {checks_own_key,       old_leader_revokes, release_compares,
+                     keeps_session,        kv::careful_client, kv::renewal_thread,
+                     leaves_silent_server, kv::real_errors,    kv::real_connections};
     face.keys = kv::client_keys();
     face.conditions = {kv::if_careful("lease.margin"),
                        {"service_settings.leaves_silent_server", "ordered network.client_links",

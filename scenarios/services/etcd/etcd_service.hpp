@@ -21,10 +21,15 @@
 /// ends the stream, and the client opens it at the next server. Unlike gRPC, the model does not
 /// wait longer and longer between its attempts to connect.
 ///
+/// A follower handles the renewals of a stream in turn, and waits up to 7 s for the leader to which
+/// it has passed one. So a leader that hangs can cost a short lease long after its successor was
+/// elected. The stream then ends, and the next one may go to that leader itself.
+///
 /// Sources: etcd 3.7.1, client/v3/lease.go (recvKeepAliveLoop, sendKeepAliveLoop, deadlineLoop),
-/// server/etcdserver/api/v3rpc/interceptor.go (monitorLeader), client/v3/client.go,
-/// client/v3/concurrency/mutex.go and key.go, and the issues that the settings name. The TTL is the
-/// scenario's lease.ttl; the library's default is 60 s.
+/// server/etcdserver/api/v3rpc/interceptor.go (monitorLeader), v3rpc/lease.go (leaseKeepAlive),
+/// v3_server.go (LeaseRenew), client/v3/client.go, client/v3/concurrency/mutex.go and key.go, and
+/// the issues that the settings name. The TTL is the scenario's lease.ttl; the library's default is
+/// 60 s.
 namespace lockstep::services {
 
 std::unique_ptr<world::Service> make_etcd(const scenario::Resolved& settings,

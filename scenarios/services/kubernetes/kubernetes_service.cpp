@@ -41,6 +41,9 @@ constexpr world::Setting<bool> release_compares{
     "release_on_cancel frees only the leader's own lease. client-go can free that of the next "
     "leader"};
 
+/// client-go pings after 30 s without a frame, and closes the connection 15 s later.
+constexpr Duration http2_health_check = seconds(45);
+
 class Client final : public world::GuestClient {
 public:
     Client(sim::Process& process, world::Reporter& reporter, world::ClientSlot slot,
@@ -53,7 +56,11 @@ public:
         set_habits(kv::thread_habits(settings));
         // These retries stand for an API server that holds a request until its etcd has a leader.
         if (kv::real_errors.in(settings))
-            api_.use_endpoint({.first_wait = milliseconds(10), .longest_wait = milliseconds(200)});
+            api_.use_endpoint({.first_wait = milliseconds(10),
+                               .longest_wait = milliseconds(200),
+                               .longest_silence = kv::has_real_connections(settings)
+                                                      ? http2_health_check
+                                                      : Duration{}});
     }
 
     bool on_message(sim::Envelope& message) override { return api_.on_message(message); }
@@ -142,6 +149,7 @@ private:
                 const Duration longest =
                     release_compares.in(settings_) ? times_.request_timeout : times_.renew_deadline;
                 if (release_on_cancel.in(settings_)) lead.elector.release(session, after(longest));
+                api_.disconnect();  // the real process exits, and starts again
                 if (leads()) lose(lock, events::LossReason::DeadlinePassed);
                 return false;
             }
@@ -184,9 +192,9 @@ std::unique_ptr<world::Service> make_kubernetes(const scenario::Resolved& settin
 world::ServiceFace kubernetes_face() {
     world::ServiceFace face;
     face.about = "leader election of Kubernetes: a Lease object that the leader renews";
-    face.settings = {stops_by_clock,   release_on_cancel,  length_of_record,
-                     other_length,     kv::renewal_thread, whole_seconds,
-                     renewal_compares, release_compares,   kv::real_errors};
+    face.settings = {stops_by_clock,     release_on_cancel,   length_of_record, other_length,
+                     kv::renewal_thread, whole_seconds,       renewal_compares, release_compares,
+                     kv::real_errors,    kv::real_connections};
     for (const world::SettingFace& one : election_time_settings()) face.settings.push_back(one);
     face.gives_tokens = false;
     face.keys = {"lease.ttl", "lease.drift_bound"};

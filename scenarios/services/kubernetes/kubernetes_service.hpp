@@ -24,12 +24,16 @@
 /// That release can also free the lease of the next leader (`release_compares`). Only a lock from
 /// NewFromKubeconfig has a request timeout; for other locks, set it to the renew deadline.
 ///
+/// All requests share one HTTP/2 connection, and a timeout ends only the request. So a leader whose
+/// API server is silent loses its lease, even if the other servers are healthy.
+///
 /// If no server takes the connection, an attempt fails at once, and the next begins 2 s later.
 /// Unlike client-go, the model waits 2 s before its first renewal, and repeats a release after a
 /// conflict.
 ///
 /// Sources: client-go 0.36.3, tools/leaderelection/leaderelection.go (Run, release,
 /// renew, tryAcquireOrRenew), NewFromKubeconfig in its package resourcelock (request timeout),
+/// configureHTTP2Transport in apimachinery's util/net/http.go,
 /// https://kubernetes.io/docs/concepts/architecture/leases/. kubernetes/kubernetes pull requests
 /// 114872 (whose lease length counts), 98059 (request timeout), 71490 and 139991 (ReleaseOnCancel).
 namespace lockstep::services {

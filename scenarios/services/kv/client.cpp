@@ -16,9 +16,13 @@ std::optional<Result> Client::call_endpoint(const Transaction& transaction, Loca
         while (unreachable.contains(calls_.server())) calls_.skip_server();
         const sim::ProcessId server = calls_.server();
         reply = calls_.call_once(server, Request{0, transaction}, until);
-        if (reply && !reply->refused) return result_of(std::move(reply));
-        if (calls_.server() == server) calls_.skip_server();
-        if (!reply) unreachable.insert(server);
+        const bool is_served = reply && !reply->refused;
+        const bool stays = stays_until_ && process_.now() < *stays_until_;
+        if (calls_.server() == server && (is_served || (reply && stays)))
+            stays_until_ = process_.now() + retries.longest_silence;
+        if (is_served) return result_of(std::move(reply));
+        if (!stays && calls_.server() == server) calls_.skip_server();
+        if (!stays && !reply) unreachable.insert(server);
         if (unreachable.size() == calls_.servers().size()) {
             // A new connection that is refused fails at once. Behind a cut it hangs, and so does
             // the call.

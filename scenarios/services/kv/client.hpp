@@ -53,13 +53,19 @@ public:
         Duration first_wait;
         Duration longest_wait;
         bool without_connection = false;  ///< also try again if no server could be reached
+        /// Once a server has served a request, the client stays with it until the connection
+        /// breaks, or until it has been silent for this long. Zero: each failure moves the client.
+        Duration longest_silence = {};
     };
     /// From now on, `call` avoids the servers that it could not reach, as a load balancer does.
     void use_endpoint(Retries retries) { retries_ = retries; }
     /// With use_endpoint, a request fails as soon as its connection breaks or is refused.
     void on_reset(sim::ProcessId server) {
         if (retries_) calls_.on_reset(server);
+        if (server == calls_.server()) disconnect();
     }
+    /// The next call needs a new connection, so it leaves a server that fails.
+    void disconnect() { stays_until_ = {}; }
     /// The server that gets the next call.
     sim::ProcessId server() const { return calls_.server(); }
 
@@ -104,6 +110,7 @@ private:
     sim::Condition notice_;
     std::optional<Retries> retries_;
     std::uint64_t refused_calls_ = 0;
+    std::optional<LocalTime> stays_until_;  ///< see Retries::longest_silence
 };
 
 }  // namespace lockstep::kv

@@ -60,14 +60,27 @@ void ConsensusMember::begin(raft::Stored stored) {
     pump();
 }
 
-void ConsensusMember::on_message(sim::Process&, sim::Envelope& message) {
-    if (options_.request_timeout > Duration{} && message.payload.holds<Request>()) {
-        const Request& request = message.payload.get<Request>();
-        requests_[{message.from, request.id}] = {
-            process_.now() + options_.request_timeout,
-            options_.fails_with_leader || !request.transaction.writes()};
-        fail_requests(replica_ ? process_.now() : LocalTime::never());
+/// Returns false if the request is a copy of a refresh for which this server still waits.
+bool ConsensusMember::open_request(sim::ProcessId client, const Request& request) {
+    const Transaction& transaction = request.transaction;
+    OpenRequest open{process_.now() + options_.request_timeout,
+                     options_.fails_with_leader || !transaction.writes()};
+    if (options_.refreshes_in_turn && transaction.refreshes() && !transaction.writes()) {
+        const std::string& key = transaction.then.front().key;
+        for (const auto& [id, earlier] : requests_)
+            if (earlier.refreshed == key) return false;
+        if (known_leader_ && known_leader_ != process_.id())
+            open = {open.due, false, key, known_leader_};
     }
+    requests_[{client, request.id}] = open;
+    fail_requests(replica_ ? process_.now() : LocalTime::never());
+    return true;
+}
+
+void ConsensusMember::on_message(sim::Process&, sim::Envelope& message) {
+    if (options_.request_timeout > Duration{} && message.payload.holds<Request>() &&
+        !open_request(message.from, message.payload.get<Request>()))
+        return;
     if (!replica_ || log_.failed()) return;
     if (message.payload.holds<raft::Message>()) {
         step(raft::Receive{message.from, std::move(message.payload.get<raft::Message>())});
@@ -82,7 +95,11 @@ void ConsensusMember::on_message(sim::Process&, sim::Envelope& message) {
               0});
         pump();
     } else if (message.payload.holds<Command>()) {
-        if (replica_->leads()) take(message.payload.get<Command>());
+        const Command& command = message.payload.get<Command>();
+        if (replica_->leads())
+            take(command);
+        else if (options_.refreshes_in_turn && command.transaction.refreshes())
+            answer(command, {0, {}, 0, true, {}});
         pump();
     } else if (message.payload.holds<Relay>()) {
         Relay& relay = message.payload.get<Relay>();
@@ -104,6 +121,13 @@ void ConsensusMember::on_timer(sim::Process&, sim::TimerId timer) {
 }
 
 void ConsensusMember::on_reset(sim::Process&, sim::ProcessId peer) {
+    bool was_asked = false;
+    for (auto& [request, open] : requests_) {
+        if (open.waits_for != peer) continue;
+        open.due = process_.now();
+        was_asked = true;
+    }
+    if (was_asked) fail_requests(process_.now());
     if (peer == known_leader_) on_leader_lost();
     step(raft::LinkReset{peer});
 }
@@ -164,10 +188,13 @@ void ConsensusMember::answer(const Command& command, Reply reply) {
 
 void ConsensusMember::reply_to(sim::ProcessId client, Reply reply) {
     requests_.erase({client, reply.id});
+    if (options_.drops_clients && known_leader_ && !reply.refused) clients_.insert(client);
     process_.send(client, sim::Payload::make(std::move(reply)));
 }
 
 void ConsensusMember::on_leader_lost() {
+    for (const sim::ProcessId client : std::exchange(clients_, {}))
+        reply_to(client, {0, {}, 0, true, {}});
     for (auto& [request, open] : requests_)
         if (open.needs_same_leader) open.due = process_.now();
     fail_requests(process_.now());

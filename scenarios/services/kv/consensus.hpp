@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -41,6 +42,11 @@ struct ConsensusOptions {
     /// With `request_timeout`: a read fails as soon as the server loses its leader. With this, a
     /// write does, too.
     bool fails_with_leader = false;
+    /// With `request_timeout`: a follower passes on only one refresh of a session at a time. It
+    /// waits for the leader that it has asked, even after the election of another.
+    bool refreshes_in_turn = false;
+    /// A server that loses its leader drops its clients: each gets a refusal with the id 0.
+    bool drops_clients = false;
 };
 
 /// What the servers of a group report.
@@ -75,10 +81,14 @@ private:
     struct OpenRequest {
         LocalTime due;
         bool needs_same_leader = false;
+        // With ConsensusOptions::refreshes_in_turn: the key, and the leader that was asked.
+        std::string refreshed = {};
+        sim::ProcessId waits_for = {};
     };
 
     ServerTime now() const { return {process_.now().ns}; }
     void begin(raft::Stored stored);
+    bool open_request(sim::ProcessId client, const Request& request);
     void step(raft::Input&& input);
     void pump();
     void take(const Command& command);
@@ -106,6 +116,8 @@ private:
     /// With ConsensusOptions::request_timeout: the open requests, by client and id.
     std::map<std::pair<sim::ProcessId, std::uint64_t>, OpenRequest> requests_;
     NodeId known_leader_;
+    std::set<sim::ProcessId>
+        clients_;  ///< with ConsensusOptions::drops_clients: those it has served
 
     // As a leader.
     std::optional<Term> leads_;  ///< set when an entry of this term was committed

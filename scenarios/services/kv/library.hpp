@@ -21,6 +21,16 @@ inline constexpr world::Setting<bool> real_errors{
     "real_errors", true,
     "the client handles a refused connection, a slow answer and an outage as the real one does. "
     "Repros up to version 0.7.0 run without this"};
+inline constexpr world::Setting<bool> real_connections{
+    "real_connections", true,
+    "the client waits for a silent server, and notices a broken connection, as the real one does. "
+    "Repros up to version 0.8.0 run without this"};
+
+/// Links that reorder or lose messages have no connections.
+inline bool has_real_connections(const scenario::Resolved& settings) {
+    return real_connections.in(settings) && real_errors.in(settings) &&
+           settings.client_link.mode == sim::LinkMode::Ordered;
+}
 
 /// The condition of a key that only a careful client uses.
 inline world::KeyCondition if_careful(const char* key) {

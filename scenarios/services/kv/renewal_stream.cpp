@@ -62,8 +62,8 @@ bool RenewalStream::on_message(sim::Envelope& message) {
         open(message.from);
         changed_.notify_all();
     } else if (message.from == servers_[current_]) {
-        leaves_at_ =
-            std::min(leaves_at_, process_.now() + (is_new_ ? Duration{} : rules_.without_leader));
+        const LocalTime since = rules_.counts_from_sending ? copy->second : process_.now();
+        leaves_at_ = std::min(leaves_at_, since + (is_new_ ? Duration{} : rules_.without_leader));
     }
     return true;
 }

@@ -7,8 +7,10 @@
 #include "scenarios/world/guest_settings.hpp"
 
 #include <array>
+#include <deque>
 #include <optional>
 #include <string>
+#include <utility>
 
 namespace lockstep::services {
 namespace {
@@ -44,6 +46,10 @@ StopsWhen holder_stops(const scenario::Resolved& settings) {
                                                           : stops_when.in(settings);
 }
 
+bool stops_with_connection(const scenario::Resolved& settings) {
+    return holder_stops(settings) == StopsWhen::Disconnected && kv::has_real_connections(settings);
+}
+
 class Client final : public kv::QueueClient {
 public:
     Client(sim::Process& process, world::Reporter& reporter, world::ClientSlot slot,
@@ -52,17 +58,51 @@ public:
                       {.watches_all = watches.in(settings) == Watches::Lock,
                        .removes_other_records = finds_own_node.in(settings)}),
           finds_own_node_(finds_own_node.in(settings)),
-          checks_owner_(checks_owner.in(settings)) {}
+          checks_owner_(checks_owner.in(settings)),
+          counts_late_answers_(kv::real_connections.in(settings)),
+          stops_with_connection_(stops_with_connection(settings)) {}
 
     /// The real client has no timeout for a single ping. So an answer ends the silence even if it
     /// comes after the model has turned to the next server (SendThread::run in ClientCnxn.java).
     bool on_message(sim::Envelope& message) override {
-        if (message.payload.holds<kv::Reply>() && !message.payload.get<kv::Reply>().refused)
-            end_silence();
+        if (message.payload.holds<kv::Reply>()) {
+            if (!message.payload.get<kv::Reply>().refused) {
+                if (counts_late_answers_) end_silence();
+                if (message.from == store().server()) connected_to_ = message.from;
+            } else if (stops_with_connection_ && message.from == connected_to_) {
+                on_reset(message.from);  // a server without a leader serves nobody
+            }
+        }
         return QueueClient::on_message(message);
     }
 
+    void on_reset(sim::ProcessId peer) override {
+        QueueClient::on_reset(peer);
+        if (!stops_with_connection_ || peer != connected_to_) return;
+        connected_to_ = {};
+        if (!holds_any()) return;
+        note("is disconnected, and gives the lock up, because stops_when is \"disconnected\"");
+        lose_all(events::LossReason::DeadlinePassed);
+        end_session();
+        // Once it is connected again, the real client deletes its node. The mistake of
+        // `checks_owner` is to keep it.
+        if (!checks_owner_) return;
+        given_up_.push_back(last_session_);
+        disconnected_.notify_all();
+    }
+
 private:
+    void connect() override {
+        QueueClient::connect();
+        if (!stops_with_connection_ || std::exchange(tidies_up_, true)) return;
+        spawn_renewer("reconnect", [this] {
+            for (;; given_up_.pop_front()) {
+                while (given_up_.empty()) process().wait(disconnected_);
+                (void)store().call({{}, {kv::erase(given_up_.front())}, {}}, after(usable()));
+            }
+        });
+    }
+
     static Settings session_of(const scenario::Resolved& settings) {
         Settings session = Settings::of_library(settings, systems::zookeeper.retry_every);
         const StopsWhen stops = holder_stops(settings);
@@ -70,6 +110,7 @@ private:
             stops == StopsWhen::Disconnected
                 ? shrink(systems::zookeeper_read_timeout.of(settings.ttl), settings.drift_bound)
                 : Duration::max();
+        session.keeps_server = stops_with_connection(settings);
         session.tells_loss = stops != StopsWhen::Never;
         if (stops == StopsWhen::Never)
             session.longest_silence = expiration_timeout.of(settings.ttl);
@@ -82,6 +123,7 @@ private:
                                  LocalTime until) override {
         const std::string queue = kv::queue_of(ask.lock);
         const std::string mine = kv::value_of(ask.session);
+        last_session_ = session;
         bool unanswered = false;
         while (is_open(session) && process().now() < until) {
             if (unanswered || !checks_owner_)
@@ -109,12 +151,20 @@ private:
 
     const bool finds_own_node_;
     const bool checks_owner_;
+    const bool counts_late_answers_;
+    const bool stops_with_connection_;
+    sim::ProcessId connected_to_;
+    std::string last_session_;
+    bool tidies_up_ = false;
+    std::deque<std::string> given_up_;  ///< sessions whose nodes are still to be deleted
+    sim::Condition disconnected_;
 };
 
 class ZooKeeper final : public kv::QueueService {
 public:
     ZooKeeper(const scenario::Resolved& settings, world::Recorder& recorder)
-        : QueueService(settings, recorder, {.local_reads = true}) {}
+        : QueueService(settings, recorder,
+                       {.local_reads = true, .drops_clients = stops_with_connection(settings)}) {}
 
     std::unique_ptr<world::LockClient> make_client(sim::Process& process,
                                                    world::ClientSlot slot) override {
@@ -132,8 +182,13 @@ std::unique_ptr<world::Service> make_zookeeper(const scenario::Resolved& setting
 world::ServiceFace zookeeper_face() {
     world::ServiceFace face;
     face.about = "ZooKeeper's lock recipe: a queue of ephemeral nodes";
-    face.settings = {watches,      stops_when,         finds_own_node,
-                     checks_owner, kv::careful_client, kv::renewal_thread};
+    face.settings = {watches,
+                     stops_when,
+                     finds_own_node,
+                     checks_owner,
+                     kv::careful_client,
+                     kv::renewal_thread,
+                     kv::real_connections};
     face.keys = {"lease.ttl", "lease.renew_every", "lease.drift_bound"};
     kv::add_consensus(face);
     face.reports_grants = true;

@@ -11,16 +11,20 @@
 /// the lowest number has the lock, and each of the others watches the node just before its own.
 ///
 /// A client reads from the server to which it is connected. This server may lag behind. The session
-/// timeout is the scenario's lease.ttl. A client learns that it is disconnected after two thirds of
-/// this time without an answer. The model grants any timeout; a server grants 2 to 20 ticks.
+/// timeout is the scenario's lease.ttl. The model grants any timeout; a server grants 2 to 20
+/// ticks.
+///
+/// A client is disconnected if its connection breaks, if its server loses the leader, or after two
+/// thirds of the session timeout without an answer. The scenario's election timeout stands for
+/// syncLimit, which is 10 s in ZooKeeper's sample configuration.
 ///
 /// Curator's mutex does not watch the connection, so a holder never learns of a loss. `stops_when`
 /// adds a listener. The token is the czxid of the node. The number in the node's name cannot fence,
 /// because it starts again when the empty parent node is removed.
 ///
-/// Sources: Curator 5.9.0, InterProcessMutex.java and LockInternals.java; ZooKeeper 3.9.5,
-/// ClientCnxn.java; https://zookeeper.apache.org/doc/current/recipes.html (why not everybody should
-/// watch the lock).
+/// Sources: Curator 5.9.0, InterProcessMutex.java, LockInternals.java and LeaderLatch.java;
+/// ZooKeeper 3.9.5, ClientCnxn.java, and shutdown in Learner.java and Leader.java;
+/// https://zookeeper.apache.org/doc/current/recipes.html (why not everybody should watch the lock).
 namespace lockstep::services {
 
 std::unique_ptr<world::Service> make_zookeeper(const scenario::Resolved& settings,

@@ -36,7 +36,8 @@ public:
             FAIL(scenario::to_string(*error));
         REQUIRE_FALSE(harness::check_service(scenario_));
         for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
-            outcomes_.push_back(harness::run(scenario_, seed, {.keep_log = true}));
+            outcomes_.push_back(
+                harness::run(scenario_, seed, {.keep_log = true, .keep_messages = true}));
             REQUIRE((outcomes_.back().end == harness::End::Finished));
         }
     }
