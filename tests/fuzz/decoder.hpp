@@ -2,7 +2,7 @@
 
 #include "support/text/text.hpp"
 #include "tests/fuzz/fuzz.hpp"
-#include "tools/wire/wire.hpp"
+#include "tools/real/wire/wire.hpp"
 
 #include <optional>
 #include <string>

@@ -48,10 +48,10 @@ const std::vector<Arrows>& arrows() {
         {"support/text", {"core/base"}},
         {"support/text/plot", {"support/text"}},
         {"support/posix", {"core/base"}},
-        {"tools/sandbox", {"support/posix"}},
-        {"tools/sandbox/absent", {"tools/sandbox"}},
-        {"tools/sandbox/kernel", {"tools/sandbox"}},
-        {"tools/sandbox/calls", {"tools/sandbox/kernel"}},
+        {"tools/real/sandbox", {"support/posix"}},
+        {"tools/real/sandbox/absent", {"tools/real/sandbox"}},
+        {"tools/real/sandbox/kernel", {"tools/real/sandbox"}},
+        {"tools/real/sandbox/calls", {"tools/real/sandbox/kernel"}},
         {"serve/common", {"support/text", "support/posix", "core/holder"}},
         {"serve/daemon", {"serve/common", "core/node"}},
         {"serve/client", {"serve/common", "core/holder", "support/locks"}},
@@ -82,25 +82,26 @@ const std::vector<Arrows>& arrows() {
         {"tools/history/check", {"tools/history/read"}},
         {"tools/history",
          {"tools/history/check", "tools/history/server_events", "tools/repro/timeline"}},
-        {"tools/wire", {"support/text"}},
-        {"tools/live/servers", {"support/posix", "tools/wire"}},
-        {"tools/live/common", {"support/posix", "harness"}},
-        {"tools/live/own",
-         {"tools/live/common", "tools/live/servers", "tools/history", "tools/sandbox"}},
+        {"tools/real/wire", {"support/text"}},
+        {"tools/real/live/servers", {"support/posix", "tools/real/wire"}},
+        {"tools/real/live/common", {"support/posix", "harness"}},
+        {"tools/real/live/own",
+         {"tools/real/live/common", "tools/real/live/servers", "tools/history",
+          "tools/real/sandbox"}},
         {"tools/gate", {"tools/repro/shrink", "tools/repro/explain", "support/posix"}},
         {"tools/gate/base", {"scenarios/world", "core/node"}},
-        {"tools/live/situations", {"tools/live/servers", "support/text"}},
-        {"tools/live/drivers", {"tools/live/situations", "tools/live/own"}},
-        {"tools/live/real", {"tools/live/drivers"}},
-        {"tools/live/simulated", {"tools/live/drivers", "tools/sandbox"}},
-        {"tools/episodes", {"tools/live/simulated", "tools/repro/shrink"}},
-        {"tools/live/adapter", {"tools/live/real", "tools/episodes"}},
-        {"tools/live/explore", {"tools/live/adapter"}},
-        {"tools/live/seeds", {"tools/live/explore"}},
-        {"tools/verify/model", {"tools/episodes"}},
-        {"tools/verify/run", {"tools/verify/model"}},
-        {"tools/verify/results", {"tools/verify/run"}},
-        {"tools/verify/search", {"tools/verify/results"}},
+        {"tools/real/live/situations", {"tools/real/live/servers", "support/text"}},
+        {"tools/real/live/drivers", {"tools/real/live/situations", "tools/real/live/own"}},
+        {"tools/real/live/real", {"tools/real/live/drivers"}},
+        {"tools/real/live/simulated", {"tools/real/live/drivers", "tools/real/sandbox"}},
+        {"tools/real/episodes", {"tools/real/live/simulated", "tools/repro/shrink"}},
+        {"tools/real/live/adapter", {"tools/real/live/real", "tools/real/episodes"}},
+        {"tools/real/live/explore", {"tools/real/live/adapter"}},
+        {"tools/real/live/seeds", {"tools/real/live/explore"}},
+        {"tools/real/verify/model", {"tools/real/episodes"}},
+        {"tools/real/verify/run", {"tools/real/verify/model"}},
+        {"tools/real/verify/results", {"tools/real/verify/run"}},
+        {"tools/real/verify/search", {"tools/real/verify/results"}},
         {"tools/compare", {"tools/repro/shrink", "tools/repro/timeline", "support/text/plot"}},
         {"support/locks", {}},
         {"tools/testing", {"support/locks", "sim"}},
@@ -115,11 +116,11 @@ const std::vector<Arrows>& arrows() {
          {"tools/cli", "tools/lease/known", "tools/lease/scenario", "tools/repro"}},
         {"tools/compare/command", {"tools/cli", "tools/compare"}},
         {"tools/history/command", {"tools/cli", "tools/history"}},
-        {"tools/episodes/command", {"tools/gate/command", "tools/episodes"}},
-        {"tools/live/command", {"tools/episodes/command", "tools/live/seeds"}},
-        {"tools/verify/command", {"tools/episodes/command", "tools/verify/search"}},
+        {"tools/real/episodes/command", {"tools/gate/command", "tools/real/episodes"}},
+        {"tools/real/live/command", {"tools/real/episodes/command", "tools/real/live/seeds"}},
+        {"tools/real/verify/command", {"tools/real/episodes/command", "tools/real/verify/search"}},
         {"tools/program",
-         {"tools/live/command", "tools/verify/command", "tools/lease/command",
+         {"tools/real/live/command", "tools/real/verify/command", "tools/lease/command",
           "tools/compare/command", "tools/history/command"}},
         {"tools/program/first", {"tools/program"}},
         {"tools/raft_kit", {"tools/program"}},
@@ -129,7 +130,7 @@ const std::vector<Arrows>& arrows() {
         {"tests/bench/service", {"support/posix"}},
         {"tests",
          {"serve/daemon", "serve/ctl", "tools/raft_kit", "tools/testing/explore",
-          "tools/sandbox/calls"}},
+          "tools/real/sandbox/calls"}},
         {"tests/bench/worker", {"tests"}},
     };
     return all;
@@ -144,7 +145,7 @@ struct Guest {
 const std::vector<Guest>& guests() {
     static const std::vector<Guest> all = {
         {"fmt/", {"core/base/format.hpp"}},
-        {"boost/", {"sim/fiber", "tools/wire/http_wire", "tools/wire/etcd_calls.cpp"}},
+        {"boost/", {"sim/fiber", "tools/real/wire/http_wire", "tools/real/wire/etcd_calls.cpp"}},
         {"valgrind/", {"sim/fiber", "tests/bench/"}},
         {"cxxabi.h",
          {"tools/testing/common/promise_judge", "sim/fiber", "harness/explore/crash_place"}},
@@ -171,16 +172,16 @@ const std::vector<Guest>& guests() {
           "tools/gate/comparison",
           "tools/lease/advice/report_json",
           "tools/compare/compare_json",
-          "tools/live/own/etcd",
-          "tools/live/own/lockstepd",
-          "tools/episodes/shard_reader",
-          "tools/wire/secrets",
+          "tools/real/live/own/etcd",
+          "tools/real/live/own/lockstepd",
+          "tools/real/episodes/shard_reader",
+          "tools/real/wire/secrets",
           "support/input/json_wrappers",
           "tools/lease/logs/formats/format_prometheus_range",
           "scenarios/services/lockstepd/status_body",
           "scenarios/services/adversary/http_answer.",
           "core/holder/http",
-          "tools/wire/etcd_calls.cpp",
+          "tools/real/wire/etcd_calls.cpp",
           "tests/"}},
         {"rapidcheck",
          {"tools/testing/rapidcheck", "tests/testing/", "tests/rapid/", "tests/support/rapid.hpp"}},
@@ -197,23 +198,24 @@ const std::vector<Guest>& guests() {
          {"tools/history/read/json_members.cpp", "scenarios/services/lockstepd/answers.cpp"}},
         {"xxhash.h", {"core/base/blob.cpp"}},
         {"openssl/", {"tests/serve/"}},
-        {"bson/", {"tools/wire/bson_fields.cpp"}},
-        {"curl/", {"tools/live/own/http"}},
-        {"hiredis/", {"tools/live/own/redis"}},
-        {"zookeeper/", {"tools/live/own/zookeeper"}},
-        {"seccomp.h", {"tools/sandbox/", "tests/sandbox/"}},
-        {"linux/", {"tools/live/real/network", "tools/live/real/loopback"}},
-        {"arpa/", {"tools/live/real/loopback"}},
-        {"net/", {"tools/live/real/network"}},
-        {"netinet/", {"tools/live/real/network", "tools/live/real/loopback", "tests/live/own/"}},
+        {"bson/", {"tools/real/wire/bson_fields.cpp"}},
+        {"curl/", {"tools/real/live/own/http"}},
+        {"hiredis/", {"tools/real/live/own/redis"}},
+        {"zookeeper/", {"tools/real/live/own/zookeeper"}},
+        {"seccomp.h", {"tools/real/sandbox/", "tests/sandbox/"}},
+        {"linux/", {"tools/real/live/real/network", "tools/real/live/real/loopback"}},
+        {"arpa/", {"tools/real/live/real/loopback"}},
+        {"net/", {"tools/real/live/real/network"}},
+        {"netinet/",
+         {"tools/real/live/real/network", "tools/real/live/real/loopback", "tests/live/own/"}},
         {"malloc.h", {"tests/raft_kit/"}},
         {"grp.h", {"support/posix/child"}},
-        {"sched.h", {"tools/live/real/network", "tests/serve/"}},
+        {"sched.h", {"tools/real/live/real/network", "tests/serve/"}},
         // Worker processes, terminals and clocks are the business of what runs the runs.
         {"unistd.h",
          {"tools/testing/common/last_words",
           "tools/program/first/",
-          "tools/wire/secrets",
+          "tools/real/wire/secrets",
           "tools/history/server_events/",
           "sim/fiber",
           "support/posix/",
@@ -222,9 +224,9 @@ const std::vector<Guest>& guests() {
           "harness/",
           "tools/gate/",
           "tools/lease/",
-          "tools/live/",
-          "tools/episodes/",
-          "tools/verify/",
+          "tools/real/live/",
+          "tools/real/episodes/",
+          "tools/real/verify/",
           "tools/cli/",
           "tools/repro/command/",
           "tools/compare/command/",
@@ -233,19 +235,19 @@ const std::vector<Guest>& guests() {
           "tests/bench/"}},
         {"sys/",
          {"tools/testing/common/last_words", "support/posix/", "support/text/", "support/input/",
-          "harness/", "tools/gate/", "tools/lease/", "tools/live/", "tools/episodes/",
-          "tools/verify/", "tools/cli/", "tools/repro/command/", "tools/compare/command/",
+          "harness/", "tools/gate/", "tools/lease/", "tools/real/live/", "tools/real/episodes/",
+          "tools/real/verify/", "tools/cli/", "tools/repro/command/", "tools/compare/command/",
           "tools/history/command/", "tests/", "tests/bench/"}},
         {"fcntl.h",
          {"support/posix/", "support/input/", "harness/", "tools/gate/", "tools/lease/",
-          "tools/live/", "tools/cli/", "tools/repro/command/", "tools/compare/command/",
+          "tools/real/live/", "tools/cli/", "tools/repro/command/", "tools/compare/command/",
           "tools/history/command/", "tests/"}},
         {"fnmatch.h", {"support/input/file", "tools/repro/former_fingerprints"}},
-        {"netdb.h", {"tools/lease/command/probe", "tools/live/own/zookeeper", "tests/serve/"}},
+        {"netdb.h", {"tools/lease/command/probe", "tools/real/live/own/zookeeper", "tests/serve/"}},
         {"dlfcn.h", {"tests/serve/"}},
         {"pthread.h", {"tests/serve/"}},
         {"poll.h",
-         {"harness/", "tools/gate/", "tools/live/", "tools/lease/command/probe", "tests/"}},
+         {"harness/", "tools/gate/", "tools/real/live/", "tools/lease/command/probe", "tests/"}},
     };
     return all;
 }
@@ -294,7 +296,7 @@ constexpr std::array<std::string_view, 2> world_for_properties = {"sim/world_eve
                                                                   "sim/types.hpp"};
 
 bool is_interface_of_sandbox(std::string_view path) {
-    return path == "tools/sandbox/world.hpp";
+    return path == "tools/real/sandbox/world.hpp";
 }
 
 std::optional<std::string> objection_to_guest(std::string_view path, std::string_view name) {
@@ -303,7 +305,7 @@ std::optional<std::string> objection_to_guest(std::string_view path, std::string
     // Sockets, files and clocks are the whole job of serve/.
     if (path.starts_with("serve/") && !name.starts_with("fmt/")) return std::nullopt;
     // The sandbox imitates the kernel, so it and its tests need all headers of the system.
-    if ((path.starts_with("tools/sandbox/") || path.starts_with("tests/sandbox/")) &&
+    if ((path.starts_with("tools/real/sandbox/") || path.starts_with("tests/sandbox/")) &&
         is_of_system(name))
         return std::nullopt;
     for (const Guest& guest : guests()) {
@@ -343,7 +345,7 @@ std::optional<std::string> objection(std::string_view path, const Include& inclu
     const std::string room = room_of(path);
     if (room.empty()) return "a file in no room";
     // Situations reach clocks, processes and sockets only through their engine.
-    if (room == "tools/live/situations" &&
+    if (room == "tools/real/live/situations" &&
         (include.quoted
              ? include.name.starts_with("support/posix/")
              : !is_standard(include.name) || include.name == "chrono" || include.name == "thread" ||
@@ -353,10 +355,10 @@ std::optional<std::string> objection(std::string_view path, const Include& inclu
     const std::string to = room_of(include.name);
     if (to.empty()) return "not a path from the root";
     // Two headers are the sandbox's interface. The other files beside them put its parts together.
-    if (to == "tools/sandbox" && room != to && !is_interface_of_sandbox(include.name))
+    if (to == "tools/real/sandbox" && room != to && !is_interface_of_sandbox(include.name))
         return "of the sandbox, others know its interface alone";
-    if (room == "tools/sandbox" && !is_interface_of_sandbox(path) &&
-        to.starts_with("tools/sandbox/"))
+    if (room == "tools/real/sandbox" && !is_interface_of_sandbox(path) &&
+        to.starts_with("tools/real/sandbox/"))
         return std::nullopt;
     if (!arrow_allowed(room, to)) return room + " may not include " + to;
     if (room.starts_with("properties") && to == "sim" &&

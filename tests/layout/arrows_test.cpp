@@ -87,15 +87,15 @@ TEST_CASE("layout: arrows go down, all the way, and nowhere else") {
     CHECK_FALSE(arrow_allowed("scenarios/services/redis", "scenarios/services/raft"));
     CHECK_FALSE(arrow_allowed("harness", "tools/cli"));
     CHECK_FALSE(arrow_allowed("tools/cli", "tools/gate"));
-    CHECK_FALSE(arrow_allowed("tools/repro/command", "tools/live/own"));
+    CHECK_FALSE(arrow_allowed("tools/repro/command", "tools/real/live/own"));
     CHECK_FALSE(arrow_allowed("harness", "tools/repro"));
     CHECK_FALSE(arrow_allowed("tools/lease", "tools/gate"));
     CHECK_FALSE(arrow_allowed("tools/compare", "tools/lease"));
-    CHECK_FALSE(arrow_allowed("tools/live/adapter", "tools/gate"));
-    CHECK_FALSE(arrow_allowed("tools/sandbox/calls", "core/events"));
-    CHECK_FALSE(arrow_allowed("tools/sandbox/calls", "support/text"));
-    CHECK_FALSE(arrow_allowed("tools/live/simulated", "tools/sandbox/kernel"));
-    CHECK_FALSE(arrow_allowed("tools/live/situations", "tools/sandbox"));
+    CHECK_FALSE(arrow_allowed("tools/real/live/adapter", "tools/gate"));
+    CHECK_FALSE(arrow_allowed("tools/real/sandbox/calls", "core/events"));
+    CHECK_FALSE(arrow_allowed("tools/real/sandbox/calls", "support/text"));
+    CHECK_FALSE(arrow_allowed("tools/real/live/simulated", "tools/real/sandbox/kernel"));
+    CHECK_FALSE(arrow_allowed("tools/real/live/situations", "tools/real/sandbox"));
     CHECK_FALSE(arrow_allowed("tests/bench", "tests"));
     CHECK_FALSE(arrow_allowed("harness", "tests"));
     CHECK_FALSE(arrow_allowed("core/unheard", "core/base"));
@@ -113,24 +113,24 @@ TEST_CASE("layout: a forbidden include is seen, a permitted one is not") {
     CHECK(quoted("core/raft/log.cpp", "../base/time.hpp"));
     CHECK(quoted("core/raft/log.cpp", "toml.hpp"));
     CHECK(quoted("core/stray.cpp", "core/base/time.hpp"));
-    CHECK_FALSE(quoted("tools/sandbox/scheduler.hpp", "tools/sandbox/calls/call.hpp"));
-    CHECK(quoted("tools/sandbox/world.hpp", "tools/sandbox/calls/call.hpp"));
-    CHECK(quoted("tools/live/simulated/engine.cpp", "tools/sandbox/scheduler.hpp"));
-    CHECK(quoted("tools/live/situations/stage.cpp", "tools/live/common/clock.hpp"));
-    CHECK(quoted("tools/live/situations/stage.cpp", "tools/live/real/proxy.hpp"));
-    CHECK(quoted("tools/live/situations/stage.cpp", "support/posix/child.hpp"));
-    CHECK(angled("tools/live/situations/stage.cpp", "chrono"));
-    CHECK(angled("tools/live/situations/stage.cpp", "sys/socket.h"));
+    CHECK_FALSE(quoted("tools/real/sandbox/scheduler.hpp", "tools/real/sandbox/calls/call.hpp"));
+    CHECK(quoted("tools/real/sandbox/world.hpp", "tools/real/sandbox/calls/call.hpp"));
+    CHECK(quoted("tools/real/live/simulated/engine.cpp", "tools/real/sandbox/scheduler.hpp"));
+    CHECK(quoted("tools/real/live/situations/stage.cpp", "tools/real/live/common/clock.hpp"));
+    CHECK(quoted("tools/real/live/situations/stage.cpp", "tools/real/live/real/proxy.hpp"));
+    CHECK(quoted("tools/real/live/situations/stage.cpp", "support/posix/child.hpp"));
+    CHECK(angled("tools/real/live/situations/stage.cpp", "chrono"));
+    CHECK(angled("tools/real/live/situations/stage.cpp", "sys/socket.h"));
 }
 
 TEST_CASE("layout: live knows nothing of verify, and verify uses only the engines of live") {
     // These two rooms reach all others of their tools.
     for (const std::string room : {"model", "run", "results", "search", "command"})
-        CHECK_FALSE(arrow_allowed("tools/live/command", "tools/verify/" + room));
+        CHECK_FALSE(arrow_allowed("tools/real/live/command", "tools/real/verify/" + room));
     for (const std::string room : {"adapter", "explore", "seeds", "command"})
-        CHECK_FALSE(arrow_allowed("tools/verify/command", "tools/live/" + room));
-    CHECK(arrow_allowed("tools/live/command", "tools/live/servers"));
-    CHECK(arrow_allowed("tools/verify/command", "tools/episodes"));
+        CHECK_FALSE(arrow_allowed("tools/real/verify/command", "tools/real/live/" + room));
+    CHECK(arrow_allowed("tools/real/live/command", "tools/real/live/servers"));
+    CHECK(arrow_allowed("tools/real/verify/command", "tools/real/episodes"));
 }
 
 TEST_CASE("layout: a library stays in its room") {
@@ -152,9 +152,9 @@ TEST_CASE("layout: a library stays in its room") {
     CHECK(angled("core/lock/table.cpp", "xxhash.h"));
     CHECK(angled("core/lock/table.cpp", "unistd.h"));
     CHECK(angled("sim/disk.cpp", "sys/stat.h"));
-    CHECK_FALSE(angled("tools/sandbox/calls/time.cpp", "linux/futex.h"));
-    CHECK(angled("tools/sandbox/calls/time.cpp", "hiredis/hiredis.h"));
-    CHECK(angled("tools/live/simulated/engine.cpp", "seccomp.h"));
+    CHECK_FALSE(angled("tools/real/sandbox/calls/time.cpp", "linux/futex.h"));
+    CHECK(angled("tools/real/sandbox/calls/time.cpp", "hiredis/hiredis.h"));
+    CHECK(angled("tools/real/live/simulated/engine.cpp", "seccomp.h"));
     CHECK(angled("harness/run.cpp", "nobody/knows.hpp"));
     CHECK(angled("core/lock/table.cpp", "core/base/time.hpp"));
 }

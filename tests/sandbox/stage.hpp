@@ -1,6 +1,6 @@
 #pragma once
 
-#include "tools/sandbox/world.hpp"
+#include "tools/real/sandbox/world.hpp"
 
 #include <deque>
 #include <functional>

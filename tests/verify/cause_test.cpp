@@ -1,4 +1,4 @@
-#include "tools/verify/run/cause.hpp"
+#include "tools/real/verify/run/cause.hpp"
 
 #include "tests/support/catch.hpp"
 

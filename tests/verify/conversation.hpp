@@ -2,7 +2,7 @@
 
 #include "core/base/joined.hpp"
 #include "tests/support/catch.hpp"
-#include "tools/wire/wire.hpp"
+#include "tools/real/wire/wire.hpp"
 
 #include <cstdint>
 #include <string>

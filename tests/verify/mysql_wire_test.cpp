@@ -1,6 +1,6 @@
 #include "tests/verify/conversation.hpp"
-#include "tools/wire/mysql_values.hpp"
-#include "tools/wire/sql.hpp"
+#include "tools/real/wire/mysql_values.hpp"
+#include "tools/real/wire/sql.hpp"
 
 #include <cstdint>
 

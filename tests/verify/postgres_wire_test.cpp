@@ -1,6 +1,6 @@
 #include "tests/verify/conversation.hpp"
-#include "tools/wire/postgres_values.hpp"
-#include "tools/wire/sql.hpp"
+#include "tools/real/wire/postgres_values.hpp"
+#include "tools/real/wire/sql.hpp"
 
 namespace lockstep::verify::test {
 namespace {

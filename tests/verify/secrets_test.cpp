@@ -1,7 +1,7 @@
-#include "tools/wire/secrets.hpp"
+#include "tools/real/wire/secrets.hpp"
 
 #include "tests/support/catch.hpp"
-#include "tools/wire/wording.hpp"
+#include "tools/real/wire/wording.hpp"
 
 #include <cstdlib>
 #include <string>

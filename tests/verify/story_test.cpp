@@ -1,8 +1,8 @@
 #include "core/base/format.hpp"
 #include "tests/support/catch.hpp"
-#include "tools/verify/run/excerpt.hpp"
-#include "tools/verify/run/happenings.hpp"
-#include "tools/verify/run/output.hpp"
+#include "tools/real/verify/run/excerpt.hpp"
+#include "tools/real/verify/run/happenings.hpp"
+#include "tools/real/verify/run/output.hpp"
 
 #include <set>
 #include <sstream>

@@ -4,7 +4,8 @@
 function(command_library name folders)
   cmake_path(GET CMAKE_CURRENT_SOURCE_DIR PARENT_PATH tools)
   list(TRANSFORM folders PREPEND ${tools}/)
-  file(GLOB with_options CONFIGURE_DEPENDS ${tools}/*/command/*options.cpp)
+  file(GLOB with_options CONFIGURE_DEPENDS ${tools}/*/command/*options.cpp
+    ${tools}/real/*/command/*options.cpp)
   set_source_files_properties(${with_options} ../cli/command_line.cpp ../cli/completion.cpp
     ../cli/option_checks.cpp ../cli/settings.cpp PROPERTIES UNITY_GROUP command_line)
   lockstep_library(${name} COLD FOLDERS ${folders} HEADERS_OF CLI11::CLI11 ${ARGN})
@@ -20,7 +21,7 @@ lockstep_embed_text(lockstep_uses docs/concepts.md cli::concepts_page)
 
 # The whole program except main(), for programs that test your own service.
 command_library(cli
-  "compare/command;history/command;episodes/command;live/command;verify/command;program"
+  "compare/command;history/command;real/episodes/command;real/live/command;real/verify/command;program"
   LINKS lockstep::uses lockstep::live_seeds lockstep::verify_search lockstep::compare
         lockstep::services_lockstepd lockstep::services_adversary)
 target_include_directories(lockstep_cli INTERFACE $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/include>)

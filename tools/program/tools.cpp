@@ -5,9 +5,9 @@
 #include "tools/cli/lockstep.hpp"
 #include "tools/compare/command/commands.hpp"
 #include "tools/history/command/commands.hpp"
-#include "tools/live/command/commands.hpp"
 #include "tools/program/uses.hpp"
-#include "tools/verify/command/commands.hpp"
+#include "tools/real/live/command/commands.hpp"
+#include "tools/real/verify/command/commands.hpp"
 
 #include <optional>
 

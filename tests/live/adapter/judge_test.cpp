@@ -1,12 +1,12 @@
 // The verdicts about traces that are written by hand. No process runs here.
-#include "tools/live/situations/judge.hpp"
+#include "tools/real/live/situations/judge.hpp"
 
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
-#include "tools/live/adapter/history_file.hpp"
-#include "tools/live/adapter/report.hpp"
-#include "tools/live/drivers/shell.hpp"
-#include "tools/live/situations/protocol.hpp"
+#include "tools/real/live/adapter/history_file.hpp"
+#include "tools/real/live/adapter/report.hpp"
+#include "tools/real/live/drivers/shell.hpp"
+#include "tools/real/live/situations/protocol.hpp"
 
 #include <algorithm>
 #include <cstddef>

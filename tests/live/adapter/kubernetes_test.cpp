@@ -2,8 +2,8 @@
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/places.hpp"
-#include "tools/live/servers/kinds.hpp"
-#include "tools/sandbox/world.hpp"
+#include "tools/real/live/servers/kinds.hpp"
+#include "tools/real/sandbox/world.hpp"
 
 #include <nlohmann/json.hpp>
 

@@ -1,7 +1,7 @@
-#include "tools/live/real/proxy.hpp"
+#include "tools/real/live/real/proxy.hpp"
 
 #include "tests/support/catch.hpp"
-#include "tools/live/real/loopback.hpp"
+#include "tools/real/live/real/loopback.hpp"
 
 #include <array>
 #include <cerrno>

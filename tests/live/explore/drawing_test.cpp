@@ -1,7 +1,7 @@
 // What is drawn from a seed. No process runs here.
 #include "tests/support/catch.hpp"
-#include "tools/live/explore/agenda.hpp"
-#include "tools/live/explore/episode.hpp"
+#include "tools/real/live/explore/agenda.hpp"
+#include "tools/real/live/explore/episode.hpp"
 
 #include <algorithm>
 #include <cstddef>

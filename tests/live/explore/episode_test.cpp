@@ -1,13 +1,13 @@
 // Whole episodes in the sandbox, with Redis and the locks of tests/live/adapter/redis_locks.py.
-#include "tools/live/explore/episode.hpp"
+#include "tools/real/live/explore/episode.hpp"
 
 #include "support/posix/child.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/places.hpp"
-#include "tools/live/explore/agenda.hpp"
-#include "tools/live/seeds/shrink_episode.hpp"
-#include "tools/sandbox/world.hpp"
+#include "tools/real/live/explore/agenda.hpp"
+#include "tools/real/live/seeds/shrink_episode.hpp"
+#include "tools/real/sandbox/world.hpp"
 
 #include <cstdint>
 #include <filesystem>

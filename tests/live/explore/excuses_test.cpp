@@ -2,10 +2,10 @@
 // each excuse holds near its fault and ends soon after it. No process runs here.
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
-#include "tools/live/adapter/history_file.hpp"
-#include "tools/live/explore/disturbances.hpp"
-#include "tools/live/situations/hand_overs.hpp"
-#include "tools/live/situations/judge.hpp"
+#include "tools/real/live/adapter/history_file.hpp"
+#include "tools/real/live/explore/disturbances.hpp"
+#include "tools/real/live/situations/hand_overs.hpp"
+#include "tools/real/live/situations/judge.hpp"
 
 #include <cstddef>
 #include <cstdint>

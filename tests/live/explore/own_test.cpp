@@ -3,11 +3,11 @@
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/places.hpp"
-#include "tools/live/explore/disturbances.hpp"
-#include "tools/live/explore/own_episode.hpp"
-#include "tools/live/explore/own_verdict.hpp"
-#include "tools/live/own/service.hpp"
-#include "tools/sandbox/world.hpp"
+#include "tools/real/live/explore/disturbances.hpp"
+#include "tools/real/live/explore/own_episode.hpp"
+#include "tools/real/live/explore/own_verdict.hpp"
+#include "tools/real/live/own/service.hpp"
+#include "tools/real/sandbox/world.hpp"
 
 #include <cstddef>
 #include <cstdint>

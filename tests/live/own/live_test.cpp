@@ -2,8 +2,8 @@
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/places.hpp"
-#include "tools/live/own/score.hpp"
-#include "tools/live/real/network.hpp"
+#include "tools/real/live/own/score.hpp"
+#include "tools/real/live/real/network.hpp"
 
 #include <chrono>
 #include <cstdlib>

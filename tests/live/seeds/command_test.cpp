@@ -2,7 +2,7 @@
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/places.hpp"
-#include "tools/sandbox/world.hpp"
+#include "tools/real/sandbox/world.hpp"
 
 #include <nlohmann/json.hpp>
 

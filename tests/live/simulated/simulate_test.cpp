@@ -4,9 +4,9 @@
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/places.hpp"
-#include "tools/live/simulated/guest_environment.hpp"
-#include "tools/live/simulated/simulated_engine.hpp"
-#include "tools/sandbox/world.hpp"
+#include "tools/real/live/simulated/guest_environment.hpp"
+#include "tools/real/live/simulated/simulated_engine.hpp"
+#include "tools/real/sandbox/world.hpp"
 
 #include <nlohmann/json.hpp>
 

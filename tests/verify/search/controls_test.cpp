@@ -1,8 +1,8 @@
-#include "tools/verify/search/controls.hpp"
+#include "tools/real/verify/search/controls.hpp"
 
 #include "tests/support/catch.hpp"
 #include "tests/verify/search/made_up_runs.hpp"
-#include "tools/verify/run/calm_runs.hpp"
+#include "tools/real/verify/run/calm_runs.hpp"
 
 namespace lockstep::verify {
 namespace {

@@ -1,11 +1,11 @@
-#include "tools/verify/search/search.hpp"
+#include "tools/real/verify/search/search.hpp"
 
 #include "core/base/hash.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/verify/search/made_up_runs.hpp"
-#include "tools/live/common/packed.hpp"
-#include "tools/verify/results/application_repro.hpp"
-#include "tools/verify/run/subject.hpp"
+#include "tools/real/live/common/packed.hpp"
+#include "tools/real/verify/results/application_repro.hpp"
+#include "tools/real/verify/run/subject.hpp"
 
 #include <set>
 

@@ -1,0 +1,3 @@
+foreach(part IN ITEMS sandbox wire live episodes verify)
+  add_subdirectory(${part})
+endforeach()

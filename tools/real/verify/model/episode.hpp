@@ -1,0 +1,72 @@
+#pragma once
+
+#include "sim/fault.hpp"
+#include "tools/real/episodes/result.hpp"
+#include "tools/real/live/situations/setup.hpp"
+#include "tools/real/verify/model/application.hpp"
+#include "tools/real/verify/model/observed.hpp"
+#include "tools/real/verify/model/options.hpp"
+
+#include <cstdint>
+#include <numeric>
+#include <optional>
+#include <vector>
+
+namespace lockstep::verify {
+
+/// The programs under test.
+struct Subject {
+    Options options{};
+    adapter::Setup setup{};  ///< has the servers as its parts
+    Application application{};
+};
+
+/// One run, with its faults written out. Times count from the end of the setup.
+struct Episode {
+    std::uint64_t seed = 1;   ///< decides how long packets take, and which thread runs
+    std::size_t clients = 0;  ///< all programs, or none
+    Duration length{};        ///< within which the timed faults end
+    sim::FaultPlan faults{};
+    std::vector<Duration> starts{};  ///< of each program; those that are missing start at once
+    bool jitters = false;            ///< latencies keep changing
+    Choices choices{};
+    /// The signatures of the requests in which it differs from the nearest run that passes. They
+    /// choose the lines of its story, and change nothing else.
+    std::vector<std::uint64_t> evidence{};
+    bool is_hasty = false;  ///< the workers do not get --longest-recovery after a failed check
+    /// From then on no time is skipped, and workers that still change data after an hour are stuck.
+    std::optional<Duration> unskipped_from{};
+
+    // These are for control runs and explanations, and are never stored.
+    std::optional<Duration> check_at{};  ///< absent: when the workers have ended
+    bool has_one_copy = false;           ///< of each worker
+    Duration clock_step{};               ///< of the setup and the check
+    Duration more_work{};                ///< is added to --for
+    std::vector<Duration> recoveries{};  ///< are tried before the longest one
+
+    bool has_faults() const { return !faults.empty() || !choices.faults.empty(); }
+};
+
+struct RunResult : adapter::EpisodeResult {
+    Observed observed{};
+    /// With Observed::recovery: the verdict of the hasty run, whose story and digest this has.
+    adapter::Verdict excused{};
+
+    std::uint64_t requests() const {
+        return std::accumulate(observed.requests.begin(), observed.requests.end(),
+                               std::uint64_t{0});
+    }
+};
+using Played = adapter::PlayedAs<RunResult>;
+
+/// Name each new member here: C++ has no structured binding for a struct whose base has members.
+inline auto members_of(RunResult& one) {
+    return std::tie(static_cast<adapter::EpisodeResult&>(one), one.observed, one.excused);
+}
+
+/// True if the user's check or --fail-on has objected, and not Lockstep.
+inline bool is_users_objection(adapter::Outcome outcome) {
+    return outcome == adapter::Outcome::CheckFailed || outcome == adapter::Outcome::AssertionFailed;
+}
+
+}  // namespace lockstep::verify

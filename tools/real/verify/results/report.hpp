@@ -1,0 +1,66 @@
+#pragma once
+
+#include "tools/real/episodes/tally.hpp"
+#include "tools/real/verify/model/coverage.hpp"
+#include "tools/real/verify/model/episode.hpp"
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace lockstep::verify {
+
+struct CaseRow : adapter::RunRow {
+    std::uint64_t requests = 0;
+    bool is_random = false;
+    std::vector<FaultKind> kinds{};  ///< of its faults, unless it is random
+    /// For one fault in the first run: "worker-a   3  redis: GET balance"
+    std::string request{};
+    std::uint64_t runs = 1;  ///< more only in a shard of 0.6.0
+};
+
+/// What has come of a search.
+struct Report : adapter::Tally {
+    std::uint64_t workers = 0;
+    bool has_servers = true;
+    bool stops_workers = false;     ///< --for
+    bool takes_turns = false;       ///< the runs share files, so only one may be under way
+    std::uint64_t known_cases = 0;  ///< of all shards. A shard knows only those of the first run
+    std::vector<CaseRow> cases{};
+    Coverage coverage{};
+    std::uint64_t other_runs = 0;  ///< that are no cases, such as control runs
+    bool is_strict = false;        ///< a failure that is set aside makes it inconclusive
+    std::vector<adapter::Finding> set_aside{};  ///< one for each kind of excuse
+    std::set<std::string> allowed_kinds{};
+    std::set<std::string> listed_kinds{};  ///< those that have cases, or that --faults names
+    std::string limits{};                  ///< see limits_text()
+    std::set<std::string> warnings{};
+    std::string doubt{};  ///< why no search can prove anything: a line, and then details
+
+    std::uint64_t runs() const;
+    /// How many faults with this name have struck.
+    std::uint64_t fired(std::string_view kind) const;
+    std::uint64_t failures_set_aside() const;
+    /// The kinds that only random seeds have had.
+    std::vector<std::string> sampled_kinds() const;
+    std::vector<std::string> sampled() const;
+    /// The kinds that could strike, and that no run has had.
+    std::vector<std::string> untried_kinds() const;
+    /// Why cases without a failure would prove nothing.
+    std::vector<std::string> doubts() const;
+    std::vector<std::string> not_tested() const;
+    harness::ExitCode exit_code() const;
+};
+
+Report empty_report(const Subject& subject, std::optional<harness::Shard> shard);
+/// Joins the files that report_json() wrote. Refuses a missing shard, unless `is_partial`.
+Result<Report> merged_report(const std::vector<std::string>& paths, bool is_partial);
+bool is_report(const std::string& path);
+
+/// The verdict, with what was tried and what is left.
+std::string summary_text(const Report& report, const harness::Printing& printing);
+std::string report_json(const Report& report);
+std::string report_junit(const Report& report);
+
+}  // namespace lockstep::verify

@@ -1,0 +1,19 @@
+#pragma once
+
+#include "tools/real/verify/model/episode.hpp"
+
+namespace lockstep::verify {
+
+/// How a failed run is repeated, to see whether the failure is Lockstep's own haste.
+struct Patience {
+    Duration recovery{};  ///< is added to the time that workers get after the last fault
+    Duration idle{};      ///< passes between the workers' end and the check
+    bool pauses_only_if_allowed = false;
+
+    bool operator==(const Patience&) const = default;
+};
+
+RunResult play_once(const Subject& subject, const Episode& episode,
+                    const adapter::EpisodeFiles& files, Patience patience);
+
+}  // namespace lockstep::verify

@@ -1,0 +1,56 @@
+#pragma once
+
+#include "tools/real/live/situations/protocol.hpp"
+#include "tools/real/sandbox/world.hpp"
+#include "tools/real/verify/run/site.hpp"
+
+#include <cstddef>
+#include <deque>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace lockstep::verify {
+
+/// Keeps the lines that tell why a program has ended: its last ones, without a stack trace.
+class LastWords {
+public:
+    void add(const std::string& line);
+    /// If they name no error, they also include an error that was printed shortly before.
+    std::vector<std::string> lines() const;
+
+private:
+    std::deque<std::string> last_;
+    std::string error_;
+    std::size_t lines_since_error_ = 0;
+};
+
+/// Reads what one program prints: for the story, for --fail-on, and for its last words.
+class Output {
+public:
+    Output(Site& site, std::size_t program) : site_(site), program_(program) {}
+
+    /// Only the log gets the lines of a program that `is_muted`.
+    void read(sandbox::Channel& channel, bool is_muted);
+    void on_start();
+    /// The story has room for more lines.
+    void forget() { lines_ = 0; }
+
+    /// The first text of --fail-on that the program has printed.
+    const std::optional<std::string>& forbidden() const { return forbidden_; }
+    /// The last lines since its start, without those of a stack trace.
+    std::vector<std::string> last_words() const;
+
+private:
+    bool has_forbidden_text(const std::string& bytes);
+
+    Site& site_;
+    const std::size_t program_;
+    adapter::LineBuffer buffer_;
+    std::size_t lines_ = 0;  ///< in the story since forget()
+    LastWords last_;
+    std::string tail_;  ///< a text of --fail-on may have begun in these bytes
+    std::optional<std::string> forbidden_;
+};
+
+}  // namespace lockstep::verify

@@ -1,0 +1,127 @@
+#include "tools/real/verify/run/play.hpp"
+
+#include "core/base/format.hpp"
+#include "tools/real/episodes/fault_player.hpp"
+#include "tools/real/verify/run/application_run.hpp"
+#include "tools/real/verify/run/calm_runs.hpp"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+namespace lockstep::verify {
+namespace {
+
+/// Returns the run in which the workers have recovered with at most so much more time than --for.
+/// Time alone must not mend the check, because then the evidence has expired.
+std::optional<Observed> recovery_within(Duration longest, const Subject& subject,
+                                        const Episode& episode, const adapter::EpisodeFiles& files,
+                                        adapter::Outcome failure) {
+    const auto passing = [&](Patience patience) -> std::optional<Observed> {
+        RunResult result =
+            play_once(subject, episode, {files.folder, files.folder / "patient"}, patience);
+        if (!result.error.empty() || result.verdict.outcome != adapter::Outcome::Passed)
+            return std::nullopt;
+        result.observed.recovery = Recovery{patience.recovery};
+        return std::move(result.observed);
+    };
+    std::optional<Observed> patient = passing({.recovery = longest});
+    if (!patient || failure == adapter::Outcome::Crashed || !passing({.idle = longest}))
+        return patient;
+    for (const Duration shorter : shorter_pauses)
+        if (shorter < longest && !passing({.idle = shorter})) return passing({.recovery = shorter});
+    return std::nullopt;
+}
+
+/// The new requests after --for, and how long after it they came.
+std::map<std::uint64_t, Duration> late_news(const Observed& of) {
+    std::map<std::uint64_t, Duration> all;  // by their shapes
+    for (const Hint& hint : of.hints)
+        if (const auto place = hint.first_receive ? hint.first_receive : hint.first_send;
+            place && hint.is_new && of.places[*place].at > of.overtime_from)
+            all[hint.shape] = of.places[*place].at - of.overtime_from;
+    return all;
+}
+
+}  // namespace
+
+std::vector<Duration> recoveries_between(Duration shortest, Duration longest) {
+    std::vector<Duration> all{seconds(30), seconds(120), seconds(900), usual_longest_pause};
+    std::erase_if(all, [&](Duration one) { return one <= shortest || one >= longest; });
+    return all;
+}
+
+Episode working_longer(const Application& application, Duration more) {
+    Episode episode = together(application);
+    episode.more_work = more;
+    return episode;
+}
+
+bool does_usual_work_late(const Observed& run, const Observed& first) {
+    const auto late = late_news(run);
+    return std::ranges::any_of(
+        first.hints, [&](const Hint& hint) { return hint.changes && late.contains(hint.shape); });
+}
+
+void set_last_news(Observed& run, const Observed& longer) {
+    if (!run.recovery) return;
+    const auto usual = late_news(longer);
+    for (const auto& [shape, after] : late_news(run))
+        if (!usual.contains(shape))
+            run.recovery->last_news = std::max(run.recovery->last_news, after);
+}
+
+RunResult play_episode(const Subject& subject, const Episode& episode,
+                       const adapter::EpisodeFiles& files) {
+    using adapter::Outcome;
+    const Application& application = subject.application;
+    RunResult result;
+    result.error = why_episode_cannot_play(subject, episode);
+    if (!result.error.empty()) return result;
+    result = play_once(subject, episode, files, {.recovery = episode.more_work});
+    if (episode.more_work > Duration()) return result;
+    if (is_users_objection(result.verdict.outcome) && result.observed.has_unasked_pause)
+        result = play_once(subject, episode, files, {.pauses_only_if_allowed = true});
+    const Outcome outcome = result.verdict.outcome;
+    const bool was_disturbed = (episode.has_faults() && !episode.choices.has_faults_after_work) ||
+                               result.observed.longest_hold > longest_hiccup;
+    if ((outcome != Outcome::CheckFailed && outcome != Outcome::Crashed) || !was_disturbed ||
+        application.stop_after == Duration())
+        return result;
+    std::vector<Duration> recoveries = episode.recoveries;
+    if (!episode.is_hasty && application.longest_recovery() > Duration())
+        recoveries.push_back(application.longest_recovery());
+    for (const Duration longest : recoveries)
+        if (auto patient = recovery_within(longest, subject, episode, files, outcome)) {
+            result.excused = std::exchange(result.verdict, {.caveats = result.verdict.caveats});
+            result.observed = *std::move(patient);
+            result.kind.clear();
+            break;
+        }
+    return result;
+}
+
+std::string why_episode_cannot_play(const Subject& subject, const Episode& episode) {
+    const std::size_t programs = subject.application.programs();
+    if (episode.clients != programs && episode.clients != 0)
+        return fmt::format("found {} clients; expected {}, one for each worker and service",
+                           episode.clients, programs);
+    for (const sim::Fault& fault : episode.faults) {
+        if (fault.trigger)
+            return fmt::format(
+                "{}: expected a pause or a crash-kill at when.message = \"request\" or \"reply\", "
+                "a delay at a request, or a reset at a reply; and when.at = \"worker-a\" to \"{}\"",
+                fault.label(), subject.setup.client_names.at(subject.application.workers() - 1));
+        if (fault.aim.by == sim::Aim::By::Role)
+            return fmt::format(
+                "{}: expected the name of a worker or server, such as worker-a or n1",
+                fault.label());
+    }
+    if (episode.choices.is_serial && std::ranges::any_of(episode.choices.faults, holds_send))
+        return "found a pause, a failover or a late request at a send of a serial run; expected it "
+               "at a "
+               "receive, or serial = false";
+    return why_unplayable(episode.faults, subject.setup, episode.clients);
+}
+
+}  // namespace lockstep::verify

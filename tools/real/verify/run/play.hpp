@@ -1,0 +1,30 @@
+#pragma once
+
+#include "tools/real/episodes/runner.hpp"
+#include "tools/real/verify/model/episode.hpp"
+
+#include <string>
+
+namespace lockstep::verify {
+
+/// Repeats a failed run with more patience, if its failure may be due to Lockstep's own haste.
+/// Needs a process of its own, as a sandbox::World does.
+RunResult play_episode(const Subject& subject, const Episode& episode,
+                       const adapter::EpisodeFiles& files);
+/// Says which fault of an episode, perhaps one edited by hand, cannot be played. Empty: none.
+std::string why_episode_cannot_play(const Subject& subject, const Episode& episode);
+
+/// Lengths for Episode::recoveries, between these two.
+std::vector<Duration> recoveries_between(Duration shortest, Duration longest);
+
+/// A run without faults, whose workers get so much more than --for.
+Episode working_longer(const Application& application, Duration more);
+/// True if a change that the first run makes comes only after --for. That surely is a recovery.
+bool does_usual_work_late(const Observed& run, const Observed& first);
+/// Sets Recovery::last_news. What is new in the run of working_longer(), too, such as the trimming
+/// of a full list, comes with time alone, and is no recovery.
+void set_last_news(Observed& run, const Observed& longer);
+
+using Runner = adapter::RunnerOf<Subject, Episode, RunResult>;
+
+}  // namespace lockstep::verify

@@ -1,0 +1,25 @@
+#pragma once
+
+#include "tools/real/verify/run/request.hpp"
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace lockstep::verify {
+
+/// A request and its place in a story. See adapter::StoryLine::rank.
+struct RankedRequest {
+    const Request* request;
+    std::uint32_t* rank;
+};
+
+/// Lowers the ranks of the writes that most likely made the check fail, of the reads before them,
+/// and of failed connections. It needs no other run to compare with.
+///
+/// The requests are in the order in which they took effect. `checked` is the data that the check
+/// has read, and `complaint` is what it has printed.
+void bring_suspects_forward(const std::vector<RankedRequest>& requests, const Names& checked,
+                            const std::string& complaint);
+
+}  // namespace lockstep::verify

@@ -1,0 +1,157 @@
+// Lists the cases with outages, restarts, failovers, wrong clocks and replaced machines.
+#include "core/base/hash.hpp"
+#include "tools/real/verify/run/calm_runs.hpp"
+#include "tools/real/verify/search/case_list.hpp"
+#include "tools/real/verify/search/ranks.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+namespace lockstep::verify {
+namespace {
+
+/// A program that tries again for ever shows nothing new after so many attempts.
+constexpr std::size_t most_attempts_listed = 20;
+
+}  // namespace
+
+void CaseList::add_infrastructure(const Source& source) {
+    using enum FaultKind;
+    add_in_turns(
+        source,
+        {TotalOutage, Outage, SilentTotalOutage, SilentOutage, Restart, Failover, Forget, Replace},
+        Duration::max());
+    add_wrong_clocks(source.from, 0);
+    if (application_.workers() == 1 ||
+        std::ranges::none_of(application_.kinds, is_of_infrastructure))
+        return;
+    for (std::size_t leader = 0; leader < application_.workers(); leader += application_.copies)
+        frontier_.add({FaultFree{FaultFree::Kind::Ahead, leader},
+                       {Lane::Infrastructure, static_cast<std::uint32_t>(leader)},
+                       hash_words(hash_name("ahead"), leader)});
+}
+
+/// Adds a case for each of `kinds` at one request of each group that comes before `until`. Each
+/// kind is ranked by itself, so the search alternates between the kinds.
+void CaseList::add_in_turns(const Source& source, Kinds kinds, Duration until) {
+    const Observed& run = source.run;
+    const std::vector<std::uint32_t> occurrences = occurrences_in(run);
+    const std::vector<bool> representatives = representatives_in(run);
+    std::set<std::uint64_t> loops;
+    for (const Hint& hint : run.hints)
+        if (hint.is_repeat) loops.insert(hint.shape);
+    for (const FaultKind kind : kinds) {
+        std::vector<std::tuple<bool, std::uint32_t, bool, Relevance, std::size_t>> all;
+        for (std::size_t i = 0; i < run.hints.size(); ++i) {
+            const Hint& hint = run.hints[i];
+            const auto place = traits_of(kind).at_receive ? end_of(hint) : hint.first_send;
+            if (!representatives[i] || !place || run.places[*place].at >= until) continue;
+            // An outage hurts most at a renewal, and a restart after a write that is not on disk.
+            const bool is_stored = hint.last_send && run.places[*hint.last_send].is_stored;
+            const bool suits = is_outage(kind) ? hint.changes && loops.contains(hint.shape)
+                                               : is_stored != (kind == FaultKind::Restart);
+            const bool matters =
+                is_outage(kind) ? hint.relevance != Relevance::Routine : hint.changes;
+            all.emplace_back(!matters, occurrences[i], !suits, hint.relevance, *place);
+        }
+        std::ranges::sort(all);
+        std::uint32_t rank = 0;
+        // Of the requests that matter little, one stands for all.
+        for (const auto& [is_minor, occurrence, is_unsuited, relevance, place] : all) {
+            if (add_faults(source, place, {kind}, {Lane::Infrastructure, rank}, true) == 0)
+                continue;
+            if (is_minor) break;
+            rank += is_silent(kind) || kind == FaultKind::Restart ? outages_per_variant : 1;
+        }
+    }
+}
+
+void CaseList::add_wrong_clocks(const From& from, std::uint32_t rank) {
+    if (!application_.allows(FaultKind::ClockAhead)) return;
+    for (std::size_t program = 0; program < application_.programs(); ++program)
+        for (const FaultKind kind : {FaultKind::ClockAhead, FaultKind::ClockBehind})
+            add_fault(
+                {from, {kind, program, Moment::Start, 1, application_.clock_error}}, 0,
+                {Lane::Infrastructure,
+                 rank + second_choice * static_cast<std::uint32_t>(program % application_.copies)});
+}
+
+/// The leader has worked alone in that run. A worker that does not wait for its lock meets a lost
+/// one only if it comes after a fault of the servers, or late in the leader's outage.
+void CaseList::add_after_lead(const Source& source, std::size_t leader) {
+    using enum FaultKind;
+    Duration alone_until = Duration::max();
+    Duration last_request;
+    for (const Place& place : source.run.places) {
+        if (place.program == leader) last_request = place.at;
+        if (place.program != leader && !application_.is_service(place.program))
+            alone_until = std::min(alone_until, place.at);
+    }
+    const auto add = [&](const Episode& episode, const char* name, Kinds kinds, Duration until) {
+        Source other = source;
+        other.from = std::make_shared<Origin>(
+            Origin{episode, hash_words(source.from->key, hash_name(name))});
+        until = std::min(until, alone_until);
+        add_in_turns(other, kinds, until);
+        for (std::size_t i = 0; i < source.run.places.size() && source.run.places[i].at < until;
+             ++i)
+            add_faults(other, i, kinds, {Lane::LookAlikes, of_infrastructure});
+    };
+    Episode followed = source.from->episode;
+    followed.choices.others_follow = true;
+    add(followed, "followed", {Failover, Forget, Restart}, Duration::max());
+    if (const Duration late = milliseconds(last_request.ns * 3 / 4 / milliseconds(1).ns);
+        late >= seconds(1) && application_.stop_after == Duration())
+        add(led_by(application_, leader, late), "late", {TotalOutage, Outage}, late);
+    add_wrong_clocks(source.from, 1);
+}
+
+/// Further runs let the program's first attempt after the lost request succeed, or its second, and
+/// so on. A program that gives up, and then writes, is found at its last one.
+void CaseList::add_ends_at_attempts(const Source& source, const Case& outage) {
+    const RequestFault& fault = source.from->episode.choices.faults.back();
+    const Duration since = source.run.struck_at.back().value_or(Duration());
+    // The end of a silence breaks each connection, so it must come before this one is opened.
+    const Duration margin = microseconds(!is_silent(fault.kind) ? 1 : 1'001);
+    std::vector<Attempt> attempts = source.run.attempts;
+    std::erase_if(attempts, [&](const Attempt& one) {
+        return one.program != fault.program || one.at <= since + margin ||
+               one.at >= since + fault.lasts;
+    });
+    const auto before_exit = static_cast<std::size_t>(
+        std::ranges::count_if(attempts, [&](const Attempt& one) { return one.started <= since; }));
+    const auto [lane, rank] = outage.priority;
+    const Priority of_rest{std::max(lane, Lane::LookAlikes), rank + of_infrastructure};
+    for (std::size_t i = 0; i < attempts.size(); ++i) {
+        if (i >= most_attempts_listed && i + 1 != before_exit) {
+            frontier_.add_unlisted(of_rest.lane, 1);
+            continue;
+        }
+        // With refusals, a first attempt that succeeds is no more than a lost request.
+        const bool is_likely = i < before_exit && before_exit <= most_attempts_listed &&
+                               (!is_silent(fault.kind) ? i > 0 : i + 1 == before_exit);
+        frontier_.add({EarlyEnd{source.from, attempts[i].at - margin - since, std::nullopt},
+                       is_likely ? Priority{lane, rank + outages_per_variant *
+                                                             static_cast<std::uint32_t>(
+                                                                 std::min(i + 1, before_exit - i))}
+                                 : of_rest,
+                       hash_words(outage.key, hash_name("attempt"), i)});
+    }
+}
+
+/// Redlock may survive one node that forgets the lock. So this adds a case with a second one.
+void CaseList::add_other_losses(const Source& source, const Case& loss) {
+    if (source.from->faults >= most_faults_) return;
+    const Observed& run = source.run;
+    const Duration since = run.struck_at.back().value_or(Duration());
+    const auto struck = std::ranges::find(run.places, since, &Place::at);
+    if (struck == run.places.end()) return;
+    for (std::size_t i = 0; i < run.places.size(); ++i)
+        if (const Place& place = run.places[i];
+            place.at > since && place.program == struck->program &&
+            place.server != struck->server &&
+            add_faults(source, i, {FaultKind::Forget}, loss.priority) > 0)
+            return;
+}
+
+}  // namespace lockstep::verify

@@ -1,0 +1,108 @@
+// Draws the faults of a random seed.
+#include "core/base/prng.hpp"
+#include "tools/real/episodes/fault_player.hpp"
+#include "tools/real/verify/run/calm_runs.hpp"
+#include "tools/real/verify/search/case_list.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace lockstep::verify {
+namespace {
+
+class Drawing {
+public:
+    Drawing(const Application& application, std::size_t servers, std::uint64_t seed)
+        : application_(application),
+          servers_(servers),
+          random_(hash_words(seed, hash_name("application"))) {
+        episode_.seed = seed;
+        episode_.jitters = true;
+    }
+
+    Episode draw(const Observed& first) {
+        std::vector<FaultKind> kinds = application_.kinds;
+        std::erase_if(kinds, [](FaultKind kind) { return !is_drawn(kind); });
+        std::vector<FaultKind> timed = kinds;
+        std::erase_if(timed, [](FaultKind kind) { return !is_timed(kind); });
+        const std::uint64_t count = 2 + random_.below(3);
+        for (std::uint64_t i = 0; i < count && !first.places.empty(); ++i) {
+            // Only seeds have the timed kinds, so any few seeds in a row have each of them.
+            const FaultKind kind = i == 0 && !timed.empty() ? timed[episode_.seed % timed.size()]
+                                                            : kinds[random_.below(kinds.size())];
+            const Place& place = first.places[random_.below(first.places.size())];
+            if (!is_timed(kind))
+                add_at(kind, place);
+            else if (servers_ > 0)
+                add_timed(kind, place.at);
+        }
+        for (const Route& route : first.routes)
+            episode_.choices.routes.push_back(
+                static_cast<std::uint8_t>(random_.below(route.listeners)));
+        return episode_;
+    }
+
+private:
+    static bool is_timed(FaultKind kind) {
+        return is_only_drawn(kind) || kind == FaultKind::Restart;
+    }
+
+    Duration span() {
+        constexpr std::array lengths{milliseconds(100), seconds(3), seconds(15), seconds(45)};
+        const Duration most = lengths.at(random_.below(lengths.size()));
+        return std::min(milliseconds(random_.between(most / 10, most).ns / milliseconds(1).ns),
+                        application_.calm.longest_pause);
+    }
+
+    /// A send and its reply mostly have the same number, so either stands for both.
+    void add_at(FaultKind kind, const Place& place) {
+        const FaultTraits& traits = traits_of(kind);
+        const bool at_send = traits.at_send && (place.is_send || !traits.at_receive);
+        const bool lasts = kind != FaultKind::LostReply && kind != FaultKind::LostRequest &&
+                           kind != FaultKind::Deploy;
+        episode_.choices.faults.push_back({kind, place.program,
+                                           at_send ? Moment::Send : Moment::Receive, place.number,
+                                           lasts ? span() : Duration()});
+    }
+
+    void add_timed(FaultKind kind, Duration at) {
+        const std::string server = adapter::name_of(adapter::Party{true, random_.below(servers_)});
+        const std::size_t workers = application_.workers();
+        sim::Fault fault;
+        fault.aim = {
+            sim::Aim::By::Process,
+            program_names(workers, episode_.clients - workers).at(random_.below(episode_.clients))};
+        if (kind == FaultKind::Cut) {
+            fault.kind = sim::FaultKind::Cut;
+            fault.peers = {random_.below(2) == 0 ? server : "servers"};
+        } else {
+            const bool restarts = kind == FaultKind::Restart;
+            fault.kind = restarts ? sim::FaultKind::CrashKill : sim::FaultKind::ClockStep;
+            if (restarts || random_.below(3) == 0) fault.aim.name = server;
+        }
+        fault.start = microseconds(at.ns / microseconds(1).ns + random_.between(0, 20'000));
+        fault.duration = kind == FaultKind::Restart ? std::min(span(), seconds(3)) : span();
+        if (kind == FaultKind::Cut)
+            fault.duration = std::min(fault.duration, application_.longest_outage);
+        if (kind == FaultKind::ClockStep) {
+            fault.amount = std::min(span(), application_.clock_error);
+            if (random_.below(2) == 0) fault.amount = -fault.amount;
+        }
+        episode_.length = std::max(episode_.length, fault.start + fault.duration);
+        episode_.faults.push_back(fault);
+    }
+
+    const Application& application_;
+    const std::size_t servers_;
+    Prng random_;
+    Episode episode_ = together(application_);
+};
+
+}  // namespace
+
+Episode drawn_episode(const Application& application, std::size_t servers, const Observed& first,
+                      std::uint64_t seed) {
+    return Drawing(application, servers, seed).draw(first);
+}
+
+}  // namespace lockstep::verify

@@ -1,0 +1,497 @@
+#include "tools/real/verify/search/search.hpp"
+
+#include "core/base/assert.hpp"
+#include "core/base/hash.hpp"
+#include "harness/explore/stop_signals.hpp"
+#include "tools/real/verify/results/application_repro.hpp"
+#include "tools/real/verify/results/limits.hpp"
+#include "tools/real/verify/run/calm_runs.hpp"
+#include "tools/real/verify/run/loops.hpp"
+#include "tools/real/verify/run/play.hpp"
+#include "tools/real/verify/search/case_list.hpp"
+#include "tools/real/verify/search/controls.hpp"
+#include "tools/real/verify/search/ledger.hpp"
+#include "tools/real/verify/search/ranks.hpp"
+#include "tools/real/verify/search/remarks.hpp"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+namespace lockstep::verify {
+namespace {
+
+using adapter::Outcome;
+using WallClock = std::chrono::steady_clock;
+
+/// An error that comes this often will come in the other cases, too.
+constexpr std::size_t most_errors = 3;
+/// Cases are played in batches, whose results can add better ones. Small batches follow those
+/// sooner, and large ones keep more jobs busy.
+constexpr std::size_t smallest_batch = 16;
+constexpr std::size_t largest_batch = 256;
+/// The runs of Lane::Infrastructure are few, so their results must count soon.
+constexpr std::size_t batch_of_infrastructure = 8;
+constexpr std::size_t cases_before_estimate = 3;
+
+/// Cases with the same key need only one run without skips.
+std::uint64_t key_of_skip(const Case& one, const Skip& skip) {
+    const auto* const fault = std::get_if<FaultAt>(&one.what);
+    std::uint64_t key = fault == nullptr || fault->hint == nullptr ? 0 : fault->hint->shape;
+    for (const Touch& loop : skip.loops) key += hash_words(loop.question, loop.is_stored ? 1U : 0U);
+    return key;
+}
+
+class Search {
+public:
+    Search(Report& report, Subject& subject, const Player& player, const SearchOptions& options)
+        : report_(report),
+          subject_(subject),
+          player_(player),
+          options_(options),
+          shard_(report.shard.value_or(harness::Shard{})) {}
+
+    void run() {
+        if (play_first_runs()) try_cases();
+        report_.out_of_time =
+            is_out_of_time() && (!coverage().is_listed || coverage().all().left > 0);
+        if (report_.out_of_time && !coverage().is_listed) coverage()[Part::Likeliest].left = 1;
+        report_.interrupted = harness::StopSignals::caught();
+    }
+
+private:
+    struct Tools {
+        CaseList& list;
+        Controls& controls;
+    };
+    struct Unskipped {
+        Episode episode;
+        Played played;
+        bool hangs = false;
+    };
+
+    std::uint64_t runs() const { return ledger_.runs(); }
+    Coverage& coverage() { return report_.coverage; }
+    std::chrono::milliseconds elapsed() const {
+        return std::chrono::duration_cast<std::chrono::milliseconds>(WallClock::now() - began_);
+    }
+    bool is_out_of_time() const {
+        return options_.budget.count() > 0 && elapsed() >= options_.budget;
+    }
+    bool has_limit() const { return options_.most_runs || options_.budget.count() > 0; }
+    bool must_end() const {
+        return harness::StopSignals::caught() || errors_ >= most_errors ||
+               (report_.failed() > 0 && !options_.keeps_going) ||
+               runs() >= options_.most_runs.value_or(UINT64_MAX) || is_out_of_time();
+    }
+
+    /// How many more runs the cases of this lane may have.
+    std::uint64_t room_in(Lane lane) const {
+        const auto [used, most] =
+            lane < Lane::Groups ? std::pair(runs(), most_runs_of_first_part)
+            : has_limit()       ? std::pair(runs(), options_.most_runs.value_or(UINT64_MAX))
+            : lane == Lane::Groups
+                ? std::pair(report_.coverage[Part::Groups].tried, usual_runs_of_groups)
+                : std::pair(report_.coverage.from(Part::LookAlikes).tried, usual_runs_of_rest);
+        return most - std::min(most, used);
+    }
+
+    std::uint64_t planned_runs() const {
+        const std::uint64_t of_first_parts = in_batch_ + frontier_.left(Part::Likeliest) +
+                                             frontier_.left(Part::Infrastructure) +
+                                             frontier_.left(Part::Groups);
+        const std::uint64_t left = of_first_parts + frontier_.left(Part::LookAlikes) +
+                                   frontier_.left(Part::FurtherFaults) +
+                                   frontier_.left(Part::Interleavings);
+        return runs() + std::min(left, has_limit() ? room_in(Lane::Groups)
+                                                   : of_first_parts + room_in(Lane::LookAlikes));
+    }
+
+    void show_progress() {
+        if (options_.on_estimate && report_.cases.size() >= cases_before_estimate && !must_end() &&
+            !std::exchange(has_estimated_, true))
+            options_.on_estimate(planned_runs(), report_.processor /
+                                                     static_cast<std::int64_t>(runs()) *
+                                                     static_cast<std::int64_t>(planned_runs()));
+        if (options_.on_progress)
+            options_.on_progress(stage_, {runs(), planned_runs(), 0, elapsed(), options_.budget});
+    }
+
+    /// A run that Ctrl-C or the budget has ended is not taken.
+    void play_all(std::span<const Episode> episodes,
+                  const std::function<bool(std::size_t, Played)>& take) {
+        const bool has_deadline = options_.budget.count() > 0 && !is_judging_;
+        const auto take_if_whole = [&](std::size_t i, Played played) {
+            if (!played.timed_out ||
+                !(harness::StopSignals::caught() || (has_deadline && is_out_of_time())))
+                return take(i, std::move(played));
+            report_.processor += played.processor;
+            return false;
+        };
+        player_.play({episodes, take_if_whole, report_.takes_turns,
+                      has_deadline ? std::optional(began_ + options_.budget) : std::nullopt,
+                      [this] { show_progress(); }});
+    }
+
+    std::optional<Played> play_one(const Episode& episode, const char* stage) {
+        std::optional<Played> played;
+        stage_ = stage;
+        play_all({&episode, 1}, [&](std::size_t, Played one) {
+            played = std::move(one);
+            return true;
+        });
+        stage_.clear();
+        return harness::StopSignals::caught() ? std::nullopt : played;
+    }
+
+    /// Plays a run that is no case.
+    std::optional<Played> play_other(const Episode& episode, const char* stage) {
+        std::optional<Played> played = play_one(episode, stage);
+        if (played) ledger_.add_other(*played);
+        return played;
+    }
+
+    /// Returns nothing after Ctrl-C or an error.
+    std::optional<Played> play_together() {
+        std::optional<Played> played = play_other(together(application_), "without a fault");
+        if (!played || played->has_verdict()) return played;
+        report_.error = !played->timed_out
+                            ? played->result.error
+                            : "a run without faults did not end in time. If the workers never end, "
+                              "add --for 30s. Otherwise raise --watchdog";
+        return std::nullopt;
+    }
+
+    /// Plays the same run twice, one after the other, because runs may share files. Returns false
+    /// if no search can follow.
+    bool play_first_runs() {
+        std::optional<Played> first = play_together();
+        if (!first) return false;
+        if (!first->result.version.empty()) report_.server = first->result.version;
+        if (const Observed& seen = first->result.observed; !seen.doubt.empty()) {
+            report_.doubt = seen.doubt + "\n" + first->result.verdict.details;
+            return false;
+        }
+        report_.takes_turns = !first->result.observed.outputs.empty();
+        const std::optional<Played> second = play_together();
+        if (!second) return false;
+        if (!is_same_run(first->common(), second->common())) {
+            report_.doubt =
+                "a run does not repeat\n" + player_.difference_in(together(application_));
+            return false;
+        }
+        application_.calm.endless = first->result.observed.endless;
+        application_.calm.requests = first->result.requests();
+        if (!first->failed()) application_.calm.quiet = first->result.observed.longest_quiet;
+        // What is now known about its pace moves the jumps of time, and with them its places.
+        if (!first->failed() && first->result.observed.has_unasked_pause) first = play_together();
+        if (!first) return false;
+        first_ = first->result.observed;
+        remarks_.add(first->result);
+        report_.lacks.insert(first->result.lacks.begin(), first->result.lacks.end());
+        const bool has_failed = first->failed();
+        if (has_failed) calm_failure_ = group_of(first->result);
+        if (has_failed || shard_.index == 1) {
+            --report_.other_runs;
+            first->processor = {};
+            if (has_failed) first->repeats = true;
+            ledger_.add_case({FaultFree(), {Lane::Likeliest}}, together(application_), *first);
+        }
+        // Workers that hang without a fault would make each further run take a simulated day.
+        if (!has_failed ||
+            (options_.keeps_going && is_users_objection(first->result.verdict.outcome)))
+            return true;
+        add_warnings({});
+        return false;
+    }
+
+    std::optional<std::string> fails_check(const Episode& control) {
+        const auto played = play_other(control, "a control run");
+        if (!played || !is_users_objection(played->result.verdict.outcome) ||
+            group_of(played->result) == calm_failure_)
+            return std::nullopt;
+        return played->result.observed.complaint;
+    }
+
+    void try_cases() {
+        Controls controls(subject_.setup, application_, first_,
+                          [this](const Episode& one) { return fails_check(one); });
+        controls.limit_pauses();
+        controls.limit_restarts();
+        controls.limit_outages();
+        if (harness::StopSignals::caught()) return;
+        CaseList list(application_, first_, options_.most_faults, frontier_);
+        list.add_first(room_in(Lane::Likeliest) - 1, options_.seeds);
+        count_left();
+        report_.known_cases = coverage().all().left + 1;
+        const std::uint64_t reserved =
+            frontier_.has(Lane::Infrastructure) ? runs_of_infrastructure : 0;
+        frontier_.keep_share(shard_.index - 1, shard_.count);
+        coverage().is_listed = true;
+        const Tools tools{list, controls};
+        if (shard_.index == 1 && calm_failure_.empty()) judge_first_skip(controls);
+        play_lane(Lane::Likeliest, most_runs_of_first_part - 1 - reserved, tools);
+        if (!must_end()) try_without_workers();
+        if (reserved > 0 && !std::ranges::all_of(application_.kinds, is_of_infrastructure))
+            play_others(earliest_runs, of_infrastructure, tools);
+        // They get half of the room that is left, so that the other kinds get the rest.
+        play_lane(Lane::Infrastructure,
+                  std::min(runs() + std::max(reserved, room_in(Lane::Infrastructure) / 2),
+                           most_runs_of_first_part),
+                  tools);
+        play_others(UINT64_MAX, UINT32_MAX, tools);
+        count_left();
+        for (const FaultKind kind : list.kinds())
+            report_.listed_kinds.emplace(traits_of(kind).name);
+        report_.limits = limits_text(application_);
+        coverage().is_limited = !controls.warnings().empty();
+        if (report_.failed() > 0) remarks_.forget_other_runs();
+        add_warnings(controls.warnings());
+        ledger_.finish(controls);
+    }
+
+    /// Plays a lane of the first part. What has no room until that run joins the second part.
+    void play_lane(Lane lane, std::uint64_t last_run, const Tools& tools) {
+        const bool is_likeliest = lane == Lane::Likeliest;
+        while (!must_end() && frontier_.has(lane) && runs() < last_run)
+            play(frontier_.take(lane, is_likeliest ? largest_batch : batch_of_infrastructure),
+                 last_run, tools);
+        for (Case& one : frontier_.take(lane, runs() < last_run ? 0 : SIZE_MAX)) {
+            one.priority = {Lane::Groups, is_likeliest ? 0 : per_occurrence + one.priority.rank};
+            frontier_.put_back(std::move(one));
+        }
+    }
+
+    void play_others(std::uint64_t last_run, std::uint32_t below_rank, const Tools& tools) {
+        while (!must_end() && runs() < last_run) {
+            const std::size_t size =
+                std::clamp<std::size_t>(runs() / 8, smallest_batch, largest_batch);
+            std::vector<Case> batch =
+                frontier_.has(Lane::Groups) && room_in(Lane::Groups) > 0
+                    ? frontier_.take(Lane::Groups, size)
+                    : frontier_.take_of_rest(
+                          std::min<std::uint64_t>(size, room_in(Lane::LookAlikes)), below_rank);
+            if (batch.empty()) break;
+            play(std::move(batch), last_run, tools);
+        }
+    }
+
+    void try_without_workers() {
+        Episode nobody = together(application_);
+        nobody.clients = 0;
+        const auto played = play_other(nobody, "without workers");
+        if (played && played->has_verdict() && played->result.verdict.outcome == Outcome::Passed)
+            report_.warnings.emplace(
+                "the check also passes when no worker has run. Let it demand that the work was "
+                "done");
+    }
+
+    /// Ends at the first result that needs further runs, such as control runs.
+    void play(std::vector<Case> batch, std::uint64_t last_run, const Tools& tools) {
+        std::vector<Episode> episodes;
+        episodes.reserve(batch.size());
+        for (const Case& one : batch) {
+            episodes.push_back(tools.controls.within_limits(
+                tools.list.episode_of(one, subject_.setup.servers()), one.longest_wait));
+            episodes.back().recoveries = recoveries_between({}, application_.longest_recovery());
+        }
+        std::vector<bool> is_tried(batch.size());
+        std::optional<std::pair<std::size_t, Played>> doubtful;
+        in_batch_ = batch.size();
+        play_all(episodes, [&](std::size_t i, Played played) {
+            --in_batch_;
+            Observed& run = played.result.observed;
+            is_tried[i] = !played.failed() && !may_hide_hang(run) && completes_recovery(run);
+            if (is_tried[i])
+                add_result(batch[i], episodes[i], std::move(played), tools.list);
+            else
+                doubtful.emplace(i, std::move(played));
+            return !doubtful && !must_end() && runs() < last_run &&
+                   room_in(batch[0].priority.lane) > 0;
+        });
+        if (doubtful) {
+            auto& [i, played] = *doubtful;
+            episodes[i].recoveries.clear();
+            is_tried[i] = follow_up(batch[i], episodes[i], std::move(played), tools);
+        }
+        in_batch_ = 0;
+        for (std::size_t i = 0; i < batch.size(); ++i)
+            if (!is_tried[i]) frontier_.put_back(std::move(batch[i]));
+    }
+
+    /// For a case that has not failed.
+    void add_result(const Case& one, const Episode& episode, Played played, CaseList& list) {
+        const auto* const fault = std::get_if<FaultAt>(&one.what);
+        const Observed& run = played.result.observed;
+        if (!played.result.error.empty()) ++errors_;
+        if (played.has_verdict()) remarks_.add(played.result);
+        if (played.has_verdict() && fault != nullptr && !run.struck_at.back()) {
+            // Shorter waits can change the run that another case was listed from.
+            const bool repeats_first_run = !fault->from->episode.has_faults() &&
+                                           fault->from->episode.starts.empty() &&
+                                           !episode.choices.is_serial;
+            played.result.verdict = {repeats_first_run ? Outcome::DidNotHit : Outcome::NotTested,
+                                     "a fault missed its request, so runs do not repeat"};
+            if (!repeats_first_run) remarks_.add_not_judged("their fault missed its request");
+        } else if (played.has_verdict() && played.result.verdict.outcome == Outcome::Passed) {
+            list.add_after(one, episode, run);
+        }
+        if (run.recovery) ledger_.excuse_by_recovery(*run.recovery, episode, played);
+        ledger_.add_case(one, episode, played, run.recovery.has_value());
+    }
+
+    /// Sets Recovery::last_news. Returns false if that needs a run of working_longer() first.
+    bool completes_recovery(Observed& run) const {
+        if (!run.recovery) return true;
+        const auto longer = longer_runs_.find(run.recovery->given);
+        if (longer == longer_runs_.end() && !does_usual_work_late(run, first_)) return false;
+        set_last_news(run, longer == longer_runs_.end() ? Observed() : longer->second);
+        return true;
+    }
+
+    bool add_late_recovery(const Case& one, const Episode& episode, Played played, Duration given,
+                           CaseList& list) {
+        const std::optional<Played> longer =
+            play_one(working_longer(application_, given), "a control run");
+        if (!longer) return false;
+        played.processor += longer->processor;
+        set_last_news(played.result.observed, longer_runs_[given] = longer->result.observed);
+        add_result(one, episode, std::move(played), list);
+        return true;
+    }
+
+    /// True if a run without skips could show that this one has ended only because of them.
+    static bool may_hide_hang(const Observed& run) {
+        return run.skip && !run.recovery &&
+               is_cured_by_skip(run, run.skip->loops, run.skip->from + longest_unskipped);
+    }
+
+    /// Returns the run without skips of this case's group, or null if there is no time for it.
+    const Unskipped* unskipped_run(const Case& one, Episode episode, const Observed& run) {
+        const Skip skip = run.skip.value_or(Skip());
+        const std::uint64_t key = key_of_skip(one, skip);
+        if (const auto found = unskipped_.find(key); found != unskipped_.end())
+            return &found->second;
+        episode.unskipped_from = skip.from;
+        std::optional<Played> played = play_one(episode, "again, without skipping time");
+        if (!played) return nullptr;
+        report_.processor += std::exchange(played->processor, {});
+        const bool hangs =
+            is_cured_by_skip(run, played->result.observed.last_loops, played->result.simulated);
+        if (!played->has_verdict())
+            remarks_.add_not_judged(
+                "they ended only after a skip of time, and a run without it had no result");
+        if (!played->failed()) played->result = {};
+        return &unskipped_.emplace(key, Unskipped{episode, *std::move(played), hangs})
+                    .first->second;
+    }
+
+    void judge_first_skip(Controls& controls) {
+        if (!may_hide_hang(first_)) return;
+        const Unskipped* const again = unskipped_run({}, together(application_), first_);
+        if (again == nullptr) return;
+        if (again->hangs) ledger_.excuse_by_skip(again->episode, again->played);
+        if (Case one{FaultFree(), {Lane::Likeliest}};
+            is_users_objection(again->played.result.verdict.outcome))
+            judge_unskipped(one, *again, controls);
+    }
+
+    /// The skip may also have hidden what the check objects to. That says nothing about other
+    /// cases.
+    bool judge_unskipped(Case& one, const Unskipped& again, Controls& controls) {
+        const bool is_tried = judge(one, again.episode, again.played, controls);
+        std::erase_if(unskipped_, [&](const auto& kept) { return &kept.second == &again; });
+        return is_tried;
+    }
+
+    /// This and the next one return false if the case is still to be tried.
+    bool follow_up(Case& one, const Episode& episode, Played played, const Tools& tools) {
+        if (played.failed()) return judge(one, episode, std::move(played), tools.controls);
+        if (const std::optional<Recovery> recovery = played.result.observed.recovery)
+            return add_late_recovery(one, episode, std::move(played), recovery->given, tools.list);
+        const Unskipped* const again = unskipped_run(one, episode, played.result.observed);
+        if (again == nullptr) return false;
+        if (is_users_objection(again->played.result.verdict.outcome))
+            return judge_unskipped(one, *again, tools.controls);
+        if (!again->hangs) {
+            add_result(one, episode, std::move(played), tools.list);
+            return true;
+        }
+        ledger_.excuse_by_skip(again->episode, again->played);
+        tools.list.add_after(one, episode, played.result.observed);
+        ledger_.add_case(one, episode, played, true);
+        return true;
+    }
+
+    bool judge(Case& one, const Episode& episode, Played played, Controls& controls) {
+        const CalmPace calm = application_.calm;
+        is_judging_ = true;
+        const Controls::Blame blame = controls.blame(one, episode, played.result);
+        const bool is_known =
+            std::ranges::any_of(report_.findings, [&](const adapter::Finding& other) {
+                return other.kind == played.result.kind && other.group == group_of(played.result);
+            });
+        if (!blame.excuse && !is_known)
+            if (const std::optional<Played> second =
+                    play_one(episode, "it has failed, and is repeated")) {
+                played.repeats = is_same_run(played.common(), second->common());
+                played.processor += second->processor;
+            }
+        is_judging_ = false;
+        if (blame.excuse) ledger_.excuse(*blame.excuse, calm, episode, played);
+        if (blame.tries_again || harness::StopSignals::caught()) {
+            ledger_.add_other(played);
+            return false;
+        }
+        if (blame.excuse) played.result.verdict = {Outcome::NotTested};
+        if (blame.excuse == Excuse::LateCheck)
+            remarks_.add_not_judged(
+                "they failed the check, but so does a run without faults whose check comes as "
+                "late");
+        ledger_.add_case(one, episode, played);
+        return true;
+    }
+
+    void count_left() {
+        for (std::size_t i = 0; i < part_names.size(); ++i)
+            coverage().parts.at(i).left = frontier_.left(static_cast<Part>(i));
+    }
+
+    void add_warnings(const std::vector<std::string>& of_controls) {
+        report_.warnings.insert(of_controls.begin(), of_controls.end());
+        for (std::string& warning : remarks_.warnings())
+            report_.warnings.insert(std::move(warning));
+    }
+
+    Report& report_;
+    Subject& subject_;
+    Application& application_ = subject_.application;
+    const Player& player_;
+    const SearchOptions& options_;
+    const harness::Shard shard_;
+    const WallClock::time_point began_ = WallClock::now();
+    Observed first_;
+    Frontier frontier_;
+    Remarks remarks_{application_};
+    Ledger ledger_{report_, subject_, options_.keeps_going};
+    std::map<std::uint64_t, Unskipped> unskipped_;  ///< by key_of_skip()
+    std::map<Duration, Observed> longer_runs_;      ///< see working_longer()
+    std::string calm_failure_;  ///< group_of() the first run, if that has failed
+    bool is_judging_ = false;   ///< a failure gets its verdict also beyond the budget
+    bool has_estimated_ = false;
+    std::uint64_t in_batch_ = 0;  ///< cases that are neither in the frontier nor tried
+    std::size_t errors_ = 0;
+    std::string stage_;
+};
+
+}  // namespace
+
+void search(Report& report, Subject& subject, const Player& player, const SearchOptions& options) {
+    Search(report, subject, player, options).run();
+    const Coverage::Count all = report.coverage.all();
+    LOCKSTEP_ASSERT(all.tried == report.cases.size(), "{} cases have {} rows", all.tried,
+                    report.cases.size());
+    if (!report.shard) report.known_cases = all.tried + all.left;
+}
+
+}  // namespace lockstep::verify
