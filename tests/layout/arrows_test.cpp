@@ -94,7 +94,7 @@ TEST_CASE("layout: arrows go down, all the way, and nowhere else") {
     CHECK_FALSE(arrow_allowed("tools/real/live/adapter", "tools/gate"));
     CHECK_FALSE(arrow_allowed("tools/real/sandbox/calls", "core/events"));
     CHECK_FALSE(arrow_allowed("tools/real/sandbox/calls", "support/text"));
-    CHECK_FALSE(arrow_allowed("tools/real/live/simulated", "tools/real/sandbox/kernel"));
+    CHECK_FALSE(arrow_allowed("tools/real/engine/simulated", "tools/real/sandbox/kernel"));
     CHECK_FALSE(arrow_allowed("tools/real/live/situations", "tools/real/sandbox"));
     CHECK_FALSE(arrow_allowed("tests/bench", "tests"));
     CHECK_FALSE(arrow_allowed("harness", "tests"));
@@ -115,21 +115,22 @@ TEST_CASE("layout: a forbidden include is seen, a permitted one is not") {
     CHECK(quoted("core/stray.cpp", "core/base/time.hpp"));
     CHECK_FALSE(quoted("tools/real/sandbox/scheduler.hpp", "tools/real/sandbox/calls/call.hpp"));
     CHECK(quoted("tools/real/sandbox/world.hpp", "tools/real/sandbox/calls/call.hpp"));
-    CHECK(quoted("tools/real/live/simulated/engine.cpp", "tools/real/sandbox/scheduler.hpp"));
-    CHECK(quoted("tools/real/live/situations/stage.cpp", "tools/real/live/common/clock.hpp"));
+    CHECK(quoted("tools/real/engine/simulated/engine.cpp", "tools/real/sandbox/scheduler.hpp"));
+    CHECK(quoted("tools/real/live/situations/stage.cpp", "tools/real/engine/common/clock.hpp"));
     CHECK(quoted("tools/real/live/situations/stage.cpp", "tools/real/live/real/proxy.hpp"));
     CHECK(quoted("tools/real/live/situations/stage.cpp", "support/posix/child.hpp"));
     CHECK(angled("tools/real/live/situations/stage.cpp", "chrono"));
     CHECK(angled("tools/real/live/situations/stage.cpp", "sys/socket.h"));
 }
 
-TEST_CASE("layout: live knows nothing of verify, and verify uses only the engines of live") {
-    // These two rooms reach all others of their tools.
+TEST_CASE("layout: live and verify share an engine, and know nothing of each other") {
+    // These two rooms reach all others of their tools, and the episodes and the engine.
     for (const std::string room : {"model", "run", "results", "search", "command"})
         CHECK_FALSE(arrow_allowed("tools/real/live/command", "tools/real/verify/" + room));
-    for (const std::string room : {"adapter", "explore", "seeds", "command"})
+    for (const std::string room :
+         {"own", "situations", "real", "adapter", "explore", "seeds", "command"})
         CHECK_FALSE(arrow_allowed("tools/real/verify/command", "tools/real/live/" + room));
-    CHECK(arrow_allowed("tools/real/live/command", "tools/real/live/servers"));
+    CHECK(arrow_allowed("tools/real/live/command", "tools/real/engine/servers"));
     CHECK(arrow_allowed("tools/real/verify/command", "tools/real/episodes"));
 }
 
@@ -154,7 +155,7 @@ TEST_CASE("layout: a library stays in its room") {
     CHECK(angled("sim/disk.cpp", "sys/stat.h"));
     CHECK_FALSE(angled("tools/real/sandbox/calls/time.cpp", "linux/futex.h"));
     CHECK(angled("tools/real/sandbox/calls/time.cpp", "hiredis/hiredis.h"));
-    CHECK(angled("tools/real/live/simulated/engine.cpp", "seccomp.h"));
+    CHECK(angled("tools/real/engine/simulated/engine.cpp", "seccomp.h"));
     CHECK(angled("harness/run.cpp", "nobody/knows.hpp"));
     CHECK(angled("core/lock/table.cpp", "core/base/time.hpp"));
 }

@@ -1,3 +1,3 @@
-foreach(part IN ITEMS sandbox wire live episodes verify)
+foreach(part IN ITEMS sandbox wire engine episodes live verify)
   add_subdirectory(${part})
 endforeach()

@@ -3,10 +3,10 @@
 
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
+#include "tools/real/engine/drivers/shell.hpp"
+#include "tools/real/engine/protocol.hpp"
 #include "tools/real/live/adapter/history_file.hpp"
 #include "tools/real/live/adapter/report.hpp"
-#include "tools/real/live/drivers/shell.hpp"
-#include "tools/real/live/situations/protocol.hpp"
 
 #include <algorithm>
 #include <cstddef>

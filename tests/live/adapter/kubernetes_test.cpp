@@ -2,7 +2,7 @@
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/places.hpp"
-#include "tools/real/live/servers/kinds.hpp"
+#include "tools/real/engine/servers/kinds.hpp"
 #include "tools/real/sandbox/world.hpp"
 
 #include <nlohmann/json.hpp>

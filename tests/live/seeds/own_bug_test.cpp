@@ -1,15 +1,15 @@
 // A bug of Lockstep must look neither like a failure of the tested programs, nor like a pass.
-#include "tools/real/live/drivers/own_bug.hpp"
+#include "tools/real/engine/drivers/own_bug.hpp"
 
 #include "support/posix/process_tree.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/places.hpp"
+#include "tools/real/engine/common/clock.hpp"
+#include "tools/real/engine/drivers/child_run.hpp"
+#include "tools/real/engine/engine.hpp"
 #include "tools/real/episodes/finding.hpp"
-#include "tools/real/live/common/clock.hpp"
-#include "tools/real/live/drivers/child_run.hpp"
 #include "tools/real/live/own/service.hpp"
-#include "tools/real/live/situations/engine.hpp"
 #include "tools/real/sandbox/world.hpp"
 
 #include <algorithm>

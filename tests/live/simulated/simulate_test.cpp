@@ -4,8 +4,8 @@
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/places.hpp"
-#include "tools/real/live/simulated/guest_environment.hpp"
-#include "tools/real/live/simulated/simulated_engine.hpp"
+#include "tools/real/engine/simulated/guest_environment.hpp"
+#include "tools/real/engine/simulated/simulated_engine.hpp"
 #include "tools/real/sandbox/world.hpp"
 
 #include <nlohmann/json.hpp>

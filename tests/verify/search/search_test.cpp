@@ -3,7 +3,7 @@
 #include "core/base/hash.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/verify/search/made_up_runs.hpp"
-#include "tools/real/live/common/packed.hpp"
+#include "tools/real/engine/common/packed.hpp"
 #include "tools/real/verify/results/application_repro.hpp"
 #include "tools/real/verify/run/subject.hpp"
 

@@ -3,9 +3,9 @@
 #include "core/base/time.hpp"
 #include "harness/run.hpp"
 #include "sim/fault.hpp"
+#include "tools/real/engine/setup.hpp"
+#include "tools/real/engine/simulated/simulated_engine.hpp"
 #include "tools/real/episodes/story.hpp"
-#include "tools/real/live/simulated/simulated_engine.hpp"
-#include "tools/real/live/situations/setup.hpp"
 
 #include <cstddef>
 #include <cstdint>

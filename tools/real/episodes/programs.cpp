@@ -4,7 +4,7 @@
 #include "core/base/hash.hpp"
 #include "support/posix/child.hpp"
 #include "support/text/text.hpp"
-#include "tools/real/live/simulated/guest_environment.hpp"
+#include "tools/real/engine/simulated/guest_environment.hpp"
 #include "tools/real/sandbox/world.hpp"
 
 #include <algorithm>

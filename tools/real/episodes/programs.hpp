@@ -1,6 +1,6 @@
 #pragma once
 
-#include "tools/real/live/situations/setup.hpp"
+#include "tools/real/engine/setup.hpp"
 
 #include <cstdint>
 #include <map>

@@ -2,8 +2,8 @@
 
 #include "core/base/time.hpp"
 #include "harness/run.hpp"
+#include "tools/real/engine/verdict.hpp"
 #include "tools/real/episodes/story.hpp"
-#include "tools/real/live/situations/verdict.hpp"
 
 #include <cstdint>
 #include <filesystem>

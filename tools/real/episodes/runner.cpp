@@ -2,9 +2,9 @@
 
 #include "core/base/format.hpp"
 #include "harness/explore/stop_signals.hpp"
-#include "tools/real/live/drivers/child_run.hpp"
-#include "tools/real/live/drivers/own_bug.hpp"
-#include "tools/real/live/simulated/simulated_engine.hpp"
+#include "tools/real/engine/drivers/child_run.hpp"
+#include "tools/real/engine/drivers/own_bug.hpp"
+#include "tools/real/engine/simulated/simulated_engine.hpp"
 
 #include <sys/resource.h>
 #include <system_error>

@@ -2,9 +2,9 @@
 
 #include "core/base/result.hpp"
 #include "harness/explore/explore.hpp"
+#include "tools/real/engine/common/packed.hpp"
+#include "tools/real/engine/common/work_folder.hpp"
 #include "tools/real/episodes/result.hpp"
-#include "tools/real/live/common/packed.hpp"
-#include "tools/real/live/common/work_folder.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "core/base/format.hpp"
+#include "tools/real/engine/drivers/own_bug.hpp"
 #include "tools/real/episodes/runner.hpp"
-#include "tools/real/live/drivers/own_bug.hpp"
 #include "tools/repro/shrink/shrink.hpp"
 
 #include <chrono>

@@ -5,8 +5,8 @@
 #include "harness/explore/explore_store.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "tools/cli/input.hpp"
+#include "tools/real/engine/drivers/own_bug.hpp"
 #include "tools/real/episodes/command/telling.hpp"
-#include "tools/real/live/drivers/own_bug.hpp"
 #include "tools/real/sandbox/world.hpp"
 
 #include <algorithm>

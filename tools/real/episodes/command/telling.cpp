@@ -3,7 +3,7 @@
 #include "core/base/format.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "tools/cli/input.hpp"
-#include "tools/real/live/drivers/own_bug.hpp"
+#include "tools/real/engine/drivers/own_bug.hpp"
 #include "tools/repro/command/shrink_progress.hpp"
 
 #include <cstdio>

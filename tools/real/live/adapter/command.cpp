@@ -6,11 +6,11 @@
 #include "harness/services.hpp"
 #include "support/text/program_word.hpp"
 #include "support/text/text.hpp"
+#include "tools/real/engine/servers/kinds.hpp"
 #include "tools/real/live/adapter/controls.hpp"
 #include "tools/real/live/adapter/report.hpp"
 #include "tools/real/live/adapter/schedule.hpp"
 #include "tools/real/live/real/wrong_clock.hpp"
-#include "tools/real/live/servers/kinds.hpp"
 #include "tools/real/live/situations/situations.hpp"
 #include "tools/real/sandbox/world.hpp"
 

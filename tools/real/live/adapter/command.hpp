@@ -3,8 +3,8 @@
 #include "core/base/result.hpp"
 #include "core/base/time.hpp"
 #include "harness/judge.hpp"
+#include "tools/real/engine/setup.hpp"
 #include "tools/real/live/adapter/arguments.hpp"
-#include "tools/real/live/situations/setup.hpp"
 
 #include <cstdint>
 #include <filesystem>

@@ -1,7 +1,7 @@
 #include "tools/real/live/adapter/controls.hpp"
 
 #include "core/base/format.hpp"
-#include "tools/real/live/drivers/own_bug.hpp"
+#include "tools/real/engine/drivers/own_bug.hpp"
 
 #include <algorithm>
 #include <filesystem>

@@ -1,7 +1,7 @@
 #pragma once
 
+#include "tools/real/engine/setup.hpp"
 #include "tools/real/live/adapter/schedule.hpp"
-#include "tools/real/live/situations/setup.hpp"
 
 namespace lockstep::adapter {
 

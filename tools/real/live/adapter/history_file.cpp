@@ -6,8 +6,8 @@
 #include "support/text/paths.hpp"
 #include "tools/history/judge_file.hpp"
 #include "tools/history/timeline.hpp"
+#include "tools/real/engine/engine.hpp"
 #include "tools/real/live/situations/beliefs.hpp"
-#include "tools/real/live/situations/engine.hpp"
 #include "tools/real/live/situations/judge.hpp"
 
 #include <algorithm>

@@ -3,9 +3,9 @@
 #include "core/base/time.hpp"
 #include "harness/judge.hpp"
 #include "support/text/text.hpp"
+#include "tools/real/engine/setup.hpp"
+#include "tools/real/engine/verdict.hpp"
 #include "tools/real/live/adapter/schedule.hpp"
-#include "tools/real/live/situations/setup.hpp"
-#include "tools/real/live/situations/verdict.hpp"
 
 #include <cstddef>
 #include <optional>

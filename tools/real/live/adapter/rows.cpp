@@ -1,9 +1,9 @@
 // Sums up the trials of each situation.
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
+#include "tools/real/engine/drivers/own_bug.hpp"
 #include "tools/real/live/adapter/advice.hpp"
 #include "tools/real/live/adapter/report.hpp"
-#include "tools/real/live/drivers/own_bug.hpp"
 
 #include <algorithm>
 #include <set>

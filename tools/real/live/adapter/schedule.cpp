@@ -3,11 +3,11 @@
 #include "core/base/assert.hpp"
 #include "core/base/format.hpp"
 #include "harness/explore/stop_signals.hpp"
-#include "tools/real/live/common/work_folder.hpp"
-#include "tools/real/live/drivers/child_run.hpp"
-#include "tools/real/live/drivers/own_bug.hpp"
+#include "tools/real/engine/common/work_folder.hpp"
+#include "tools/real/engine/drivers/child_run.hpp"
+#include "tools/real/engine/drivers/own_bug.hpp"
+#include "tools/real/engine/simulated/simulated_engine.hpp"
 #include "tools/real/live/real/loopback.hpp"
-#include "tools/real/live/simulated/simulated_engine.hpp"
 
 #include <algorithm>
 #include <cstdint>

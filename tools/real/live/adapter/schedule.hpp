@@ -1,8 +1,8 @@
 #pragma once
 
 #include "core/base/time.hpp"
+#include "tools/real/engine/setup.hpp"
 #include "tools/real/live/adapter/trial.hpp"
-#include "tools/real/live/situations/setup.hpp"
 #include "tools/real/live/situations/situations.hpp"
 
 #include <cstddef>

@@ -2,7 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "support/posix/child.hpp"
-#include "tools/real/live/common/linkage.hpp"
+#include "tools/real/live/own/linkage.hpp"
 
 #include <cerrno>
 #include <cstdlib>

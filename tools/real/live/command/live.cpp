@@ -4,12 +4,12 @@
 #include "support/text/paths.hpp"
 #include "support/text/text.hpp"
 #include "tools/cli/input.hpp"
+#include "tools/real/engine/drivers/own_bug.hpp"
 #include "tools/real/live/adapter/command.hpp"
 #include "tools/real/live/command/commands.hpp"
 #include "tools/real/live/command/live_common.hpp"
 #include "tools/real/live/command/live_own.hpp"
 #include "tools/real/live/command/live_seeds.hpp"
-#include "tools/real/live/drivers/own_bug.hpp"
 #include "tools/real/live/own/merged_history.hpp"
 #include "tools/real/sandbox/world.hpp"
 

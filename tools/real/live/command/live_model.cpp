@@ -7,8 +7,8 @@
 #include "scenarios/scenario_fields.hpp"
 #include "support/text/json_writer.hpp"
 #include "tools/history/judge_file.hpp"
+#include "tools/real/engine/servers/versions.hpp"
 #include "tools/real/live/command/live_common.hpp"
-#include "tools/real/live/servers/versions.hpp"
 
 #include <algorithm>
 #include <cerrno>

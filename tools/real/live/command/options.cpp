@@ -3,13 +3,13 @@
 #include "tools/cli/command_line.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/cli/option_checks.hpp"
+#include "tools/real/engine/servers/kinds.hpp"
 #include "tools/real/live/adapter/command.hpp"
 #include "tools/real/live/command/commands.hpp"
 #include "tools/real/live/command/hand_over.hpp"
 #include "tools/real/live/command/live_seeds.hpp"
 #include "tools/real/live/own/service.hpp"
 #include "tools/real/live/seeds/subject_options.hpp"
-#include "tools/real/live/servers/kinds.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -1,9 +1,9 @@
 // Tells the files of `live` from those of other tools, and its child processes from commands.
 #include "scenarios/fault_file.hpp"
 #include "tools/cli/input.hpp"
+#include "tools/real/engine/drivers/job.hpp"
 #include "tools/real/live/command/hand_over.hpp"
 #include "tools/real/live/command/live_seeds.hpp"
-#include "tools/real/live/drivers/job.hpp"
 #include "tools/real/live/own/guest.hpp"
 
 #include <algorithm>

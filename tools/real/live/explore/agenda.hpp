@@ -2,8 +2,8 @@
 
 #include "core/base/prng.hpp"
 #include "core/base/time.hpp"
-#include "tools/real/live/situations/engine.hpp"
-#include "tools/real/live/situations/setup.hpp"
+#include "tools/real/engine/engine.hpp"
+#include "tools/real/engine/setup.hpp"
 
 #include <cstddef>
 #include <cstdint>

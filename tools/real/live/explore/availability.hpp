@@ -1,9 +1,9 @@
 #pragma once
 
+#include "tools/real/engine/setup.hpp"
+#include "tools/real/engine/trace.hpp"
+#include "tools/real/engine/verdict.hpp"
 #include "tools/real/live/situations/hand_overs.hpp"
-#include "tools/real/live/situations/setup.hpp"
-#include "tools/real/live/situations/trace.hpp"
-#include "tools/real/live/situations/verdict.hpp"
 
 /// Judges from a whole trace what the situations judge by their scripts.
 namespace lockstep::adapter {

@@ -1,6 +1,6 @@
 #include "tools/real/live/explore/disturbances.hpp"
 
-#include "tools/real/live/servers/versions.hpp"
+#include "tools/real/engine/servers/versions.hpp"
 
 #include <algorithm>
 #include <cstdlib>

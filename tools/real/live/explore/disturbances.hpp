@@ -1,9 +1,9 @@
 #pragma once
 
 #include "core/base/time.hpp"
+#include "tools/real/engine/setup.hpp"
+#include "tools/real/engine/trace.hpp"
 #include "tools/real/episodes/fault_player.hpp"
-#include "tools/real/live/situations/setup.hpp"
-#include "tools/real/live/situations/trace.hpp"
 
 #include <cstddef>
 #include <string>

@@ -1,8 +1,8 @@
 #include "tools/real/live/explore/episode.hpp"
 
 #include "core/base/format.hpp"
+#include "tools/real/engine/drivers/own_bug.hpp"
 #include "tools/real/episodes/fault_player.hpp"
-#include "tools/real/live/drivers/own_bug.hpp"
 #include "tools/real/live/explore/disturbances.hpp"
 #include "tools/real/live/explore/library_run.hpp"
 #include "tools/real/live/explore/own_episode.hpp"

@@ -2,9 +2,9 @@
 
 #include "core/base/time.hpp"
 #include "sim/fault.hpp"
+#include "tools/real/engine/setup.hpp"
 #include "tools/real/episodes/result.hpp"
 #include "tools/real/live/own/test.hpp"
-#include "tools/real/live/situations/setup.hpp"
 
 #include <algorithm>
 #include <cstddef>

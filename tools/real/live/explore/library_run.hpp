@@ -1,7 +1,7 @@
 #pragma once
 
+#include "tools/real/engine/simulated/simulated_engine.hpp"
 #include "tools/real/live/explore/episode.hpp"
-#include "tools/real/live/simulated/simulated_engine.hpp"
 
 namespace lockstep::adapter {
 

@@ -3,7 +3,7 @@
 #include "core/base/assert.hpp"
 #include "core/base/format.hpp"
 #include "harness/judge.hpp"
-#include "tools/real/live/drivers/own_bug.hpp"
+#include "tools/real/engine/drivers/own_bug.hpp"
 
 #include <algorithm>
 #include <cstdlib>

@@ -1,7 +1,7 @@
 #pragma once
 
+#include "tools/real/engine/drivers/hosted_engine.hpp"
 #include "tools/real/episodes/fault_player.hpp"
-#include "tools/real/live/drivers/hosted_engine.hpp"
 #include "tools/real/live/explore/episode.hpp"
 #include "tools/real/live/own/client_news.hpp"
 #include "tools/real/live/own/guest.hpp"

@@ -1,14 +1,14 @@
 #include "tools/real/live/explore/own_run.hpp"
 
 #include "core/base/format.hpp"
-#include "tools/real/live/common/work_folder.hpp"
-#include "tools/real/live/drivers/child_run.hpp"
-#include "tools/real/live/drivers/own_bug.hpp"
+#include "tools/real/engine/common/work_folder.hpp"
+#include "tools/real/engine/drivers/child_run.hpp"
+#include "tools/real/engine/drivers/own_bug.hpp"
+#include "tools/real/engine/simulated/simulated_engine.hpp"
 #include "tools/real/live/explore/own_clients.hpp"
 #include "tools/real/live/explore/own_script.hpp"
 #include "tools/real/live/real/network.hpp"
 #include "tools/real/live/real/real_engine.hpp"
-#include "tools/real/live/simulated/simulated_engine.hpp"
 
 #include <cerrno>
 #include <cstring>

@@ -1,7 +1,7 @@
 #include "tools/real/live/explore/own_script.hpp"
 
 #include "core/base/assert.hpp"
-#include "tools/real/live/drivers/child_run.hpp"
+#include "tools/real/engine/drivers/child_run.hpp"
 #include "tools/real/live/explore/own_clients.hpp"
 #include "tools/real/live/own/strength.hpp"
 

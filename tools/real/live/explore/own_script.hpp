@@ -1,6 +1,6 @@
 #pragma once
 
-#include "tools/real/live/drivers/hosted_engine.hpp"
+#include "tools/real/engine/drivers/hosted_engine.hpp"
 #include "tools/real/live/own/test.hpp"
 
 #include <filesystem>

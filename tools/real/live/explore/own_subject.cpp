@@ -1,10 +1,10 @@
 #include "core/base/format.hpp"
 #include "core/base/prng.hpp"
+#include "tools/real/engine/servers/kinds.hpp"
 #include "tools/real/episodes/fault_player.hpp"
 #include "tools/real/live/explore/disturbances.hpp"
 #include "tools/real/live/explore/own_episode.hpp"
 #include "tools/real/live/own/strength.hpp"
-#include "tools/real/live/servers/kinds.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,7 +1,7 @@
 #include "tools/real/live/explore/own_verdict.hpp"
 
 #include "core/base/joined.hpp"
-#include "tools/real/live/servers/versions.hpp"
+#include "tools/real/engine/servers/versions.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,6 +1,6 @@
 #include "tools/real/live/own/client_news.hpp"
 
-#include "tools/real/live/common/clock.hpp"
+#include "tools/real/engine/common/clock.hpp"
 
 #include <cerrno>
 #include <cstdio>

@@ -10,10 +10,10 @@
 #ifdef LOCKSTEP_HAS_CURL
 #include "core/base/format.hpp"
 #include "support/text/base64.hpp"
-#include "tools/real/live/common/clock.hpp"
+#include "tools/real/engine/common/clock.hpp"
+#include "tools/real/engine/servers/versions.hpp"
 #include "tools/real/live/own/http.hpp"
 #include "tools/real/live/own/service.hpp"
-#include "tools/real/live/servers/versions.hpp"
 
 #include <nlohmann/json.hpp>
 

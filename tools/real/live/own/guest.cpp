@@ -1,9 +1,9 @@
 #include "tools/real/live/own/guest.hpp"
 
 #include "core/base/format.hpp"
-#include "tools/real/live/common/clock.hpp"
-#include "tools/real/live/common/packed.hpp"
-#include "tools/real/live/common/store.hpp"
+#include "tools/real/engine/common/clock.hpp"
+#include "tools/real/engine/common/packed.hpp"
+#include "tools/real/engine/common/store.hpp"
 
 #include <cstdio>
 #include <cstdlib>

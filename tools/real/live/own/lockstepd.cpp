@@ -4,7 +4,7 @@
 
 #ifdef LOCKSTEP_HAS_CURL
 #include "core/base/format.hpp"
-#include "tools/real/live/common/clock.hpp"
+#include "tools/real/engine/common/clock.hpp"
 #include "tools/real/live/own/http.hpp"
 
 #include <nlohmann/json.hpp>

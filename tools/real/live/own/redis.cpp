@@ -5,8 +5,8 @@
 // https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/
 #ifdef LOCKSTEP_HAS_HIREDIS
 #include "core/base/format.hpp"
+#include "tools/real/engine/servers/versions.hpp"
 #include "tools/real/live/own/service.hpp"
-#include "tools/real/live/servers/versions.hpp"
 
 #include <algorithm>
 #include <cstdlib>

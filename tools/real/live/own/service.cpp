@@ -1,7 +1,7 @@
 #include "tools/real/live/own/service.hpp"
 
 #include "core/base/format.hpp"
-#include "tools/real/live/common/clock.hpp"
+#include "tools/real/engine/common/clock.hpp"
 
 #include <algorithm>
 

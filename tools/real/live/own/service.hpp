@@ -2,9 +2,9 @@
 
 #include "core/base/result.hpp"
 #include "core/base/time.hpp"
-#include "tools/real/live/common/system.hpp"
+#include "tools/real/engine/common/system.hpp"
+#include "tools/real/engine/servers/kinds.hpp"
 #include "tools/real/live/own/lock_client.hpp"
-#include "tools/real/live/servers/kinds.hpp"
 
 #include <cstdint>
 #include <functional>

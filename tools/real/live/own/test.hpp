@@ -3,7 +3,7 @@
 #include "core/base/result.hpp"
 #include "tools/history/judge_file.hpp"
 #include "tools/history/server_events/event_judge.hpp"
-#include "tools/real/live/common/store.hpp"
+#include "tools/real/engine/common/store.hpp"
 #include "tools/real/live/own/service.hpp"
 #include "tools/real/live/own/worker.hpp"
 

@@ -1,8 +1,8 @@
 #include "core/base/format.hpp"
+#include "tools/real/engine/servers/versions.hpp"
 #include "tools/real/live/own/merged_history.hpp"
 #include "tools/real/live/own/strength.hpp"
 #include "tools/real/live/own/test.hpp"
-#include "tools/real/live/servers/versions.hpp"
 
 #include <algorithm>
 #include <filesystem>

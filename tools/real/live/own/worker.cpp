@@ -3,8 +3,8 @@
 #include "core/base/format.hpp"
 #include "core/base/prng.hpp"
 #include "support/text/json_writer.hpp"
-#include "tools/real/live/common/clock.hpp"
-#include "tools/real/live/common/store.hpp"
+#include "tools/real/engine/common/clock.hpp"
+#include "tools/real/engine/common/store.hpp"
 #include "tools/real/live/own/client_news.hpp"
 
 #include <algorithm>

@@ -2,7 +2,7 @@
 // one before it (https://zookeeper.apache.org/doc/r3.8.0/recipes.html#sc_recipes_Locks).
 #ifdef LOCKSTEP_HAS_ZOOKEEPER
 #include "core/base/format.hpp"
-#include "tools/real/live/common/clock.hpp"
+#include "tools/real/engine/common/clock.hpp"
 #include "tools/real/live/own/service.hpp"
 
 #include <algorithm>

@@ -2,7 +2,7 @@
 
 #include "core/base/assert.hpp"
 #include "core/base/format.hpp"
-#include "tools/real/live/common/clock.hpp"
+#include "tools/real/engine/common/clock.hpp"
 
 #include <algorithm>
 #include <array>

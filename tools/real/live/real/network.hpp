@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/base/time.hpp"
-#include "tools/real/live/common/system.hpp"
+#include "tools/real/engine/common/system.hpp"
 
 #include <cstddef>
 #include <string>

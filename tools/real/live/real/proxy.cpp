@@ -1,6 +1,6 @@
 #include "tools/real/live/real/proxy.hpp"
 
-#include "tools/real/live/common/clock.hpp"
+#include "tools/real/engine/common/clock.hpp"
 
 #include <algorithm>
 #include <cerrno>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "tools/real/live/drivers/counting_line.hpp"
+#include "tools/real/engine/drivers/counting_line.hpp"
 #include "tools/real/live/real/loopback.hpp"
 
 #include <array>

@@ -1,9 +1,9 @@
 #include "tools/real/live/real/real_engine.hpp"
 
 #include "core/base/assert.hpp"
-#include "tools/real/live/common/clock.hpp"
-#include "tools/real/live/drivers/driver.hpp"
-#include "tools/real/live/drivers/server_group.hpp"
+#include "tools/real/engine/common/clock.hpp"
+#include "tools/real/engine/drivers/driver.hpp"
+#include "tools/real/engine/drivers/server_group.hpp"
 #include "tools/real/live/real/proxy.hpp"
 #include "tools/real/live/real/real_host.hpp"
 #include "tools/real/live/real/wrong_clock.hpp"

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "tools/real/live/drivers/hosted_engine.hpp"
-#include "tools/real/live/situations/setup.hpp"
+#include "tools/real/engine/drivers/hosted_engine.hpp"
+#include "tools/real/engine/setup.hpp"
 
 #include <filesystem>
 #include <memory>

@@ -2,8 +2,8 @@
 
 #include "core/base/assert.hpp"
 #include "support/posix/process_tree.hpp"
-#include "tools/real/live/common/clock.hpp"
-#include "tools/real/live/common/store.hpp"
+#include "tools/real/engine/common/clock.hpp"
+#include "tools/real/engine/common/store.hpp"
 #include "tools/real/live/real/wrong_clock.hpp"
 
 #include <array>

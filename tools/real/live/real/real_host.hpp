@@ -2,7 +2,7 @@
 
 #include "support/posix/child.hpp"
 #include "support/posix/pipe.hpp"
-#include "tools/real/live/drivers/host.hpp"
+#include "tools/real/engine/drivers/host.hpp"
 #include "tools/real/live/real/loopback.hpp"
 #include "tools/real/live/real/network.hpp"
 

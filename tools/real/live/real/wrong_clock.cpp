@@ -1,7 +1,7 @@
 #include "tools/real/live/real/wrong_clock.hpp"
 
 #include "core/base/format.hpp"
-#include "tools/real/live/drivers/job.hpp"
+#include "tools/real/engine/drivers/job.hpp"
 
 #include <cstdlib>
 #include <fstream>

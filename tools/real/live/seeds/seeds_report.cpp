@@ -4,7 +4,7 @@
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/explore/explore_store.hpp"
-#include "tools/real/live/drivers/own_bug.hpp"
+#include "tools/real/engine/drivers/own_bug.hpp"
 #include "tools/real/live/seeds/episode_repro.hpp"
 
 #include <algorithm>

@@ -7,8 +7,8 @@
 #include "scenarios/scenario_toml.hpp"
 #include "support/text/text.hpp"
 #include "tools/real/live/adapter/command.hpp"
-#include "tools/real/live/common/linkage.hpp"
 #include "tools/real/live/explore/own_episode.hpp"
+#include "tools/real/live/own/linkage.hpp"
 #include "tools/real/live/situations/situations.hpp"
 
 #include <algorithm>

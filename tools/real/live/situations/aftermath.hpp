@@ -1,7 +1,7 @@
 #pragma once
 
+#include "tools/real/engine/verdict.hpp"
 #include "tools/real/live/situations/stage.hpp"
-#include "tools/real/live/situations/verdict.hpp"
 
 /// What follows the script of each situation.
 namespace lockstep::adapter {

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "tools/real/live/situations/setup.hpp"
-#include "tools/real/live/situations/trace.hpp"
-#include "tools/real/live/situations/verdict.hpp"
+#include "tools/real/engine/setup.hpp"
+#include "tools/real/engine/trace.hpp"
+#include "tools/real/engine/verdict.hpp"
 
 #include <optional>
 #include <string>

@@ -1,9 +1,9 @@
 #pragma once
 
 #include "core/base/time.hpp"
+#include "tools/real/engine/engine.hpp"
+#include "tools/real/engine/setup.hpp"
 #include "tools/real/live/situations/client.hpp"
-#include "tools/real/live/situations/engine.hpp"
-#include "tools/real/live/situations/setup.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,9 +1,9 @@
 #pragma once
 
 #include "core/base/time.hpp"
+#include "tools/real/engine/verdict.hpp"
 #include "tools/real/live/situations/situations.hpp"
 #include "tools/real/live/situations/stage.hpp"
-#include "tools/real/live/situations/verdict.hpp"
 
 #include <cstdint>
 #include <string>

@@ -1,11 +1,11 @@
 #pragma once
 
 #include "core/base/time.hpp"
+#include "tools/real/engine/engine.hpp"
+#include "tools/real/engine/setup.hpp"
+#include "tools/real/engine/trace.hpp"
+#include "tools/real/engine/verdict.hpp"
 #include "tools/real/live/situations/client.hpp"
-#include "tools/real/live/situations/engine.hpp"
-#include "tools/real/live/situations/setup.hpp"
-#include "tools/real/live/situations/trace.hpp"
-#include "tools/real/live/situations/verdict.hpp"
 
 #include <array>
 #include <cstddef>

@@ -1,6 +1,6 @@
 #include "tools/cli/command_line.hpp"
 #include "tools/cli/option_checks.hpp"
-#include "tools/real/live/servers/kinds.hpp"
+#include "tools/real/engine/servers/kinds.hpp"
 #include "tools/real/verify/command/commands.hpp"
 #include "tools/real/verify/command/verify.hpp"
 

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "sim/fault.hpp"
+#include "tools/real/engine/setup.hpp"
 #include "tools/real/episodes/result.hpp"
-#include "tools/real/live/situations/setup.hpp"
 #include "tools/real/verify/model/application.hpp"
 #include "tools/real/verify/model/observed.hpp"
 #include "tools/real/verify/model/options.hpp"

@@ -3,7 +3,7 @@
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "support/text/text.hpp"
-#include "tools/real/live/drivers/shell.hpp"
+#include "tools/real/engine/drivers/shell.hpp"
 
 #include <algorithm>
 #include <sys/wait.h>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "tools/real/live/situations/verdict.hpp"
+#include "tools/real/engine/verdict.hpp"
 #include "tools/real/verify/run/pace.hpp"
 #include "tools/real/verify/run/request_log.hpp"
 #include "tools/real/verify/run/site.hpp"

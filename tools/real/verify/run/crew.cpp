@@ -3,7 +3,7 @@
 #include "core/base/assert.hpp"
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
-#include "tools/real/live/drivers/shell.hpp"
+#include "tools/real/engine/drivers/shell.hpp"
 
 #include <algorithm>
 #include <csignal>

@@ -1,6 +1,6 @@
 #include "tools/real/verify/run/decoders.hpp"
 
-#include "tools/real/live/servers/kinds.hpp"
+#include "tools/real/engine/servers/kinds.hpp"
 
 namespace lockstep::verify {
 

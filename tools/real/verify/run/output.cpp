@@ -1,6 +1,6 @@
 #include "tools/real/verify/run/output.hpp"
 
-#include "tools/real/live/situations/stack_trace.hpp"
+#include "tools/real/engine/stack_trace.hpp"
 
 #include <algorithm>
 #include <vector>

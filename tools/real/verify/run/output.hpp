@@ -1,6 +1,6 @@
 #pragma once
 
-#include "tools/real/live/situations/protocol.hpp"
+#include "tools/real/engine/protocol.hpp"
 #include "tools/real/sandbox/world.hpp"
 #include "tools/real/verify/run/site.hpp"
 

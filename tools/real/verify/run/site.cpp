@@ -2,7 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "support/text/text.hpp"
-#include "tools/real/live/simulated/guest_environment.hpp"
+#include "tools/real/engine/simulated/guest_environment.hpp"
 #include "tools/real/verify/run/variables.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "tools/real/live/simulated/simulated_engine.hpp"
+#include "tools/real/engine/simulated/simulated_engine.hpp"
 #include "tools/real/verify/model/application.hpp"
 #include "tools/real/verify/model/episode.hpp"
 #include "tools/real/verify/model/observed.hpp"

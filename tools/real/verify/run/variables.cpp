@@ -1,9 +1,9 @@
 #include "tools/real/verify/run/variables.hpp"
 
 #include "core/base/format.hpp"
-#include "tools/real/live/drivers/shell.hpp"
-#include "tools/real/live/servers/variables.hpp"
-#include "tools/real/live/simulated/guest_environment.hpp"
+#include "tools/real/engine/drivers/shell.hpp"
+#include "tools/real/engine/servers/variables.hpp"
+#include "tools/real/engine/simulated/guest_environment.hpp"
 
 #include <cstdint>
 #include <filesystem>

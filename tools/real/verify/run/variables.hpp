@@ -1,7 +1,7 @@
 #pragma once
 
-#include "tools/real/live/servers/kinds.hpp"
-#include "tools/real/live/situations/setup.hpp"
+#include "tools/real/engine/servers/kinds.hpp"
+#include "tools/real/engine/setup.hpp"
 #include "tools/real/sandbox/world.hpp"
 
 #include <string>
