@@ -1,21 +1,19 @@
 #include "tools/real/verify/search/search.hpp"
 
 #include "core/base/assert.hpp"
-#include "core/base/hash.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "tools/real/verify/results/application_repro.hpp"
 #include "tools/real/verify/results/limits.hpp"
 #include "tools/real/verify/run/calm_runs.hpp"
-#include "tools/real/verify/run/loops.hpp"
 #include "tools/real/verify/run/play.hpp"
 #include "tools/real/verify/search/case_list.hpp"
 #include "tools/real/verify/search/controls.hpp"
+#include "tools/real/verify/search/follow_up.hpp"
 #include "tools/real/verify/search/ledger.hpp"
 #include "tools/real/verify/search/ranks.hpp"
 #include "tools/real/verify/search/remarks.hpp"
 
 #include <algorithm>
-#include <map>
 #include <utility>
 
 namespace lockstep::verify {
@@ -33,14 +31,6 @@ constexpr std::size_t largest_batch = 256;
 /// The runs of Lane::Infrastructure are few, so their results must count soon.
 constexpr std::size_t batch_of_infrastructure = 8;
 constexpr std::size_t cases_before_estimate = 3;
-
-/// Cases with the same key need only one run without skips.
-std::uint64_t key_of_skip(const Case& one, const Skip& skip) {
-    const auto* const fault = std::get_if<FaultAt>(&one.what);
-    std::uint64_t key = fault == nullptr || fault->hint == nullptr ? 0 : fault->hint->shape;
-    for (const Touch& loop : skip.loops) key += hash_words(loop.question, loop.is_stored ? 1U : 0U);
-    return key;
-}
 
 class Search {
 public:
@@ -63,11 +53,7 @@ private:
     struct Tools {
         CaseList& list;
         Controls& controls;
-    };
-    struct Unskipped {
-        Episode episode;
-        Played played;
-        bool hangs = false;
+        FollowUp& follow_up;
     };
 
     std::uint64_t runs() const { return ledger_.runs(); }
@@ -120,7 +106,8 @@ private:
     /// A run that Ctrl-C or the budget has ended is not taken.
     void play_all(std::span<const Episode> episodes,
                   const std::function<bool(std::size_t, Played)>& take) {
-        const bool has_deadline = options_.budget.count() > 0 && !is_judging_;
+        const bool has_deadline =
+            options_.budget.count() > 0 && (follow_up_ == nullptr || !follow_up_->is_judging());
         const auto take_if_whole = [&](std::size_t i, Played played) {
             if (!played.timed_out ||
                 !(harness::StopSignals::caught() || (has_deadline && is_out_of_time())))
@@ -228,8 +215,12 @@ private:
             frontier_.has(Lane::Infrastructure) ? runs_of_infrastructure : 0;
         frontier_.keep_share(shard_.index - 1, shard_.count);
         coverage().is_listed = true;
-        const Tools tools{list, controls};
-        if (shard_.index == 1 && calm_failure_.empty()) judge_first_skip(controls);
+        FollowUp follow_up(
+            {application_, first_, report_, ledger_, remarks_, list, controls},
+            [this](const Episode& one, const char* stage) { return play_one(one, stage); });
+        follow_up_ = &follow_up;
+        const Tools tools{list, controls, follow_up};
+        if (shard_.index == 1 && calm_failure_.empty()) follow_up.judge_first_skip();
         play_lane(Lane::Likeliest, most_runs_of_first_part - 1 - reserved, tools);
         if (!must_end()) try_without_workers();
         if (reserved > 0 && !std::ranges::all_of(application_.kinds, is_of_infrastructure))
@@ -248,6 +239,7 @@ private:
         if (report_.failed() > 0) remarks_.forget_other_runs();
         add_warnings(controls.warnings());
         ledger_.finish(controls);
+        follow_up_ = nullptr;
     }
 
     /// Plays a lane of the first part. What has no room until that run joins the second part.
@@ -300,10 +292,10 @@ private:
         in_batch_ = batch.size();
         play_all(episodes, [&](std::size_t i, Played played) {
             --in_batch_;
-            Observed& run = played.result.observed;
-            is_tried[i] = !played.failed() && !may_hide_hang(run) && completes_recovery(run);
+            if (!played.result.error.empty()) ++errors_;
+            is_tried[i] = !tools.follow_up.needs_runs(played);
             if (is_tried[i])
-                add_result(batch[i], episodes[i], std::move(played), tools.list);
+                tools.follow_up.settle(batch[i], episodes[i], std::move(played));
             else
                 doubtful.emplace(i, std::move(played));
             return !doubtful && !must_end() && runs() < last_run &&
@@ -312,144 +304,11 @@ private:
         if (doubtful) {
             auto& [i, played] = *doubtful;
             episodes[i].recoveries.clear();
-            is_tried[i] = follow_up(batch[i], episodes[i], std::move(played), tools);
+            is_tried[i] = tools.follow_up.settle(batch[i], episodes[i], std::move(played));
         }
         in_batch_ = 0;
         for (std::size_t i = 0; i < batch.size(); ++i)
             if (!is_tried[i]) frontier_.put_back(std::move(batch[i]));
-    }
-
-    /// For a case that has not failed.
-    void add_result(const Case& one, const Episode& episode, Played played, CaseList& list) {
-        const auto* const fault = std::get_if<FaultAt>(&one.what);
-        const Observed& run = played.result.observed;
-        if (!played.result.error.empty()) ++errors_;
-        if (played.has_verdict()) remarks_.add(played.result);
-        if (played.has_verdict() && fault != nullptr && !run.struck_at.back()) {
-            // Shorter waits can change the run that another case was listed from.
-            const bool repeats_first_run = !fault->from->episode.has_faults() &&
-                                           fault->from->episode.starts.empty() &&
-                                           !episode.choices.is_serial;
-            played.result.verdict = {repeats_first_run ? Outcome::DidNotHit : Outcome::NotTested,
-                                     "a fault missed its request, so runs do not repeat"};
-            if (!repeats_first_run) remarks_.add_not_judged("their fault missed its request");
-        } else if (played.has_verdict() && played.result.verdict.outcome == Outcome::Passed) {
-            list.add_after(one, episode, run);
-        }
-        if (run.recovery) ledger_.excuse_by_recovery(*run.recovery, episode, played);
-        ledger_.add_case(one, episode, played, run.recovery.has_value());
-    }
-
-    /// Sets Recovery::last_news. Returns false if that needs a run of working_longer() first.
-    bool completes_recovery(Observed& run) const {
-        if (!run.recovery) return true;
-        const auto longer = longer_runs_.find(run.recovery->given);
-        if (longer == longer_runs_.end() && !does_usual_work_late(run, first_)) return false;
-        set_last_news(run, longer == longer_runs_.end() ? Observed() : longer->second);
-        return true;
-    }
-
-    bool add_late_recovery(const Case& one, const Episode& episode, Played played, Duration given,
-                           CaseList& list) {
-        const std::optional<Played> longer =
-            play_one(working_longer(application_, given), "a control run");
-        if (!longer) return false;
-        played.processor += longer->processor;
-        set_last_news(played.result.observed, longer_runs_[given] = longer->result.observed);
-        add_result(one, episode, std::move(played), list);
-        return true;
-    }
-
-    /// True if a run without skips could show that this one has ended only because of them.
-    static bool may_hide_hang(const Observed& run) {
-        return run.skip && !run.recovery &&
-               is_cured_by_skip(run, run.skip->loops, run.skip->from + longest_unskipped);
-    }
-
-    /// Returns the run without skips of this case's group, or null if there is no time for it.
-    const Unskipped* unskipped_run(const Case& one, Episode episode, const Observed& run) {
-        const Skip skip = run.skip.value_or(Skip());
-        const std::uint64_t key = key_of_skip(one, skip);
-        if (const auto found = unskipped_.find(key); found != unskipped_.end())
-            return &found->second;
-        episode.unskipped_from = skip.from;
-        std::optional<Played> played = play_one(episode, "again, without skipping time");
-        if (!played) return nullptr;
-        report_.processor += std::exchange(played->processor, {});
-        const bool hangs =
-            is_cured_by_skip(run, played->result.observed.last_loops, played->result.simulated);
-        if (!played->has_verdict())
-            remarks_.add_not_judged(
-                "they ended only after a skip of time, and a run without it had no result");
-        if (!played->failed()) played->result = {};
-        return &unskipped_.emplace(key, Unskipped{episode, *std::move(played), hangs})
-                    .first->second;
-    }
-
-    void judge_first_skip(Controls& controls) {
-        if (!may_hide_hang(first_)) return;
-        const Unskipped* const again = unskipped_run({}, together(application_), first_);
-        if (again == nullptr) return;
-        if (again->hangs) ledger_.excuse_by_skip(again->episode, again->played);
-        if (Case one{FaultFree(), {Lane::Likeliest}};
-            is_users_objection(again->played.result.verdict.outcome))
-            judge_unskipped(one, *again, controls);
-    }
-
-    /// The skip may also have hidden what the check objects to. That says nothing about other
-    /// cases.
-    bool judge_unskipped(Case& one, const Unskipped& again, Controls& controls) {
-        const bool is_tried = judge(one, again.episode, again.played, controls);
-        std::erase_if(unskipped_, [&](const auto& kept) { return &kept.second == &again; });
-        return is_tried;
-    }
-
-    /// This and the next one return false if the case is still to be tried.
-    bool follow_up(Case& one, const Episode& episode, Played played, const Tools& tools) {
-        if (played.failed()) return judge(one, episode, std::move(played), tools.controls);
-        if (const std::optional<Recovery> recovery = played.result.observed.recovery)
-            return add_late_recovery(one, episode, std::move(played), recovery->given, tools.list);
-        const Unskipped* const again = unskipped_run(one, episode, played.result.observed);
-        if (again == nullptr) return false;
-        if (is_users_objection(again->played.result.verdict.outcome))
-            return judge_unskipped(one, *again, tools.controls);
-        if (!again->hangs) {
-            add_result(one, episode, std::move(played), tools.list);
-            return true;
-        }
-        ledger_.excuse_by_skip(again->episode, again->played);
-        tools.list.add_after(one, episode, played.result.observed);
-        ledger_.add_case(one, episode, played, true);
-        return true;
-    }
-
-    bool judge(Case& one, const Episode& episode, Played played, Controls& controls) {
-        const CalmPace calm = application_.calm;
-        is_judging_ = true;
-        const Controls::Blame blame = controls.blame(one, episode, played.result);
-        const bool is_known =
-            std::ranges::any_of(report_.findings, [&](const adapter::Finding& other) {
-                return other.kind == played.result.kind && other.group == group_of(played.result);
-            });
-        if (!blame.excuse && !is_known)
-            if (const std::optional<Played> second =
-                    play_one(episode, "it has failed, and is repeated")) {
-                played.repeats = is_same_run(played.common(), second->common());
-                played.processor += second->processor;
-            }
-        is_judging_ = false;
-        if (blame.excuse) ledger_.excuse(*blame.excuse, calm, episode, played);
-        if (blame.tries_again || harness::StopSignals::caught()) {
-            ledger_.add_other(played);
-            return false;
-        }
-        if (blame.excuse) played.result.verdict = {Outcome::NotTested};
-        if (blame.excuse == Excuse::LateCheck)
-            remarks_.add_not_judged(
-                "they failed the check, but so does a run without faults whose check comes as "
-                "late");
-        ledger_.add_case(one, episode, played);
-        return true;
     }
 
     void count_left() {
@@ -474,10 +333,8 @@ private:
     Frontier frontier_;
     Remarks remarks_{application_};
     Ledger ledger_{report_, subject_, options_.keeps_going};
-    std::map<std::uint64_t, Unskipped> unskipped_;  ///< by key_of_skip()
-    std::map<Duration, Observed> longer_runs_;      ///< see working_longer()
-    std::string calm_failure_;  ///< group_of() the first run, if that has failed
-    bool is_judging_ = false;   ///< a failure gets its verdict also beyond the budget
+    const FollowUp* follow_up_ = nullptr;  ///< while cases are tried
+    std::string calm_failure_;             ///< group_of() the first run, if that has failed
     bool has_estimated_ = false;
     std::uint64_t in_batch_ = 0;  ///< cases that are neither in the frontier nor tried
     std::size_t errors_ = 0;

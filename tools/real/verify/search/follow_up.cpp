@@ -1,0 +1,172 @@
+#include "tools/real/verify/search/follow_up.hpp"
+
+#include "core/base/assert.hpp"
+#include "core/base/hash.hpp"
+#include "harness/explore/stop_signals.hpp"
+#include "tools/real/verify/results/application_repro.hpp"
+#include "tools/real/verify/run/calm_runs.hpp"
+#include "tools/real/verify/run/loops.hpp"
+#include "tools/real/verify/run/play.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace lockstep::verify {
+namespace {
+
+using adapter::Outcome;
+
+/// Cases with the same key need only one run without skips.
+std::uint64_t key_of_skip(const Case& one, const Skip& skip) {
+    const auto* const fault = std::get_if<FaultAt>(&one.what);
+    std::uint64_t key = fault == nullptr || fault->hint == nullptr ? 0 : fault->hint->shape;
+    for (const Touch& loop : skip.loops) key += hash_words(loop.question, loop.is_stored ? 1U : 0U);
+    return key;
+}
+
+/// True if a run without skips could show that this one has ended only because of them.
+bool may_hide_hang(const Observed& run) {
+    return run.skip && !run.recovery &&
+           is_cured_by_skip(run, run.skip->loops, run.skip->from + longest_unskipped);
+}
+
+}  // namespace
+
+bool FollowUp::needs_runs(const Played& played) const {
+    const Observed& run = played.result.observed;
+    return played.failed() || may_hide_hang(run) || needs_longer_run(run);
+}
+
+bool FollowUp::settle(Case& one, const Episode& episode, Played played) {
+    if (played.failed()) return judge(one, episode, std::move(played));
+    const Observed& run = played.result.observed;
+    if (run.recovery) return settle_recovery(one, episode, std::move(played));
+    if (may_hide_hang(run)) return settle_skip(one, episode, std::move(played));
+    add_result(one, episode, std::move(played));
+    return true;
+}
+
+void FollowUp::add_result(const Case& one, const Episode& episode, Played played) {
+    LOCKSTEP_ASSERT(!played.failed(), "case {} has failed without a verdict", one.ticket);
+    const auto* const fault = std::get_if<FaultAt>(&one.what);
+    const Observed& run = played.result.observed;
+    if (played.has_verdict()) parts_.remarks.add(played.result);
+    if (played.has_verdict() && fault != nullptr && !run.struck_at.back()) {
+        // Shorter waits can change the run that another case was listed from.
+        const bool repeats_first_run = !fault->from->episode.has_faults() &&
+                                       fault->from->episode.starts.empty() &&
+                                       !episode.choices.is_serial;
+        played.result.verdict = {repeats_first_run ? Outcome::DidNotHit : Outcome::NotTested,
+                                 "a fault missed its request, so runs do not repeat"};
+        if (!repeats_first_run) parts_.remarks.add_not_judged("their fault missed its request");
+    } else if (played.has_verdict() && played.result.verdict.outcome == Outcome::Passed) {
+        parts_.list.add_after(one, episode, run);
+    }
+    if (run.recovery) parts_.ledger.excuse_by_recovery(*run.recovery, episode, played);
+    parts_.ledger.add_case(one, episode, played, run.recovery.has_value());
+}
+
+/// True if Recovery::last_news needs a run of working_longer() that was not played yet.
+bool FollowUp::needs_longer_run(const Observed& run) const {
+    return run.recovery && !longer_runs_.contains(run.recovery->given) &&
+           !does_usual_work_late(run, parts_.first);
+}
+
+bool FollowUp::settle_recovery(const Case& one, const Episode& episode, Played played) {
+    Observed& run = played.result.observed;
+    const Duration given = run.recovery.value_or(Recovery()).given;
+    if (needs_longer_run(run)) {
+        const auto longer = play_(working_longer(parts_.application, given), "a control run");
+        if (!longer) return false;
+        played.processor += longer->processor;
+        longer_runs_[given] = longer->result.observed;
+    }
+    const Observed none;
+    const Observed& longer = longer_runs_.contains(given) ? longer_runs_[given] : none;
+    set_last_news(run, longer);
+    add_result(one, episode, std::move(played));
+    return true;
+}
+
+bool FollowUp::settle_skip(Case& one, const Episode& episode, Played played) {
+    const Unskipped* const again = unskipped_run(one, episode, played.result.observed);
+    if (again == nullptr) return false;
+    if (is_users_objection(again->played.result.verdict.outcome))
+        return judge_unskipped(one, *again);
+    if (!again->hangs) {
+        add_result(one, episode, std::move(played));
+        return true;
+    }
+    parts_.ledger.excuse_by_skip(again->episode, again->played);
+    parts_.list.add_after(one, episode, played.result.observed);
+    parts_.ledger.add_case(one, episode, played, true);
+    return true;
+}
+
+/// Returns the run without skips of this case's group, or null if there is no time for it.
+const FollowUp::Unskipped* FollowUp::unskipped_run(const Case& one, Episode episode,
+                                                   const Observed& run) {
+    const Skip skip = run.skip.value_or(Skip());
+    const std::uint64_t key = key_of_skip(one, skip);
+    if (const auto found = unskipped_.find(key); found != unskipped_.end()) return &found->second;
+    episode.unskipped_from = skip.from;
+    std::optional<Played> played = play_(episode, "again, without skipping time");
+    if (!played) return nullptr;
+    parts_.report.processor += std::exchange(played->processor, {});
+    const bool hangs =
+        is_cured_by_skip(run, played->result.observed.last_loops, played->result.simulated);
+    if (!played->has_verdict())
+        parts_.remarks.add_not_judged(
+            "they ended only after a skip of time, and a run without it had no result");
+    if (!played->failed()) played->result = {};
+    return &unskipped_.emplace(key, Unskipped{episode, *std::move(played), hangs}).first->second;
+}
+
+void FollowUp::judge_first_skip() {
+    if (!may_hide_hang(parts_.first)) return;
+    const Unskipped* const again = unskipped_run({}, together(parts_.application), parts_.first);
+    if (again == nullptr) return;
+    if (again->hangs) parts_.ledger.excuse_by_skip(again->episode, again->played);
+    if (Case one{FaultFree(), {Lane::Likeliest}};
+        is_users_objection(again->played.result.verdict.outcome))
+        judge_unskipped(one, *again);
+}
+
+/// The skip may also have hidden what the check objects to. That says nothing about other cases.
+bool FollowUp::judge_unskipped(Case& one, const Unskipped& again) {
+    const bool is_tried = judge(one, again.episode, again.played);
+    std::erase_if(unskipped_, [&](const auto& kept) { return &kept.second == &again; });
+    return is_tried;
+}
+
+bool FollowUp::judge(Case& one, const Episode& episode, Played played) {
+    LOCKSTEP_ASSERT(played.failed() && !is_judging_, "case {} needs no verdict", one.ticket);
+    const CalmPace calm = parts_.application.calm;
+    is_judging_ = true;
+    const Controls::Blame blame = parts_.controls.blame(one, episode, played.result);
+    const bool is_known =
+        std::ranges::any_of(parts_.report.findings, [&](const adapter::Finding& other) {
+            return other.kind == played.result.kind && other.group == group_of(played.result);
+        });
+    if (!blame.excuse && !is_known)
+        if (const std::optional<Played> second = play_(episode, "it has failed, and is repeated")) {
+            played.repeats = is_same_run(played.common(), second->common());
+            played.processor += second->processor;
+        }
+    is_judging_ = false;
+    LOCKSTEP_ASSERT(blame.excuse || !blame.tries_again, "case {} would lose its failure",
+                    one.ticket);
+    if (blame.excuse) parts_.ledger.excuse(*blame.excuse, calm, episode, played);
+    if (blame.tries_again || harness::StopSignals::caught()) {
+        parts_.ledger.add_other(played);
+        return false;
+    }
+    if (blame.excuse) played.result.verdict = {Outcome::NotTested};
+    if (blame.excuse == Excuse::LateCheck)
+        parts_.remarks.add_not_judged(
+            "they failed the check, but so does a run without faults whose check comes as late");
+    parts_.ledger.add_case(one, episode, played);
+    return true;
+}
+
+}  // namespace lockstep::verify
