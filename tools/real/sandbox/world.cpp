@@ -174,6 +174,7 @@ public:
     }
     bool reset(NodeId one, NodeId other) override { return kernel_->network.reset(one, other); }
     void abandon(NodeId node, NodeId other) override { kernel_->network.abandon(node, other); }
+    void vanish(NodeId node, NodeId other) override { kernel_->network.vanish(node, other); }
     void set_tap(NodeId node, Tap* tap) override { node_at(node).tap = tap; }
     void release(NodeId node) override { kernel_->network.release(node); }
     void release_connection(std::uint64_t connection) override {

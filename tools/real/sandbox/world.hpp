@@ -162,6 +162,8 @@ public:
     virtual std::optional<std::size_t> choose(const std::vector<NodeId>& /*listeners*/) {
         return std::nullopt;
     }
+    /// The node opens a connection. True makes World::run_until() return before the peer sees it.
+    virtual bool stops_at_connect(NodeId /*peer*/) { return false; }
     /// The peer has refused a connection of the node, or a cut has swallowed its first packet.
     virtual void cannot_connect(NodeId /*peer*/, bool /*is_refused*/) {}
     /// The node talks to another one through something that no tap sees, such as "UDP".
@@ -218,6 +220,9 @@ public:
     /// The ends at `node` of its connections with `other` time out. The other ends learn of it
     /// when the link lets them.
     virtual void abandon(NodeId node, NodeId other) = 0;
+    /// As abandon(), but only for established connections, and nothing tells the other ends. Each
+    /// is reset when it next sends bytes or a keepalive.
+    virtual void vanish(NodeId node, NodeId other) = 0;
     /// Null removes the tap.
     virtual void set_tap(NodeId node, Tap* tap) = 0;
     /// Lets all bytes go on that the node's tap has held.

@@ -83,6 +83,11 @@ std::optional<std::size_t> ServerGroup::announced_primary() {
     return answered_probe();
 }
 
+bool ServerGroup::has_answered(std::size_t server, const live::Probe& probe) {
+    leader_probes_.try_emplace(server, *hosts_.at(server), ports_[server], probe);
+    return answered_probe().has_value();
+}
+
 std::optional<std::size_t> ServerGroup::answered_probe() {
     for (auto& [server, prober] : leader_probes_) {
         if (!prober.is_answered()) continue;

@@ -41,7 +41,9 @@ public:
     std::optional<std::size_t> leader();
     /// Like leader(), but asks a sentinel. A former primary believes for long that it leads.
     std::optional<std::size_t> announced_primary();
-    /// Drops the questions of these two that have no answer yet.
+    /// Call this until it returns true. Sends the request again each second without that answer.
+    bool has_answered(std::size_t server, const live::Probe& probe);
+    /// Drops the questions of these three that have no answer yet.
     void stop_asking() { leader_probes_.clear(); }
     /// See ServerPlace::primary. It counts for each later start.
     void set_primary(std::size_t server) { place_.primary = server; }

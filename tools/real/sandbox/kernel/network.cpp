@@ -308,6 +308,16 @@ void Network::abandon(NodeId node, NodeId other) {
         }
 }
 
+void Network::vanish(NodeId node, NodeId other) {
+    for (auto& [id, connection] : connections_)
+        for (const std::size_t side : {0, 1}) {
+            const Socket* const peer = connection.ends.at(1 - side).socket;
+            if (joins(connection, side, node, other) && peer != nullptr &&
+                peer->state == Socket::State::Open)
+                break_end(connection, side, ETIMEDOUT);
+        }
+}
+
 void Network::release(NodeId node) {
     for (const auto& [id, connection] : connections_)
         if (connection.ends[0].node->id == node) release_connection(id);

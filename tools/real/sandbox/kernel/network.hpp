@@ -78,6 +78,7 @@ public:
     void set_link(NodeId from, NodeId to, const Link& link);
     bool reset(NodeId one, NodeId other);
     void abandon(NodeId node, NodeId other);
+    void vanish(NodeId node, NodeId other);
     void release(NodeId node);
     void release_connection(std::uint64_t id);
     void release_one(std::uint64_t id);

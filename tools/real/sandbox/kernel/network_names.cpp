@@ -207,7 +207,10 @@ int Network::connect(Socket& socket, SocketName name) {
     if (socket.type == SOCK_DGRAM) return 0;
     socket.state = Socket::State::Connecting;
     socket.is_read_shut = socket.is_write_shut = false;
-    post(open(socket, *to, name), 0, {Connection::Packet::Kind::Open});
+    Connection& connection = open(socket, *to, name);
+    if (Tap* const tap = tap_of(connection.id); tap != nullptr && tap->stops_at_connect(to->id))
+        kernel_.has_news = true;
+    post(connection, 0, {Connection::Packet::Kind::Open});
     socket.watch_peer();
     return 0;
 }

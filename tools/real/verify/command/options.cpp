@@ -52,7 +52,8 @@ void add_search_options(CLI::App* command, VerifyArguments& arguments) {
     const auto add = adder_to(command, group);
     add("--faults", arguments.subject.faults, "NAME,...",
         "pause, kill, kill-before, late, lost-request, lost-reply, deploy, cut, clock-step, "
-        "restart, outage, failover, clock-skew (together: default); forget, replace; or none")
+        "restart, outage, failover, clock-skew (together: default); forget, replace, vanish; or "
+        "none")
         ->delimiter(',')
         ->allow_extra_args(false);
     add("--longest-pause", arguments.longest_pause, "SPAN",

@@ -22,6 +22,8 @@ inline constexpr Duration usual_clock_error = seconds(45);
 /// long after that, when a client has also stopped waiting for a replica.
 inline constexpr Duration short_life_after_cut = milliseconds(1'500);
 inline constexpr Duration long_life_after_cut = seconds(12);
+/// After a planned failover, clients stay connected to the old primary for this long.
+inline constexpr Duration life_as_replica = seconds(3);
 /// Each is a little shorter than a usual time to live.
 inline constexpr std::array shorter_pauses{
     seconds(3'600) * 5, seconds(60) * 50, seconds(60) * 14, seconds(60) * 4,   seconds(50),
@@ -52,6 +54,8 @@ struct ServerTraits {
 
     bool meets(FaultKind kind) const {
         if (is_total(kind)) return has_peers;
+        if (kind == FaultKind::Vanish) return true;
+        if (kind == FaultKind::PlannedFailover) return has_leader && is_redis;
         return kind == FaultKind::Failover ? has_leader
                : kind == FaultKind::Forget ? is_redis
                                            : restarts;

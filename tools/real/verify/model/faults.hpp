@@ -27,10 +27,12 @@ enum class FaultKind : std::uint8_t {
     ClockAhead,
     Forget,
     Replace,
+    Vanish,
     SilentOutage,
     TotalOutage,  ///< this and the next one: of all nodes of that server
     SilentTotalOutage,
     ClockBehind,
+    PlannedFailover,
     Overlap,
 };
 
@@ -45,7 +47,7 @@ struct FaultTraits {
 };
 
 /// In the order of FaultKind.
-inline constexpr std::array<FaultTraits, 20> fault_table{{
+inline constexpr std::array<FaultTraits, 22> fault_table{{
     {"pause", "the pause", true, true},
     {"kill", "the kill", true, true},
     {"late", "the late request", true, false, true},
@@ -61,16 +63,18 @@ inline constexpr std::array<FaultTraits, 20> fault_table{{
     {"clock-skew", "the wrong clock", false, false, false, "clock-ahead"},
     {"forget", "the restart without data", false, true, true},
     {"replace", "the replaced machine", true, true},
+    {"vanish", "the vanished server", false, true, true},
     {"outage", "the outage", true, false, true, "silent-outage"},
     {"outage", "the outage", true, false, true, "total-outage"},
     {"outage", "the outage", true, false, true, "silent-total-outage"},
     {"clock-skew", "the wrong clock", false, false, false, "clock-behind"},
+    {"failover", "the planned failover", true, false, true, "planned-failover"},
     // A server may always be slow with one request. So --faults does not know this kind.
     {"overlap", "two requests that overlap in the server", true, false, true},
 }};
 static_assert(fault_table.size() == static_cast<std::size_t>(FaultKind::Overlap) + 1);
 /// The kinds that --faults knows are the first ones.
-inline constexpr std::size_t optional_kinds = static_cast<std::size_t>(FaultKind::Replace) + 1;
+inline constexpr std::size_t optional_kinds = static_cast<std::size_t>(FaultKind::Vanish) + 1;
 
 inline const FaultTraits& traits_of(FaultKind kind) {
     return fault_table.at(static_cast<std::size_t>(kind));
@@ -88,9 +92,10 @@ inline bool is_total(FaultKind kind) {
 }
 /// The first kind with the same name.
 inline FaultKind family_of(FaultKind kind) {
-    return is_silent(kind) || is_total(kind) ? FaultKind::Outage
-           : kind == FaultKind::ClockBehind  ? FaultKind::ClockAhead
-                                             : kind;
+    return is_silent(kind) || is_total(kind)    ? FaultKind::Outage
+           : kind == FaultKind::ClockBehind     ? FaultKind::ClockAhead
+           : kind == FaultKind::PlannedFailover ? FaultKind::Failover
+                                                : kind;
 }
 inline bool is_outage(FaultKind kind) {
     return family_of(kind) == FaultKind::Outage;
@@ -98,19 +103,26 @@ inline bool is_outage(FaultKind kind) {
 inline bool is_skew(FaultKind kind) {
     return family_of(kind) == FaultKind::ClockAhead;
 }
+inline bool is_failover(FaultKind kind) {
+    return family_of(kind) == FaultKind::Failover;
+}
 inline bool kills_program(FaultKind kind) {
     return kind == FaultKind::Kill || kind == FaultKind::KillBefore || kind == FaultKind::Replace;
 }
 inline bool kills_server(FaultKind kind) {
     return kind == FaultKind::Restart || kind == FaultKind::Failover || kind == FaultKind::Forget;
 }
+/// True for the kinds that change a server itself, and so concern all programs.
+inline bool is_of_server(FaultKind kind) {
+    return kills_server(kind) || is_failover(kind) || kind == FaultKind::Vanish;
+}
 /// True for faults of networks, servers, clocks and machines. They have a part of their own.
 inline bool is_of_infrastructure(FaultKind kind) {
-    return is_outage(kind) || is_skew(kind) || kills_server(kind) || kind == FaultKind::Replace;
+    return is_outage(kind) || is_skew(kind) || is_of_server(kind) || kind == FaultKind::Replace;
 }
 /// False for the kinds that a search has only if --faults names them.
 inline bool is_usual(FaultKind kind) {
-    return kind != FaultKind::Forget && kind != FaultKind::Replace;
+    return kind != FaultKind::Forget && kind != FaultKind::Replace && kind != FaultKind::Vanish;
 }
 /// True for the kinds that random seeds draw.
 inline bool is_drawn(FaultKind kind) {
@@ -127,26 +139,33 @@ enum class Moment : std::uint8_t {
     Receive,  ///< each time that a server sends bytes to it, or that such a call has ended
     Request,  ///< this and the next one count decoded requests. Only repros of format 3 do so
     Reply,
-    Start,  ///< of the run, for a wrong clock. It has no count
+    Start,    ///< of the run, for a wrong clock. It has no count
+    Connect,  ///< each time that the program opens a connection. Only outages begin there
 };
 
-/// A fault that strikes one program at one place.
+/// A fault that begins at one place of one program.
 struct RequestFault {
     FaultKind kind = FaultKind::Pause;
     std::size_t program = 0;
     Moment moment = Moment::Send;
     std::uint32_t number = 1;
     /// For a kill: until the new start. For a deploy: until SIGTERM. For a failover: from the cut
-    /// to the death of the leader. For a wrong clock: its error.
+    /// to the death of the leader. For a planned one: until the old primary closes its connections.
+    /// For a wrong clock: its error.
     Duration lasts{};
+    bool strikes_all = false;  ///< an outage of all programs, and not only of this one
+    /// An outage or a vanished server may come this long after the place, during a blocking read.
+    Duration delay{};
 
+    /// True if its number is that of a Place.
+    bool has_place() const { return moment != Moment::Start && moment != Moment::Connect; }
     bool is_at_send() const { return moment == Moment::Send || moment == Moment::Request; }
     bool operator==(const RequestFault&) const = default;
 };
 
-/// A failover holds it only until the leader is known, and cut off.
+/// A failover holds it only until the leader is known, and is cut off or hands over.
 inline bool holds_send(const RequestFault& fault) {
-    return fault.is_at_send() && (is_wait(fault.kind) || fault.kind == FaultKind::Failover);
+    return fault.is_at_send() && (is_wait(fault.kind) || is_failover(fault.kind));
 }
 
 /// One send of one program, as Moment::Send counts them.
@@ -177,8 +196,8 @@ struct Choices {
 
 /// See live::packed().
 inline auto members_of(RequestFault& one) {
-    auto& [kind, program, moment, number, lasts] = one;
-    return std::tie(kind, program, moment, number, lasts);
+    auto& [kind, program, moment, number, lasts, strikes_all, delay] = one;
+    return std::tie(kind, program, moment, number, lasts, strikes_all, delay);
 }
 inline auto members_of(Turn& one) {
     auto& [program, send] = one;

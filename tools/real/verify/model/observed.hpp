@@ -110,6 +110,8 @@ struct Observed {
     bool has_followed_order = true;
     Duration longest_hold{};  ///< of a request that has waited for its turn
     std::vector<Route> routes{};
+    /// One for each program and server. Its number is that of Moment::Connect.
+    std::vector<Place> first_connections{};
     /// For each of Choices::faults: when it has struck.
     std::vector<std::optional<Duration>> struck_at{};
     std::vector<std::uint32_t> requests{};  ///< of each program
@@ -164,13 +166,14 @@ inline auto members_of(Recovery& one) {
     return std::tie(given, last_news);
 }
 inline auto members_of(Observed& one) {
-    auto& [places, more_places, hints, steps, has_followed_order, longest_hold, routes, struck_at,
-           requests, work, overtime_from, checked_at, longest_quiet, has_unasked_pause, recovery,
-           skip, last_loops, attempts, endless, complaint, doubt, outputs] = one;
+    auto& [places, more_places, hints, steps, has_followed_order, longest_hold, routes,
+           first_connections, struck_at, requests, work, overtime_from, checked_at, longest_quiet,
+           has_unasked_pause, recovery, skip, last_loops, attempts, endless, complaint, doubt,
+           outputs] = one;
     return std::tie(places, more_places, hints, steps, has_followed_order, longest_hold, routes,
-                    struck_at, requests, work, overtime_from, checked_at, longest_quiet,
-                    has_unasked_pause, recovery, skip, last_loops, attempts, endless, complaint,
-                    doubt, outputs);
+                    first_connections, struck_at, requests, work, overtime_from, checked_at,
+                    longest_quiet, has_unasked_pause, recovery, skip, last_loops, attempts, endless,
+                    complaint, doubt, outputs);
 }
 
 }  // namespace lockstep::verify

@@ -27,9 +27,11 @@ std::vector<std::string> options_that_limit(const Runner& runner, const Episode&
         all.emplace_back(
             "If your clocks are never that wrong, set --clock-error. If the check compares the "
             "clocks of two machines, let it use only one.");
-    for (const FaultKind kind :
-         {FaultKind::Restart, FaultKind::Failover, FaultKind::Forget, FaultKind::Replace})
-        if (std::ranges::count(episode.choices.faults, kind, &RequestFault::kind) > 0 ||
+    for (const FaultKind kind : {FaultKind::Restart, FaultKind::Failover, FaultKind::Forget,
+                                 FaultKind::Replace, FaultKind::Vanish})
+        if (std::ranges::any_of(
+                episode.choices.faults,
+                [&](const RequestFault& fault) { return family_of(fault.kind) == kind; }) ||
             (kind == FaultKind::Restart &&
              std::ranges::count(episode.faults, sim::FaultKind::CrashKill, &sim::Fault::kind) > 0))
             all.push_back(fmt::format("If you accept that risk, leave `{}` out of --faults.",

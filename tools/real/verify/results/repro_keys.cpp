@@ -17,7 +17,9 @@ using Texts = std::vector<std::string>;
 
 /// Format 3 was the first. It had no Choices, and kept the faults at requests as tables.
 /// Format 4 had no faults of the infrastructure, and no failures that are set aside.
-constexpr std::uint64_t newest_format = 5;
+/// Format 5 had only outages of one program at a send, no planned failover and no vanished server.
+constexpr std::uint64_t newest_format = 6;
+constexpr std::uint64_t format_with_infrastructure = 5;
 
 /// The lists of an episode, as its file has them.
 struct Lists {
@@ -28,6 +30,13 @@ struct Lists {
 std::uint64_t format_of(const ApplicationRepro& repro) {
     const Choices& choices = repro.episode.choices;
     const Options& options = repro.subject.options;
+    const auto needs_newest = [](const RequestFault& fault) {
+        return fault.strikes_all || fault.delay != Duration() || fault.moment == Moment::Connect ||
+               fault.kind == FaultKind::Vanish || fault.kind == FaultKind::PlannedFailover;
+    };
+    if (std::ranges::any_of(choices.faults, needs_newest) ||
+        std::ranges::count(options.faults, traits_of(FaultKind::Vanish).name) > 0)
+        return newest_format;
     const auto is_new_word = [](const std::string& word) {
         const auto* const kind = std::ranges::find(fault_table, word, &FaultTraits::name);
         return word == "default" || (kind != fault_table.end() &&
@@ -37,7 +46,7 @@ std::uint64_t format_of(const ApplicationRepro& repro) {
         choices.others_follow || choices.overtime != Duration() || repro.episode.is_hasty ||
         repro.episode.unskipped_from || options.longest_outage || options.clock_error ||
         options.longest_recovery || std::ranges::any_of(options.faults, is_new_word))
-        return newest_format;
+        return format_with_infrastructure;
     return choices.spreads || choices.is_serial || !choices.faults.empty() ||
                    !repro.episode.evidence.empty()
                ? 4
@@ -155,7 +164,7 @@ bool is_application_repro(const std::string& path) {
 
 std::string ApplicationRepro::text() const {
     ApplicationRepro copy = *this;
-    if (format_of(*this) < newest_format) copy.subject.application.calm.endless = 0;
+    if (format_of(*this) < format_with_infrastructure) copy.subject.application.calm.endless = 0;
     Lists lists = lists_of(*this);
     return file_of(copy, lists).text(format_of(*this));
 }

@@ -325,7 +325,7 @@ private:
         }
         const std::vector<RequestFault>& faults = episode_.choices.faults;
         for (std::size_t i = 0, failovers = 0; i < faults.size(); ++i) {
-            const bool has_struck = faults[i].kind == FaultKind::Failover
+            const bool has_struck = is_failover(faults[i].kind)
                                         ? failovers++ < crew_.server_faults().failovers()
                                         : site_.observed.struck_at[i].has_value();
             const unsigned hits = has_struck ? 1 : 0;

@@ -108,7 +108,10 @@ void Crew::act() {
     for (std::size_t number = 0; number < programs_.size(); ++number) {
         read_output(number);
         for (const Traffic::Hit& hit : std::exchange(programs_[number].traffic.hits, {}))
-            begin(hit);
+            if (hit.fault.delay > Duration())
+                lasting_.push_back({hit, site_.now() + hit.fault.delay, false});
+            else
+                begin(hit);
     }
     for (std::size_t i = 0; i < lasting_.size();) {
         // Waiting for the end of an outage that nobody feels would only let data expire.
@@ -119,8 +122,14 @@ void Crew::act() {
             ++i;
             continue;
         }
-        end(lasting_[i].hit);
+        const Lasting due = lasting_[i];
         lasting_.erase(lasting_.begin() + static_cast<std::ptrdiff_t>(i));
+        if (due.has_begun) {
+            end(due.hit);
+        } else {
+            site_.observed.struck_at.at(due.hit.index) = site_.now();
+            begin(due.hit);
+        }
     }
     outages_.act();
     if (server_faults_.act()) forget();
@@ -287,19 +296,53 @@ void Crew::on_exit(std::size_t number, int status) {
         site_.tell({Life, {}, site_.name_of(number), "fails with " + program.last_failure});
 }
 
+/// The other programs meet an outage of all wherever they are, as if at a send.
+std::vector<Traffic::Hit> Crew::hit_for_each_program(const Traffic::Hit& outage) const {
+    std::vector<Traffic::Hit> all{outage};
+    for (std::size_t number = 0; outage.fault.strikes_all && number < programs_.size(); ++number) {
+        if (number == outage.fault.program || site_.nodes[number] == outage.peer) continue;
+        RequestFault& fault = all.emplace_back(outage).fault;
+        fault.program = number;
+        fault.moment = Moment::Send;
+    }
+    return all;
+}
+
+void Crew::begin_outage(const Traffic::Hit& hit) {
+    outages_.announce(hit);
+    for (const Traffic::Hit& one : hit_for_each_program(hit)) {
+        Program& program = programs_[one.fault.program];
+        program.has_met_outage = program.is_touched = true;
+        outages_.begin(one, program.traffic);
+    }
+}
+
+void Crew::end_outage(const Traffic::Hit& hit) {
+    bool is_felt = false;
+    for (const Traffic::Hit& one : hit_for_each_program(hit)) {
+        outages_.end(one);
+        is_felt = is_felt || programs_[one.fault.program].state != State::Ended;
+    }
+    if (is_felt)
+        site_.tell({FaultEnds,
+                    {},
+                    site_.name_of(hit.fault.program),
+                    fmt::format("can reach {} again{}", outages_.name_of_target(hit),
+                                hit.fault.strikes_all ? ", and so can all others" : "")});
+}
+
 void Crew::begin(const Traffic::Hit& hit) {
     const RequestFault& fault = hit.fault;
     const Duration until = site_.now() + fault.lasts;
     const bool kills = kills_program(fault.kind);
     was_struck_ = true;
-    if (kills_server(fault.kind)) {
+    if (is_of_server(fault.kind)) {
         touch_all();
         forget();
         return server_faults_.begin(hit);
     }
     if (is_outage(fault.kind)) {
-        programs_[fault.program].has_met_outage = true;
-        outages_.begin(hit, programs_[fault.program].traffic);
+        begin_outage(hit);
     } else if (fault.kind != FaultKind::Deploy) {
         Happening told{FaultBegins, {}, site_.name_of(fault.program), fault_text(hit)};
         if (kills || fault.kind == FaultKind::Pause) told.until = until;
@@ -322,10 +365,7 @@ void Crew::end(const Traffic::Hit& hit) {
     Program& program = programs_[fault.program];
     const std::string& name = site_.name_of(fault.program);
     forget();
-    if (is_outage(fault.kind)) outages_.end(hit);
-    if (is_outage(fault.kind) && program.state != State::Ended)
-        site_.tell(
-            {FaultEnds, {}, name, fmt::format("can reach {} again", outages_.name_of_target(hit))});
+    if (is_outage(fault.kind)) end_outage(hit);
     if (fault.kind == FaultKind::Replace) replace_machine(fault.program);
     if (kills_program(fault.kind)) start_again(fault.program);
     if (fault.kind == FaultKind::Deploy && program.state == State::Running) {

@@ -89,6 +89,7 @@ private:
     struct Lasting {
         Traffic::Hit hit;
         Duration until;
+        bool has_begun = true;  ///< false during RequestFault::delay
     };
 
     sandbox::World& world() const { return site_.engine.world(); }
@@ -103,6 +104,9 @@ private:
     void read_output(std::size_t number);
     void set_wrong_clocks();
     void replace_machine(std::size_t number);
+    std::vector<Traffic::Hit> hit_for_each_program(const Traffic::Hit& outage) const;
+    void begin_outage(const Traffic::Hit& hit);
+    void end_outage(const Traffic::Hit& hit);
     void begin(const Traffic::Hit& hit);
     void end(const Traffic::Hit& hit);
 

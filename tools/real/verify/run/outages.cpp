@@ -31,11 +31,6 @@ std::string Outages::name_of_target(const Traffic::Hit& hit) const {
            site_.subject.setup.parts[site_.application.servers[*server].part].name;
 }
 
-void Outages::reset(const Traffic::Hit& hit) {
-    for (const sandbox::NodeId target : targets_of(hit))
-        site_.engine.world().reset(site_.nodes.at(hit.fault.program), target);
-}
-
 void Outages::set_links(const Traffic::Hit& hit) {
     const sandbox::NodeId node = site_.nodes.at(hit.fault.program);
     for (const sandbox::NodeId target : targets_of(hit)) {
@@ -54,22 +49,38 @@ void Outages::set_links(const Traffic::Hit& hit) {
     }
 }
 
-void Outages::begin(const Traffic::Hit& hit, const Traffic& traffic) {
+void Outages::announce(const Traffic::Hit& hit) {
+    const RequestFault& fault = hit.fault;
+    const char* const when = fault.moment == Moment::Connect ? "as it connects,"
+                             : fault.delay > Duration()      ? "while it waits for the server,"
+                                                             : "that request is lost, and";
+    const char* const whom = fault.strikes_all ? "all programs" : "this program";
     site_.tell({Happening::Kind::FaultBegins,
                 {},
-                site_.name_of(hit.fault.program),
-                fmt::format("that request is lost, and {} {} for {}", name_of_target(hit),
-                            is_silent(hit.fault.kind) ? "gives this program no answer"
-                                                      : "refuses this program",
-                            length_text(hit.fault.lasts))});
-    if (!is_silent(hit.fault.kind)) reset(hit);
+                site_.name_of(fault.program),
+                fmt::format("{} {} {} for {}", when, name_of_target(hit),
+                            is_silent(fault.kind) ? fmt::format("gives {} no answer", whom)
+                                                  : fmt::format("refuses {}", whom),
+                            length_text(fault.lasts))});
+}
+
+void Outages::begin(const Traffic::Hit& hit, const Traffic& traffic) {
+    // The connection that is being opened must be refused, and not reset.
+    for (const sandbox::NodeId target : targets_of(hit))
+        if (!is_silent(hit.fault.kind) &&
+            (hit.fault.moment != Moment::Connect || target != hit.peer))
+            site_.engine.world().reset(site_.nodes.at(hit.fault.program), target);
     active_.push_back({hit, &traffic, site_.now(), traffic.failed_connections + quick_refusals});
     set_links(hit);
 }
 
 void Outages::end(const Traffic::Hit& hit) {
-    std::erase_if(active_, [&](const Active& one) { return one.hit.index == hit.index; });
-    if (is_silent(hit.fault.kind)) reset(hit);
+    std::erase_if(active_, [&](const Active& one) {
+        return one.hit.index == hit.index && one.hit.fault.program == hit.fault.program;
+    });
+    for (const sandbox::NodeId target : targets_of(hit))
+        if (is_silent(hit.fault.kind))
+            site_.engine.world().reset(site_.nodes.at(hit.fault.program), target);
     set_links(hit);
 }
 

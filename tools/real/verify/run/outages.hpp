@@ -14,7 +14,9 @@ class Outages {
 public:
     explicit Outages(Site& site) : site_(site) {}
 
-    /// `traffic` is that of the program.
+    /// Tells the story of an outage that begins.
+    void announce(const Traffic::Hit& hit);
+    /// These two concern only the program of the hit. `traffic` is that program's.
     void begin(const Traffic::Hit& hit, const Traffic& traffic);
     void end(const Traffic::Hit& hit);
     /// Call this after each wait.
@@ -36,7 +38,6 @@ private:
     };
 
     std::vector<sandbox::NodeId> targets_of(const Traffic::Hit& hit) const;
-    void reset(const Traffic::Hit& hit);
     /// Sets the links of this outage as all active ones demand.
     void set_links(const Traffic::Hit& hit);
 

@@ -1,5 +1,7 @@
 #include "tools/real/verify/run/server_faults.hpp"
 
+#include "core/base/format.hpp"
+
 #include <algorithm>
 
 namespace lockstep::verify {
@@ -20,19 +22,21 @@ void ServerFaults::begin(const Traffic::Hit& hit) {
     const FaultKind kind = hit.fault.kind;
     const std::optional<std::size_t> server = site_.server_at(hit.peer);
     const bool overlaps = std::ranges::any_of(active_, [&](const Active& other) {
-        return kind == FaultKind::Failover || other.hit.fault.kind == FaultKind::Failover;
+        return is_failover(kind) || is_failover(other.hit.fault.kind);
     });
     if (!server || overlaps || !site_.application.servers.at(*server).meets(kind)) {
         site_.observed.struck_at.at(hit.index).reset();
-        if (holds_send(hit.fault)) site_.engine.world().release_connection(hit.connection);
+        if (holds_send(hit.fault) || kind == FaultKind::Vanish)
+            site_.engine.world().release_connection(hit.connection);
         return;
     }
     has_struck_ = true;
+    if (kind == FaultKind::Vanish) return vanish(hit, *server);
     Active& one = active_.emplace_back(Active{.hit = hit, .server = *server, .since = site_.now()});
     for (const auto& parts = site_.subject.setup.parts;
          one.first + parts.at(one.part).servers() <= one.server;)
         one.first += parts[one.part++].servers();
-    if (kind == FaultKind::Failover) return;
+    if (is_failover(kind)) return;
     tell(Happening::Kind::FaultBegins, one.server,
          std::string("is killed just after that reply") +
              (kind == FaultKind::Forget ? ", and loses all its data" : ""));
@@ -41,6 +45,15 @@ void ServerFaults::begin(const Traffic::Hit& hit) {
     if (kind != FaultKind::Forget) return;
     for (const char* name : {"appendonlydir", "appendonly.aof", "dump.rdb"})
         site_.put_away(site_.engine.server_nodes().at(one.server).folder / name);
+}
+
+/// As if another machine had taken over the server's address and data.
+void ServerFaults::vanish(const Traffic::Hit& hit, std::size_t server) {
+    tell(Happening::Kind::FaultBegins, server,
+         fmt::format("vanishes without a reset while {} waits for it, and comes back without its "
+                     "connections",
+                     site_.name_of(hit.fault.program)));
+    for (const sandbox::NodeId node : site_.nodes) site_.engine.world().vanish(hit.peer, node);
 }
 
 /// What was sent during the cut never arrives.
@@ -62,38 +75,89 @@ ServerFaults::Step ServerFaults::cut_off_leader(Active& one) {
     const std::optional<std::size_t> leader = site_.engine.servers_of(one.part).leader();
     if (!leader && waited < longest_hiccup) return Step::Asking;
     site_.engine.servers_of(one.part).stop_asking();
+    if (leader) one.server = one.first + *leader;
+    if (leader && one.hit.fault.kind == FaultKind::PlannedFailover) return Step::HandingOver;
     site_.engine.world().release_connection(one.hit.connection);
     if (!leader) return Step::Over;
-    one.server = one.first + *leader;
     tell(Happening::Kind::FaultBegins, one.server,
          "leads, and is cut off from its peers just before " + one.hit.request);
     set_cut(one, true);
     return Step::CutOff;
 }
 
+/// The command FAILOVER of Redis 6.2 holds writes back until the replica has them all. Then the two
+/// change roles.
+ServerFaults::Step ServerFaults::hand_over(const Active& one) {
+    adapter::ServerGroup& group = site_.engine.servers_of(one.part);
+    const bool has_begun =
+        group.has_answered(one.server - one.first, {"FAILOVER TIMEOUT 1000\r\n", "+OK"});
+    if (!has_begun && site_.now() - one.since < longest_hiccup) return one.step;
+    group.stop_asking();
+    site_.engine.world().release_connection(one.hit.connection);
+    if (!has_begun) return Step::Over;
+    tell(Happening::Kind::FaultBegins, one.server,
+         "hands the lead over just before " + one.hit.request + ", and stays as a replica");
+    return Step::Electing;
+}
+
+/// A sentinel takes a new primary from the hello message of a peer, if that has a higher epoch.
+ServerFaults::Step ServerFaults::tell_sentinels(Active& one) {
+    constexpr std::uint64_t epochs_per_failover = 1'000;
+    adapter::ServerGroup& group = site_.engine.servers_of(one.part);
+    const std::size_t sentinels = group.nodes().size() - live::first_sentinel;
+    const std::size_t sender = live::first_sentinel + (one.sentinels_told + 1) % sentinels;
+    const live::Node& peer = group.nodes().at(sender);
+    const live::Node& primary = group.nodes().at(group.primary());
+    const std::string hello =
+        fmt::format("PUBLISH __sentinel__:hello {0},{1},{2:040x},{3},{4},{5},{6},{3}\r\n",
+                    peer.host, peer.ports[0], sender, (failovers_ + 1) * epochs_per_failover,
+                    live::primary_name, primary.host, primary.ports[0]);
+    if (group.has_answered(live::first_sentinel + one.sentinels_told, {hello, "\r\n"}))
+        ++one.sentinels_told;
+    if (one.sentinels_told < sentinels && site_.now() - one.since < longest_election)
+        return one.step;
+    group.stop_asking();
+    return Step::Announcing;
+}
+
+/// Sentinels disconnect the clients of a server whose role has changed, and clients rely on that.
+ServerFaults::Step ServerFaults::close_connections(const Active& one) {
+    const Duration waited = site_.now() - one.since;
+    if (waited < one.hit.fault.lasts) return one.step;
+    adapter::ServerGroup& group = site_.engine.servers_of(one.part);
+    const live::Probe kill{"CLIENT KILL TYPE normal\r\nCLIENT KILL TYPE pubsub\r\n", ":"};
+    if (!group.has_answered(one.server - one.first, kill) &&
+        waited < one.hit.fault.lasts + longest_election)
+        return one.step;
+    group.stop_asking();
+    tell(Happening::Kind::FaultEnds, one.server, "closes the connections of its clients");
+    return Step::Over;
+}
+
 /// Clients learn of a new primary from the sentinels, which know of it a little later.
 ServerFaults::Step ServerFaults::await_leader(const Active& one) {
     adapter::ServerGroup& group = site_.engine.servers_of(one.part);
+    const bool is_planned = one.hit.fault.kind == FaultKind::PlannedFailover;
     const std::optional<std::size_t> leader =
         one.step == Step::Electing ? group.leader() : group.announced_primary();
     if (!leader || one.first + *leader == one.server) {
         if (site_.now() - one.since < longest_election) return one.step;
         group.stop_asking();
-        return Step::Down;
+        return is_planned ? Step::Demoted : Step::Down;
     }
     if (one.step == Step::Electing &&
         site_.subject.setup.parts[one.part].teamwork() == live::Teamwork::Failover) {
         group.set_primary(*leader);
-        return Step::Announcing;
+        return is_planned ? Step::Publishing : Step::Announcing;
     }
     ++failovers_;
     tell(Happening::Kind::FaultEnds, one.first + *leader, "is the new leader");
-    return Step::Down;
+    return is_planned ? Step::Demoted : Step::Down;
 }
 
 ServerFaults::Step ServerFaults::next_step(Active& one) {
     const Duration waited = site_.now() - one.since;
-    const bool is_failover = one.hit.fault.kind == FaultKind::Failover;
+    const bool is_replaced = one.hit.fault.kind == FaultKind::Failover;
     switch (one.step) {
         case Step::Asking:
             return cut_off_leader(one);
@@ -103,12 +167,18 @@ ServerFaults::Step ServerFaults::next_step(Active& one) {
             site_.engine.signal_server(one.server, adapter::Signal::Kill);
             set_cut(one, false);
             return Step::Electing;
+        case Step::HandingOver:
+            return hand_over(one);
+        case Step::Publishing:
+            return tell_sentinels(one);
+        case Step::Demoted:
+            return close_connections(one);
         case Step::Electing:
         case Step::Announcing:
             return await_leader(one);
         case Step::Down:
-            if (!is_failover && waited < one.hit.fault.lasts) return one.step;
-            tell(is_failover ? Happening::Kind::Life : Happening::Kind::FaultEnds, one.server,
+            if (!is_replaced && waited < one.hit.fault.lasts) return one.step;
+            tell(is_replaced ? Happening::Kind::Life : Happening::Kind::FaultEnds, one.server,
                  "starts again");
             site_.engine.restart_server(one.server);
             return Step::Starting;
@@ -137,7 +207,7 @@ std::optional<Duration> ServerFaults::next_time() const {
 
 bool ServerFaults::do_servers_work() const {
     return std::ranges::all_of(active_, [](const Active& one) {
-        return one.hit.fault.kind == FaultKind::Failover && one.step >= Step::Down;
+        return is_failover(one.hit.fault.kind) && one.step >= Step::Demoted;
     });
 }
 

@@ -11,7 +11,7 @@
 
 namespace lockstep::verify {
 
-/// Carries out the faults that kill a server: restarts, with or without data, and failovers.
+/// Carries out the faults of servers: restarts, with or without data, failovers, and vanishing.
 class ServerFaults {
 public:
     explicit ServerFaults(Site& site) : site_(site) {}
@@ -30,8 +30,20 @@ public:
     std::uint64_t failovers() const { return failovers_; }
 
 private:
-    /// A restart begins at Down.
-    enum class Step : std::uint8_t { Asking, CutOff, Electing, Announcing, Down, Starting, Over };
+    /// A restart begins at Down. A planned failover goes from Asking through HandingOver, Electing,
+    /// Publishing and Announcing to Demoted, and any other through CutOff and Electing to Down.
+    enum class Step : std::uint8_t {
+        Asking,
+        CutOff,
+        HandingOver,
+        Electing,
+        Publishing,
+        Announcing,
+        Demoted,
+        Down,
+        Starting,
+        Over
+    };
     struct Active {
         Traffic::Hit hit;
         std::size_t server = 0;
@@ -39,10 +51,15 @@ private:
         std::size_t first = 0;  ///< of the servers of that part
         Step step = Step::Asking;
         Duration since{};  ///< when the step began
+        std::size_t sentinels_told = 0;
     };
 
     Step next_step(Active& one);
     Step cut_off_leader(Active& one);
+    Step hand_over(const Active& one);
+    Step tell_sentinels(Active& one);
+    Step close_connections(const Active& one);
+    void vanish(const Traffic::Hit& hit, std::size_t server);
     Step await_leader(const Active& one);
     void set_cut(const Active& one, bool is_cut);
     void tell(Happening::Kind kind, std::size_t server, const std::string& text);

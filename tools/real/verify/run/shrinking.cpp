@@ -44,7 +44,7 @@ std::vector<Episode> single_faults(const Episode& episode, const Observed& faile
                                    const Observed& fault_free) {
     std::vector<Episode> all;
     for (RequestFault fault : episode.choices.faults) {
-        if (is_skew(fault.kind)) continue;
+        if (!fault.has_place()) continue;
         const auto place_of = [&](const Hint& hint, const Observed& run) -> const Place* {
             const auto place = fault.is_at_send() ? hint.first_send : hint.last_receive;
             return place && run.places[*place].program == fault.program ? &run.places[*place]

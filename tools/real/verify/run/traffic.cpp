@@ -19,6 +19,8 @@ constexpr Duration after_news = seconds(1);
 /// What becomes of the bytes that this fault strikes.
 sandbox::Tap::Fate fate_under(const RequestFault& fault) {
     using enum sandbox::Tap::Fate;
+    if (fault.delay > Duration()) return Note;
+    if (fault.kind == FaultKind::Vanish) return Stop;
     if (fault.kind == FaultKind::LostReply || fault.kind == FaultKind::LostRequest ||
         (is_outage(fault.kind) && !is_silent(fault.kind)))
         return Break;
@@ -76,7 +78,7 @@ bool Traffic::strike(Moment moment, std::uint32_t number, std::uint64_t connecti
     for (std::size_t i = 0; i < faults.size() && !is_closed_; ++i) {
         const RequestFault& fault = faults[i];
         if (fault.program != program_ || fault.moment != moment || fault.number != number ||
-            (connection == 0 && traits_of(fault.kind).needs_network))
+            (connection == 0 && fault.has_place() && traits_of(fault.kind).needs_network))
             continue;
         std::optional<Duration>& struck_at = site_.observed.struck_at.at(i);
         LOCKSTEP_ASSERT(!struck_at, "fault {} strikes twice", i);
@@ -180,6 +182,17 @@ std::optional<std::size_t> Traffic::choose(const std::vector<sandbox::NodeId>& l
         routes.push_back(
             {static_cast<std::uint8_t>(chosen), static_cast<std::uint8_t>(listeners.size())});
     return chosen;
+}
+
+bool Traffic::stops_at_connect(sandbox::NodeId peer) {
+    ++connects_;
+    const std::optional<std::size_t> server = site_.server_at(peer);
+    if (server && !is_closed_ && servers_called_.insert(*server).second)
+        site_.observed.first_connections.push_back(
+            {.program = program_, .number = connects_, .at = site_.now(), .server = server});
+    if (!strike(Moment::Connect, connects_, 0)) return false;
+    hits.back().peer = peer;
+    return true;
 }
 
 void Traffic::cannot_connect(sandbox::NodeId peer, bool is_refused) {

@@ -35,6 +35,7 @@ public:
     bool stops_after(const FileCall& call) override;
     Duration holds_writer(std::uint64_t connection, std::string_view bytes) override;
     std::optional<std::size_t> choose(const std::vector<sandbox::NodeId>& listeners) override;
+    bool stops_at_connect(sandbox::NodeId peer) override;
     void cannot_connect(sandbox::NodeId peer, bool is_refused) override;
     void misses(sandbox::NodeId peer, std::string_view way) override;
 
@@ -63,6 +64,8 @@ private:
     bool is_dying_ = false;  ///< from the hit of a kill before a send
     std::uint32_t sends_ = 0;
     std::uint32_t receives_ = 0;
+    std::uint32_t connects_ = 0;
+    std::set<std::size_t> servers_called_;
     std::uint64_t history_;
     std::size_t choices_ = 0;  ///< of a listener
     std::set<std::size_t> callees_;

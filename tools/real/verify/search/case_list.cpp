@@ -29,14 +29,16 @@ constexpr Duration short_pause = seconds(60) * 14;
 constexpr std::size_t likeliest_ends = 5;
 
 std::uint64_t key_of(const RequestFault& fault) {
-    return hash_words(static_cast<std::uint64_t>(fault.kind), fault.program,
-                      static_cast<std::uint64_t>(fault.moment), fault.number,
-                      static_cast<std::uint64_t>(
-                          fault.kind == Deploy || fault.kind == Failover ? fault.lasts.ns : 0));
+    // Other lengths follow from the limits, which control runs may lower at any time.
+    const bool has_lengths = fault.kind == Deploy || fault.kind == Failover || is_skew(fault.kind);
+    return hash_words(hash_words(static_cast<std::uint64_t>(fault.kind), fault.program,
+                                 static_cast<std::uint64_t>(fault.moment), fault.number),
+                      static_cast<std::uint64_t>(has_lengths ? fault.lasts.ns : 0),
+                      fault.strikes_all ? 1U : 0U, static_cast<std::uint64_t>(fault.delay.ns));
 }
 
 bool is_at(const RequestFault& fault, const Place& place) {
-    return !is_skew(fault.kind) && fault.program == place.program &&
+    return fault.has_place() && fault.program == place.program &&
            fault.is_at_send() == place.is_send && fault.number == place.number;
 }
 
@@ -100,26 +102,34 @@ CaseList::Source CaseList::source_of(Origin origin, const Observed& run) {
                           hint.relevance < source.hints[*place]->relevance))
                 source.hints[*place] = &hint;
     std::map<std::size_t, Duration> next;
+    std::map<std::uint64_t, const Place*> next_on_connection;
     source.gaps.resize(run.places.size());
+    source.waits.resize(run.places.size());
     for (std::size_t i = run.places.size(); i-- > 0;) {
         const Place& place = run.places[i];
         Duration& later = next.try_emplace(place.program, place.at).first->second;
         source.gaps[i] = std::exchange(later, place.at) - place.at;
+        const Place* const after = std::exchange(next_on_connection[place.connection], &place);
+        if (after == nullptr ? place.is_send : !after->is_send)
+            source.waits[i] = (after == nullptr ? run.work : after->at) - place.at;
     }
     return source;
 }
 
+bool CaseList::fits_peer(FaultKind kind, const Place& place) const {
+    return application_.allows(kind) &&
+           (!(is_of_server(kind) || is_total(kind)) ||
+            (place.server && application_.servers.at(*place.server).meets(kind)));
+}
+
 bool CaseList::can_strike(FaultKind kind, const Place& place, bool is_serial) const {
     const FaultTraits& traits = traits_of(kind);
-    if (!application_.allows(kind) || !(place.is_send ? traits.at_send : traits.at_receive) ||
+    if (!fits_peer(kind, place) || !(place.is_send ? traits.at_send : traits.at_receive) ||
         (traits.needs_network && place.is_file()))
         return false;
-    if ((kills_server(kind) || is_total(kind)) &&
-        !(place.server && application_.servers.at(*place.server).meets(kind)))
-        return false;
-    if (!place.is_send) return true;
+    if (!place.is_send) return kind != Vanish || !is_serial;
     // In a serial run, the order decides how long a request waits, and none overlap.
-    if (is_wait(kind) || kind == Failover) return !is_serial;
+    if (is_wait(kind) || is_failover(kind)) return !is_serial;
     if (kind == Overlap) return !is_serial && place.is_stored;
     if (kind == Kill || kind == Replace || kind == Deploy)
         return !place.is_file() && (!place.answered || *place.answered - place.left > prompt_reply);
@@ -131,6 +141,7 @@ Duration CaseList::length_of(FaultKind kind, const Source& source, std::size_t p
     if (is_wait(kind)) return longest;
     if (is_outage(kind)) return application_.longest_outage;
     if (kind == Failover) return short_life_after_cut;
+    if (kind == PlannedFailover) return life_as_replica;
     if (kills_program(kind) || kills_server(kind))
         return source.from->episode.choices.is_serial ? milliseconds(1) : seconds(1);
     if (kind != Overlap) return {};
@@ -150,6 +161,21 @@ bool CaseList::add_fault(FaultAt what, std::uint64_t order_key, Priority priorit
     return frontier_.add({std::move(what), priority, key});
 }
 
+/// Adds an outage of a server for all programs, and behind it the same for one. Other faults have
+/// no variants. Returns how many cases were new.
+std::size_t CaseList::add_with_variants(FaultAt what, const Place& place, std::uint64_t order_key,
+                                        Priority priority) {
+    std::size_t added = 0;
+    if (is_outage(what.fault.kind) && place.server && application_.programs() > 1 &&
+        !what.from->episode.choices.is_serial) {
+        FaultAt for_all = what;
+        for_all.fault.strikes_all = true;
+        added += add_fault(std::move(for_all), order_key, priority) ? 1 : 0;
+        ++priority.rank;
+    }
+    return added + (add_fault(std::move(what), order_key, priority) ? 1 : 0);
+}
+
 /// Returns how many of them were new.
 std::size_t CaseList::add_faults(const Source& source, std::optional<std::size_t> index,
                                  Kinds kinds, Priority priority, bool is_representative) {
@@ -165,7 +191,7 @@ std::size_t CaseList::add_faults(const Source& source, std::optional<std::size_t
                      &source.run == &first_ ? source.hints[*index] : nullptr,
                      is_representative};
         const std::uint64_t order_key = source.order_keys.at(place.turn);
-        added += add_fault(what, order_key, priority) ? 1 : 0;
+        added += add_with_variants(what, place, order_key, priority);
         what.fault.lasts = long_life_after_cut;
         if (kind == Failover && application_.longest_outage > short_life_after_cut)
             added += add_fault(what, order_key, {priority.lane, priority.rank + 1}) ? 1 : 0;
@@ -204,6 +230,7 @@ void CaseList::add_all_faults(const Source& source, std::size_t index, Priority 
         if (kind == Pause && place.is_send && can_strike(Late, place, false)) continue;
         add_faults(source, index, {kind}, {priority.lane, priority.rank + rank_of(kind)});
     }
+    add_during_wait(source, index, {priority.lane, priority.rank + of_infrastructure});
 }
 
 /// For each hint: how many earlier ones of the same command have had its shape.

@@ -50,6 +50,8 @@ private:
         const Observed& run;
         std::vector<const Hint*> hints{};  ///< of each place; null if it has none
         std::vector<Duration> gaps{};      ///< from each place to the next one of its program
+        /// For how long the program then waits for bytes on that connection.
+        std::vector<Duration> waits{};
         std::vector<std::uint64_t> order_keys{};  ///< of its first 0, 1, 2 and so on steps
 
         Relevance relevance_at(std::size_t place) const {
@@ -59,11 +61,14 @@ private:
     using Kinds = std::initializer_list<FaultKind>;
 
     static Source source_of(Origin origin, const Observed& run);
+    bool fits_peer(FaultKind kind, const Place& place) const;
     bool can_strike(FaultKind kind, const Place& place, bool is_serial) const;
     Duration length_of(FaultKind kind, const Source& source, std::size_t place) const;
     std::size_t add_faults(const Source& source, std::optional<std::size_t> place, Kinds kinds,
                            Priority priority, bool is_representative = false);
     bool add_fault(FaultAt what, std::uint64_t order_key, Priority priority);
+    std::size_t add_with_variants(FaultAt what, const Place& place, std::uint64_t order_key,
+                                  Priority priority);
     bool add_short_pause(const Source& source, std::optional<std::size_t> place, Priority priority);
     void add_all_faults(const Source& source, std::size_t place, Priority priority);
 
@@ -80,6 +85,9 @@ private:
     // In infrastructure.cpp.
     void add_infrastructure(const Source& source);
     void add_in_turns(const Source& source, Kinds kinds, Duration until);
+    void add_outages_at_connects(const Source& source);
+    void add_blocking_reads(const Source& source);
+    void add_during_wait(const Source& source, std::size_t place, Priority priority);
     void add_wrong_clocks(const From& from, std::uint32_t rank);
     void add_after_lead(const Source& source, std::size_t leader);
     void add_ends_at_attempts(const Source& source, const Case& outage);

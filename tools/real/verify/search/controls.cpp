@@ -264,7 +264,7 @@ Episode Controls::within_limits(Episode episode, Duration longest_wait) const {
             fault.lasts = std::min(fault.lasts, application_.clock_error);
         else if (is_outage(fault.kind))
             fault.lasts = std::min({fault.lasts, longest_wait, application_.longest_outage});
-        else if (fault.kind == FaultKind::Failover)
+        else if (is_failover(fault.kind))
             fault.lasts = std::min({fault.lasts, longest_wait,
                                     std::max(application_.longest_outage, short_life_after_cut)});
         else if (fault.kind != FaultKind::Deploy)

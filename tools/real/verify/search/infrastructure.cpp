@@ -1,10 +1,11 @@
-// Lists the cases with outages, restarts, failovers, wrong clocks and replaced machines.
+// Lists the cases with outages, restarts, failovers, wrong clocks and lost machines.
 #include "core/base/hash.hpp"
 #include "tools/real/verify/run/calm_runs.hpp"
 #include "tools/real/verify/search/case_list.hpp"
 #include "tools/real/verify/search/ranks.hpp"
 
 #include <algorithm>
+#include <array>
 #include <tuple>
 
 namespace lockstep::verify {
@@ -12,15 +13,30 @@ namespace {
 
 /// A program that tries again for ever shows nothing new after so many attempts.
 constexpr std::size_t most_attempts_listed = 20;
+/// A shorter wait for the server is no blocking read.
+constexpr Duration shortest_blocking_read = milliseconds(100);
+/// The errors of a clock, in thousandths of the limit. A round error can be a whole number of a
+/// program's ticks, and so have no effect. With 45 s, these are 41.3, 45, 7.3, 2.1 and 0.3 s.
+constexpr std::array<std::int64_t, 5> clock_errors{917, 1'000, 163, 47, 7};
+
+constexpr std::array kinds_of_outage{FaultKind::TotalOutage, FaultKind::Outage,
+                                     FaultKind::SilentTotalOutage, FaultKind::SilentOutage};
+
+/// Refusals come first, because a program notices them at once.
+std::uint32_t rank_of_variant(FaultKind kind) {
+    return is_silent(kind) ? second_choice : 0;
+}
 
 }  // namespace
 
 void CaseList::add_infrastructure(const Source& source) {
     using enum FaultKind;
-    add_in_turns(
-        source,
-        {TotalOutage, Outage, SilentTotalOutage, SilentOutage, Restart, Failover, Forget, Replace},
-        Duration::max());
+    add_in_turns(source,
+                 {TotalOutage, Outage, SilentTotalOutage, SilentOutage, Restart, Failover,
+                  PlannedFailover, Forget, Replace, Vanish},
+                 Duration::max());
+    add_outages_at_connects(source);
+    add_blocking_reads(source);
     add_wrong_clocks(source.from, 0);
     if (application_.workers() == 1 ||
         std::ranges::none_of(application_.kinds, is_of_infrastructure))
@@ -55,7 +71,7 @@ void CaseList::add_in_turns(const Source& source, Kinds kinds, Duration until) {
             all.emplace_back(!matters, occurrences[i], !suits, hint.relevance, *place);
         }
         std::ranges::sort(all);
-        std::uint32_t rank = 0;
+        std::uint32_t rank = rank_of_variant(kind);
         // Of the requests that matter little, one stands for all.
         for (const auto& [is_minor, occurrence, is_unsuited, relevance, place] : all) {
             if (add_faults(source, place, {kind}, {Lane::Infrastructure, rank}, true) == 0)
@@ -66,14 +82,80 @@ void CaseList::add_in_turns(const Source& source, Kinds kinds, Duration until) {
     }
 }
 
+/// A program that starts during an outage takes other paths than one that loses its connection.
+void CaseList::add_outages_at_connects(const Source& source) {
+    std::uint32_t rank = second_choice;
+    for (const Place& place : source.run.first_connections) {
+        const Lane lane =
+            place.program % application_.copies == 0 ? Lane::Infrastructure : Lane::LookAlikes;
+        for (const FaultKind kind : kinds_of_outage)
+            if (fits_peer(kind, place))
+                add_with_variants({.from = source.from,
+                                   .fault = {kind, place.program, Moment::Connect, place.number,
+                                             application_.longest_outage},
+                                   .is_representative = true},
+                                  place, 0,
+                                  {lane, rank + rank_of_variant(kind) +
+                                             (lane == Lane::LookAlikes ? of_infrastructure : 0)});
+        if (lane == Lane::Infrastructure) rank += outages_per_variant;
+    }
+}
+
+/// Gives the first blocking read of each shape an early turn.
+void CaseList::add_blocking_reads(const Source& source) {
+    std::set<std::uint64_t> shapes;
+    std::uint32_t rank = second_choice;
+    for (std::size_t i = 0; i < source.run.places.size(); ++i) {
+        const Hint* const hint = source.hints[i];
+        // A last request that needs no answer, such as a goodbye, only looks like one.
+        if (source.waits[i] < shortest_blocking_read || hint == nullptr ||
+            (hint->relevance == Relevance::Routine && !hint->last_receive) ||
+            !shapes.insert(hint->shape).second)
+            continue;
+        add_during_wait(source, i, {Lane::Infrastructure, rank});
+        rank += outages_per_variant;
+    }
+}
+
+/// Adds the faults that come while the program waits for a reply or a notification. The server has
+/// the request by then, and the program sends nothing that could reveal the fault.
+void CaseList::add_during_wait(const Source& source, std::size_t index, Priority priority) {
+    const Place& place = source.run.places[index];
+    if (source.waits[index] < shortest_blocking_read || !place.server ||
+        source.from->episode.choices.is_serial)
+        return;
+    const Duration delay =
+        std::min(milliseconds(source.waits[index].ns / milliseconds(2).ns), seconds(1));
+    const auto add = [&](FaultKind kind) {
+        if (!fits_peer(kind, place)) return;
+        const RequestFault fault{kind,
+                                 place.program,
+                                 place.is_send ? Moment::Send : Moment::Receive,
+                                 place.number,
+                                 length_of(kind, source, index),
+                                 false,
+                                 delay};
+        add_with_variants(
+            {source.from, fault, 0, &source.run == &first_ ? source.hints[index] : nullptr}, place,
+            0, {priority.lane, priority.rank + rank_of_variant(kind)});
+    };
+    std::ranges::for_each(kinds_of_outage, add);
+    add(FaultKind::Vanish);
+}
+
 void CaseList::add_wrong_clocks(const From& from, std::uint32_t rank) {
     if (!application_.allows(FaultKind::ClockAhead)) return;
-    for (std::size_t program = 0; program < application_.programs(); ++program)
-        for (const FaultKind kind : {FaultKind::ClockAhead, FaultKind::ClockBehind})
-            add_fault(
-                {from, {kind, program, Moment::Start, 1, application_.clock_error}}, 0,
-                {Lane::Infrastructure,
-                 rank + second_choice * static_cast<std::uint32_t>(program % application_.copies)});
+    const std::int64_t limit = application_.clock_error.ns / milliseconds(1).ns;
+    for (const std::int64_t thousandths : clock_errors) {
+        const Duration error = milliseconds(std::max<std::int64_t>(limit * thousandths / 1'000, 1));
+        for (std::size_t program = 0; program < application_.programs(); ++program)
+            for (const FaultKind kind : {FaultKind::ClockAhead, FaultKind::ClockBehind})
+                add_fault({from, {kind, program, Moment::Start, 1, error}}, 0,
+                          {Lane::Infrastructure,
+                           rank + per_further_copy *
+                                      static_cast<std::uint32_t>(program % application_.copies)});
+        ++rank;
+    }
 }
 
 /// The leader has worked alone in that run. A worker that does not wait for its lock meets a lost
@@ -103,7 +185,7 @@ void CaseList::add_after_lead(const Source& source, std::size_t leader) {
     if (const Duration late = milliseconds(last_request.ns * 3 / 4 / milliseconds(1).ns);
         late >= seconds(1) && application_.stop_after == Duration())
         add(led_by(application_, leader, late), "late", {TotalOutage, Outage}, late);
-    add_wrong_clocks(source.from, 1);
+    add_wrong_clocks(source.from, second_choice);
 }
 
 /// Further runs let the program's first attempt after the lost request succeed, or its second, and

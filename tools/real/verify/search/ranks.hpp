@@ -21,6 +21,8 @@ inline constexpr std::uint32_t of_infrastructure = 100 * per_occurrence;
 /// Within that part, so many requests meet a long outage with refusals for each one that meets a
 /// silence or a restart, and for each earlier end of an outage.
 inline constexpr std::uint32_t outages_per_variant = 3;
+/// The wrong clock of a further copy mostly shows what that of the first has shown.
+inline constexpr std::uint32_t per_further_copy = 4;
 
 // Of interleavings.
 inline constexpr std::uint32_t per_swap = 2;
