@@ -8,8 +8,7 @@
 
 namespace lockstep::verify {
 
-/// The parts of the search, in their order. The manual calls the first two "the first part". The
-/// last three take turns, and are "the rest".
+/// The parts of the search, the most promising first. The manual calls the last three "the rest".
 enum class Part : std::uint8_t {
     Likeliest,
     Infrastructure,

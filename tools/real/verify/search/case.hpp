@@ -72,6 +72,7 @@ struct OtherRoute {
 
 struct RandomSeed {
     std::uint64_t seed = 0;
+    std::optional<FaultKind> kind{};  ///< one that it surely has, and that only seeds have
 };
 
 /// The queues of the search. The first six are those of Part.

@@ -16,6 +16,8 @@ namespace {
 using enum FaultKind;
 
 constexpr std::uint64_t seeds_of_first_part = 6;
+/// The short pauses come behind this many of the likeliest cases.
+constexpr std::uint64_t earliest_cases = 40;
 constexpr std::size_t shuffled_runs = 4;
 /// Further copies of a command are taken to look like these.
 constexpr std::size_t copies_represented = 2;
@@ -180,6 +182,8 @@ std::size_t CaseList::add_with_variants(FaultAt what, const Place& place, std::u
 std::size_t CaseList::add_faults(const Source& source, std::optional<std::size_t> index,
                                  Kinds kinds, Priority priority, bool is_representative) {
     if (!index) return 0;
+    LOCKSTEP_ASSERT(source.from->faults < most_faults_, "a case would have {} faults",
+                    source.from->faults + 1);
     const Place& place = source.run.places.at(*index);
     std::size_t added = 0;
     for (const FaultKind kind : kinds) {
@@ -263,7 +267,7 @@ void CaseList::add_first(std::size_t room, harness::SeedRange seeds) {
     if (frontier_.has(Lane::Infrastructure)) room -= std::min(room, runs_of_infrastructure);
     add_likeliest(source, room - std::min<std::size_t>({room, seeds.count, seeds_of_first_part}));
     for (std::uint64_t i = 0; i < seeds.count; ++i)
-        frontier_.add({RandomSeed{seeds.first + i},
+        frontier_.add({RandomSeed{seeds.first + i, kind_of_seed(application_, seeds.first + i)},
                        i < seeds_of_first_part ? Priority{Lane::Likeliest, UINT32_MAX}
                                                : Priority{Lane::Groups, 2 * per_occurrence},
                        hash_words(hash_name("seed"), i)});
@@ -309,7 +313,7 @@ void CaseList::add_likeliest(const Source& source, std::size_t room) {
     };
     std::uint64_t listed = 0;
     for (const auto& [occurrence, relevance, is_second, i, kind] : all) {
-        if (++listed == earliest_runs) add_short_pauses({Lane::Likeliest});
+        if (++listed == earliest_cases) add_short_pauses({Lane::Likeliest});
         if (room > 0)
             room -= add_faults(source, end_of(first_.hints[i]), {kind}, {Lane::Likeliest},
                                representatives[i]);
@@ -348,6 +352,9 @@ void CaseList::add_fault_free() {
 }
 
 void CaseList::add_after(const Case& one, const Episode& episode, const Observed& run) {
+    LOCKSTEP_ASSERT(run.struck_at.size() == episode.choices.faults.size(),
+                    "{} of {} faults were watched", run.struck_at.size(),
+                    episode.choices.faults.size());
     const auto source = [&](std::uint64_t key, std::size_t faults, std::uint32_t swaps = 0) {
         Origin origin{episode, key, faults, swaps};
         if (run.recovery) origin.overtime = run.recovery->given;

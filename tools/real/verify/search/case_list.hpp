@@ -15,10 +15,7 @@
 
 namespace lockstep::verify {
 
-/// Most bugs show within so many runs. If the likeliest cases are fewer, the next best ones fill
-/// them up, before the faults of the infrastructure begin.
-inline constexpr std::uint64_t earliest_runs = 40;
-/// So many runs of the first part are kept free for Lane::Infrastructure.
+/// With faults of the infrastructure, the likeliest cases are this many fewer.
 inline constexpr std::size_t runs_of_infrastructure = 30;
 
 /// Says which cases there are, and which come first.
@@ -121,5 +118,7 @@ inline std::optional<std::size_t> end_of(const Hint& hint) {
 /// In random_seeds.cpp. The faults come at the places of that run, or during its work.
 Episode drawn_episode(const Application& application, std::size_t servers, const Observed& first,
                       std::uint64_t seed);
+/// See RandomSeed::kind.
+std::optional<FaultKind> kind_of_seed(const Application& application, std::uint64_t seed);
 
 }  // namespace lockstep::verify

@@ -35,6 +35,7 @@ bool Frontier::add(Case one) {
 }
 
 void Frontier::put_back(Case one) {
+    LOCKSTEP_ASSERT(keys_.contains(one.key), "case {} was never added", one.ticket);
     Queue& queue = queue_of(one.priority.lane);
     const std::pair order(one.priority.rank, one.ticket);
     const bool is_new = queue.cases.insert({order, std::move(one)}).second;
@@ -42,6 +43,7 @@ void Frontier::put_back(Case one) {
 }
 
 void Frontier::keep_share(std::size_t first, std::size_t nth) {
+    LOCKSTEP_ASSERT(first < nth, "share {} of {}", first, nth);
     std::size_t place = 0;
     for (Queue& queue : queues_) {
         std::erase_if(queue.cases, [&](const auto& /*one*/) { return place++ % nth != first; });
@@ -56,11 +58,26 @@ std::vector<Case> Frontier::take(Lane lane, std::size_t most) {
     return taken;
 }
 
-std::vector<Case> Frontier::take_of_rest(std::size_t most, std::uint32_t below_rank) {
+std::optional<Case> Frontier::take_best(
+    Lane last, const std::function<std::optional<std::uint64_t>(const Case&)>& score_of) {
+    for (std::size_t lane = 0; lane <= static_cast<std::size_t>(last); ++lane) {
+        auto& cases = queues_.at(lane).cases;
+        auto best = cases.end();
+        std::uint64_t lowest = UINT64_MAX;
+        for (auto one = cases.begin(); one != cases.end() && one->first.first < lowest; ++one)
+            if (const std::uint64_t score = score_of(one->second).value_or(UINT64_MAX);
+                score < lowest) {
+                best = one;
+                lowest = score;
+            }
+        if (best != cases.end()) return std::move(cases.extract(best).mapped());
+    }
+    return std::nullopt;
+}
+
+std::vector<Case> Frontier::take_of_rest(std::size_t most) {
     std::vector<Case> taken;
-    const auto is_left = [&](Lane lane) {
-        return has(lane) && queue_of(lane).cases.begin()->second.priority.rank < below_rank;
-    };
+    const auto is_left = [&](Lane lane) { return has(lane); };
     while (taken.size() < most && std::ranges::any_of(turns_of_rest, is_left))
         if (const Lane lane = turns_of_rest.at(turn_++ % turns_of_rest.size()); is_left(lane))
             std::ranges::move(take(lane, 1), std::back_inserter(taken));

@@ -5,7 +5,9 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
@@ -25,8 +27,12 @@ public:
 
     bool has(Lane lane) const { return !queue_of(lane).cases.empty(); }
     std::vector<Case> take(Lane lane, std::size_t most);
+    /// Takes the case with the lowest score from the first lane that has one, up to `last`. A case
+    /// without a score is not wanted. No score may be lower than the case's rank.
+    std::optional<Case> take_best(
+        Lane last, const std::function<std::optional<std::uint64_t>(const Case&)>& score_of);
     /// The lanes after Lane::Groups take turns.
-    std::vector<Case> take_of_rest(std::size_t most, std::uint32_t below_rank = UINT32_MAX);
+    std::vector<Case> take_of_rest(std::size_t most);
     /// For a case that was taken, and not tried. It may have got another priority.
     void put_back(Case one);
     std::uint64_t left(Part part) const;

@@ -1,5 +1,6 @@
 #include "tools/real/verify/search/ledger.hpp"
 
+#include "core/base/assert.hpp"
 #include "core/base/format.hpp"
 #include "tools/real/verify/results/application_repro.hpp"
 #include "tools/real/verify/run/cause.hpp"
@@ -47,6 +48,8 @@ std::uint64_t Ledger::next_number() const {
 
 void Ledger::add_case(const Case& one, const Episode& episode, const Played& played,
                       bool is_set_aside) {
+    LOCKSTEP_ASSERT(!is_set_aside || !played.failed(), "case {} both fails and is set aside",
+                    one.ticket);
     ++report_.coverage[part_of(one.priority.lane)].tried;
     if (played.result.verdict.outcome == adapter::Outcome::NotTested) ++report_.coverage.not_judged;
     CaseRow row = row_of(subject_, one, episode);

@@ -10,6 +10,17 @@
 namespace lockstep::verify {
 namespace {
 
+bool is_timed(FaultKind kind) {
+    return is_only_drawn(kind) || kind == FaultKind::Restart;
+}
+
+/// Only seeds have the timed kinds, so any few seeds in a row begin with each of them.
+std::optional<FaultKind> first_kind_of(const Application& application, std::uint64_t seed) {
+    std::vector<FaultKind> timed = application.kinds;
+    std::erase_if(timed, [](FaultKind kind) { return !is_timed(kind); });
+    return timed.empty() ? std::nullopt : std::optional(timed[seed % timed.size()]);
+}
+
 class Drawing {
 public:
     Drawing(const Application& application, std::size_t servers, std::uint64_t seed)
@@ -23,13 +34,10 @@ public:
     Episode draw(const Observed& first) {
         std::vector<FaultKind> kinds = application_.kinds;
         std::erase_if(kinds, [](FaultKind kind) { return !is_drawn(kind); });
-        std::vector<FaultKind> timed = kinds;
-        std::erase_if(timed, [](FaultKind kind) { return !is_timed(kind); });
+        const std::optional<FaultKind> timed = first_kind_of(application_, episode_.seed);
         const std::uint64_t count = 2 + random_.below(3);
         for (std::uint64_t i = 0; i < count && !first.places.empty(); ++i) {
-            // Only seeds have the timed kinds, so any few seeds in a row have each of them.
-            const FaultKind kind = i == 0 && !timed.empty() ? timed[episode_.seed % timed.size()]
-                                                            : kinds[random_.below(kinds.size())];
+            const FaultKind kind = i == 0 && timed ? *timed : kinds[random_.below(kinds.size())];
             const Place& place = first.places[random_.below(first.places.size())];
             if (!is_timed(kind))
                 add_at(kind, place);
@@ -43,10 +51,6 @@ public:
     }
 
 private:
-    static bool is_timed(FaultKind kind) {
-        return is_only_drawn(kind) || kind == FaultKind::Restart;
-    }
-
     Duration span() {
         constexpr std::array lengths{milliseconds(100), seconds(3), seconds(15), seconds(45)};
         const Duration most = lengths.at(random_.below(lengths.size()));
@@ -99,6 +103,11 @@ private:
 };
 
 }  // namespace
+
+std::optional<FaultKind> kind_of_seed(const Application& application, std::uint64_t seed) {
+    const std::optional<FaultKind> kind = first_kind_of(application, seed);
+    return kind == FaultKind::Restart ? std::nullopt : kind;
+}
 
 Episode drawn_episode(const Application& application, std::size_t servers, const Observed& first,
                       std::uint64_t seed) {

@@ -15,10 +15,10 @@ inline constexpr std::uint32_t behind_all_occurrences = 1'000'000;
 inline constexpr std::uint32_t second_choice = 2;
 /// A further fault at a request that the first run has, too.
 inline constexpr std::uint32_t usual_request = 5;
-/// Beyond their own part, faults of the infrastructure wait for the others. They are dearer, and
+/// Beyond their own lane, faults of the infrastructure wait for the others. They are dearer, and
 /// mostly show what a lost request has shown.
 inline constexpr std::uint32_t of_infrastructure = 100 * per_occurrence;
-/// Within that part, so many requests meet a long outage with refusals for each one that meets a
+/// Within that lane, this many requests meet a long outage with refusals for each one that meets a
 /// silence or a restart, and for each earlier end of an outage.
 inline constexpr std::uint32_t outages_per_variant = 3;
 /// The wrong clock of a further copy mostly shows what that of the first has shown.

@@ -10,8 +10,8 @@
 #include "tools/real/verify/search/controls.hpp"
 #include "tools/real/verify/search/follow_up.hpp"
 #include "tools/real/verify/search/ledger.hpp"
-#include "tools/real/verify/search/ranks.hpp"
 #include "tools/real/verify/search/remarks.hpp"
+#include "tools/real/verify/search/turns.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -28,8 +28,6 @@ constexpr std::size_t most_errors = 3;
 /// sooner, and large ones keep more jobs busy.
 constexpr std::size_t smallest_batch = 16;
 constexpr std::size_t largest_batch = 256;
-/// The runs of Lane::Infrastructure are few, so their results must count soon.
-constexpr std::size_t batch_of_infrastructure = 8;
 constexpr std::size_t cases_before_estimate = 3;
 
 class Search {
@@ -71,26 +69,26 @@ private:
                runs() >= options_.most_runs.value_or(UINT64_MAX) || is_out_of_time();
     }
 
-    /// How many more runs the cases of this lane may have.
-    std::uint64_t room_in(Lane lane) const {
-        const auto [used, most] =
-            lane < Lane::Groups ? std::pair(runs(), most_runs_of_first_part)
-            : has_limit()       ? std::pair(runs(), options_.most_runs.value_or(UINT64_MAX))
-            : lane == Lane::Groups
-                ? std::pair(report_.coverage[Part::Groups].tried, usual_runs_of_groups)
-                : std::pair(report_.coverage.from(Part::LookAlikes).tried, usual_runs_of_rest);
-        return most - std::min(most, used);
+    Turns::Room room() const {
+        const auto rest = [](std::uint64_t most, std::uint64_t used) {
+            return most - std::min(most, used);
+        };
+        const std::uint64_t of_limit = rest(options_.most_runs.value_or(UINT64_MAX), runs());
+        if (has_limit()) return {of_limit, of_limit};
+        const Coverage& counts = report_.coverage;
+        return {rest(usual_runs_of_groups,
+                     counts[Part::Infrastructure].tried + counts[Part::Groups].tried),
+                rest(usual_runs_of_rest, counts.from(Part::LookAlikes).tried)};
     }
 
     std::uint64_t planned_runs() const {
-        const std::uint64_t of_first_parts = in_batch_ + frontier_.left(Part::Likeliest) +
-                                             frontier_.left(Part::Infrastructure) +
-                                             frontier_.left(Part::Groups);
+        const std::uint64_t of_first_parts =
+            batch_.size() - played_of_batch_ + frontier_.left(Part::Likeliest) +
+            frontier_.left(Part::Infrastructure) + frontier_.left(Part::Groups);
         const std::uint64_t left = of_first_parts + frontier_.left(Part::LookAlikes) +
                                    frontier_.left(Part::FurtherFaults) +
                                    frontier_.left(Part::Interleavings);
-        return runs() + std::min(left, has_limit() ? room_in(Lane::Groups)
-                                                   : of_first_parts + room_in(Lane::LookAlikes));
+        return runs() + std::min(left, (has_limit() ? 0 : of_first_parts) + room().of_rest);
     }
 
     void show_progress() {
@@ -131,7 +129,7 @@ private:
         return harness::StopSignals::caught() ? std::nullopt : played;
     }
 
-    /// Plays a run that is no case.
+    /// Plays a run that is not one of the cases, such as a control run.
     std::optional<Played> play_other(const Episode& episode, const char* stage) {
         std::optional<Played> played = play_one(episode, stage);
         if (played) ledger_.add_other(*played);
@@ -208,7 +206,9 @@ private:
         controls.limit_outages();
         if (harness::StopSignals::caught()) return;
         CaseList list(application_, first_, options_.most_faults, frontier_);
-        list.add_first(room_in(Lane::Likeliest) - 1, options_.seeds);
+        LOCKSTEP_ASSERT(runs() < most_runs_of_first_part, "{} runs come before the first case",
+                        runs());
+        list.add_first(most_runs_of_first_part - runs() - 1, options_.seeds);
         count_left();
         report_.known_cases = coverage().all().left + 1;
         const std::uint64_t reserved =
@@ -221,16 +221,7 @@ private:
         follow_up_ = &follow_up;
         const Tools tools{list, controls, follow_up};
         if (shard_.index == 1 && calm_failure_.empty()) follow_up.judge_first_skip();
-        play_lane(Lane::Likeliest, most_runs_of_first_part - 1 - reserved, tools);
-        if (!must_end()) try_without_workers();
-        if (reserved > 0 && !std::ranges::all_of(application_.kinds, is_of_infrastructure))
-            play_others(earliest_runs, of_infrastructure, tools);
-        // They get half of the room that is left, so that the other kinds get the rest.
-        play_lane(Lane::Infrastructure,
-                  std::min(runs() + std::max(reserved, room_in(Lane::Infrastructure) / 2),
-                           most_runs_of_first_part),
-                  tools);
-        play_others(UINT64_MAX, UINT32_MAX, tools);
+        play_in_turns(most_runs_of_first_part - 1 - reserved, tools);
         count_left();
         for (const FaultKind kind : list.kinds())
             report_.listed_kinds.emplace(traits_of(kind).name);
@@ -242,29 +233,27 @@ private:
         follow_up_ = nullptr;
     }
 
-    /// Plays a lane of the first part. What has no room until that run joins the second part.
-    void play_lane(Lane lane, std::uint64_t last_run, const Tools& tools) {
-        const bool is_likeliest = lane == Lane::Likeliest;
-        while (!must_end() && frontier_.has(lane) && runs() < last_run)
-            play(frontier_.take(lane, is_likeliest ? largest_batch : batch_of_infrastructure),
-                 last_run, tools);
-        for (Case& one : frontier_.take(lane, runs() < last_run ? 0 : SIZE_MAX)) {
-            one.priority = {Lane::Groups, is_likeliest ? 0 : per_occurrence + one.priority.rank};
-            frontier_.put_back(std::move(one));
+    /// A limit among the likeliest cases leaves the search undecided, but only before the run
+    /// `last_of_likeliest`. Those that are left by then count as cases of the second part.
+    void play_in_turns(std::uint64_t last_of_likeliest, const Tools& tools) {
+        Turns turns(frontier_);
+        batch_ = turns.opening();
+        for (bool has_tried_nobody = false; !must_end();) {
+            while (!batch_.empty() && !must_end()) play_batch(tools);
+            if (!must_end() &&
+                (!frontier_.has(Lane::Likeliest) || runs() >= last_of_likeliest / 2) &&
+                !std::exchange(has_tried_nobody, true))
+                try_without_workers();
+            if (must_end()) break;
+            batch_ = turns.next(std::clamp<std::size_t>(runs() / 8, smallest_batch, largest_batch),
+                                room());
+            if (batch_.empty()) break;
         }
-    }
-
-    void play_others(std::uint64_t last_run, std::uint32_t below_rank, const Tools& tools) {
-        while (!must_end() && runs() < last_run) {
-            const std::size_t size =
-                std::clamp<std::size_t>(runs() / 8, smallest_batch, largest_batch);
-            std::vector<Case> batch =
-                frontier_.has(Lane::Groups) && room_in(Lane::Groups) > 0
-                    ? frontier_.take(Lane::Groups, size)
-                    : frontier_.take_of_rest(
-                          std::min<std::uint64_t>(size, room_in(Lane::LookAlikes)), below_rank);
-            if (batch.empty()) break;
-            play(std::move(batch), last_run, tools);
+        for (Case& one : std::exchange(batch_, {})) frontier_.put_back(std::move(one));
+        for (Case& one :
+             frontier_.take(Lane::Likeliest, runs() < last_of_likeliest ? 0 : SIZE_MAX)) {
+            one.priority = {Lane::Groups};
+            frontier_.put_back(std::move(one));
         }
     }
 
@@ -278,37 +267,42 @@ private:
                 "done");
     }
 
-    /// Ends at the first result that needs further runs, such as control runs.
-    void play(std::vector<Case> batch, std::uint64_t last_run, const Tools& tools) {
+    /// Ends at the first result that needs further runs, such as control runs. The cases behind
+    /// that one stay in `batch_`, so that their kinds do not lose their turns.
+    void play_batch(const Tools& tools) {
         std::vector<Episode> episodes;
-        episodes.reserve(batch.size());
-        for (const Case& one : batch) {
+        episodes.reserve(batch_.size());
+        for (const Case& one : batch_) {
             episodes.push_back(tools.controls.within_limits(
                 tools.list.episode_of(one, subject_.setup.servers()), one.longest_wait));
             episodes.back().recoveries = recoveries_between({}, application_.longest_recovery());
         }
-        std::vector<bool> is_tried(batch.size());
+        std::vector<bool> is_played(batch_.size());
         std::optional<std::pair<std::size_t, Played>> doubtful;
-        in_batch_ = batch.size();
-        play_all(episodes, [&](std::size_t i, Played played) {
-            --in_batch_;
-            if (!played.result.error.empty()) ++errors_;
-            is_tried[i] = !tools.follow_up.needs_runs(played);
-            if (is_tried[i])
-                tools.follow_up.settle(batch[i], episodes[i], std::move(played));
-            else
-                doubtful.emplace(i, std::move(played));
-            return !doubtful && !must_end() && runs() < last_run &&
-                   room_in(batch[0].priority.lane) > 0;
-        });
-        if (doubtful) {
-            auto& [i, played] = *doubtful;
+        const auto settle = [&](std::size_t i, Played played) {
             episodes[i].recoveries.clear();
-            is_tried[i] = tools.follow_up.settle(batch[i], episodes[i], std::move(played));
-        }
-        in_batch_ = 0;
-        for (std::size_t i = 0; i < batch.size(); ++i)
-            if (!is_tried[i]) frontier_.put_back(std::move(batch[i]));
+            const std::size_t rows = report_.cases.size();
+            const bool is_tried = tools.follow_up.settle(batch_[i], episodes[i], std::move(played));
+            LOCKSTEP_ASSERT(report_.cases.size() == rows + (is_tried ? 1 : 0),
+                            "case {} is lost, or counted twice", batch_[i].ticket);
+            if (!is_tried) frontier_.put_back(batch_[i]);
+        };
+        play_all(episodes, [&](std::size_t i, Played played) {
+            LOCKSTEP_ASSERT(!is_played.at(i), "case {} has two results", batch_[i].ticket);
+            if (doubtful) return false;
+            is_played[i] = true;
+            ++played_of_batch_;
+            if (!played.result.error.empty()) ++errors_;
+            if (tools.follow_up.needs_runs(played))
+                doubtful.emplace(i, std::move(played));
+            else
+                settle(i, std::move(played));
+            return !doubtful && !must_end();
+        });
+        if (doubtful) settle(doubtful->first, std::move(doubtful->second));
+        for (std::size_t i = batch_.size(); i-- > 0;)
+            if (is_played[i]) batch_.erase(batch_.begin() + static_cast<std::ptrdiff_t>(i));
+        played_of_batch_ = 0;
     }
 
     void count_left() {
@@ -336,7 +330,8 @@ private:
     const FollowUp* follow_up_ = nullptr;  ///< while cases are tried
     std::string calm_failure_;             ///< group_of() the first run, if that has failed
     bool has_estimated_ = false;
-    std::uint64_t in_batch_ = 0;  ///< cases that are neither in the frontier nor tried
+    std::vector<Case> batch_;  ///< cases that were taken from the frontier
+    std::size_t played_of_batch_ = 0;
     std::size_t errors_ = 0;
     std::string stage_;
 };

@@ -11,12 +11,13 @@
 #include <span>
 #include <string>
 
-/// The search of `lockstep verify`. docs/test-your-program.md describes its three parts.
+/// The search of `lockstep verify`. docs/test-your-program.md describes its order.
 namespace lockstep::verify {
 
-/// With the runs that find the cases, and with control runs.
+/// A search that has made this many runs, with control runs, is never undecided for its limit.
 inline constexpr std::uint64_t most_runs_of_first_part = 150;
-/// Without a limit of the user, the second part and the rest get so many runs.
+/// Without a limit of the user, the faults at one request of each group and the rest get this many
+/// runs.
 inline constexpr std::uint64_t usual_runs_of_groups = 3'000;
 inline constexpr std::uint64_t usual_runs_of_rest = 200;
 

@@ -1,0 +1,40 @@
+#pragma once
+
+#include "tools/real/verify/search/frontier.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+namespace lockstep::verify {
+
+/// Says which case of the frontier comes next. Users often stop a search after a few minutes, so
+/// each kind of fault gets its best case first. After that, the search alternates between breadth
+/// and depth: one run goes to the next kind in turn, and one to the best case of the best lane.
+class Turns {
+public:
+    /// How many more cases the search may try.
+    struct Room {
+        std::uint64_t of_groups = 0;  ///< for Lane::Infrastructure and Lane::Groups
+        std::uint64_t of_rest = 0;
+    };
+
+    explicit Turns(Frontier& frontier) : frontier_(frontier) {}
+
+    /// Takes the best case of each kind.
+    std::vector<Case> opening();
+    /// Takes fewer than `most` cases only if no further one has room.
+    std::vector<Case> next(std::size_t most, Room room);
+
+private:
+    std::optional<Case> best_of(FaultKind kind, Lane last);
+    std::optional<Case> for_breadth(const Room& room);
+    std::optional<Case> for_depth(const Room& room);
+
+    Frontier& frontier_;
+    std::size_t kinds_asked_ = 0;
+    bool is_turn_of_depth_ = false;
+};
+
+}  // namespace lockstep::verify
