@@ -3,6 +3,7 @@
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/explore/explore_store.hpp"
+#include "harness/explore/stop_signals.hpp"
 #include "harness/services.hpp"
 #include "support/text/paths.hpp"
 #include "support/text/program_word.hpp"
@@ -62,7 +63,7 @@ std::string replay_file(Finding& finding, const Workers& workers) {
     if (error) return "The repro cannot be read: " + error->message;
     const std::string stem = std::filesystem::path(finding.repro).replace_extension();
     const auto replayed = repro->play(workers, {stem});
-    if (!replayed) return "The repro was not replayed, because of an interruption.";
+    if (!replayed) return finding.doubt;
     finding.stem = stem;
     if (!finding.doubt.empty())
         return finding.doubt + "\nThe timeline and the log are those of another run.";
@@ -80,7 +81,8 @@ void work_out(Finding& finding, const Workers& workers, const harness::ShrinkOpt
               const ReproPlace& place) {
     Repro& example = *finding.example;
     if (finding.played.repeats == false) finding.doubt = doubt_about(workers, example);
-    example.explain(finding, workers, finding.doubt.empty() ? shrinking : nullptr);
+    if (!harness::StopSignals::caught())
+        example.explain(finding, workers, finding.doubt.empty() ? shrinking : nullptr);
     record(finding, example);
     std::string kind = finding.kind;
     std::ranges::replace(kind, '/', '-');
@@ -95,7 +97,7 @@ void work_out(Finding& finding, const Workers& workers, const harness::ShrinkOpt
         return;
     }
     finding.repro = path.value();
-    finding.doubt = replay_file(finding, workers);
+    if (!harness::StopSignals::caught()) finding.doubt = replay_file(finding, workers);
     finding.again =
         finding.doubt.empty()
             ? fmt::format("{} replay {}", harness::program_word(harness::program_name()),

@@ -43,7 +43,7 @@ struct ReproPlace {
 std::string doubt_about(const Workers& workers, const Repro& repro);
 
 /// Shrinks the example, unless `shrinking` is null or the example does not repeat. Writes its
-/// repro, and replays that file.
+/// repro, and replays that file. After Ctrl-C, it only writes the repro.
 void work_out(Finding& finding, const Workers& workers, const harness::ShrinkOptions* shrinking,
               const ReproPlace& place);
 

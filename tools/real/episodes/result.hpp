@@ -55,8 +55,9 @@ struct EpisodeFiles {
     std::filesystem::path folder;  ///< empty, and removed by the caller
     /// The path of the log and the history, without .log and .jsonl.
     std::string stem;
-    bool has_timeline = false;         ///< also writes STEM.html
-    std::filesystem::path trace = {};  ///< see sandbox::Options
+    bool has_timeline = false;          ///< also writes STEM.html
+    std::filesystem::path trace = {};   ///< see sandbox::Options
+    std::filesystem::path notice = {};  ///< a run may write one line here; see Workers::on_notice
 };
 
 /// `RunResult` is an EpisodeResult, or derived from it.

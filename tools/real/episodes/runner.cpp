@@ -6,6 +6,7 @@
 #include "tools/real/engine/drivers/own_bug.hpp"
 #include "tools/real/engine/simulated/simulated_engine.hpp"
 
+#include <fstream>
 #include <sys/resource.h>
 #include <system_error>
 #include <unistd.h>
@@ -23,13 +24,21 @@ Duration processor_time_of_children() {
            microseconds(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec);
 }
 
+std::string notice_in(const fs::path& runs) {
+    std::string line;
+    for (const auto& run : fs::directory_iterator(runs))
+        if (std::ifstream file(run.path() / "notice"); std::getline(file, line) && !file.eof())
+            return line;
+    return "";
+}
+
 std::optional<Result<std::string>> call_in_child(
     const Workers& workers, const std::function<std::string(const EpisodeFiles&)>& body,
     const KeptFiles& kept) try {
     const fs::path own = workers.folder / "runs" / fmt::format("{:07}", ::getpid());
     const EpisodeFiles files{ChildRun::world_in(own),
                              kept.stem.empty() ? (own / "run").string() : kept.stem,
-                             !kept.stem.empty(), kept.trace};
+                             !kept.stem.empty(), kept.trace, own / "notice"};
     Setup setup;
     setup.store = workers.store();
     for (;;) {
@@ -96,6 +105,7 @@ harness::Exploration Workers::call_all(
         },
         [&](const harness::ExploreProgress& progress) {
             if (on_progress) on_progress(progress);
+            if (on_notice) on_notice(notice_in(folder / "runs"));
             if (on_wait) on_wait();
         });
     // A worker that was ended in the middle of a run has left its files.

@@ -37,6 +37,8 @@ struct Workers {
     std::function<void()> on_wait = nullptr;      ///< is called a few times a second during runs
     /// Ends each run that is still under way then, as the watchdog does.
     std::optional<std::chrono::steady_clock::time_point> deadline = {};
+    /// Is called as often as `on_wait`, with what a run that is under way has to say, or with "".
+    std::function<void(const std::string&)> on_notice = nullptr;
 
     /// Sets `folder`. Keep the result until the last run has ended.
     Result<live::WorkFolder> make_folder();

@@ -37,7 +37,6 @@ void Teller::finding(const adapter::Finding& one, bool has_story) const {
 
 void work_out(adapter::Finding& finding, adapter::Workers workers,
               std::optional<std::chrono::milliseconds> budget, const adapter::ReproPlace& place) {
-    if (harness::StopSignals::caught()) return;
     ShrinkProgress progress;
     harness::ShrinkOptions shrinking;
     shrinking.budget = budget.value_or(shrinking.budget);

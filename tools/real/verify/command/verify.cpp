@@ -28,6 +28,8 @@ namespace {
 constexpr std::size_t most_stories = 5;
 /// A search that needs less processor time gets no advice on how to shorten it.
 constexpr Duration long_search = seconds(300);
+/// A program that always recovers late would otherwise get a notice in each run.
+constexpr std::chrono::seconds between_notices{60};
 
 /// Returns the same command with a higher limit. It repeats the runs so far, and then goes on.
 std::string command_to_go_on(const verify::Report& report, const VerifyArguments& arguments) {
@@ -136,9 +138,23 @@ void search(verify::Report& report, verify::Runner& runner, const VerifyArgument
     const SeedsArguments& exploring = arguments.exploring;
     Progress progress("verify");
     StatusLine line;
+    bool is_waiting = false;
     const auto show = [&](const std::string& stage, const harness::ExploreProgress& now) {
-        if (stage.empty()) return progress.show(now);
-        if (line.due()) line.show(fmt::format("verify: run {}: {}", now.done + 1, stage));
+        if (stage.empty() && !is_waiting) return progress.show(now);
+        if (line.due())
+            line.show(
+                fmt::format("verify: run {}: {}", now.done + 1,
+                            is_waiting ? "it has failed; waiting for a late recovery" : stage));
+    };
+    auto quiet_until = std::chrono::steady_clock::now();
+    runner.workers.on_notice = [&](const std::string& notice) {
+        const auto now = std::chrono::steady_clock::now();
+        const bool was_waiting = std::exchange(is_waiting, !notice.empty());
+        if (!is_waiting || was_waiting || now < quiet_until) return;
+        quiet_until = now + between_notices;
+        progress.finish();
+        line.finish();
+        fmt::print(stderr, "verify: {}\n", harness::printable(notice));
     };
     const auto estimate = [&](std::uint64_t runs, Duration processor) {
         if (processor < long_search || runs <= verify::most_runs_of_first_part ||
@@ -160,6 +176,7 @@ void search(verify::Report& report, verify::Runner& runner, const VerifyArgument
                     arguments.keeps_going,
                     show,
                     estimate});
+    runner.workers.on_notice = nullptr;
     progress.finish();
     line.finish();
     if (report.coverage.all().left > 0 || !report.coverage.is_listed)

@@ -99,6 +99,8 @@ struct Recovery {
     /// When the workers last did something new within that time; zero: never. Only
     /// set_last_news() knows this.
     Duration last_news{};
+    /// A skip of time has ended a lease that was being renewed, and without skips the check fails.
+    bool needs_skip = false;
 };
 
 struct Observed {
@@ -162,8 +164,8 @@ inline auto members_of(Skip& one) {
     return std::tie(from, loops, woken, count);
 }
 inline auto members_of(Recovery& one) {
-    auto& [given, last_news] = one;
-    return std::tie(given, last_news);
+    auto& [given, last_news, needs_skip] = one;
+    return std::tie(given, last_news, needs_skip);
 }
 inline auto members_of(Observed& one) {
     auto& [places, more_places, hints, steps, has_followed_order, longest_hold, routes,

@@ -48,6 +48,7 @@ std::vector<std::string> options_that_limit(const Runner& runner, const Episode&
         return runner.play(other).value_or(Played()).result.observed;
     };
     Observed run = observed(patient);
+    if (const auto unskipped = recovering_without_skips(patient, run)) run = observed(*unskipped);
     if (run.recovery)
         set_last_news(run, observed(working_longer(application, run.recovery->given)));
     if (const std::optional<Recovery> recovery = run.recovery)

@@ -12,6 +12,8 @@
 namespace lockstep::verify {
 namespace {
 
+constexpr const char* only_if_named = "optional";
+
 /// "2 x ./worker", without passwords.
 std::string programs_text(const Application& application) {
     const Secrets secrets;
@@ -26,6 +28,24 @@ std::string programs_text(const Application& application) {
     return joined(all, "; ");
 }
 
+/// Returns why these servers or options rule that kind out, or "".
+std::string why_ruled_out(FaultKind kind, const Subject& subject) {
+    const Application& application = subject.application;
+    const bool needs_server = traits_of(kind).needs_network || is_only_drawn(kind);
+    const auto meets = [&](const ServerTraits& server) { return server.meets(kind); };
+    if (needs_server && application.servers.empty() &&
+        (application.service.empty() || is_of_server(kind) || is_only_drawn(kind)))
+        return "the programs have no server";
+    if (is_of_server(kind) && std::ranges::none_of(application.servers, meets))
+        return kind == FaultKind::Failover ? "no server has a leader" : "no server is Redis";
+    if (application.allows(kind)) return "";
+    if (application.longest_outage == Duration() && (is_outage(kind) || kind == FaultKind::Cut))
+        return "--longest-outage is 0s";
+    if (application.clock_error == Duration() && (is_skew(kind) || kind == FaultKind::ClockStep))
+        return "--clock-error is 0s";
+    return is_usual(kind) ? "not in --faults" : only_if_named;
+}
+
 }  // namespace
 
 Report empty_report(const Subject& subject, std::optional<harness::Shard> shard) {
@@ -38,6 +58,9 @@ Report empty_report(const Subject& subject, std::optional<harness::Shard> shard)
                   application.stop_after != Duration()};
     for (const FaultKind kind : application.kinds)
         report.allowed_kinds.emplace(traits_of(kind).name);
+    for (std::size_t i = 0; i < optional_kinds; ++i)
+        if (std::string why = why_ruled_out(static_cast<FaultKind>(i), subject); !why.empty())
+            report.missing_kinds.emplace(fault_table.at(i).name, std::move(why));
     // If the user names a kind that these servers cannot have, the verdict must not omit it.
     for (const std::string& kind : subject.options.faults)
         if (report.allowed_kinds.contains(kind)) report.listed_kinds.insert(kind);
@@ -101,25 +124,40 @@ std::vector<std::string> Report::doubts() const {
     return all;
 }
 
+std::string Report::why_not_fired(const std::string& kind) const {
+    if (const auto found = missing_kinds.find(kind); found != missing_kinds.end())
+        return found->second;
+    const auto tried = faults.find(kind);
+    if (tried != faults.end() && tried->second.planned > 0) return "tried, but without effect";
+    return has_reasons && coverage.all().left > 0 ? "the search ended before its turn"
+                                                  : "no such fault fired";
+}
+
 std::vector<std::string> Report::not_tested() const {
+    std::vector<std::pair<std::string, std::vector<std::string>>> by_reason;
+    for (std::size_t i = 0; i < optional_kinds; ++i) {
+        const std::string name(fault_table.at(i).name);
+        if (fired(name) > 0) continue;
+        const std::string reason = why_not_fired(name);
+        auto group =
+            std::ranges::find(by_reason, reason, [](const auto& one) { return one.first; });
+        if (group == by_reason.end()) group = by_reason.insert(group, {reason, {}});
+        group->second.push_back(name);
+    }
     std::vector<std::string> gaps;
-    std::vector<std::string> idle;
-    std::vector<std::string> unasked;
-    for (std::size_t i = 0; i < optional_kinds; ++i)
-        if (const std::string name(fault_table.at(i).name); fired(name) == 0)
-            (is_usual(static_cast<FaultKind>(i)) || allowed_kinds.contains(name) ? idle : unasked)
-                .push_back(name);
-    if (!idle.empty()) gaps.push_back(fmt::format("{} (no such fault fired)", joined(idle)));
-    if (!unasked.empty())
-        gaps.push_back(
-            fmt::format("{} (--faults default,{})", joined(unasked), joined(unasked, ",")));
-    if (std::ranges::count(idle, traits_of(FaultKind::Late).name) > 0)
+    gaps.reserve(by_reason.size());
+    for (const auto& [reason, names] : by_reason)
+        gaps.push_back(fmt::format(
+            "{} ({})", joined(names),
+            reason == only_if_named ? "--faults default," + joined(names, ",") : reason));
+    if (fired(traits_of(FaultKind::Late).name) == 0)
         gaps.emplace_back("orders that need a late request");
     if (workers == 1) gaps.emplace_back("two workers at once (--copies 2)");
     if (stops_workers) gaps.emplace_back("faults after the SIGTERM of --for");
     gaps.emplace_back("error replies");
     gaps.emplace_back("clock drift");
     gaps.emplace_back("lost disk writes");
+    gaps.emplace_back("failed name lookups");
     gaps.emplace_back("races of threads between two system calls");
     return gaps;
 }

@@ -5,6 +5,7 @@
 #include "tools/real/verify/model/episode.hpp"
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -35,6 +36,10 @@ struct Report : adapter::Tally {
     std::set<std::string> allowed_kinds{};
     std::set<std::string> listed_kinds{};  ///< those that have cases, or that --faults names
     std::string limits{};                  ///< see limits_text()
+    std::vector<std::string> lowered{};    ///< see Controls::lowered()
+    /// The kinds that even a complete search would not have, each with its reason.
+    std::map<std::string, std::string> missing_kinds{};
+    bool has_reasons = true;  ///< false for the merged parts of an earlier release
     std::set<std::string> warnings{};
     std::string doubt{};  ///< why no search can prove anything: a line, and then details
 
@@ -49,6 +54,7 @@ struct Report : adapter::Tally {
     std::vector<std::string> untried_kinds() const;
     /// Why cases without a failure would prove nothing.
     std::vector<std::string> doubts() const;
+    std::string why_not_fired(const std::string& kind) const;
     std::vector<std::string> not_tested() const;
     harness::ExitCode exit_code() const;
 };

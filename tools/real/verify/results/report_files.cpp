@@ -19,8 +19,8 @@ using harness::printable;
 using history::JsonObject;
 
 /// The JSON of 0.6.0 had no key `format`, and no `cases`. Format 2 had no `set_aside`, and none of
-/// the keys after it.
-constexpr std::uint64_t format_of_shards = 3;
+/// the keys after it. Format 3 had no `lowered` and no `missing_kinds`.
+constexpr std::uint64_t format_of_shards = 4;
 /// Format 2 had the first five.
 constexpr std::array stored_parts{Part::Likeliest,     Part::Groups,        Part::LookAlikes,
                                   Part::FurtherFaults, Part::Interleavings, Part::Infrastructure};
@@ -88,7 +88,9 @@ void add_shard(Report& report, ShardValue json) {
     for (std::string& warning : json["warnings"].texts())
         report.warnings.insert(std::move(warning));
     if (report.known_cases == 0) report.doubt = joined(json["inconclusive"].texts(), "; ");
-    if (!json.has("format") || json["format"].number() < format_of_shards) return;
+    const std::uint64_t format = json.has("format") ? json["format"].number() : 1;
+    report.has_reasons = format >= 4;
+    if (format < 3) return;
     add_findings(report.set_aside, json["set_aside"]);
     report.is_strict = report.is_strict || json["strict"].truth() == true;
     report.stops_workers = json["stops_workers"].truth() == true;
@@ -97,6 +99,12 @@ void add_shard(Report& report, ShardValue json) {
     for (std::string& kind : json["listed_kinds"].texts())
         report.listed_kinds.insert(std::move(kind));
     if (report.limits.empty()) report.limits = json["limits"].text();
+    if (format < 4) return;
+    for (std::string& limit : json["lowered"].texts())
+        if (std::ranges::count(report.lowered, limit) == 0)
+            report.lowered.push_back(std::move(limit));
+    for (const ShardValue one : json["missing_kinds"].elements())
+        report.missing_kinds.emplace(one["kind"].text(), one["reason"].text());
 }
 
 }  // namespace
@@ -147,7 +155,11 @@ std::string report_json(const Report& report) {
         .raw("stops_workers", truth_json(report.stops_workers))
         .raw("allowed_kinds", array_of(report.allowed_kinds, text_json))
         .raw("listed_kinds", array_of(report.listed_kinds, text_json))
-        .text("limits", report.limits);
+        .text("limits", report.limits)
+        .raw("lowered", array_of(report.lowered, text_json))
+        .raw("missing_kinds", array_of(report.missing_kinds, [](const auto& one) {
+                 return JsonObject().text("kind", one.first).text("reason", one.second).str();
+             }));
     for (const CaseRow& row : report.cases)
         facts.add_row(JsonObject()
                           .text("fault", faults_text(row))

@@ -40,9 +40,11 @@ std::string rest_text(const Report& report) {
     if (const std::uint64_t left = coverage.all().left; left > 0 && coverage.is_listed)
         parts.push_back(are(left, "case", "left"));
     if (coverage.not_judged > 0) parts.push_back(are(coverage.not_judged, "case", "not judged"));
-    if (coverage.is_limited) parts.emplace_back("control runs have limited the faults");
     if (coverage.missing_shards > 0)
         parts.push_back(are(coverage.missing_shards, "part", "missing"));
+    if (coverage.is_limited)
+        parts.push_back("control runs have limited the faults" +
+                        (report.lowered.empty() ? "" : ": " + joined(report.lowered)));
     return listed(parts);
 }
 
@@ -53,11 +55,20 @@ std::string kinds_text(const std::vector<std::string>& kinds, const char* state)
                                        kinds.size() == 1 ? "was" : "were", state);
 }
 
+/// True if cases are left, but only those with several faults.
+bool has_all_single_faults(const Report& report) {
+    const Coverage& coverage = report.coverage;
+    const std::uint64_t further = coverage[Part::FurtherFaults].left;
+    return further > 0 && further == coverage.all().left && coverage.missing_shards == 0;
+}
+
 std::string pass_text(const Report& report, const harness::Paint& paint) {
     const std::string runs = counted(report.runs(), "run");
     if (const std::string rest = rest_text(report); !rest.empty())
-        return fmt::format("{}  {}, {}but {}", paint(Tone::Warn, "PASSED"), runs,
-                           report.set_aside.empty() ? "no failure, " : "", rest);
+        return fmt::format(
+            "{}  {}, {}but {}{}", paint(Tone::Warn, "PASSED"), runs,
+            report.set_aside.empty() ? "no failure, " : "", rest,
+            has_all_single_faults(report) ? "; all cases with one fault were tried" : "");
     return fmt::format("{}  {}, no failure in all {}{}{}", paint(Tone::Good, "PASSED"), runs,
                        counted(report.coverage.all().tried, "case"),
                        kinds_text(report.sampled_kinds(), "only sampled"),
@@ -75,7 +86,9 @@ std::string failovers_text(const Report& report) {
 std::string answer_of(const Report& report, const harness::Paint& paint) {
     const std::string runs = counted(report.runs(), "run");
     const std::string rest = rest_text(report);
-    const std::string after = rest.empty() ? "" : "; " + rest;
+    const bool hides_interruption = report.interrupted && report.exit_code() != ExitCode::Undecided;
+    const std::string after = (hides_interruption ? "; the search was interrupted" : "") +
+                              (rest.empty() ? "" : "; " + rest);
     switch (report.exit_code()) {
         case ExitCode::Violated:
             if (report.failed() > 1)

@@ -405,9 +405,8 @@ private:
 
 RunResult play_once(const Subject& subject, const Episode& episode, const EpisodeFiles& files,
                     Patience patience) {
-    if (patience != Patience())
-        for (const auto& entry : std::filesystem::directory_iterator(files.folder))
-            std::filesystem::remove_all(entry);
+    for (const auto& entry : std::filesystem::directory_iterator(files.folder))
+        std::filesystem::remove_all(entry);
     RunResult result;
     std::unique_ptr<adapter::SimulatedEngine> engine;
     try {

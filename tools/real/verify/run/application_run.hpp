@@ -9,10 +9,9 @@ struct Patience {
     Duration recovery{};  ///< is added to the time that workers get after the last fault
     Duration idle{};      ///< passes between the workers' end and the check
     bool pauses_only_if_allowed = false;
-
-    bool operator==(const Patience&) const = default;
 };
 
+/// First empties the folder, which an earlier run may have used.
 RunResult play_once(const Subject& subject, const Episode& episode,
                     const adapter::EpisodeFiles& files, Patience patience);
 

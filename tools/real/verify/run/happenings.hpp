@@ -23,6 +23,7 @@ struct Happening {
     /// Of a pause or a kill: until when the worker did not run.
     std::optional<Duration> until{};
     bool is_kill = false;
+    bool is_thread_death = false;  ///< of an Output
 };
 
 /// Returns the requests and the happenings in their order, with their ranks. Leaves out routine.

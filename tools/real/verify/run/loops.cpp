@@ -48,6 +48,16 @@ std::vector<const Request*> Loops::since(Duration time) const {
     return all;
 }
 
+bool may_have_ended_lease(const Skip& skip) {
+    return std::ranges::any_of(skip.loops, [&](const Touch& loop) {
+        return loop.names.empty() ||
+               (loop.is_stored && std::ranges::any_of(skip.woken, [&](const Touch& woken) {
+                    return woken.question == loop.question ||
+                           std::ranges::find_first_of(woken.names, loop.names) != woken.names.end();
+                }));
+    });
+}
+
 bool is_cured_by_skip(const Observed& passed, const std::vector<Touch>& loops, Duration until) {
     if (!passed.skip || loops.empty()) return false;
     if (until > passed.checked_at) return true;

@@ -11,18 +11,19 @@
 
 namespace lockstep::verify {
 
-/// A skip of time lets a lease expire although its holder would have renewed it for ever, and so
-/// it may cure a hang. This notes what the programs repeat, and what a skip has set going.
+/// During a skip of time, no program can renew its lease. So a skip may free a lock that a stuck
+/// program would have kept for ever. To detect that, this class records the requests that programs
+/// repeat before a skip, and the waiting requests that get a new reply after it.
 class Loops {
 public:
     void add(const Request& request);
-    /// A fault has begun or ended, so what came before does not count.
+    /// Call this when a fault begins or ends. Earlier requests then no longer count.
     void forget() { *this = {}; }
     void on_skip(Duration now, Duration last_news);
 
     const std::optional<Skip>& skip() const { return skip_; }
-    /// The requests that may change data, and that have come since then and since the last news.
-    /// Those that are known to change some come first.
+    /// Returns the repeated requests that may change data, if their last round came after `time`.
+    /// Requests that are known to have changed data come first.
     std::vector<const Request*> since(Duration time) const;
 
 private:
@@ -36,12 +37,15 @@ inline Touch touch_of(const Request& request) {
     return {request.question, request.names, request.is_stored};
 }
 
-/// A run without skips goes on for so long, or for so many requests.
+/// A run without skips ends at the first of these two limits.
 inline constexpr Duration longest_unskipped = seconds(3'600);
 inline constexpr std::uint64_t most_unskipped_requests = 10'000;
 
-/// True if the skips of the run that has passed, and not time itself, let it end. Without them,
-/// the programs still repeat `loops` at `until`.
+/// True if the run `passed` has ended only because of its skips. `loops` are the requests that the
+/// programs still repeat at the time `until` of the same run without skips.
 bool is_cured_by_skip(const Observed& passed, const std::vector<Touch>& loops, Duration until);
+/// True if a program kept writing some data until a skip, and a request on that data got a new
+/// reply after it. A request without decoded names may be a renewal, too.
+bool may_have_ended_lease(const Skip& skip);
 
 }  // namespace lockstep::verify

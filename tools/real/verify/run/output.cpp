@@ -9,6 +9,7 @@ namespace lockstep::verify {
 namespace {
 
 constexpr std::size_t most_lines = 200;
+constexpr std::size_t most_dead_threads = 2;
 constexpr std::size_t lines_of_last_words = 3;
 constexpr std::size_t longest_last_line = 200;
 
@@ -22,6 +23,17 @@ bool names_error(std::string_view line) {
     if (line.starts_with("at ") || adapter::is_unindented_frame(line)) return false;
     for (const char* word : {"Exception:", "Error:", "error:", "SQLSTATE", "panic"})
         if (line.find(word) != line.npos) return true;
+    return false;
+}
+
+/// True for the line with which a runtime says that a thread or task has died, while its process
+/// may live on. This only chooses lines for a story.
+bool tells_of_dead_thread(std::string_view line) {
+    for (const char* words :
+         {"Exception in thread", "exception in thread", "Exception ignored in thread",
+          "terminated with exception", "' panicked at", ") panicked at",
+          "Task exception was never retrieved", "UnhandledPromiseRejection"})
+        if (line.find(words) != line.npos) return true;
     return false;
 }
 
@@ -84,6 +96,11 @@ void Output::read(sandbox::Channel& channel, bool is_muted) {
         last_.add(line);
         if (wanted && line.find(*wanted) != std::string::npos)
             tell_failure(line);
+        else if (tells_of_dead_thread(line) && ++dead_threads_ <= most_dead_threads)
+            site_.tell({.kind = Happening::Kind::Output,
+                        .who = name,
+                        .text = line,
+                        .is_thread_death = true});
         else if (is_plain(line) && !is_muted && ++lines_ <= most_lines)
             site_.tell({Happening::Kind::Output, {}, name, line});
         else

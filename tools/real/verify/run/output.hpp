@@ -34,7 +34,7 @@ public:
     void read(sandbox::Channel& channel, bool is_muted);
     void on_start();
     /// The story has room for more lines.
-    void forget() { lines_ = 0; }
+    void forget() { lines_ = dead_threads_ = 0; }
 
     /// The first text of --fail-on that the program has printed.
     const std::optional<std::string>& forbidden() const { return forbidden_; }
@@ -47,7 +47,8 @@ private:
     Site& site_;
     const std::size_t program_;
     adapter::LineBuffer buffer_;
-    std::size_t lines_ = 0;  ///< in the story since forget()
+    std::size_t lines_ = 0;         ///< in the story since forget()
+    std::size_t dead_threads_ = 0;  ///< likewise
     LastWords last_;
     std::string tail_;  ///< a text of --fail-on may have begun in these bytes
     std::optional<std::string> forbidden_;

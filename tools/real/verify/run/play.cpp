@@ -4,33 +4,91 @@
 #include "tools/real/episodes/fault_player.hpp"
 #include "tools/real/verify/run/application_run.hpp"
 #include "tools/real/verify/run/calm_runs.hpp"
+#include "tools/real/verify/run/site.hpp"
 
 #include <algorithm>
+#include <fstream>
 #include <map>
 #include <utility>
 
 namespace lockstep::verify {
 namespace {
 
-/// Returns the run in which the workers have recovered with at most so much more time than --for.
-/// Time alone must not mend the check, because then the evidence has expired.
-std::optional<Observed> recovery_within(Duration longest, const Subject& subject,
-                                        const Episode& episode, const adapter::EpisodeFiles& files,
-                                        adapter::Outcome failure) {
+bool is_a_pass(const RunResult& result) {
+    return result.error.empty() && result.verdict.outcome == adapter::Outcome::Passed;
+}
+
+/// Returns the run in which the workers have recovered, after `patient` has passed with `longest`
+/// more than --for. Time alone must not mend the check, because then the evidence has expired.
+std::optional<Observed> true_recovery(Duration longest, Observed patient, const Subject& subject,
+                                      const Episode& episode, const adapter::EpisodeFiles& files,
+                                      adapter::Outcome failure) {
     const auto passing = [&](Patience patience) -> std::optional<Observed> {
         RunResult result =
             play_once(subject, episode, {files.folder, files.folder / "patient"}, patience);
-        if (!result.error.empty() || result.verdict.outcome != adapter::Outcome::Passed)
-            return std::nullopt;
+        if (!is_a_pass(result)) return std::nullopt;
         result.observed.recovery = Recovery{patience.recovery};
         return std::move(result.observed);
     };
-    std::optional<Observed> patient = passing({.recovery = longest});
-    if (!patient || failure == adapter::Outcome::Crashed || !passing({.idle = longest}))
-        return patient;
+    patient.recovery = Recovery{longest};
+    if (failure == adapter::Outcome::Crashed || !passing({.idle = longest})) return patient;
     for (const Duration shorter : shorter_pauses)
         if (shorter < longest && !passing({.idle = shorter})) return passing({.recovery = shorter});
     return std::nullopt;
+}
+
+/// The wait for a recovery can take minutes of processor time.
+void announce_wait(const RunResult& failure, Duration longest, const adapter::EpisodeFiles& files) {
+    const std::string& complaint = failure.observed.complaint;
+    std::ofstream(files.notice) << fmt::format(
+        "{}{}. Waiting for a late recovery, for up to {} of simulated time. To end that wait, and "
+        "count this as a failure at once, add --longest-recovery 0s\n",
+        failure.verdict.outcome == adapter::Outcome::CheckFailed ? "the check has failed"
+                                                                 : failure.verdict.text,
+        complaint.empty() ? "" : " with `" + shortened(complaint, 80) + "`", length_text(longest));
+}
+
+/// At the end of --for, work that is only late looks like work that is lost. So if the failure has
+/// changed after `recovery`, this takes the story of that run, and returns true. The verdict and
+/// the digest stay, because control runs and repros are compared with them.
+bool take_later_story(RunResult& failure, RunResult later, Duration recovery) {
+    if (!later.error.empty() || !is_failure(later.verdict.outcome)) return false;
+    if (later.verdict.outcome == failure.verdict.outcome &&
+        later.observed.complaint == failure.observed.complaint) {
+        failure.verdict.details =
+            fmt::format("It also fails with {} more than --for.", length_text(recovery));
+        return false;
+    }
+    failure.verdict.details = fmt::format(
+        "The story shows what is still wrong with {} more than --for.", length_text(recovery));
+    failure.story = std::move(later.story);
+    failure.observed.places = std::move(later.observed.places);
+    failure.observed.hints = std::move(later.observed.hints);
+    failure.observed.steps = std::move(later.observed.steps);
+    return true;
+}
+
+/// Lets the workers of the failed run go on for longer and longer. If they recover, the result
+/// becomes a pass. Returns false if the log and the timeline are not those of its story.
+bool await_recovery(RunResult& result, const std::vector<Duration>& recoveries,
+                    const Subject& subject, const Episode& episode,
+                    const adapter::EpisodeFiles& files) {
+    for (const Duration& longest : recoveries) {
+        RunResult later =
+            play_once(subject, episode, {files.folder, files.stem, files.has_timeline},
+                      {.recovery = longest});
+        if (!is_a_pass(later)) {
+            if (&longest == &recoveries.back())
+                return take_later_story(result, std::move(later), longest);
+        } else if (auto patient = true_recovery(longest, std::move(later.observed), subject,
+                                                episode, files, result.verdict.outcome)) {
+            result.excused = std::exchange(result.verdict, {.caveats = result.verdict.caveats});
+            result.observed = *std::move(patient);
+            result.kind.clear();
+            break;
+        }
+    }
+    return recoveries.empty();
 }
 
 /// The new requests after --for, and how long after it they came.
@@ -57,6 +115,16 @@ Episode working_longer(const Application& application, Duration more) {
     return episode;
 }
 
+std::optional<Episode> recovering_without_skips(Episode episode, const Observed& recovered) {
+    if (!recovered.recovery || !recovered.skip || !may_have_ended_lease(*recovered.skip))
+        return std::nullopt;
+    episode.unskipped_from = recovered.skip->from;
+    episode.is_hasty = true;
+    // The rest of that hour is for --for.
+    episode.recoveries = {std::min(recovered.recovery->given, longest_unskipped * 3 / 4)};
+    return episode;
+}
+
 bool does_usual_work_late(const Observed& run, const Observed& first) {
     const auto late = late_news(run);
     return std::ranges::any_of(
@@ -80,8 +148,9 @@ RunResult play_episode(const Subject& subject, const Episode& episode,
     if (!result.error.empty()) return result;
     result = play_once(subject, episode, files, {.recovery = episode.more_work});
     if (episode.more_work > Duration()) return result;
-    if (is_users_objection(result.verdict.outcome) && result.observed.has_unasked_pause)
-        result = play_once(subject, episode, files, {.pauses_only_if_allowed = true});
+    const Patience first{.pauses_only_if_allowed = is_users_objection(result.verdict.outcome) &&
+                                                   result.observed.has_unasked_pause};
+    if (first.pauses_only_if_allowed) result = play_once(subject, episode, files, first);
     const Outcome outcome = result.verdict.outcome;
     const bool was_disturbed = (episode.has_faults() && !episode.choices.has_faults_after_work) ||
                                result.observed.longest_hold > longest_hiccup;
@@ -89,15 +158,12 @@ RunResult play_episode(const Subject& subject, const Episode& episode,
         application.stop_after == Duration())
         return result;
     std::vector<Duration> recoveries = episode.recoveries;
-    if (!episode.is_hasty && application.longest_recovery() > Duration())
+    if (!episode.is_hasty && application.longest_recovery() > Duration()) {
         recoveries.push_back(application.longest_recovery());
-    for (const Duration longest : recoveries)
-        if (auto patient = recovery_within(longest, subject, episode, files, outcome)) {
-            result.excused = std::exchange(result.verdict, {.caveats = result.verdict.caveats});
-            result.observed = *std::move(patient);
-            result.kind.clear();
-            break;
-        }
+        announce_wait(result, recoveries.back(), files);
+    }
+    if (!await_recovery(result, recoveries, subject, episode, files) && files.has_timeline)
+        play_once(subject, episode, {files.folder, files.stem, true}, first);
     return result;
 }
 

@@ -17,8 +17,11 @@ std::string why_episode_cannot_play(const Subject& subject, const Episode& episo
 /// Lengths for Episode::recoveries, between these two.
 std::vector<Duration> recoveries_between(Duration shortest, Duration longest);
 
-/// A run without faults, whose workers get so much more than --for.
+/// Returns a run without faults, whose workers go on for `more` after --for.
 Episode working_longer(const Application& application, Duration more);
+/// Returns the episode without the skips of `recovered`, with as much of its time to recover as a
+/// run without skips can have. Returns nothing if no skip can have caused that recovery.
+std::optional<Episode> recovering_without_skips(Episode episode, const Observed& recovered);
 /// True if a change that the first run makes comes only after --for. That surely is a recovery.
 bool does_usual_work_late(const Observed& run, const Observed& first);
 /// Sets Recovery::last_news. What is new in the run of working_longer(), too, such as the trimming

@@ -60,8 +60,9 @@ void add_happenings(std::vector<RankedLine>& lines, const std::deque<Happening>&
                            : one.kind == Judged ? shortened(whole, 2 * longest_story_line)
                            : one.kind == FaultBegins ? "FAULT: " + whole
                                                      : whole;
-        RankedLine& line = lines.emplace_back(RankedLine{
-            {.at = one.at, .text = text, .who = one.who}, one.kind != Output && one.kind != Life});
+        RankedLine& line = lines.emplace_back(
+            RankedLine{{.at = one.at, .text = text, .who = one.who},
+                       one.is_thread_death || (one.kind != Output && one.kind != Life)});
         if (one.kind == Output) line.print = &one;
         if (one.kind == Output && printed_since_fault) {
             std::set<std::string_view>& printed = (*printed_since_fault)[one.who];

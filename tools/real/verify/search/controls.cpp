@@ -276,6 +276,35 @@ Episode Controls::within_limits(Episode episode, Duration longest_wait) const {
     return episode;
 }
 
+std::string Controls::server_called(const std::string& party) const {
+    const auto server = adapter::party_called(party, setup_, 0);
+    const std::string name = adapter::server_name(setup_, server ? server->number : 0);
+    return name == "server" ? "the server" : name;
+}
+
+std::vector<std::string> Controls::lowered() const {
+    std::vector<std::string> all;
+    const auto add = [&](const char* what, bool is_used, Duration limit, Duration wanted) {
+        if (is_used && limit < wanted)
+            all.push_back(fmt::format("{} were cut to {}", what, length_text(limit)));
+    };
+    const Duration pause = application_.calm.longest_pause;
+    add("pauses", application_.allows_waits(), pause, wanted_pause_);
+    add("outages", application_.allows(FaultKind::Outage), application_.longest_outage,
+        wanted_outage_);
+    add("clock errors", true, application_.clock_error, wanted_clock_error_);
+    add("recoveries", application_.stop_after != Duration() && !application_.own_longest_recovery,
+        pause, wanted_pause_);
+    for (const auto& [excuse, shortest] : shortest_waits_)
+        add(excuse == Excuse::LongOutage ? "some outages" : "some waits", true, shortest,
+            Duration::max());
+    for (const auto& [kind, name] : left_out_)
+        all.push_back(fmt::format("{} of {} were left out",
+                                  kind == sim::FaultKind::CrashKill ? "restarts" : "clock steps",
+                                  server_called(name)));
+    return all;
+}
+
 std::vector<std::string> Controls::warnings() const {
     std::vector<std::string> all;
     const Duration longest = application_.calm.longest_pause;
@@ -289,29 +318,27 @@ std::vector<std::string> Controls::warnings() const {
         application_.stop_after != Duration() && !application_.own_longest_recovery)
         all.push_back(
             fmt::format("after --for, workers got at most {} to recover, because more time alone "
-                        "makes the check fail",
+                        "makes the check fail. To give them longer, let the data live longer",
                         length_text(longest)));
     if (application_.longest_outage < wanted_outage_ && application_.allows(FaultKind::Outage))
         all.push_back(fmt::format(
-            "no outage lasted longer than {}, because more time alone makes the check fail",
-            length_text(application_.longest_outage)));
+            "no outage lasted longer than {}, because more time alone makes the check fail. "
+            "To test the full length, let the data live longer, or add --longest-outage {}",
+            length_text(application_.longest_outage), adapter::option_text(wanted_outage_)));
     if (application_.clock_error < wanted_clock_error_)
-        all.push_back(fmt::format(
-            "clocks were then wrong by only {}, because the check itself depends on the time",
-            length_text(application_.clock_error)));
+        all.push_back(
+            fmt::format("clocks were then wrong by only {}, because the check itself depends on "
+                        "the time. To test larger errors, let it take all times from the server",
+                        length_text(application_.clock_error)));
     if (!shortest_waits_.empty())
         all.emplace_back(
             "some cases had shorter waits than planned, because that much time alone makes the "
-            "check fail");
+            "check fail. To test the full length, let the data live longer");
     for (const auto& [kind, name] : left_out_) {
-        const auto server = adapter::party_called(name, setup_, 0);
-        const std::string name_of_server =
-            adapter::server_name(setup_, server ? server->number : 0);
         all.push_back(fmt::format(
             "{} of {} went untested, because one after a run without faults makes the check fail, "
             "too{}",
-            kind == sim::FaultKind::CrashKill ? "restarts" : "clock steps",
-            name_of_server == "server" ? "the server" : name_of_server,
+            kind == sim::FaultKind::CrashKill ? "restarts" : "clock steps", server_called(name),
             kind == sim::FaultKind::CrashKill ? ". To test them, let it keep its data in {dir}"
                                               : ""));
     }

@@ -54,7 +54,9 @@ public:
     Blame blame(Case& one, const Episode& episode, const RunResult& failure);
     /// Leaves out what has failed a control run.
     Episode within_limits(Episode episode, Duration longest_wait) const;
-    /// Says what went untested.
+    /// Names each limit that is lower than at first, as in "outages were cut to 50 s".
+    std::vector<std::string> lowered() const;
+    /// Says what went untested, and how to test it.
     std::vector<std::string> warnings() const;
     /// Says what the control run has shown, and what to change so that it excuses nothing.
     std::string text_of(Excuse excuse) const;
@@ -73,6 +75,7 @@ private:
     bool is_late_start(const Episode& episode, Duration start) const;
     bool passes_after_wait(Duration wait);
     bool passes_with_clock_step(Duration step);
+    std::string server_called(const std::string& party) const;
     bool is_own(std::size_t server) const;
     bool has_lost_data(const Episode& episode, const Observed& failure);
     std::optional<Blame> blame_clocks(const Episode& episode);

@@ -34,7 +34,8 @@ bool may_hide_hang(const Observed& run) {
 
 bool FollowUp::needs_runs(const Played& played) const {
     const Observed& run = played.result.observed;
-    return played.failed() || may_hide_hang(run) || needs_longer_run(run);
+    return played.failed() || may_hide_hang(run) || needs_longer_run(run) ||
+           recovering_without_skips({}, run);
 }
 
 bool FollowUp::settle(Case& one, const Episode& episode, Played played) {
@@ -84,6 +85,21 @@ bool FollowUp::settle_recovery(const Case& one, const Episode& episode, Played p
     const Observed none;
     const Observed& longer = longer_runs_.contains(given) ? longer_runs_[given] : none;
     set_last_news(run, longer);
+    // A run without skips can only change the excuse. It is too short to prove a failure.
+    const std::optional<Episode> unskipped = recovering_without_skips(episode, run);
+    if (run.recovery && run.recovery->last_news > Duration() && unskipped) {
+        const std::uint64_t key = key_of_skip(one, run.skip.value_or(Skip()));
+        if (!unskipped_recoveries_.contains(key)) {
+            std::optional<Played> again = play_(*unskipped, "again, without skipping time");
+            if (!again) return false;
+            played.processor += again->processor;
+            set_last_news(again->result.observed, longer);
+            unskipped_recoveries_[key] = again->result.observed.recovery;
+        }
+        const std::optional<Recovery>& real = unskipped_recoveries_[key];
+        run.recovery->needs_skip = !real;
+        if (real) run.recovery->last_news = real->last_news;
+    }
     add_result(one, episode, std::move(played));
     return true;
 }

@@ -57,8 +57,9 @@ private:
 
     const Parts parts_;
     const Play play_;
-    std::map<std::uint64_t, Unskipped> unskipped_;  ///< by key_of_skip()
-    std::map<Duration, Observed> longer_runs_;      ///< see working_longer()
+    std::map<std::uint64_t, Unskipped> unskipped_;                           ///< by key_of_skip()
+    std::map<std::uint64_t, std::optional<Recovery>> unskipped_recoveries_;  ///< likewise
+    std::map<Duration, Observed> longer_runs_;  ///< see working_longer()
     bool is_judging_ = false;
 };
 

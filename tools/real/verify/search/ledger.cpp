@@ -57,7 +57,7 @@ void Ledger::add_case(const Case& one, const Episode& episode, const Played& pla
     row.requests = played.result.requests();
     if (is_set_aside) row.result = "set-aside";
     report_.cases.push_back(row);
-    if (played.result.observed.recovery)
+    if (const auto& recovery = played.result.observed.recovery; recovery && !recovery->needs_skip)
         slow_to_recover_from_.emplace(row.is_random || row.kinds.size() > 1 ? "several faults"
                                       : row.kinds.empty()                   ? "late"
                                                           : traits_of(row.kinds[0]).name);
@@ -104,14 +104,16 @@ void Ledger::excuse_by_recovery(const Recovery& recovery, Episode episode, Playe
     // More than the workers need costs time in each run, and may overwrite evidence.
     const Duration with_margin = seconds(
         (recovery.last_news * 5 / 4 + subject_.application.stop_after).ns / seconds(1).ns + 1);
-    if (recovery.last_news > Duration())
+    if (recovery.last_news > Duration() && !recovery.needs_skip)
         longest_recovery_ = std::max(longest_recovery_, std::min(recovery.given, with_margin));
     episode.is_hasty = true;
     episode.recoveries.clear();
     played.result.verdict = played.result.excused;
     played.result.kind = name_of(played.result.verdict.outcome);
-    set_aside(recovery.last_news > Duration() ? slow_recovery : more_rounds, subject_, episode,
-              played);
+    set_aside(recovery.needs_skip               ? skipped_time
+              : recovery.last_news > Duration() ? slow_recovery
+                                                : more_rounds,
+              subject_, episode, played);
 }
 
 void Ledger::excuse_by_skip(const Episode& unskipped, const Played& failure) {
@@ -145,8 +147,9 @@ void Ledger::finish(const Controls& controls) {
             finding.excuse = recovery_text(finding.group == slow_recovery);
         else
             finding.excuse =
-                "This run ends if Lockstep skips time, because a lease then expires between two "
-                "renewals. Without a skip, it may go on for ever. Stop the renewals on each path "
+                "This run passes if Lockstep skips time, because a lease then expires between two "
+                "renewals. Without a skip, the holder may keep it for ever. Stop the renewals on "
+                "each path "
                 "that leaves the work. If the work really takes this long, give the workers less "
                 "of it.";
 }

@@ -29,7 +29,7 @@ public:
     void excuse(Excuse excuse, const CalmPace& calm, const Episode& episode, const Played& failure);
     void excuse_by_recovery(const Recovery& recovery, Episode episode, Played played);
     void excuse_by_skip(const Episode& unskipped, const Played& failure);
-    /// Gives the excuses their words, which depend on the whole search.
+    /// Writes the text of each excuse. Call this last, because its advice covers all runs.
     void finish(const Controls& controls);
 
 private:

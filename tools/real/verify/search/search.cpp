@@ -226,7 +226,9 @@ private:
         for (const FaultKind kind : list.kinds())
             report_.listed_kinds.emplace(traits_of(kind).name);
         report_.limits = limits_text(application_);
-        coverage().is_limited = !controls.warnings().empty();
+        report_.lowered = controls.lowered();
+        coverage().is_limited = !report_.lowered.empty();
+        explain_missing_kinds(list.kinds());
         if (report_.failed() > 0) remarks_.forget_other_runs();
         add_warnings(controls.warnings());
         ledger_.finish(controls);
@@ -303,6 +305,21 @@ private:
         for (std::size_t i = batch_.size(); i-- > 0;)
             if (is_played[i]) batch_.erase(batch_.begin() + static_cast<std::ptrdiff_t>(i));
         played_of_batch_ = 0;
+    }
+
+    void explain_missing_kinds(const std::set<FaultKind>& listed) {
+        const auto explain = [&](FaultKind kind, const char* reason) {
+            report_.missing_kinds.try_emplace(std::string(traits_of(kind).name), reason);
+        };
+        if (std::ranges::any_of(application_.servers, std::logical_not(),
+                                &ServerTraits::restarts) &&
+            !listed.contains(FaultKind::Restart))
+            explain(FaultKind::Restart, "the server keeps no data");
+        for (const FaultKind kind : application_.kinds)
+            if (is_only_drawn(kind) && options_.seeds.count == 0)
+                explain(kind, "only random seeds have such faults, and --seeds is 0");
+            else if (!is_only_drawn(kind) && !listed.contains(kind))
+                explain(kind, "no request can meet such a fault");
     }
 
     void count_left() {
