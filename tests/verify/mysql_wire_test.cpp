@@ -76,7 +76,8 @@ TEST_CASE("wire: MySQL's statements are shown with their results") {
     CHECK(all.texts() == Texts{"select name, password, n from t",
                                "update t set n = 4; select 1 from t where 0", "oops",
                                "(logs out)"});
-    CHECK(all.replies == Texts{", ***, null (2 rows)", "OK, 2 rows; no rows", "ERROR: bad syntax"});
+    CHECK(all.replies ==
+          Texts{"\"\", ***, null (2 rows)", "OK, 2 rows; no rows", "ERROR: bad syntax"});
     CHECK(access_text(all.requests.at(0)) == "reads t");
     CHECK(access_text(all.requests.at(1)) == "changes t");
 }

@@ -9,6 +9,7 @@
 #ifdef LOCKSTEP_HAS_BSON
 #include <array>
 #include <bson/bson.h>
+#include <charconv>
 #endif
 
 namespace lockstep::verify {
@@ -31,12 +32,28 @@ Wording object_id_text(const bson_oid_t* id) {
     return {"..." + std::string(&text[hex_digits - digits_of_gist]), text.data()};
 }
 
+/// True for a string that reads like a number, a constant, a date or an ObjectId.
+bool looks_like_other_type(std::string_view text) {
+    constexpr std::size_t digits_of_object_id = 24;
+    double number = 0;
+    const char* const end = text.data() + text.size();
+    return std::from_chars(text.data(), end, number).ptr == end || text == "true" ||
+           text == "false" || text == "null" || text == "{}" || text == "[]" ||
+           text.starts_with("Date(") ||
+           (text.size() == digits_of_object_id &&
+            text.find_first_not_of("0123456789abcdef") == text.npos);
+}
+
 Wording scalar_text(bson_iter_t& at, const Secrets& secrets) {
     switch (bson_iter_type(&at)) {
         case BSON_TYPE_UTF8: {
             std::uint32_t size = 0;
             const char* const text = bson_iter_utf8(&at, &size);
-            return size == 0 ? "\"\"" : value_wording({text, size}, secrets);
+            if (size == 0) return "\"\"";
+            Wording value = value_wording({text, size}, secrets);
+            value.shown =
+                quoted_if_needed(value.shown, {text, size}, looks_like_other_type({text, size}));
+            return value;
         }
         case BSON_TYPE_INT32:
         case BSON_TYPE_INT64:

@@ -84,6 +84,8 @@ Wording mysql_text_value(Fields& fields, MysqlType type, const Secrets& secrets)
     // The bits of 49 would read "1". But some expressions of this type do come as digits.
     if (type.code == Bit || (is_binary_string(type) && loses_blanks(bytes)))
         value.shown = bytes_text(bytes);
+    else
+        value.shown = sql_text(value.shown, bytes);
     return value;
 }
 

@@ -217,6 +217,13 @@ std::optional<std::string> binary_text(std::string_view bytes, std::uint32_t typ
     return std::nullopt;
 }
 
+/// True for the types whose binary form is their text.
+bool is_text(std::uint32_t code) {
+    using enum PostgresType;
+    const auto type = static_cast<PostgresType>(code);
+    return type == Name || type == Text || type == Bpchar || type == Varchar;
+}
+
 }  // namespace
 
 Wording postgres_value(std::string_view bytes, bool is_binary, std::uint32_t type,
@@ -226,8 +233,9 @@ Wording postgres_value(std::string_view bytes, bool is_binary, std::uint32_t typ
     const std::size_t size = bytes.size();
     if ((size == 2 || size == 4 || size == 8) && bytes.front() == '\0')
         value.gist = std::to_string(Fields(bytes).big_endian(size));
-    if (!is_binary) return value;
-    if (const std::optional<std::string> text = binary_text(bytes, type))
+    if (!is_binary || is_text(type))
+        value.shown = sql_text(value.shown, bytes);
+    else if (const std::optional<std::string> text = binary_text(bytes, type))
         value.shown = secrets.hidden(*text);
     else if (value.shown == bytes && size > 0 &&
              std::isalpha(static_cast<unsigned char>(bytes[0])) != 0)

@@ -5,6 +5,7 @@
 #include "support/text/text.hpp"
 #include "tools/real/wire/wire.hpp"
 
+#include <algorithm>
 #include <span>
 
 namespace lockstep::verify {
@@ -73,6 +74,32 @@ Wording value_wording(std::string_view bytes, const Secrets& secrets) {
     value.gist =
         shortened(has_no_secret ? value.gist : secrets.gist_of_value(value.gist), longest_gist);
     return value;
+}
+
+std::string quoted_if_needed(const std::string& shown, std::string_view bytes, bool is_ambiguous) {
+    constexpr std::string_view blanks = " \t\n\v\f\r";
+    constexpr std::size_t most_blanks = 20;
+    const std::size_t first = std::min(bytes.find_first_not_of(blanks), bytes.size());
+    const std::string_view head = bytes.substr(0, first);
+    const std::string_view tail = bytes.substr(std::max(first, bytes.find_last_not_of(blanks) + 1));
+    // Without this, the text "a" with its own quotes would read like a quoted one.
+    const bool has_quotes = bytes.size() > 1 && bytes.starts_with('"') && bytes.ends_with('"');
+    const bool is_replaced = shown == "***" || (shown == bytes_text(bytes) && first < bytes.size());
+    if (is_replaced ||
+        !(is_ambiguous || has_quotes || bytes.empty() || !head.empty() || !tail.empty()))
+        return shown;
+    const auto escaped = [&](std::string_view part) {
+        std::string text;
+        for (const char blank : part.substr(0, most_blanks))
+            text +=
+                blank == ' ' ? std::string(" ") : std::string{'\\', " tnvfr"[blanks.find(blank)]};
+        return text;
+    };
+    return '"' + escaped(head) + (first < bytes.size() ? shown : "") + escaped(tail) + '"';
+}
+
+std::string sql_text(const std::string& shown, std::string_view bytes) {
+    return quoted_if_needed(shown, bytes, bytes == "null" || bytes == "NULL");
 }
 
 bool loses_blanks(std::string_view bytes) {

@@ -11,7 +11,7 @@
 
 namespace lockstep::verify {
 
-/// The log has so many bytes of each request, and of each reply.
+/// The log keeps at most this many bytes of each request, and of each reply.
 inline constexpr std::size_t longest_shown = 16'000;
 
 /// A request, a reply or a part of them, in one form for the search and one for people.
@@ -48,6 +48,11 @@ Wording list_of(const std::vector<Wording>& parts, const char* separator = ", ")
 Wording text_wording(std::string_view bytes);
 /// The same for one value, without the secrets that can be recognised.
 Wording value_wording(std::string_view bytes, const Secrets& secrets);
+/// Returns `shown`, the words for these bytes, or else the bytes as a quoted string. It quotes a
+/// text that is empty, that has white space at an end, or that `is_ambiguous`.
+std::string quoted_if_needed(const std::string& shown, std::string_view bytes, bool is_ambiguous);
+/// The same for a text in SQL, which must not look like NULL.
+std::string sql_text(const std::string& shown, std::string_view bytes);
 /// True if text_wording() would drop or replace white space, which falsifies binary data.
 bool loses_blanks(std::string_view bytes);
 /// "<2 bytes: ff 01>". More bytes may hold a secret, so they get a checksum: "<90 bytes #4f1a07>".
