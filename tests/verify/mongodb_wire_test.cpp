@@ -103,7 +103,8 @@ TEST_CASE("wire: an upsert of MongoDB says that it has inserted") {
     const Decoded all = decoded_in_any_pieces(
         mongodb_wire, {modify, outcome(number_field("n", 0)), modify,
                        outcome(number_field("n", 1) + text_field("upserted", "a"))});
-    if (reads_whole_bson()) CHECK(all.replies == Texts{"null", "null (inserted _id: a)"});
+    if (!reads_whole_bson()) return lockstep::test::skipped("libbson is not installed");
+    CHECK(all.replies == Texts{"null", "null (inserted _id: a)"});
 }
 
 TEST_CASE("wire: fields of MongoDB that are not shown still tell requests apart") {

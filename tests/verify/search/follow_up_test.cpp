@@ -9,7 +9,7 @@ namespace {
 
 /// One case without a fault, whose further runs all give the result `again`.
 struct FollowedCase {
-    Played played{{{}, made_up::run_of({1})}};
+    Played played{{{}, {made_up::run_of({1})}}};
     std::optional<Played> again = played;
     std::vector<Episode> further_runs{};
     bool is_tried = false;

@@ -97,6 +97,10 @@ struct Verdict {
     std::vector<std::string> caveats = {};
     /// The failure of a race counts even if a second try misses that race.
     bool is_race = false;
+    /// DidNotHit only because the lock kept its holder while the faults lasted.
+    bool lacks_hand_over = false;
+    /// `details` are the last lines of a client that still runs, which rarely say why it is stuck.
+    bool has_idle_details = false;
 
     /// Keeps the worse one, or this one if they are equally bad.
     void add(const Verdict& other) {
@@ -106,8 +110,10 @@ struct Verdict {
 
 /// See live::packed().
 inline auto members_of(Verdict& verdict) {
-    auto& [outcome, text, details, cause, survived, caveats, is_race] = verdict;
-    return std::tie(outcome, text, details, cause, survived, caveats, is_race);
+    auto& [outcome, text, details, cause, survived, caveats, is_race, lacks_hand_over,
+           has_idle_details] = verdict;
+    return std::tie(outcome, text, details, cause, survived, caveats, is_race, lacks_hand_over,
+                    has_idle_details);
 }
 
 /// Like harness::span_text, with as few digits as a measured time deserves.

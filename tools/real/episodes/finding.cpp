@@ -123,9 +123,7 @@ std::string finding_text(const Finding& finding, const harness::Printing& printi
     std::string text = failure_line(finding, printing) +
                        (is_verbose ? whole_story_text(result.story)
                                    : story_text(result.story, story_lines_printed));
-    // The last lines of a client that still runs rarely say why it is stuck.
-    if (is_verbose || result.verdict.outcome != Outcome::Stuck ||
-        !result.verdict.details.starts_with("The last lines of client"))
+    if (is_verbose || !result.verdict.has_idle_details)
         text += labelled(
             "details", is_verbose ? result.verdict.details : brief_details(result.verdict.details),
             width);

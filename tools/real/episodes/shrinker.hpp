@@ -55,7 +55,7 @@ public:
             [&](std::uint64_t i, typename Runner::Played played) {
                 ++tried_;
                 if (is_own_bug(played.result.error))
-                    fmt::print(stderr, "live: while shrinking: {}\n", played.result.error);
+                    fmt::print(stderr, "while shrinking: {}\n", played.result.error);
                 if (!played.failed() || played.result.kind != result.kind ||
                     (is_alike && !is_alike(played.result)))
                     return refuse(candidates[fresh[i]], std::move(played));

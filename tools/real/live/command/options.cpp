@@ -250,7 +250,7 @@ void add_live(CommandLine& line) {
             ->allow_extra_args(false)
             ->excludes(command->get_option("--server"));
     text("--prefix", arguments.prefix, "NAME",
-         "Begins every name that the test writes (default lockstep-live)")
+         "Prefix of every key that the test creates (default lockstep-live)")
         ->needs(endpoints);
     text("--user", arguments.user, "NAME", "User of the service")->needs(endpoints);
     text("--password-file", arguments.password_file, "FILE", "The first line is the password")
@@ -260,7 +260,7 @@ void add_live(CommandLine& line) {
     text("--cert", arguments.certificate, "FILE", "With https: certificate of the clients")
         ->needs(endpoints);
     text("--key", arguments.key, "FILE", "With https: key of that certificate")->needs(endpoints);
-    command->add_flag("--yes", arguments.yes, "Also if the service has data of others")
+    command->add_flag("--yes", arguments.yes, "Runs the test even if the service holds other data")
         ->needs(endpoints);
     add_library_options(*command, arguments.library);
     add_simulation_options(*command, arguments);

@@ -372,9 +372,12 @@ private:
             return now() - std::max(since, able) > patience.ns;
         };
         const auto stuck = [&](const std::string& what, Cause cause = Cause::Unknown) {
-            return Verdict{Outcome::Stuck,
-                           fmt::format("{} {} within {}", one.name(), what, rough_text(patience)),
-                           one.last_lines(), cause};
+            return Verdict{
+                .outcome = Outcome::Stuck,
+                .text = fmt::format("{} {} within {}", one.name(), what, rough_text(patience)),
+                .details = one.last_lines(),
+                .cause = cause,
+                .has_idle_details = true};
         };
         if (one.is_gone()) return {};
         if (!one.is_ready())
@@ -532,7 +535,9 @@ private:
         }
         verdict.add(judge_messages(trace_));
         if (verdict.outcome == Outcome::Passed && !has_changed_hands())
-            verdict = {Outcome::DidNotHit, "the lock never moved during the faults"};
+            verdict = {.outcome = Outcome::DidNotHit,
+                       .text = "the lock never moved during the faults",
+                       .lacks_hand_over = true};
         result_.grants = trace_.holds.size();
         result_.simulated = {now() - began_};
         if (!is_failure(verdict.outcome)) {

@@ -130,8 +130,7 @@ void EpisodeRepro::explain(Finding& finding, const Workers& workers,
 std::string EpisodeRepro::why_idle(const EpisodeResult& result) const {
     if (result.grants == 0) return "no client got the lock";
     // The faults of a shrunk repro may be over before a correct lock has to move.
-    const bool moved_later =
-        result.grants >= 2 && result.verdict.text.starts_with("the lock never moved");
+    const bool moved_later = result.grants >= 2 && result.verdict.lacks_hand_over;
     return result.verdict.outcome == Outcome::DidNotHit && !moved_later ? result.verdict.text : "";
 }
 

@@ -9,7 +9,8 @@ namespace lockstep::adapter {
 
 using Runner = RunnerOf<Subject, Episode, EpisodeResult>;
 
-/// Replaces the subject by surveyed(subject). After Ctrl-C, that is an error, too.
+/// Measures the lock, for example its lease, and stores the results in `subject`. Returns an error
+/// if that fails, or after Ctrl-C.
 std::optional<Error> survey(Subject& subject, const Workers& workers);
 
 }  // namespace lockstep::adapter

@@ -47,11 +47,15 @@ struct Episode {
     bool has_faults() const { return !faults.empty() || !choices.faults.empty(); }
 };
 
-struct RunResult : adapter::EpisodeResult {
+/// What only `verify` knows of a run.
+struct OwnResult {
     Observed observed{};
     /// With Observed::recovery: the verdict of the hasty run, whose story and digest this has.
     adapter::Verdict excused{};
+};
 
+/// Add new members to OwnResult, which travels whole between processes.
+struct RunResult : adapter::EpisodeResult, OwnResult {
     std::uint64_t requests() const {
         return std::accumulate(observed.requests.begin(), observed.requests.end(),
                                std::uint64_t{0});
@@ -59,9 +63,14 @@ struct RunResult : adapter::EpisodeResult {
 };
 using Played = adapter::PlayedAs<RunResult>;
 
-/// Name each new member here: C++ has no structured binding for a struct whose base has members.
+/// See live::packed().
+inline auto members_of(OwnResult& one) {
+    auto& [observed, excused] = one;
+    return std::tie(observed, excused);
+}
 inline auto members_of(RunResult& one) {
-    return std::tie(static_cast<adapter::EpisodeResult&>(one), one.observed, one.excused);
+    static_assert(sizeof(RunResult) == sizeof(adapter::EpisodeResult) + sizeof(OwnResult));
+    return std::tie(static_cast<adapter::EpisodeResult&>(one), static_cast<OwnResult&>(one));
 }
 
 /// True if the user's check or --fail-on has objected, and not Lockstep.

@@ -29,6 +29,7 @@ bool has_word_at(std::string_view text, std::size_t at) {
             (text[at] == '.' || (text[at] == ':' && has_digit_at(text, at - 1))));
 }
 
+/// Splits before each word, so "SET a, 'b c'" gives "SET ", "a, ", "'b " and "c'".
 Pieces pieces_of(std::string_view text) {
     constexpr std::size_t longest_word = 28;
     constexpr std::size_t part_of_long_word = 8;

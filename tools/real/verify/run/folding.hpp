@@ -9,8 +9,9 @@
 /// Makes one line of many requests. Requests are in the order in which they were sent.
 namespace lockstep::verify {
 
-/// Counts the rounds of a loop in its first request: see Request::repeats and Request::similar.
-/// Different changes of the `checked` data stay apart. If no request names that data, all do.
+/// Keeps the first request of each loop, and counts the later rounds in its Request::repeats and
+/// Request::similar. Two different changes of the `checked` data are never folded into one. If no
+/// request names that data, this holds for all changes.
 std::vector<Request> with_loops_folded(const std::vector<Request>& requests, const Names& checked);
 
 /// Replaces a program's consecutive calls on a database of SQLite and on its journal by one

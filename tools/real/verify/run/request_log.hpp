@@ -85,8 +85,8 @@ private:
         std::string last_words;
         std::optional<Duration> received;
     };
-    /// Recognises loops. There is one for each signature. If the program has had no new signature
-    /// between two requests with the same one, the second request is only another round of a loop.
+    /// Recognises loops; each signature has one. A request is a further round if no new signature
+    /// has come since its last time. In A B A B, that holds for the second B, but not the second A.
     struct Round {
         std::size_t signatures_then = 0;  ///< how many were known at the latest such request
         std::size_t place = 0;            ///< in `kept_`: the latest such request that was kept
