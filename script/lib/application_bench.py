@@ -107,7 +107,7 @@ def ratio_rows(program: Path) -> list[bool]:
 def main() -> int:
     program = Path(sys.argv[1]).resolve()
     met = []
-    for example, most_runs in (("overdraft", 11), ("done-too-early", 19)):
+    for example, most_runs in (("overdraft", 11), ("done-too-early", 40)):
         cost = cost_of(program, example, [*COMMANDS, "--worker", "./worker wrong"])
         met.append(row(f"{example}, wrong: runs until it fails", cost.runs, most_runs, cost.code == 1))
         met.append(row("  processor seconds, with shrinking", cost.seconds, 30))

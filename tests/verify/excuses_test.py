@@ -1,11 +1,13 @@
 """Failures that are set aside, recoveries after --for, and --keep-going."""
 import json
 import re
+import signal
+import subprocess
 import unittest
 
 from infrastructure_programs import CLIENT, SET_ASIDE
 from programs import equals
-from verifying import Verifying
+from verifying import LOCKSTEP, Verifying
 
 ONE_FAULT = ("--seeds", "0", "--max-faults", "1")
 DONE = ("--check", equals("redis-cli get done", 1))
@@ -48,12 +50,56 @@ time.sleep(1e6)''')
         self.says(output, "SETNX second 1 -> 1", "the kill (2 times)")
         self.says(self.replay(1, output), "FAILS AGAIN")
 
+    def test_the_story_shows_what_is_still_wrong_after_the_recovery(self):
+        self.write("worker", CLIENT + '''
+db = Redis()
+while True:
+    try: db("SADD", "done", job) if (job := db("LPOP", "jobs")) else time.sleep(5)
+    except OSError: time.sleep(20)''')
+        output = self.verify(1, "redis", "--setup", "redis-cli rpush jobs a b c", "--worker", "./worker", "--for", "5s",
+                             "--faults", "lost-request", *ONE_FAULT, "--longest-recovery", "1m",
+                             "--check", equals("redis-cli scard done", 3))
+        self.says(output, "SADD done c -> 1", "found 2", "still wrong with")
+        self.assertIn("found 2", (self.folder / re.search(r"log +(\S+\.log)", output)[1]).read_text())
+        self.says(self.replay(1, output), "the same as in the repro")
+
+    def test_a_wait_is_announced_and_ctrl_c_keeps_the_repros(self):
+        # The first kill fails at once, and the second one only after a simulated day.
+        self.script("worker", 'n=$(redis-cli incr starts); [ $n = 1 ] || redis-cli get b | grep 1 || echo AGAIN\n'
+                    "redis-cli set b 1; while redis-cli incr ticks; do sleep 1; done")
+        command = [LOCKSTEP, "--no-config", "verify", "redis", "--worker", "./worker", "--for", "2s", "--keep-going",
+                   "--faults", "kill", *ONE_FAULT, "--fail-on", "AGAIN", "--jobs", "1",
+                   "--check", equals("redis-cli get starts", 1)]
+        with subprocess.Popen(command, cwd=self.folder, text=True, stdout=subprocess.PIPE,
+                              stderr=subprocess.PIPE) as search:
+            notice = next((line for line in search.stderr if "--longest-recovery 0s" in line), "")
+            search.send_signal(signal.SIGINT)
+            output = search.communicate()[0]
+        if search.returncode == 2:
+            self.skipTest("this machine has no sandbox")
+        self.says(notice, "the check has failed", "found 2")
+        self.assertRegex(output, "^FAILED .* the search was interrupted")
+        self.says(self.replay(1, output), "the same as in the repro")
+
 
 class Skips(Verifying):
     def test_a_hang_is_seen_also_where_the_first_skip_comes_late(self):
         program = SET_ASIDE["renews_for_ever"]
         self.says(self.verify_program(4, program, "wrong", "--faults", "lost-request", *ONE_FAULT, "--strict"),
                   *program.story)
+
+    def test_a_recovery_that_needs_a_skip_gets_no_longer_for(self):
+        self.write("worker", CLIENT + '''
+db = Redis()
+while True:
+    if not db("EXPIRE", "leader", 90) and db("SET", "leader", 1, "NX", "EX", 90):
+        try: db("SET", "done", 1)
+        except OSError: pass
+    time.sleep(60)''')
+        output = self.verify(4, "redis", "--worker", "./worker", "--for", "5s", "--faults", "lost-request,pause",
+                             *ONE_FAULT, *DONE, "--strict", "--max-runs", "20", "--json", "r.json")
+        self.says(output, "Stop the renewals")
+        self.assertIn("skipped-time", (self.folder / "r.json").read_text())
 
     def test_a_heartbeat_beside_the_long_lease_of_a_dead_holder_is_no_hang(self):
         for lease in (600, 20000):

@@ -35,7 +35,8 @@ time.sleep(20)''')
         output = self.verify(0, "redis", "--worker", "./worker", "--faults", "outage", "--longest-outage", "3s",
                              *ONE_FAULT, "--check", equals("redis-cli get n", 1))
         self.says(output, "1 met outage", "outages of up to 3 s", "no failure in all", "error replies; clock drift",
-                  "forget, replace (--faults default,forget,replace)")
+                  "forget, replace, vanish (--faults default,forget,replace,vanish)",
+                  "failover (no server has a leader)", "clock-skew (not in --faults)")
 
     def test_an_outage_ends_when_the_program_has_given_up(self):
         self.script("worker", "for _ in 1 2 3; do redis-cli -e set invoice 1 && break; done; redis-cli -e set done 1")
@@ -63,6 +64,45 @@ time.sleep(20)''')
         output = self.verify(1, "redlock", "--worker", "./worker", "--faults", "outage", *ONE_FAULT,
                              "--check", "ls $SHARED_DIR/a")
         self.says(self.replay(1, output), "each node of redis")
+
+    def finds(self, *arguments):
+        """Returns the story of the failure, and its repro, which must fail again."""
+        output = self.verify(1, *arguments, "--seeds", "0", "--max-runs", "20", "--no-shrink")
+        self.says(self.replay(1, output), "FAILS AGAIN", "the same as in the repro")
+        return output + (self.folder / re.search(r"replay (\S+\.toml)", output)[1]).read_text()
+
+    def test_a_second_copy_hides_no_outage(self):
+        self.script("worker", "redis-cli ping; sleep 1; redis-cli set done 1; :", "/bin/sh")
+        self.says(self.finds("redis", "--worker", "./worker", "--copies", "2", "--faults", "outage",
+                             "--check", equals("redis-cli get done", 1)), "refuses all programs", "format = 6")
+
+    def test_an_outage_can_begin_before_the_first_connection(self):
+        self.script("worker", '[ -e $TMPDIR/up ] || ! redis-cli ping 2>&1 | grep refused || exit 0\n'
+                    ": >$TMPDIR/up; redis-cli -e set done 1")
+        self.says(self.finds("redis", "--worker", "./worker", "--faults", "outage", "--longest-outage", "2s",
+                             "--check", equals("redis-cli get done", 1)), "as it connects", "connect -> refused")
+
+    def test_an_outage_can_begin_during_a_blocking_read(self):
+        self.write("worker", CLIENT + '''
+db, began = Redis(), time.monotonic()
+try: db("BLPOP", "jobs", 3)
+except OSError:
+    if 0.5 < time.monotonic() - began < 1.5: sys.exit()
+db("SET", "done", 1)''')
+        self.says(self.finds("redis", "--worker", "./worker", "--faults", "outage", "--longest-outage", "2s",
+                             "--check", equals("redis-cli get done", 1)), "while it waits for the server")
+
+    def test_only_a_timeout_or_a_keepalive_survives_a_vanished_server(self):
+        self.write("worker", CLIENT + 'Redis(timeout=None if WRONG else 2)("SET", "a", 1); open(SHARED + "done", "w")')
+        command = ("--faults", "vanish", "--for", "20s", "--longest-recovery", "0s", "--check", "ls $SHARED_DIR/done")
+        self.says(self.finds("redis", "--worker", "./worker wrong", *command), "vanishes without a reset")
+        for worker in "./worker", "redis-cli -e set a 1 && : >$SHARED_DIR/done":  # it has a keepalive of 15 s
+            self.says(self.verify(0, "redis", "--worker", worker, *command, *ONE_FAULT), "1 met vanish")
+
+    def test_a_small_error_of_the_clock_is_tried_too(self):
+        self.script("worker", "redis-cli set error $(($(date +%s) - $(redis-cli time | head -1)))")
+        self.finds("redis", "--worker", "./worker", "--faults", "clock-skew",
+                   "--check", "! redis-cli get error | grep -x '[2-9]'")
 
     def test_a_new_machine_has_no_old_files(self):
         self.script("worker", '[ ! -e "$TMPDIR/sent" ] || exit 0\n: >"$TMPDIR/sent"; redis-cli -e incr mails')
@@ -99,6 +139,19 @@ class Dear(Verifying):
         epoch = "redis-cli -p 26379 sentinel master job | grep -A1 config-epoch | tail -1"
         self.says(self.verify(1, "redis-failover", "--worker", "redis-cli ping", *FIRST_PART,
                               "--check", equals(epoch, 0)), "found 1", "1 really happened")
+
+    def test_a_demoted_primary_keeps_its_connections_for_a_while(self):
+        self.script("worker", """primary=$(redis-cli -p 26379 sentinel get-master-addr-by-name job | tail -1)
+if redis-cli -p $primary set a 1 | grep READONLY; then
+    [ $1 = repaired ] || exit 0
+    redis-cli -p $primary subscribe news || exit 1  # only the loss of its connection ends this
+fi
+: >$SHARED_DIR/done""")
+        command = ("redis-failover", "--faults", "failover", "--max-runs", "6", "--check", "ls $SHARED_DIR/done")
+        output = self.verify(1, *command, "--worker", "./worker wrong")
+        self.says(output, "stays as a replica", "READONLY", "needs the planned failover")
+        self.says(self.replay(1, output), "the same as in the repro")
+        self.assertRegex(self.verify(0, *command, "--worker", "./worker repaired"), r"(\d) really happened, of \1 ")
 
     def test_a_leader_outlives_a_wait_for_its_replica(self):
         program = FAILING["failover_loses_lock"]

@@ -2,8 +2,8 @@
 
 The model finds all ends of two workers on a store of two numbers: in each order, without a fault
 and with each single kill, lost request, lost reply and outage. An outage loses any number of requests
-of one worker in a row. The check of a correct program accepts all these ends. That of a wrong one
-refuses one that only an outage reaches, or else the end that the fewest paths reach.
+of one worker in a row, or of both. The check of a correct program accepts all these ends. That of a wrong
+one refuses one that only an outage of one worker reaches, or else the end that the fewest paths reach.
 
 LOCKSTEP_MODEL_PROGRAMS=20 tries so many programs. LOCKSTEP_MODEL_MINUTES=45 tries further ones until
 they have taken so much processor time, and LOCKSTEP_MODEL_SEED chooses the first.
@@ -43,14 +43,15 @@ def ends_of_outages(workers):
     return ends_of(workers).keys() - ends_of(workers, has_outages=False).keys()
 
 
+def carried_out(data, step, last):
+    operation, key, number, _ = step
+    value = {GET: data[key], SET: number, ADD: data[key] + number, SET_IF_ZERO: data[key] or number,
+             SET_FROM_REPLY: last + number}[operation]
+    return (value, data[1]) if key == 0 else (data[0], value)
+
+
 def ends_of(workers, has_outages=True):
     """Returns how many paths lead to each end."""
-    def carried_out(data, step, last):
-        operation, key, number, _ = step
-        value = {GET: data[key], SET: number, ADD: data[key] + number, SET_IF_ZERO: data[key] or number,
-                 SET_FROM_REPLY: last + number}[operation]
-        return (value, data[1]) if key == 0 else (data[0], value)
-
     @cache
     def ends(data, states, has_fault):
         found = Counter()
@@ -79,6 +80,34 @@ def ends_of(workers, has_outages=True):
     return ends((0, 0), ((0, 0), (0, 0)), False)
 
 
+def ends_with_server_down(workers):
+    """Returns the ends if both workers lose a row of requests. The first of each row may have been carried out."""
+    @cache
+    def ends(data, states):
+        found = set()
+        for who, (place, last, phase) in enumerate(states):
+            after_error, steps = workers[who]
+            if place == len(steps):
+                continue
+            step = steps[place]
+            changed = carried_out(data, step, last)
+
+            def after(reply):
+                return (len(steps) if reply == step[3] else place + 1, reply)
+
+            failed = {"exit": (0, 0), "retry": (place, last), "ignore": after(0)}[after_error]
+            moves = [(changed, (*after(data[step[1]]), "before" if phase == "before" else "after"))]
+            if phase == "before":
+                moves += [(changed, (*failed, "down")), (data, (*failed, "down"))]
+            if phase == "down" and after_error == "ignore":
+                moves.append((data, (*failed, "down")))
+            for new_data, state in moves:
+                found |= ends(new_data, (state, states[1]) if who == 0 else (states[0], state))
+        return found or {data}
+
+    return ends((0, 0), ((0, 0, "before"), (0, 0, "before")))
+
+
 def processor_seconds():
     usage = resource.getrusage(resource.RUSAGE_CHILDREN)
     return usage.ru_utime + usage.ru_stime
@@ -97,11 +126,12 @@ class Model(Verifying):
         """Returns the first lines of the verdicts."""
         ends = ends_of(workers)
         bad = min(sorted(ends_of_outages(workers) or ends), key=ends.get) if is_wrong else None
+        allowed = (ends.keys() | ends_with_server_down(workers)) - {bad}
         lines = []
         for encoding in encodings:
             command = ["--server-command", f"exec ./tiny server {encoding} {{host}} {{port}}",
                        "--check",
-                       f"exec ./tiny check {encoding} " + " ".join(f"{x},{y}" for x, y in ends.keys() - {bad})]
+                       f"exec ./tiny check {encoding} " + " ".join(f"{x},{y}" for x, y in allowed)]
             for after_error, steps in workers:
                 words = " ".join(",".join(map(str, step)) for step in steps)
                 command += ["--worker", f"exec ./tiny worker {encoding} {after_error} {words}"]

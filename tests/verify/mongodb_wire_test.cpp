@@ -107,6 +107,17 @@ TEST_CASE("wire: an upsert of MongoDB says that it has inserted") {
     CHECK(all.replies == Texts{"null", "null (inserted _id: a)"});
 }
 
+TEST_CASE("wire: a string of MongoDB has quotes if it would read like another type") {
+    if (!reads_whole_bson()) return lockstep::test::skipped("libbson is not installed");
+    const auto shown = [](const std::string& field) {
+        return bson_document(document(field), Secrets()).text.shown;
+    };
+    CHECK(shown(number_field("n", 7)) == "{n: 7}");
+    CHECK(shown(text_field("n", "7th")) == "{n: 7th}");
+    for (const std::string text : {"7", "-1.5", "true", "null", "0123456789abcdef01234567"})
+        CHECK(shown(text_field("n", text)) == "{n: \"" + text + "\"}");
+}
+
 TEST_CASE("wire: fields of MongoDB that are not shown still tell requests apart") {
     const auto hash = [](const std::string& field) {
         const Turn turn = command(text_field("find", "a") + document_field("filter", field));

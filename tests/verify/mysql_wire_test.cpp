@@ -159,7 +159,7 @@ TEST_CASE("wire: MySQL's binary strings show their own bytes") {
     };
     CHECK(blob(0) == "<2 bytes: 0a 41>");
     CHECK(blob(63) == "<2 bytes: 0a 41>");
-    CHECK(blob(45) == "A");
+    CHECK(blob(45) == R"("\nA")");
 }
 
 }  // namespace lockstep::verify::test

@@ -148,6 +148,18 @@ TEST_CASE("wire: a statement names its tables, and whether it only reads") {
     CHECK(access_text(session.words_of("COMMIT")) == "reads ");
 }
 
+TEST_CASE("wire: a text of PostgreSQL has quotes if it would read like another value") {
+    constexpr std::uint32_t text_type = 25;
+    for (const bool is_binary : {false, true})
+        for (const auto& [bytes, shown] : {std::pair("job", "job"),
+                                           {"job\n", R"("job\n")"},
+                                           {" job", R"(" job")"},
+                                           {"null", R"("null")"},
+                                           {"", R"("")"},
+                                           {"\t", R"("\t")"}})
+            CHECK(postgres_value(bytes, is_binary, text_type, Secrets()).shown == shown);
+}
+
 TEST_CASE("wire: a binary value of PostgreSQL is right, or shown as bytes") {
     const auto text = [](std::uint32_t type, const std::string& hex) {
         std::string bytes;

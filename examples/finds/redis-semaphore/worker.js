@@ -5,7 +5,7 @@ const { RedlockMutex } = require('redis-semaphore');
 
 const clients = process.env.REDIS_URLS.split(',').map(url => new Redis(url).on('error', () => {}));
 // If the library notices that the lock is lost, it throws, and the process ends.
-const mutex = new RedlockMutex(clients, 'report', { acquireTimeout: 600000, retryInterval: 5000 });
+const mutex = new RedlockMutex(clients, 'report', { lockTimeout: 20000, acquireTimeout: 600000, retryInterval: 5000 });
 
 function record(step) {
   console.log(`${step} its work; isAcquired is ${mutex.isAcquired}`);
@@ -14,7 +14,7 @@ function record(step) {
 
 mutex.acquire().then(async () => {
   record('begins');
-  await sleep(30000);
+  await sleep(15000); // well within the lock's time
   record('ends');
   await mutex.release();
   process.exit(0);

@@ -63,8 +63,8 @@ TEST_CASE("cases: hints never change the set of cases") {
     using Row = std::pair<std::vector<FaultKind>, std::size_t>;
     for (const auto& [kinds, most_faults] :
          {Row{{Pause, Kill, Late, LostReply, LostRequest, KillBefore, Deploy}, 1},
-          Row{{Outage, Restart, Failover, ClockAhead, Forget, Replace}, 1}, Row{{Pause, Late}, 2},
-          Row{{Kill, Forget}, 2}, Row{{Restart}, 1}}) {
+          Row{{Outage, Restart, Failover, ClockAhead, Forget, Replace, Vanish}, 1},
+          Row{{Pause, Late}, 2}, Row{{Kill, Forget}, 2}, Row{{Restart}, 1}}) {
         const Application application = made_up::subject_with(2, kinds).application;
         const auto plain = cases_with(application, most_faults, 0);
         CHECK(plain.size() > 10);

@@ -11,6 +11,7 @@ namespace {
 struct FollowedCase {
     Played played{{{}, {made_up::run_of({1})}}};
     std::optional<Played> again = played;
+    std::optional<Played> unskipped{};  ///< replaces `again` in a run without skips
     std::vector<Episode> further_runs{};
     bool is_tried = false;
 
@@ -28,7 +29,7 @@ struct FollowedCase {
         FollowUp follow_up({subject.application, first, report, ledger, remarks, list, controls},
                            [this](const Episode& episode, const char*) {
                                further_runs.push_back(episode);
-                               return again;
+                               return episode.unskipped_from && unskipped ? unskipped : again;
                            });
         Case one{RandomSeed{1}, {Lane::Groups}};
         const bool needs_runs = follow_up.needs_runs(played);
@@ -102,6 +103,28 @@ TEST_CASE("follow-up: a late recovery gets a longer --for only if time alone bri
     CHECK(excuse_in(one.settled()).find("set --for 271s") != std::string::npos);
     one.again = one.played;
     CHECK(excuse_in(one.settled()).starts_with("more-rounds"));
+}
+
+TEST_CASE("follow-up: a recovery that needs a skip gets no longer --for, and is no failure") {
+    FollowedCase one;
+    one.skip_a_renewal();
+    FollowedCase::recover(one.played, seconds(800));
+    SECTION("the check fails without skips") {
+        one.end_again_as(adapter::Outcome::CheckFailed);
+        const std::string excuse = excuse_in(one.settled());
+        CHECK(excuse.starts_with("skipped-time"));
+        CHECK(excuse.find("--for") == std::string::npos);
+    }
+    SECTION("the workers recover without skips, too") {
+        one.unskipped = one.played;
+        FollowedCase::recover(*one.unskipped, seconds(200));
+        CHECK(excuse_in(one.settled()).find("set --for 271s") != std::string::npos);
+    }
+    SECTION("nobody waited for the data that was being renewed") {
+        one.end_again_as(adapter::Outcome::CheckFailed);
+        one.played.result.observed.skip = Skip{seconds(1), {{1, {7}, true}}, {{2, {8}, true}}, 1};
+        CHECK(excuse_in(one.settled()).starts_with("slow-recovery"));
+    }
 }
 
 }  // namespace lockstep::verify

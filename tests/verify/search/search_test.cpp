@@ -4,6 +4,7 @@
 #include "tests/support/catch.hpp"
 #include "tests/verify/search/made_up_runs.hpp"
 #include "tools/real/engine/common/packed.hpp"
+#include "tools/real/verify/model/fault_text.hpp"
 #include "tools/real/verify/results/application_repro.hpp"
 #include "tools/real/verify/run/subject.hpp"
 
@@ -78,24 +79,99 @@ TEST_CASE("search: the shards together have each case once") {
     CHECK(of_shards == digests_of(whole));
 }
 
-TEST_CASE("search: the infrastructure gets the last 30 of 150 runs, and a limit there is a pass") {
+TEST_CASE("search: each kind runs within 20 runs, and again in each 40 after that") {
+    MadeUpSearch search{{120, 120}, {}};
+    for (std::size_t i = 0; i < optional_kinds; ++i)
+        search.kinds.push_back(static_cast<FaultKind>(i));
+    search.options.seeds = {1, 16};
+    Report before = search.until(20);
+    CHECK(before.untried_kinds().empty());
+    for (const std::uint64_t runs : {60, 100, 140}) {
+        const Report later = search.until(runs);
+        for (const std::string& kind : later.allowed_kinds) {
+            INFO(kind << " until run " << runs);
+            CHECK(later.fired(kind) > before.fired(kind));
+        }
+        before = later;
+    }
+}
+
+TEST_CASE("search: a case that needs further runs takes no turn from another kind") {
+    using enum FaultKind;
+    MadeUpSearch search{{120, 120}, {Kill, Pause, LostReply, Deploy, Outage, Restart, ClockAhead}};
+    search.options.keeps_going = true;
+    search.complaint = [](const Episode& episode) -> std::string {
+        return episode.has_faults() ? "lost" : "";
+    };
+    CHECK(search.until(20).untried_kinds().empty());
+}
+
+TEST_CASE("search: a limit of 120 runs or more is a pass") {
     using enum FaultKind;
     MadeUpSearch search{{120, 120}, {Kill, Pause, Outage, Restart, ClockAhead}};
-    const Report first_part = search.until(150);
-    CHECK(first_part.coverage[Part::Infrastructure].tried == 30);
-    CHECK(first_part.untried_kinds().empty());
-    const Report earlier = search.until(120);
-    CHECK(earlier.exit_code() == harness::ExitCode::AsExpected);
-    CHECK(verdict_has(earlier, "not tried  restart, outage, clock-skew\n"));
+    const Report report = search.until(150);
+    CHECK(report.exit_code() == harness::ExitCode::AsExpected);
+    CHECK(report.coverage[Part::Infrastructure].tried >= 30);
+    CHECK(search.until(120).exit_code() == harness::ExitCode::AsExpected);
     CHECK(search.until(100).exit_code() == harness::ExitCode::Undecided);
 }
 
-TEST_CASE("search: the infrastructure delays no case of the first 40 runs") {
+TEST_CASE("search: the first outage strikes all programs, and a later one a single program") {
+    MadeUpSearch search{{3, 3}, {FaultKind::Kill, FaultKind::Outage}};
+    search.complaint = [](const Episode& episode) -> std::string {
+        return episode.has_faults() && episode.choices.faults[0].strikes_all ? "lost" : "";
+    };
+    const Report report = search.until(20);
+    CHECK((report.failed() == 1 && report.fired("outage") == 1));
+    search.complaint = [](const Episode& episode) -> std::string {
+        const bool is_of_one = episode.has_faults() && is_outage(episode.choices.faults[0].kind) &&
+                               !episode.choices.faults[0].strikes_all;
+        return is_of_one ? "lost" : "";
+    };
+    CHECK(search.until(20).failed() == 1);
+}
+
+TEST_CASE("search: the first line names each limit that a control run has lowered") {
+    MadeUpSearch search{{1}, {FaultKind::Pause, FaultKind::Outage}};
+    search.complaint = [](const Episode& episode) -> std::string {
+        return episode.check_at > seconds(60) ? "expired" : "";
+    };
+    const std::string text = summary_text(search.until(40), {});
+    CHECK(text.find("pauses were cut to 50 s, outages were cut to 50 s") < text.find('\n'));
+}
+
+TEST_CASE("search: the verdict has the true reason for each kind that did not fire") {
     using enum FaultKind;
-    MadeUpSearch search{{3, 2}, {Kill, Pause, LostReply}};
-    const auto without = digests_of(search.until(40));
-    search.kinds.insert(search.kinds.end(), {Outage, Restart, Failover, ClockAhead});
-    CHECK(digests_of(search.until(40)) == without);
+    MadeUpSearch search{{2}, {Kill, Cut, Deploy}};
+    const Report report = search.until(4);
+    CHECK(report.why_not_fired("pause") == "not in --faults");
+    CHECK(report.why_not_fired("cut").ends_with("--seeds is 0"));
+    CHECK(search.until(3).why_not_fired("deploy") == "the search ended before its turn");
+    CHECK(std::ranges::count(report.not_tested(),
+                             "forget, replace, vanish (--faults default,forget,replace,vanish)") ==
+          1);
+}
+
+TEST_CASE("search: the first line says when only cases with several faults are left") {
+    MadeUpSearch search{{3}, {FaultKind::LostRequest}};
+    search.options.most_faults = 2;
+    CHECK(verdict_has(search.until(9), "left; all cases with one fault were tried\n"));
+    CHECK_FALSE(verdict_has(search.until(4), "all cases with one fault"));
+}
+
+TEST_CASE("search: a repro keeps each variant of a fault, and refuses an impossible one") {
+    const std::vector<std::string> programs = program_names(2, 0);
+    for (const char* text : {"outage at send 2 of worker-b for 5s",
+                             "outage at connect 1 of worker-a for 5s everywhere",
+                             "silent-outage at receive 2 of worker-a for 5s delayed 1s everywhere",
+                             "vanish at send 1 of worker-a delayed 1s",
+                             "planned-failover at send 1 of worker-a for 3s"})
+        CHECK(text_of(fault_in(text, programs).value_or(RequestFault()), programs) == text);
+    for (const char* text :
+         {"kill at receive 1 of worker-a everywhere", "pause at connect 1 of worker-a for 1s",
+          "vanish at send 1 of worker-a", "outage at connect 1 of worker-a for 5s delayed 1s",
+          "outage at send 1 of worker-a delayed soon", "everywhere"})
+        CHECK_FALSE(fault_in(text, programs));
 }
 
 TEST_CASE("search: the first part has a pause that a connection to MariaDB outlives") {

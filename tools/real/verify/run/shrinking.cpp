@@ -23,6 +23,9 @@ Episode without_fault(Episode episode, std::size_t fault) {
 std::vector<Episode> simpler_episodes(const Episode& episode) {
     std::vector<Episode> all;
     for (std::size_t i = faults_in(episode); i-- > 0;) all.push_back(without_fault(episode, i));
+    for (std::size_t i = 0; i < episode.choices.faults.size(); ++i)
+        if (episode.choices.faults[i].strikes_all)
+            all.emplace_back(episode).choices.faults[i].strikes_all = false;
     if (episode.jitters) all.emplace_back(episode).jitters = false;
     if (!episode.choices.is_serial) return all;
     Choices& natural = all.emplace_back(episode).choices;

@@ -37,8 +37,17 @@ std::string with_name(const std::string& who, const std::string& text) {
 /// A request stands at the time of its reply, when it has taken effect. One that is held stands
 /// where it was sent.
 void add_requests(std::vector<RankedLine>& lines, const std::vector<Request>& requests) {
+    // An open just before a write of its file, or a close just after it, tells nothing of its own.
+    const auto frames_write = [&](const Request& call) {
+        const std::size_t place = static_cast<std::size_t>(&call - requests.data());
+        const std::size_t next = call.call == "open"    ? place + 1
+                                 : call.call == "close" ? place - 1
+                                                        : SIZE_MAX;
+        return next < requests.size() && call.reply.empty() && requests[next].call == "write" &&
+               requests[next].who == call.who && requests[next].path == call.path;
+    };
     for (const Request& request : requests)
-        if (!request.is_routine || request.was_struck)
+        if (request.was_struck || !(request.is_routine || frames_write(request)))
             lines.push_back({{.at = request.answered.value_or(request.at),
                               .text = "",
                               .who = request.who,

@@ -20,6 +20,8 @@ struct SuspectWrite {
     std::optional<std::size_t> commit{};
     /// The write of somebody else that came between `read` and this one: a lost update.
     std::optional<std::size_t> overwritten{};
+    /// The last request before it with which its program took other data over, such as a lock.
+    std::optional<std::size_t> takeover{};
     bool is_in_race = false;  ///< it has overwritten another write in that way, or was overwritten
     bool is_named = false;    ///< the check's output has one of its words
     bool is_double = false;   ///< the run has the same write again
@@ -58,6 +60,7 @@ class Suspects {
 public:
     explicit Suspects(const std::vector<RankedRequest>& requests) : requests_(requests) {
         for (std::size_t place = 0; place < requests.size(); ++place) follow(place);
+        find_takeovers();
     }
 
     /// Keeps all writes if none names that data, as when the check lists a folder.
@@ -93,12 +96,17 @@ public:
     void rank() {
         constexpr std::size_t most_writes = 6;
         constexpr std::size_t most_on_second_rank = 2;
+        constexpr std::size_t most_takeovers = 2;
         const std::vector<const SuspectWrite*> all = in_order_of_suspicion();
+        std::set<std::string_view> holders;
         for (std::size_t i = 0; i < std::min(all.size(), most_writes + most_on_second_rank); ++i) {
             const SuspectWrite& write = *all[i];
             const std::uint32_t rank = i < most_writes ? 1 : 2;
             lower(write.place, rank);
             lower(write.overwritten, rank);
+            if (write.takeover && holders.size() < most_takeovers &&
+                holders.insert(at(write.place).who).second)
+                lower(write.takeover, rank);
             lower(write.read, rank + (write.is_in_race ? 0 : 1));
             if (write.commit && !at(*write.commit).is_stored) lower(write.commit, rank + 2);
         }
@@ -132,6 +140,30 @@ private:
                 if (request.connection != 0)
                     data_[name].read_by_connection[request.connection] = place;
             }
+        }
+    }
+
+    /// A takeover changes data on a server that several programs change, after another program or
+    /// as the first. Renewals of a lock are no takeovers, but its grants are.
+    void find_takeovers() {
+        std::map<std::uint64_t, std::set<std::string_view>> writers;
+        for (const auto& [place, write] : writes_)
+            if (const Request& request = at(place); request.is_stored && request.call.empty())
+                for (const std::uint64_t name : request.names) writers[name].insert(request.who);
+        std::map<std::pair<std::string_view, std::uint64_t>, std::string_view>
+            owners;  // by server and name
+        std::map<std::string_view, std::size_t> last_takeovers;
+        for (auto& [place, write] : writes_) {
+            const Request& request = at(place);
+            if (const auto last = last_takeovers.find(request.who);
+                last != last_takeovers.end() &&
+                std::ranges::find_first_of(request.names, at(last->second).names) ==
+                    request.names.end())
+                write.takeover = last->second;
+            for (const std::uint64_t name : request.names)
+                if (request.is_stored && writers[name].size() > 1 &&
+                    std::exchange(owners[{request.server, name}], request.who) != request.who)
+                    last_takeovers[request.who] = place;
         }
     }
 

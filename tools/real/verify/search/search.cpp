@@ -238,7 +238,7 @@ private:
     /// A limit among the likeliest cases leaves the search undecided, but only before the run
     /// `last_of_likeliest`. Those that are left by then count as cases of the second part.
     void play_in_turns(std::uint64_t last_of_likeliest, const Tools& tools) {
-        Turns turns(frontier_);
+        Turns turns(frontier_, std::ranges::all_of(application_.kinds, is_of_infrastructure));
         batch_ = turns.opening();
         for (bool has_tried_nobody = false; !must_end();) {
             while (!batch_.empty() && !must_end()) play_batch(tools);

@@ -10,6 +10,8 @@
 namespace lockstep::verify {
 namespace {
 
+constexpr std::size_t batch_of_infrastructure = 8;
+
 constexpr auto kinds_of_opening = [] {
     using enum FaultKind;
     return std::array{Kill,        Pause,   Outage, LostReply, ClockAhead, Failover,
@@ -64,14 +66,18 @@ std::vector<Case> Turns::opening() {
     for (const FaultKind kind : kinds_of_opening)
         if (std::optional<Case> one = best_of(kind, Lane::LookAlikes))
             taken.push_back(*std::move(one));
+    // The run in which one worker is ahead shows the best further cases of the infrastructure.
+    if (std::optional<Case> ahead = best_of(FaultKind::Overlap, Lane::Infrastructure))
+        taken.push_back(*std::move(ahead));
     return taken;
 }
 
 std::optional<Case> Turns::for_breadth(const Room& room) {
     if (room.of_groups == 0) return std::nullopt;
+    const Lane last = is_only_infrastructure_ ? Lane::Infrastructure : Lane::Groups;
     for (std::size_t i = 0; i < kinds_of_round.size(); ++i)
         if (std::optional<Case> one =
-                best_of(kinds_of_round.at(kinds_asked_++ % kinds_of_round.size()), Lane::Groups))
+                best_of(kinds_of_round.at(kinds_asked_++ % kinds_of_round.size()), last))
             return one;
     LOCKSTEP_ASSERT(!frontier_.has(Lane::Infrastructure), "{} cases never get a turn",
                     frontier_.left(Part::Infrastructure));
@@ -80,6 +86,8 @@ std::optional<Case> Turns::for_breadth(const Room& room) {
 
 std::optional<Case> Turns::for_depth(const Room& room) {
     if (frontier_.has(Lane::Likeliest)) return first_of(frontier_.take(Lane::Likeliest, 1));
+    if (is_only_infrastructure_ && frontier_.has(Lane::Infrastructure) && room.of_groups > 0)
+        return std::nullopt;
     if (frontier_.has(Lane::Groups) && room.of_groups > 0)
         return first_of(frontier_.take(Lane::Groups, 1));
     return first_of(frontier_.take_of_rest(room.of_rest > 0 ? 1 : 0));
@@ -87,6 +95,12 @@ std::optional<Case> Turns::for_depth(const Room& room) {
 
 std::vector<Case> Turns::next(std::size_t most, Room room) {
     std::vector<Case> taken;
+    // The results of these cases add better ones, so their batches are small, and have no others.
+    if (is_only_infrastructure_ && frontier_.has(Lane::Infrastructure) && room.of_groups > 0) {
+        most = std::min<std::size_t>(most, batch_of_infrastructure);
+        room.of_groups = std::min(room.of_groups, frontier_.left(Part::Infrastructure));
+        room.of_rest = 0;
+    }
     for (int misses = 0; taken.size() < most && misses < 2;) {
         std::optional<Case> one = std::exchange(is_turn_of_depth_, !is_turn_of_depth_)
                                       ? for_depth(room)

@@ -20,11 +20,13 @@ public:
         std::uint64_t of_rest = 0;
     };
 
-    explicit Turns(Frontier& frontier) : frontier_(frontier) {}
+    /// If the user has asked only for faults of the infrastructure, those get all turns first.
+    Turns(Frontier& frontier, bool is_only_infrastructure)
+        : frontier_(frontier), is_only_infrastructure_(is_only_infrastructure) {}
 
     /// Takes the best case of each kind.
     std::vector<Case> opening();
-    /// Takes fewer than `most` cases only if no further one has room.
+    /// Takes up to `most` cases. Takes none only if no case has room.
     std::vector<Case> next(std::size_t most, Room room);
 
 private:
@@ -33,6 +35,7 @@ private:
     std::optional<Case> for_depth(const Room& room);
 
     Frontier& frontier_;
+    const bool is_only_infrastructure_;
     std::size_t kinds_asked_ = 0;
     bool is_turn_of_depth_ = false;
 };
