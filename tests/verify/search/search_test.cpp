@@ -153,10 +153,17 @@ TEST_CASE("search: the verdict has the true reason for each kind that did not fi
 }
 
 TEST_CASE("search: the first line says when only cases with several faults are left") {
-    MadeUpSearch search{{3}, {FaultKind::LostRequest}};
+    constexpr std::uint32_t requests = 8;
+    MadeUpSearch search{{requests}, {FaultKind::LostRequest}};
     search.options.most_faults = 2;
-    CHECK(verdict_has(search.until(9), "left; all cases with one fault were tried\n"));
-    CHECK_FALSE(verdict_has(search.until(4), "all cases with one fault"));
+    std::set<bool> seen;
+    for (std::uint64_t runs = 4; runs < 25; ++runs) {
+        const Report report = search.until(runs);
+        const bool has_all = std::ranges::count(report.cases, 1U, &CaseRow::faults) == requests;
+        CHECK(verdict_has(report, "left; all cases with one fault were tried\n") == has_all);
+        seen.insert(has_all);
+    }
+    CHECK(seen.size() == 2);
 }
 
 TEST_CASE("search: a repro keeps each variant of a fault, and refuses an impossible one") {

@@ -54,7 +54,10 @@ std::vector<std::string> options_that_limit(const Runner& runner, const Episode&
     if (const std::optional<Recovery> recovery = run.recovery)
         all.push_back(fmt::format(
             "It passes with a longer recovery: {} of work after --for, where {} are allowed. {}",
-            length_text(recovery->given), length_text(application.longest_recovery()),
+            length_text(recovery->given),
+            application.longest_recovery() == Duration()
+                ? "0 s"
+                : length_text(application.longest_recovery()),
             recovery->last_news == Duration()
                 ? "But the workers do nothing new in that time, so --longest-recovery may only "
                   "hide the failure."

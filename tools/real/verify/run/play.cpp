@@ -41,8 +41,8 @@ std::optional<Observed> true_recovery(Duration longest, Observed patient, const 
 void announce_wait(const RunResult& failure, Duration longest, const adapter::EpisodeFiles& files) {
     const std::string& complaint = failure.observed.complaint;
     std::ofstream(files.notice) << fmt::format(
-        "{}{}. Waiting for a late recovery, for up to {} of simulated time. To end that wait, and "
-        "count this as a failure at once, add --longest-recovery 0s\n",
+        "{}{}. Waiting for a late recovery, for up to {} of simulated time. With "
+        "--longest-recovery 0s, this is a failure at once\n",
         failure.verdict.outcome == adapter::Outcome::CheckFailed ? "the check has failed"
                                                                  : failure.verdict.text,
         complaint.empty() ? "" : " with `" + shortened(complaint, 80) + "`", length_text(longest));
