@@ -54,9 +54,10 @@ struct FollowedCase {
         run.hints = {{.first_receive = run.places.size() - 1, .shape = 5, .is_new = true}};
     }
 
-    void end_again_as(adapter::Outcome outcome) {
-        again = Played();
-        again->result.kind = name_of(again->result.verdict.outcome = outcome);
+    Observed& end_again_as(adapter::Outcome outcome) {
+        RunResult& result = again.emplace().result;
+        result.kind = name_of(result.verdict.outcome = outcome);
+        return result.observed;
     }
 };
 
@@ -82,8 +83,7 @@ TEST_CASE("follow-up: the run without skips decides about a pass after a skip") 
         CHECK(one.further_runs.at(0).unskipped_from == seconds(1));
     }
     SECTION("it hangs") {
-        one.end_again_as(adapter::Outcome::Stuck);
-        one.again->result.observed.last_loops = {{1, {7}, true}};
+        one.end_again_as(adapter::Outcome::Stuck).last_loops = {{1, {7}, true}};
         CHECK(excuse_in(one.settled()).starts_with("skipped-time"));
     }
     SECTION("it fails the check") {
@@ -116,8 +116,7 @@ TEST_CASE("follow-up: a recovery that needs a skip gets no longer --for, and is 
         CHECK(excuse.find("--for") == std::string::npos);
     }
     SECTION("the workers recover without skips, too") {
-        one.unskipped = one.played;
-        FollowedCase::recover(*one.unskipped, seconds(200));
+        FollowedCase::recover(one.unskipped.emplace(one.played), seconds(200));
         CHECK(excuse_in(one.settled()).find("set --for 271s") != std::string::npos);
     }
     SECTION("nobody waited for the data that was being renewed") {

@@ -36,9 +36,9 @@ Wording object_id_text(const bson_oid_t* id) {
 bool looks_like_other_type(std::string_view text) {
     constexpr std::size_t digits_of_object_id = 24;
     double number = 0;
-    const char* const end = text.data() + text.size();
-    return std::from_chars(text.data(), end, number).ptr == end || text == "true" ||
-           text == "false" || text == "null" || text == "{}" || text == "[]" ||
+    return std::from_chars(text.data(), text.data() + text.size(), number).ptr ==
+               text.data() + text.size() ||
+           text == "true" || text == "false" || text == "null" || text == "{}" || text == "[]" ||
            text.starts_with("Date(") ||
            (text.size() == digits_of_object_id &&
             text.find_first_not_of("0123456789abcdef") == text.npos);
