@@ -255,6 +255,23 @@ std::optional<scenario::Objection> check_drawn_settings(const ServiceEntry& serv
     return std::nullopt;
 }
 
+/// Checks each service and worker that [draw] lists. scenario::check cannot know their names.
+std::optional<scenario::Objection> check_drawn_names(const scenario::Scenario& scenario) {
+    for (const scenario::Choice& choice : scenario.draws) {
+        if (choice.key != "service" && choice.key != "workload.worker") continue;
+        for (const std::string& value : choice.values) {
+            scenario::Scenario drawn = scenario;
+            std::erase(drawn.draws, choice);
+            (void)scenario::set_value(drawn, choice.key, value);
+            if (auto wrong = check_service(drawn)) {
+                if (wrong->key == choice.key) wrong->key.insert(0, "draw.");
+                return wrong;
+            }
+        }
+    }
+    return std::nullopt;
+}
+
 /// True if the scenario gives the key another value than its default, or may draw one.
 bool changes(const scenario::Scenario& scenario, std::string_view key) {
     return scenario::value_of(scenario, key) != scenario::value_of({}, key) ||
@@ -450,6 +467,7 @@ std::optional<scenario::Objection> check_service(const scenario::Scenario& scena
     if (auto wrong = world::check_settings(scenario.service_settings, entry->face.settings))
         return scenario::Objection{"service_settings." + wrong->key, std::move(wrong->message)};
     if (auto wrong = check_drawn_settings(*entry, scenario)) return wrong;
+    if (auto wrong = check_drawn_names(scenario)) return wrong;
     if (entry->built_in_as == "lockstepd")
         if (auto wrong = world::check_base(scenario)) return wrong;
     if (auto wrong = check_worker(scenario)) return wrong;

@@ -2,6 +2,7 @@
 
 #include "core/base/assert.hpp"
 #include "core/base/format.hpp"
+#include "core/base/joined.hpp"
 #include "scenarios/drawer.hpp"
 #include "scenarios/workable_times.hpp"
 
@@ -69,10 +70,15 @@ std::optional<Scenario> repaired_combination(const Scenario& scenario, std::uint
     std::optional<TimeConflict> conflict;
     std::optional<Objection> invalid;
     Prng others(hash_words(seed, hash_name("scenario/repair")));
+    const auto is_in_conflict = [&](const Choice& choice) {
+        return std::ranges::count(conflict->keys, choice.key) > 0;
+    };
+    constexpr int tries_without_own_key = 50;
+    int in_vain = 0;  // conflicts in a row in which no drawn key could give way
     for (int attempt = 0; attempt < 10 * attempts; ++attempt) {
         for (std::size_t i = 0; i < drawn.size(); ++i) {
             const Choice& choice = scenario.draws[i];
-            const bool gives_way = conflict ? std::ranges::count(conflict->keys, choice.key) > 0
+            const bool gives_way = conflict ? in_vain > 0 || is_in_conflict(choice)
                                             : !invalid || invalid->key == choice.key;
             if (!gives_way && others.below(100) != 0) continue;
             drawn[i].clear();
@@ -85,7 +91,10 @@ std::optional<Scenario> repaired_combination(const Scenario& scenario, std::uint
             conflict = conflict_of_times(chosen);
         else if (invalid->key == "raft.election_timeout_max")
             invalid->key = "raft.election_timeout_min";
-        if (conflict || invalid) continue;
+        if (conflict)
+            in_vain = std::ranges::any_of(scenario.draws, is_in_conflict) ? 0 : in_vain + 1;
+        // A conflict that no draw resolves lies in the scenario's own settings, which are valid.
+        if (invalid || (conflict && in_vain < tries_without_own_key)) continue;
         for (const auto& lines : drawn) notes.insert(notes.end(), lines.begin(), lines.end());
         return chosen;
     }
@@ -137,11 +146,15 @@ std::optional<Objection> refuse_choices(const Scenario& scenario) {
     auto objection = check(first);
     if (const auto conflict = objection ? std::nullopt : conflict_of_times(first))
         objection = {std::string(conflict->keys[0]), std::string("expected ") + conflict->expected};
+    std::vector<std::string> keys;
+    keys.reserve(scenario.draws.size());
+    for (const Choice& choice : scenario.draws) keys.push_back(choice.key);
     return Objection{
         "draw",
         fmt::format(
-            "no combination of these values is valid. With the first value of each key: {}{}",
-            objection ? objection->key + ": " : "", objection ? objection->message : "")};
+            "no combination of the values of {} is valid. With the first value of each key: {}{}",
+            joined(keys), objection ? objection->key + ": " : "",
+            objection ? objection->message : "")};
 }
 
 void forget_choices(Scenario& scenario, std::string_view key) {

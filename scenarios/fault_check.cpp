@@ -174,10 +174,9 @@ void Checker::fault(const sim::Fault& fault, std::size_t index) {
         aim(fault.aim, key + ".aim", also);
     for (const std::string& name : fault.peers) {
         if (by_hand_ && one_of(aimed, name))
-            object(
-                key + ".peers",
-                fmt::format("found \"{}\", which is also the aim; a process has no link to itself",
-                            name));
+            object(key + ".peers", fmt::format("found \"{}\", which is also the aim; a process has "
+                                               "no link to itself, so leave it out",
+                                               name));
         peer(name, key + ".peers");
     }
     if (fault.trigger) trigger(*fault.trigger, key + ".when");

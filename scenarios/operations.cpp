@@ -58,11 +58,17 @@ std::optional<Objection> check_operation(const Scenario& s, const Operation& ope
                                               "because groups count from 0",
                                               operation.group, s.cluster.shards)};
     if (operation.learner && operation.kind != OperationKind::Add)
-        return Objection{"learner", "found true; only add can leave its server a learner"};
+        return Objection{
+            "learner",
+            "found true; expected false, because only add can leave its server a learner"};
     if (operation.disk_lost && !replaces)
-        return Objection{"disk_lost", "found true; only replace begins with a lost disk"};
+        return Objection{
+            "disk_lost",
+            "found true; expected false, because only replace begins with a lost disk"};
     if (operation.keeps_running && !replaces && operation.kind != OperationKind::Remove)
-        return Objection{"keeps_running", "found true; only remove and replace stop a server"};
+        return Objection{
+            "keeps_running",
+            "found true; expected false, because only remove and replace stop a server"};
     return std::nullopt;
 }
 

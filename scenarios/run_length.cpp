@@ -1,5 +1,6 @@
 #include "scenarios/run_length.hpp"
 
+#include "core/base/format.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "scenarios/scenario_values.hpp"
 #include "scenarios/strikes.hpp"
@@ -15,6 +16,67 @@ Duration within_limits(Duration span) {
     return std::clamp(span, Duration{}, limits::longest);
 }
 
+/// The longest time from the start of one turn of a worker to the start of its next.
+struct Turn {
+    Duration length;
+    const char* longest_key = "";  ///< of the part that takes longest
+
+    void add(const char* key, Duration part) {
+        if (within_limits(part) > length) longest_key = key;
+        length += within_limits(part);
+    }
+};
+
+/// A long `hold` of the workload `election` asks for a leader that lasts until a fault hits it. The
+/// end of its term matters only without faults, or if the application goes wrong at a handover.
+bool has_lasting_leader(const Scenario& scenario) {
+    const Mistake mistake = scenario.workload.mistake;
+    return scenario.workload.kind == WorkloadKind::Election &&
+           (scenario.swarm || !scenario.faults.empty() || !scenario.operations.empty()) &&
+           mistake != Mistake::ReleasesEarly && mistake != Mistake::ReusesState;
+}
+
+/// The turn is empty without built-in workers. Users' workers fit their own times.
+Turn turn_of(const Scenario& scenario) {
+    using enum WorkloadKind;
+    const Workload& workload = scenario.workload;
+    Turn turn;
+    if (!workload.worker.empty() || scenario.cluster.clients == 0) return turn;
+    const bool ticks = workload.kind == Cron || workload.kind == Herd;
+    if (!ticks) turn.add("workload.think", workload.think.max);
+    if (ticks || workload.kind == Election) turn.add("workload.period", workload.period);
+    if (workload.kind == Drain) {
+        turn.add("workload.stop_every", workload.stop_every);
+        turn.add("workload.drain", workload.drain);
+    }
+    const std::int64_t holds = workload.kind == Append ? std::min(workload.writes, 1'000U) : 1;
+    if (!has_lasting_leader(scenario))
+        turn.add("workload.hold", within_limits(workload.hold.max) * holds);
+    return turn;
+}
+
+/// A longer run would exceed the simulator's limit on steps, or draw too many faults.
+Duration longest_affordable(const Scenario& scenario) {
+    constexpr std::int64_t heartbeats = 30'000'000;
+    const std::int64_t replicas =
+        std::int64_t{std::clamp(scenario.cluster.servers, 1U, limits::servers)} *
+        std::clamp(scenario.cluster.shards, 1U, limits::shards);
+    const Duration heartbeat = std::clamp(scenario.raft.heartbeat, milliseconds(1), seconds(10));
+    return std::min(heartbeat * (heartbeats / replicas),
+                    scenario.swarm ? seconds(6 * 3'600) : limits::longest);
+}
+
+/// Three turns and three leases, and one turn after the faults.
+Duration time_for_workload(const Scenario& scenario, Duration end_of_faults) {
+    const Duration turn = turn_of(scenario).length;
+    if (turn == Duration{}) return {};
+    const Duration lease = within_limits(scenario.lease.ttl.max);
+    // The quiet period lasts for over a lease, and so does the time in which the workers finish.
+    const Duration later = scenario.run.budget == Budget::Recoverable ? lease : Duration{};
+    return std::min(std::max({turn * 3, lease * 3 - later * 2, end_of_faults + turn - later}),
+                    longest_affordable(scenario));
+}
+
 Duration time_for_listed_values(const Scenario& scenario) {
     constexpr Duration for_an_instant = seconds(1);  // what does not last must still begin in time
     Duration needed;
@@ -25,6 +87,7 @@ Duration time_for_listed_values(const Scenario& scenario) {
     }
     for (const Operation& operation : scenario.operations)
         needed = std::max(needed, within_limits(operation.at) + for_an_instant);
+    needed = std::max(needed, time_for_workload(scenario, needed));
     // Random pauses last up to two leases. Patterns and users' workers fit their own times.
     if (scenario.swarm && !scenario.swarm->patterns && scenario.workload.worker.empty())
         needed = std::max(needed, within_limits(scenario.lease.ttl.max) * 3);
@@ -40,24 +103,53 @@ void take_longest(Scenario& scenario, const Choice& choice) {
     if (longest) (void)set_value(scenario, choice.key, text_of(*longest));
 }
 
+Scenario with_longest_times(Scenario scenario) {
+    for (const Choice& choice : std::exchange(scenario.draws, {})) take_longest(scenario, choice);
+    return scenario;
+}
+
+Duration in_whole_seconds(Duration span) {
+    return seconds((span.ns + seconds(1).ns - 1) / seconds(1).ns);
+}
+
 }  // namespace
 
 Duration time_for_faults(const Scenario& scenario) {
-    if (scenario.faults.empty() && scenario.operations.empty())
-        return time_for_listed_values(scenario);
-    Scenario longest = scenario;
-    for (const Choice& choice : std::exchange(longest.draws, {})) take_longest(longest, choice);
-    return time_for_listed_values(longest);
+    return time_for_listed_values(with_longest_times(scenario));
+}
+
+std::string short_run_warning(const Scenario& scenario) {
+    const Scenario longest = with_longest_times(scenario);
+    const Turn turn = turn_of(longest);
+    if (scenario.repro || turn.length == Duration{}) return "";
+    Duration working = longest.run.faults_for;
+    if (longest.run.budget == Budget::Recoverable)
+        working += longest.run.quiet.value_or(shortest_quiet(longest));
+    const Duration lease = longest.lease.ttl.max;
+    const bool lacks_turns = working < turn.length * 2;
+    if (!lacks_turns && working >= lease) return "";
+    const Duration enough = in_whole_seconds(std::max(turn.length, lease) * 3);
+    return fmt::format(
+        "the run is too short for its workload: the workers stop after {}, but {} {} ({}). {}",
+        text_of(in_whole_seconds(working)), lacks_turns ? "two turns can take" : "a lease lasts",
+        text_of(in_whole_seconds(lacks_turns ? turn.length * 2 : lease)),
+        lacks_turns ? turn.longest_key : "lease.ttl",
+        enough > limits::longest ? "Shorten that time"
+                                 : "Set run.faults_for to at least " + text_of(enough));
 }
 
 Duration longest_work(const Workload& workload) {
     return workload.kind == WorkloadKind::Election ? workload.period : workload.hold.max;
 }
 
-bool is_repro_up_to_0_7(const Scenario& scenario) {
+bool is_repro_up_to(const Scenario& scenario, std::string_view release) {
     if (!scenario.repro) return false;
     const std::string& version = scenario.repro->version;
-    return version.size() == 5 && version <= "0.7.0";  // "0.10.0" sorts before it, too
+    return version.size() == release.size() && version <= release;  // "0.10.0" sorts before it, too
+}
+
+bool is_repro_up_to_0_7(const Scenario& scenario) {
+    return is_repro_up_to(scenario, "0.7.0");
 }
 
 Duration time_for_checks(const Scenario& scenario) {
@@ -81,9 +173,8 @@ Duration time_for_checks(const Scenario& scenario) {
 void make_room(Scenario& scenario) {
     if (scenario.repro || std::ranges::count(scenario.draws, "run.faults_for", &Choice::key) > 0)
         return;
-    const Duration whole_seconds =
-        seconds((time_for_faults(scenario).ns + seconds(1).ns - 1) / seconds(1).ns);
-    scenario.run.faults_for = std::max(scenario.run.faults_for, whole_seconds);
+    scenario.run.faults_for =
+        std::max(scenario.run.faults_for, in_whole_seconds(time_for_faults(scenario)));
 }
 
 }  // namespace lockstep::scenario

@@ -5,22 +5,27 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 /// Lengthens a run for faults and checks that need more time. Use this only for keys that the user
 /// has not set.
 namespace lockstep::scenario {
 
-/// Makes room for all listed faults and operations, whatever a seed draws. The scenario need not
-/// have been checked.
+/// Makes room for all listed faults and operations, and for several turns and leases of the
+/// workload, whatever a seed draws. The scenario need not have been checked.
 void make_room(Scenario& scenario);
 
 /// Like apply_sets(), but makes room for what the settings have made longer.
 std::optional<Error> apply_sets_with_room(Scenario& scenario,
                                           const std::vector<std::string>& settings);
 
-/// Returns the least `run.faults_for` that cuts no fault short.
+/// Returns the least `run.faults_for` that cuts neither a fault nor the workload short.
 Duration time_for_faults(const Scenario& scenario);
+
+/// If the workers stop before a second turn or a lease can end, says so and names the repair.
+/// Returns "" otherwise, and for a repro. The scenario must have been checked.
+std::string short_run_warning(const Scenario& scenario);
 
 /// Returns the time after the faults that workload.served_within and workload.must_survive need to
 /// fail. Returns zero without these keys, and for a repro up to 0.7.0, which keeps its length.
@@ -32,5 +37,7 @@ Duration longest_work(const Workload& workload);
 
 /// True for a repro that version 0.7.0 or an earlier one wrote.
 bool is_repro_up_to_0_7(const Scenario& scenario);
+/// The same for another release up to 0.9.9.
+bool is_repro_up_to(const Scenario& scenario, std::string_view release);
 
 }  // namespace lockstep::scenario

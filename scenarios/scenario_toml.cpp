@@ -403,6 +403,44 @@ Result<Flattener> flattened(std::string_view text, const std::string& file) {
     return flat;
 }
 
+/// Makes the scenario of a file. The error is about a single key.
+Result<Scenario> scenario_of(Flattener& file, const Surroundings& around) {
+    Scenario scenario;
+    scenario.service = around.service;
+    if (auto error = fill(scenario, file)) return *std::move(error);
+    if (!file.lines.contains("run.faults_for")) make_room(scenario);
+    return scenario;
+}
+
+std::optional<Objection> objection_to(const Scenario& scenario, const Surroundings& around) {
+    const auto objection = check(scenario);
+    return objection || around.check_service == nullptr ? objection
+                                                        : around.check_service(scenario);
+}
+
+/// An objection may be about a default that does not fit the file's own settings. Returns the first
+/// of these without which the objection would be another, or null.
+const Entry* cause_of(const Objection& objection, const Flattener& file,
+                      const Surroundings& around) {
+    if (file.lines.contains(objection.key)) return nullptr;
+    const auto is_named = [&](const Entry& entry) {
+        return entry.field.key.find('.') != std::string::npos &&
+               objection.message.find(entry.field.key) != std::string::npos;
+    };
+    if (std::ranges::any_of(file.entries, is_named)) return nullptr;
+    for (std::size_t i = 0; i < file.entries.size(); ++i) {
+        if (file.entries[i].field.key.find('[') != std::string::npos) continue;
+        Flattener fewer = file;
+        fewer.entries.erase(fewer.entries.begin() + static_cast<std::ptrdiff_t>(i));
+        const auto scenario = scenario_of(fewer, around);
+        if (!scenario) continue;
+        const auto other = objection_to(scenario.value(), around);
+        if (!other || other->key != objection.key || other->message != objection.message)
+            return &file.entries[i];
+    }
+    return nullptr;
+}
+
 bool is_about_programs(const Flattener& file) {
     return file.lines.contains("episode") || file.lines.contains("live.format");
 }
@@ -459,15 +497,17 @@ Result<Scenario> parse_scenario(std::string_view text, const std::string& file,
             "found a repro of real programs, from `lockstep live`; expected a scenario. It runs "
             "commands, so only `lockstep replay FILE` and `lockstep shrink FILE` take it",
             file};
-    Scenario scenario;
-    scenario.service = around.service;
-    if (auto error = fill(scenario, flat)) return in_file(*error);
+    auto made = scenario_of(flat, around);
+    if (!made) return in_file(made.error());
+    Scenario& scenario = made.value();
     if (scenario.name.empty()) scenario.name = name_of_file(file);
     scenario.story = story_of(text);
-    if (!flat.lines.contains("run.faults_for")) make_room(scenario);
-    auto objection = check(scenario);
-    if (!objection && around.check_service != nullptr) objection = around.check_service(scenario);
-    if (!objection) return scenario;
+    const auto objection = objection_to(scenario, around);
+    if (!objection) return made;
+    if (const Entry* cause = cause_of(*objection, flat, around))
+        return Error{fmt::format("{}: {}. The file does not set this key, but {} depends on it",
+                                 objection->key, objection->message, cause->field.key),
+                     file, cause->line};
     std::string message = objection->message;
     for (const Entry& entry : flat.entries)
         if (entry.field.key == objection->key) message = as_written(message, entry.field.value);

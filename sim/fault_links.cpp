@@ -36,10 +36,8 @@ void FaultInjector::links(std::size_t fault, bool on) {
     const ProcessId target = *state.target;
     // Without a list of peers, the fault loses one message in total, not one for each peer.
     if (what.kind == FaultKind::DropMessage && what.peers.empty()) {
-        if (what.direction == Direction::In)
-            link(fault, ProcessId(), target, on);
-        else
-            link(fault, target, ProcessId(), on);
+        if (what.direction != Direction::In) link(fault, target, ProcessId(), on);
+        if (what.direction != Direction::Out) link(fault, ProcessId(), target, on);
         return;
     }
     if (!on && !what.message.empty()) world_.network().forget_trouble(fault);
@@ -144,6 +142,7 @@ void FaultInjector::await_new_connection(ProcessId a, ProcessId b) {
 void FaultInjector::swizzle(std::size_t fault) {
     State& state = states_[fault];
     Prng luck(world_.luck(purpose("fault/swizzle"), state.order, 0, 0));
+    state.acts = 0;  // counts the turns from here on; the wait for a trigger was an act, too
     mix(state.peers, luck);
     state.back = state.peers;
     do {

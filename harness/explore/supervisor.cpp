@@ -1,9 +1,12 @@
 #include "harness/explore/supervisor.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/debugger.hpp"
 #include "harness/explore/crash_place.hpp"
 #include "harness/explore/isolated.hpp"
 #include "harness/explore/stop_signals.hpp"
+#include "harness/judge.hpp"
+#include "harness/services.hpp"
 
 #include <cerrno>
 #include <csignal>
@@ -27,8 +30,30 @@ void pass_signal_on(int signal) {
     ::kill(supervised_child, signal);
 }
 
+/// Waits until the child has ended, and leaves its status. A run looks for a signal only once in
+/// each simulated second, and code that spins never gets there. So this kills a child that is still
+/// in a run some time after a signal, and ends this process, too.
+void await_end(pid_t child, const CrashRecord& record) {
+    constexpr int looks_before_kill = 150;
+    constexpr useconds_t between_looks = 10'000;
+    for (int looks = 0; looks < looks_before_kill;) {
+        siginfo_t ended{};
+        const int options = WEXITED | WNOWAIT | (passed_signal != 0 ? WNOHANG : 0);
+        if (::waitid(P_PID, static_cast<id_t>(child), &ended, options) < 0 && errno != EINTR)
+            return;
+        if (ended.si_pid == child) return;
+        ::usleep(between_looks);
+        looks = record.running ? looks + 1 : 0;
+    }
+    ::kill(child, SIGKILL);
+    ::waitpid(child, nullptr, 0);
+    fmt::print(stderr, "{}: interrupted; the run did not stop by itself, and was killed\n",
+               program_name());
+    std::_Exit(static_cast<int>(ExitCode::Undecided));
+}
+
 /// Returns the child's status. SIGINT and SIGTERM must be blocked; `mask` unblocks them.
-int wait_for_child(pid_t child, const sigset_t& mask) {
+int wait_for_child(pid_t child, const sigset_t& mask, const CrashRecord& record) {
     supervised_child = child;
     passed_signal = 0;
     struct sigaction pass{};
@@ -40,10 +65,7 @@ int wait_for_child(pid_t child, const sigset_t& mask) {
     ::sigaction(SIGTERM, &pass, &old_term);
     ::sigprocmask(SIG_SETMASK, &mask, nullptr);
     // The child's number must stay taken for as long as the handler may use it.
-    siginfo_t ended{};
-    while (::waitid(P_PID, static_cast<id_t>(child), &ended, WEXITED | WNOWAIT) < 0 &&
-           errno == EINTR) {
-    }
+    await_end(child, record);
     ::sigaction(SIGINT, &old_int, nullptr);
     ::sigaction(SIGTERM, &old_term, nullptr);
     int status = 0;
@@ -83,8 +105,8 @@ std::optional<SupervisedCrash> Supervisor::fork_and_wait() {
         ::sigprocmask(SIG_SETMASK, &mask, nullptr);
         return std::nullopt;
     }
-    const int status = wait_for_child(child, mask);
     const CrashRecord& record = trap_->record();
+    const int status = wait_for_child(child, mask, record);
     // Memory that a run has damaged can also end the process after the run.
     if (record.scenario == nullptr || (!record.running && !record.caught)) end_like(status);
     if (passed_signal != 0) ::raise(passed_signal);

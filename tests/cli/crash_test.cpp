@@ -64,6 +64,18 @@ std::size_t times_in(const std::string& text, const std::string& part) {
     return times;
 }
 
+TEST_CASE("crash: a signal ends a run whose code never returns") {
+    const Bench bench;
+    const Answer run = program::shell(
+        "cd " + bench.path() + "; CRASH=spin timeout --foreground -s KILL 100 " +
+        places::build_dir +
+        "/tests/crashing run s.toml &\n"
+        "while [ ! -e spinning ] && kill -0 $!; do sleep 0.02; done; kill $!; wait $!");
+    INFO(run.out);
+    CHECK(run.code == 3);
+    CHECK(says(run, "did not stop by itself"));
+}
+
 TEST_CASE("crash: run tells the story so far, and each bug has a fingerprint of its own",
           "[long]") {
     const Bench bench;

@@ -148,7 +148,8 @@ TEST_CASE("incidents: a run lasts until served_within can fail, or says why not"
          {"", "--set run.faults_for=1s", "--set run.budget=unlimited", "--set workload.think=5m"})
         in.expect(run + more, 1, {"violated +LIVE-5"});
     in.expect(run + "--set workload.hold=170s", 0, {"!warning"});
-    in.expect(run + "--set run.quiet=40s", 0, {"warning .*served_within. Set run.quiet"});
+    in.expect(run + "--set run.faults_for=60s --set run.quiet=40s", 0,
+              {"warning .*served_within. Set run.quiet"});
     in.expect(run + "--set cluster.clients=1", 0, {"warning .*no rival and no fault"});
     in.expect(run +
                   "--set workload.kind=cron --set resource.kind=mailer --set workload.hold=1s "
@@ -184,7 +185,7 @@ TEST_CASE("incidents: must_survive sees a loss that only the servers know of") {
         "gate postgres-connection-reset.toml --seeds 0 --corpus 1 --set "
         "workload.must_survive=false",
         0, {"a healthy holder lost its lock"});
-    in.expect(run + "--set service=redis", 0, {"!warning"});
+    in.expect(run + "--set service=redis", 0, {"!must_survive"});
     const std::string restart =
         "run chubby-grace.toml --set cluster.clients=1 --set 'fault[1].for=10ms' --set service=";
     in.expect(restart + "postgres --set cluster.servers=1", 1, {"service had dropped it"});

@@ -3,6 +3,7 @@
 #include <cassert>
 #include <cstdlib>
 #include <cstring>
+#include <fcntl.h>
 #include <string_view>
 #include <unistd.h>
 
@@ -62,6 +63,8 @@ extern "C" int misbehave(const char* how) {
     if (bug == "greater") assert(term > 100);
     if (bug == "exit") std::exit(0);
     if (bug == "vanish") ::_exit(7);
+    if (bug == "spin") ::close(::creat("spinning", 0600));
+    while (bug == "spin") ::usleep(1'000);
     return 0;
 }
 // NOLINTEND

@@ -15,6 +15,7 @@
 #include <charconv>
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 #include <limits>
 #include <string_view>
 #include <thread>
@@ -48,10 +49,34 @@ ExitCode bad_input(const Error& error) {
     return ExitCode::BadInput;
 }
 
+namespace {
+
+/// Returns the scenario files of a folder in the order of their names. Returns the name itself if
+/// it is that of a built-in scenario, or of no folder with such files.
+std::vector<std::string> files_or_name(const std::string& name) {
+    namespace fs = std::filesystem;
+    std::vector<std::string> files;
+    if (std::ranges::count(harness::embedded_files(), name, &harness::CatalogueFile::name) > 0)
+        return {name};
+    std::error_code error;
+    for (fs::directory_iterator entry(name, error); !error && entry != fs::directory_iterator();
+         entry.increment(error)) {
+        const std::string file = entry->path().filename().string();
+        if (file.ends_with(".toml") && !file.starts_with('.') && file != "lockstep.toml" &&
+            file != "known.toml")
+            files.push_back(entry->path().string());
+    }
+    std::ranges::sort(files);
+    return files.empty() ? std::vector{name} : files;
+}
+
+}  // namespace
+
 std::vector<std::string> or_catalogue(const std::vector<std::string>& names) {
     std::vector<std::string> all;
-    for (const auto& name : names)
-        if (std::find(all.begin(), all.end(), name) == all.end()) all.push_back(name);
+    for (const auto& given : names)
+        for (const std::string& name : files_or_name(given))
+            if (std::find(all.begin(), all.end(), name) == all.end()) all.push_back(name);
     if (!names.empty()) return all;
     for (const auto& file : harness::catalogue_files()) all.emplace_back(file.name);
     return all;
@@ -93,6 +118,10 @@ Result<std::vector<scenario::Scenario>> load_scenarios(const Selection& selectio
     std::vector<scenario::Scenario> scenarios;
     for (const auto& name : or_catalogue(selection.names)) {
         auto scenario = load_scenario(name, selection);
+        if (std::error_code error; !scenario && std::filesystem::is_directory(name, error) &&
+                                   harness::is_scenario_path(name))
+            return Error{"found a directory without a scenario; expected files that end in .toml",
+                         name};
         if (!scenario) return scenario.error();
         scenarios.push_back(std::move(scenario).value());
     }

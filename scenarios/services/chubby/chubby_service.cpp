@@ -5,6 +5,8 @@
 #include "scenarios/services/kv/lock_services.hpp"
 #include "scenarios/world/guest_settings.hpp"
 
+#include <algorithm>
+
 namespace lockstep::services {
 namespace {
 
@@ -32,7 +34,7 @@ public:
         session.grace = grace.in(settings());
         if (suspends_holds()) session.habits.grace = session.grace;
         if (kv::real_errors.in(settings()))
-            session.stream = {.repeat_every = session.renew_every / 8,
+            session.stream = {.repeat_every = std::max(session.renew_every / 8, milliseconds(1)),
                               .longest_silence = session.timeout};
         return std::make_unique<kv::KeyClient>(process, reporter(), slot, session, servers(),
                                                kv::KeyClient::Rules{lock_delay.in(settings())});

@@ -85,7 +85,11 @@ std::optional<std::string> SessionClient::session(LocalTime until) {
     const std::string key = fmt::format("{}.{}", name_, ++opened_);
     while (process().now() < until) {
         const LocalTime sent = process().now();
-        if (!store_.call_once(opening(key))) continue;
+        if (!store_.call_once(opening(key))) {
+            // On a network without delay, refusals alone would let no time pass.
+            if (process().now() - sent < microseconds(10)) process().sleep(milliseconds(1));
+            continue;
+        }
         session_ = key;
         if (stream_) stream_->open(store_.server());
         deadline_ = deadline_of(sent);
