@@ -42,8 +42,14 @@ enum class Effect : std::uint8_t {
     /// request. The write counts even if the store accepted it, or if it was only a retry.
     RunsWithLateWrite,
     RunsWithGrantAtRisk,  ///< see Mark::GrantAtRisk
+    // The settings kept the service from working (excuse_unworkable_settings). Each is 0 or 1.
+    RunsWithTiedTimeouts,
+    RunsWithLateHeartbeats,
+    RunsWithShortConnections,
+    RunsWithoutRoomForNames,
+    RunsWithShortLease,
 };
 inline constexpr std::size_t effect_count =
-    static_cast<std::size_t>(Effect::RunsWithGrantAtRisk) + 1;
+    static_cast<std::size_t>(Effect::RunsWithShortLease) + 1;
 
 }  // namespace lockstep::harness

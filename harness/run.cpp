@@ -10,6 +10,7 @@
 #include "harness/services.hpp"
 #include "harness/simulation.hpp"
 #include "harness/survival_check.hpp"
+#include "harness/time_limits.hpp"
 #include "harness/wait_meter.hpp"
 
 #include <algorithm>
@@ -78,6 +79,7 @@ Outcome build_and_run(const scenario::Scenario& scenario, std::uint64_t seed,
     if (!meter.had_rivals()) outcome.effects.add(Effect::RunsWithoutRival);
     survival->amend(outcome);
     waits.report(outcome);
+    excuse_unworkable_settings(settings, outcome);
     if (has_downtime) outcome.downtime = downtime.finish(sim::SimTime{} + outcome.simulated);
     return outcome;
 }

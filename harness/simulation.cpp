@@ -9,6 +9,7 @@
 #include "harness/observers.hpp"
 #include "harness/own_worker.hpp"
 #include "harness/services.hpp"
+#include "harness/time_limits.hpp"
 #include "properties/facts/hindrances.hpp"
 #include "properties/facts/property_traits.hpp"
 #include "scenarios/operations.hpp"
@@ -118,37 +119,6 @@ std::optional<std::uint32_t> trigger_number(const std::string& service, sim::Tri
     LOCKSTEP_ASSERT(false, "trigger {}", static_cast<int>(on));
 }
 
-/// A request may wait for a rewrite of the log, and for the appends of all other workers. Returns
-/// zero if bytes or messages cost time, because the size of a snapshot and the load are not known,
-/// and for services that make no such promise.
-Duration longest_request(const scenario::Resolved& settings) {
-    const ServiceEntry* service = find_service(settings.service);
-    const bool forwards = service != nullptr && service->built_in_as == "lockstepd";
-    if (settings.service != "raft" && !forwards) return {};
-    if (settings.server_link.per_kib.ns > 0 || settings.disk.per_kib.ns > 0) return {};
-    if (settings.message_cost.ns > 0) return {};
-    const std::uint64_t workers =
-        settings.clients.size() * settings.sessions + settings.rude_clients.size() * 4;
-    const auto appends = static_cast<std::int64_t>(1 + 2 * workers / settings.append_entries);
-    const std::int64_t reordered = settings.server_link.reorder_ppm > 50'000 ? 5 : 1;
-    const Duration at_leader =
-        (settings.server_link.delay.max * 8 * reordered + settings.disk.sync_max * 6) * appends +
-        settings.timer_resolution;
-    if (!forwards) return at_leader;
-    // A caller connects to any server, which passes the call on to the leader.
-    return at_leader + settings.client_link.delay.max * 4 +
-           settings.server_link.delay.max * 2 * reordered + settings.timer_resolution;
-}
-
-/// AVAIL-1 in docs/properties.md. Clients have timeouts of their own, so they need more than ten
-/// election timeouts if those are short. Returns zero for services that make no such promise.
-Duration longest_outage(const scenario::Resolved& settings) {
-    const ServiceEntry* service = find_service(settings.service);
-    if (service == nullptr || (service->name != "raft" && service->built_in_as != "lockstepd"))
-        return {};
-    return std::clamp(seconds(20), settings.live1_bound(), settings.live1_bound() * 2);
-}
-
 bool restores(const scenario::Resolved& settings) {
     const ServiceEntry* service = find_service(settings.service);
     return service != nullptr && service->built_in_as == "lockstepd" &&
@@ -179,9 +149,12 @@ bool can_be_judged(const scenario::Resolved& settings, properties::PropertyId id
     if (service.built_in_as != "lockstepd" || id != properties::PropertyId::Wake2)
         return has_evidence(service, id);
     if (services::lockstepd::crowds.in(settings)) return false;  // they disturb each waiter
-    const Duration notice = settings.server_link.delay.max * 5 + settings.client_link.delay.max +
-                            settings.disk.sync_max + settings.timer_resolution +
-                            settings.longest_queue();
+    // After a checkpoint, that renewal needs an entry in the log, which may wait for other syncs.
+    const Duration logged =
+        settings.checkpoint_every ? settings.disk.sync_max * 3 - properties::prompt : Duration();
+    const Duration notice = std::max(logged, Duration()) + settings.server_link.delay.max * 5 +
+                            settings.client_link.delay.max + settings.disk.sync_max +
+                            settings.timer_resolution + settings.longest_queue();
     // No event reports a short tail.
     const std::int64_t tails =
         std::int64_t{settings.server_link.delay.tail_ppm} * 5 + settings.client_link.delay.tail_ppm;
@@ -340,10 +313,11 @@ properties::Setup Simulation::setup() const {
     setup.margin = settings_.margin;
     setup.renew_every = settings_.renew_every;
     setup.election_timeout_min = settings_.election_min;
-    setup.election_timeout_max = settings_.election_max;
+    setup.election_timeout_max = settings_.election_max + settings_.timer_resolution;
+    setup.timer_tick = settings_.timer_resolution;
     setup.snapshot_every = settings_.snapshot_every;
     setup.heartbeat = settings_.heartbeat;
-    setup.slack = settings_.slack;
+    setup.slack = slack_of(settings_);
     setup.fencing = mode_of(settings_);
     setup.has_tokens = settings_.has_tokens;
     setup.recoverable = settings_.recoverable;
@@ -476,7 +450,7 @@ bool Simulation::count_idle_messages() {
 /// longest permitted time has passed.
 bool Simulation::probe() {
     const auto locks = static_cast<std::int64_t>(settings_.locks.size());
-    const Duration patience = settings_.longest_wait() + settings_.slack * locks;
+    const Duration patience = settings_.longest_wait() + slack_of(settings_) * locks;
     const sim::SimTime began = world_.now();
     // Hiccups give the client more time, but even the worst network must not keep the run going.
     const auto give_up = [&] {
@@ -513,10 +487,11 @@ Duration Simulation::longest_settling() const {
            settings_.live1_bound() * changes;
 }
 
-/// Once the faults are over, each operation must come to an end. Exception: disks have lost data.
+/// Once the faults are over, each operation must come to an end. Exceptions: disks have lost data,
+/// or the cluster that it was meant for is lost.
 bool Simulation::operator_works() const {
     return operator_ && operator_->unfinished() != nullptr && settings_.recoverable &&
-           marks_.count(Mark::DiskDishonest) == 0;
+           marks_.count(Mark::DiskDishonest) == 0 && !restores(settings_);
 }
 
 void Simulation::heal() {

@@ -3,6 +3,7 @@
 #include "core/base/format.hpp"
 #include "harness/group_properties.hpp"
 #include "harness/services.hpp"
+#include "harness/time_limits.hpp"
 #include "properties/facts/context.hpp"
 #include "scenarios/world/hindrances_of.hpp"
 
@@ -53,7 +54,7 @@ Duration longest_gap(const scenario::Resolved& settings) {
     using enum scenario::WorkloadKind;
     const scenario::Workload& workload = settings.workload;
     const bool ticks = workload.kind == Election || workload.kind == Cron || workload.kind == Herd;
-    return settings.live1_bound() + settings.slack + settings.renew_every + settings.recovery +
+    return settings.live1_bound() + slack_of(settings) + settings.renew_every + settings.recovery +
            workload.think.max + (workload.kind == Election ? Duration() : workload.hold.max) +
            (ticks ? workload.period : Duration()) + workload.request_timeout.value_or(Duration());
 }

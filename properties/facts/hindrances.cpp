@@ -16,11 +16,11 @@ std::uint64_t bit_of_strand(std::uint32_t strand) {
 }  // namespace
 
 Hindrances::Hindrances(const Setup& setup)
-    : heartbeat_(stretch(setup.heartbeat, setup.drift_bound)),
+    : heartbeat_(stretch(setup.heartbeat, setup.drift_bound) + setup.timer_tick),
       shortest_timeout_(shrink(setup.election_timeout_min, setup.drift_bound)),
       election_(stretch(setup.election_timeout_max + setup.heartbeat, setup.drift_bound)),
-      retry_every_(setup.retry_every),
-      renew_every_(setup.renew_every),
+      retry_every_(setup.retry_every + setup.timer_tick),
+      renew_every_(setup.renew_every + setup.timer_tick),
       hiccups_unknown_(setup.lossy) {
     for (const Setup::Process& process : setup.roster)
         if (process.kind == sim::ProcessKind::Server) servers_.push_back(process.id);

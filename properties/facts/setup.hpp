@@ -114,7 +114,15 @@ struct Setup {
     bool must_survive = false;  ///< a healthy holder may not lose its lock
     /// A passed deadline only stops the holder's work. A later renewal lets the hold go on.
     bool suspends_holds = false;
+    /// Each timer may end this much too late. `election_timeout_max` includes it already.
+    Duration timer_tick{};
 
+    /// How late a process may do something for which it has set a timer.
+    Duration timer_delay() const { return prompt + timer_tick; }
+    /// By how much two election timeouts can surely differ, after both were rounded to ticks.
+    Duration timeout_spread() const {
+        return election_timeout_max - election_timeout_min - timer_tick * 2;
+    }
     /// How long after healing there must be a leader again.
     Duration live1_bound() const { return election_timeout_max * 10; }
 

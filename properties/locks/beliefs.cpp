@@ -9,7 +9,7 @@ void Beliefs::on(const Stamp& stamp, const events::GrantTold& e) {
     if (passed(stamp.process, e.session)) {
         belief.over = true;
         belief.over_since = stamp.at;
-        belief.news_due = later(stamp.at, prompt);
+        belief.news_due = later(stamp.at, context_.setup.timer_delay());
     } else {
         begin(stamp, belief);
     }
@@ -115,8 +115,9 @@ void Beliefs::over(const Stamp& stamp, Belief& belief) {
     if (belief.over) return;
     belief.over = true;
     belief.over_since = stamp.at;
-    belief.news_due =
-        context_.stalls.stalled(stamp.process) ? sim::SimTime::never() : later(stamp.at, prompt);
+    belief.news_due = context_.stalls.stalled(stamp.process)
+                          ? sim::SimTime::never()
+                          : later(stamp.at, context_.setup.timer_delay());
 }
 
 void Beliefs::grant_over(const Stamp& stamp, std::uint64_t key) {
@@ -136,7 +137,7 @@ void Beliefs::on(const Stamp& stamp, const sim::Resumed&) {
     if (context_.stalls.stalled(stamp.process)) return;
     for (Belief& belief : beliefs_)
         if (belief.client == stamp.process && belief.news_due == sim::SimTime::never())
-            belief.news_due = later(stamp.at, prompt);
+            belief.news_due = later(stamp.at, context_.setup.timer_delay());
 }
 
 void Beliefs::finish(const Stamp& stamp) {

@@ -226,7 +226,7 @@ void Expiry::asked_in_time(const Stamp& stamp, const Session& session, SessionId
     const Duration every =
         std::max(std::min(setup.renew_every, session.ttl * 2 / 3), setup.retry_every * 4);
     const sim::SimTime from = std::max(*session.asked, context_.stalls.resumed(session.client));
-    if (stamp.at <= later(from, stretch(every, setup.drift_bound) + prompt)) return;
+    if (stamp.at <= later(from, stretch(every, setup.drift_bound) + setup.timer_delay())) return;
     context_.ledger.object(PropertyId::Time5, "renewal-late", stamp, [&] {
         return fmt::format(
             "client {} did not renew its session {} from {} to {}; it should renew every {}",

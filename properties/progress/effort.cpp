@@ -31,7 +31,9 @@ constexpr Duration burst = milliseconds(50);
 /// Three rounds over all servers, with redirects. A loop without a pause makes far more attempts.
 std::size_t most_attempts(const Setup& setup, std::size_t servers) {
     const Duration lasts = setup.hold_max.ns > 0 ? std::min(setup.ttl, setup.hold_max) : setup.ttl;
-    const auto leases = static_cast<std::size_t>(burst.ns / std::max<std::int64_t>(lasts.ns, 1));
+    // A client that must renew more often than its round trips allow renews after each answer.
+    const Duration cycle = std::min(lasts, setup.renew_every * 4);
+    const auto leases = static_cast<std::size_t>(burst.ns / std::max<std::int64_t>(cycle.ns, 1));
     return 3 * (servers + 2 + 2 * leases);
 }
 
@@ -82,8 +84,8 @@ void Effort::on(const Stamp& stamp, const sim::ProcessStarted&) {
 void Effort::log_was_short(const Stamp& stamp, const Server& server) {
     // The snapshot of a large table must not stop the server, so it takes its time.
     const bool large = opened_ + context_.setup.locks.size() > context_.setup.large_table;
-    const sim::SimTime due =
-        later(server.long_since, large ? prompt + context_.setup.election_timeout_max : prompt);
+    const Duration to_write = large ? context_.setup.election_timeout_max : Duration();
+    const sim::SimTime due = later(server.long_since, context_.setup.timer_delay() + to_write);
     if (stamp.at <= due || server.paused) return;
     context_.ledger.checked(PropertyId::Cost2);
     context_.ledger.object(

@@ -37,9 +37,8 @@ Duration ElectionLuck::longest_round() const {
 std::int64_t ElectionLuck::chance_of_tie(std::int64_t servers) const {
     const Setup& setup = context_.setup;
     // Many libraries take only the shortest timeout, and draw up to twice as much.
-    const Duration spread = std::min(setup.election_timeout_max - setup.election_timeout_min,
-                                     setup.election_timeout_min);
-    const Duration window = (setup.vote_time + setup.heartbeat / 2) * servers;
+    const Duration spread = std::min(setup.timeout_spread(), setup.election_timeout_min);
+    const Duration window = (setup.vote_time + setup.heartbeat / 2 + setup.timer_tick) * servers;
     if (window >= spread) return worst_chance_ppm;
     return std::min(worst_chance_ppm, window.ns / (spread.ns / million + 1) + 1);
 }
@@ -53,7 +52,9 @@ void ElectionLuck::campaigns(const Stamp& stamp, sim::SimTime since, Term term) 
     const bool is_first = term > v.term;
     if (is_first) {
         const Duration gap = stamp.at - v.began;
-        v.repeats = v.spoilt > 0 && std::abs((gap - v.gap).ns) <= setup.vote_time.ns;
+        // With coarse timers, equal gaps are no coincidence.
+        v.repeats = v.spoilt > 0 && setup.timer_tick <= setup.vote_time &&
+                    std::abs((gap - v.gap).ns) <= setup.vote_time.ns;
         v.gap = gap;
         v.term = term;
         v.began = v.spoilt_until = stamp.at;

@@ -271,8 +271,8 @@ void WaitersServed::lasted(const Stamp& stamp, const Wait& wait, events::Acquire
     const bool too_soon = timed_out && !wait.was_granted && (queues_kept_ || !wait.queued) &&
                           stamp.at - wait.called < shrink(wait.wait_max, setup.drift_bound);
     const sim::SimTime from = std::max(wait.called, context_.stalls.resumed(wait.client));
-    const bool too_late = stamp.at - from > prompt &&
-                          stamp.at - from - prompt > stretch(wait.wait_max, setup.drift_bound);
+    const bool too_late =
+        stamp.at - from - setup.timer_delay() > stretch(wait.wait_max, setup.drift_bound);
     if (timed_out || too_late) context_.ledger.checked(PropertyId::Time4);
     if (!too_soon && !too_late) return;
     context_.ledger.object(PropertyId::Time4, "wrong-wait", stamp, [&] {

@@ -8,7 +8,7 @@ namespace lockstep::properties {
 /// heartbeats.
 sim::SimTime ServiceTimers::due_after(sim::SimTime from, Duration span) const {
     const Setup& setup = context_.setup;
-    return later(from, stretch(span, setup.drift_bound) + setup.heartbeat + prompt);
+    return later(from, stretch(span, setup.drift_bound) + setup.heartbeat + setup.timer_delay());
 }
 
 void ServiceTimers::start(Timer& timer, sim::SimTime begun, Duration span) {

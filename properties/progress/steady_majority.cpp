@@ -120,7 +120,7 @@ void SteadyMajority::office_ends(const Stamp& stamp, Office office) {
 
 bool SteadyMajority::missed_leader(const Stamp& stamp, sim::ProcessId server) {
     const Setup& setup = context_.setup;
-    const Duration heartbeat = stretch(setup.heartbeat, setup.drift_bound);
+    const Duration heartbeat = stretch(setup.heartbeat, setup.drift_bound) + setup.timer_tick;
     const Duration timeout = stretch(setup.election_timeout_max, setup.drift_bound);
     // News of a campaign can take long to reach the leader.
     const sim::SimTime ends = voted_in_ > term_ ? overtaken_at_ : stamp.at;
@@ -163,7 +163,7 @@ void SteadyMajority::vacancy_ends(const Stamp& stamp, bool elected) {
     const Setup& setup = context_.setup;
     // Only random timeouts keep candidates apart. If they differ by little more than a vote takes,
     // votes are often split. If they differ by less, no number of attempts is sure to be enough.
-    const Duration spread = setup.election_timeout_max - setup.election_timeout_min;
+    const Duration spread = setup.timeout_spread();
     if (spread < setup.vote_time) return;
     Duration timeout = stretch(setup.election_timeout_max, setup.drift_bound);
     if (spread < setup.vote_time * 4) timeout = (timeout + setup.vote_time * 2) * 2;

@@ -15,7 +15,8 @@ inline properties::Hindrances hindrances_of(const scenario::Resolved& settings) 
     setup.drift_bound = settings.drift_bound;
     setup.renew_every = settings.renew_every;
     setup.election_timeout_min = settings.election_min;
-    setup.election_timeout_max = settings.election_max;
+    setup.election_timeout_max = settings.election_max + settings.timer_resolution;
+    setup.timer_tick = settings.timer_resolution;
     setup.heartbeat = settings.heartbeat;
     return properties::Hindrances(setup);
 }

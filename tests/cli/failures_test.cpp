@@ -134,10 +134,10 @@ TEST_CASE("failures: a slow network is no bug of the service") {
     const auto explore = [&](const std::string& arguments) {
         return folder.lockstep_says("explore --seeds 6 --no-out --no-shrink " + arguments);
     };
-    const Answer tight = explore("calm --set network.delay=280ms..300ms");
+    const Answer tight = explore("calm --set network.delay=280ms..300ms --set run.slack=900ms");
     CHECK(tight.code == 1);
-    CHECK(says(tight, "run.slack allows 1.0"));
-    for (const char* slow : {"calm zone-loss --set network.delay=280ms..300ms --set run.slack=3s",
+    CHECK(says(tight, "run.slack allows 0.9"));
+    for (const char* slow : {"calm zone-loss --set network.delay=280ms..300ms",
                              "etcd-trouble --set network.delay=60ms..80ms"}) {
         const Answer answer = explore(slow);
         INFO(answer.out);

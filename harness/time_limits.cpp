@@ -1,0 +1,129 @@
+#include "harness/time_limits.hpp"
+
+#include "harness/effects.hpp"
+#include "harness/services.hpp"
+#include "harness/unused_settings.hpp"
+#include "properties/facts/property_traits.hpp"
+#include "scenarios/services/lockstepd/settings.hpp"
+
+#include <algorithm>
+#include <optional>
+
+namespace lockstep::harness {
+namespace {
+
+/// The time of one call that a healthy service must log, without any queue.
+Duration plain_call(const scenario::Resolved& settings, const ServiceEntry& service) {
+    const std::int64_t hops = service.built_in_as == "lockstepd" ? 4 : 2;  // it passes calls on
+    return settings.client_link.delay.max * 2 + settings.server_link.delay.max * hops +
+           settings.disk.sync_max * 2 + settings.timer_resolution;
+}
+
+std::optional<Effect> obstacle_to_elections(const scenario::Resolved& settings) {
+    const Duration tick = settings.timer_resolution;
+    const Duration round_trip = settings.server_link.delay.max * 2;
+    const bool has_peers = settings.servers.size() > 1;
+    if (has_peers &&
+        settings.election_max - settings.election_min < tick + round_trip + settings.disk.sync_max)
+        return Effect::RunsWithTiedTimeouts;
+    if (stretch(settings.heartbeat, settings.drift_bound) + tick + round_trip +
+            settings.disk.sync_max >=
+        shrink(settings.election_min, settings.drift_bound))
+        return Effect::RunsWithLateHeartbeats;
+    return std::nullopt;
+}
+
+std::optional<Effect> obstacle_of(const scenario::Resolved& settings) {
+    const ServiceEntry& service = *find_service(settings.service);
+    if (service.built_in_as.empty()) return std::nullopt;  // its needs are unknown
+    if (settings.client_link.connection_timeout <= settings.client_link.delay.max * 2 &&
+        (settings.client_link.mode == sim::LinkMode::Ordered ||
+         settings.server_link.mode == sim::LinkMode::Ordered))
+        return Effect::RunsWithShortConnections;
+    if (uses_key(service.face, "raft.election_timeout_min"))
+        if (const auto obstacle = obstacle_to_elections(settings)) return obstacle;
+    if (!is_own_service(settings.service)) return std::nullopt;
+    constexpr std::uint64_t name_of_one_client = 10;
+    if (service.built_in_as == "lockstepd" &&
+        services::lockstepd::name_bytes.in(settings) < name_of_one_client)
+        return Effect::RunsWithoutRoomForNames;
+    const Duration call = plain_call(settings, service);
+    if (settings.usable_ttl() < settings.renew_every + call * 2 ||
+        (settings.hold_max.ns > 0 &&
+         shrink(settings.hold_max, settings.drift_bound) - settings.margin < call))
+        return Effect::RunsWithShortLease;
+    return std::nullopt;
+}
+
+/// Limits of effort count, too, because clients that are never served keep asking. LIVE-5 is left
+/// out, because it judges the user's own limits.
+bool needs_progress(const properties::Violation& violation) {
+    if (violation.id == properties::PropertyId::Lock5)
+        return violation.kind == "release-not-applied";
+    const properties::Traits& traits = properties::traits_of(violation.id);
+    return traits.setting != properties::Requires::ServedWithin &&
+           (traits.concern == properties::Concern::Availability ||
+            traits.concern == properties::Concern::Liveness ||
+            traits.concern == properties::Concern::Cost);
+}
+
+}  // namespace
+
+/// A request may wait for a rewrite of the log, and for the appends of all other workers. Returns
+/// zero if bytes or messages cost time, because the size of a snapshot and the load are not known,
+/// and for services that make no such promise.
+Duration longest_request(const scenario::Resolved& settings) {
+    const ServiceEntry* service = find_service(settings.service);
+    const bool forwards = service != nullptr && service->built_in_as == "lockstepd";
+    if (settings.service != "raft" && !forwards) return {};
+    if (settings.server_link.per_kib.ns > 0 || settings.disk.per_kib.ns > 0) return {};
+    if (settings.message_cost.ns > 0) return {};
+    const std::uint64_t workers =
+        settings.clients.size() * settings.sessions + settings.rude_clients.size() * 4;
+    const auto appends = static_cast<std::int64_t>(1 + 2 * workers / settings.append_entries);
+    const std::int64_t reordered = settings.server_link.reorder_ppm > 50'000 ? 5 : 1;
+    const Duration at_leader =
+        (settings.server_link.delay.max * 8 * reordered + settings.disk.sync_max * 6) * appends +
+        settings.timer_resolution;
+    if (!forwards) return at_leader;
+    // A caller connects to any server, which passes the call on to the leader.
+    return at_leader + settings.client_link.delay.max * 4 +
+           settings.server_link.delay.max * 2 * reordered + settings.timer_resolution;
+}
+
+/// AVAIL-1 in docs/properties.md. Clients have timeouts of their own, so they need more than ten
+/// election timeouts if those are short. Returns zero for services that make no such promise.
+Duration longest_outage(const scenario::Resolved& settings) {
+    const ServiceEntry* service = find_service(settings.service);
+    if (service == nullptr || (service->name != "raft" && service->built_in_as != "lockstepd"))
+        return {};
+    return std::clamp(seconds(20), settings.live1_bound(), settings.live1_bound() * 2);
+}
+
+Duration slack_of(const scenario::Resolved& settings) {
+    if (settings.slack < scenario::RunSettings().slack) return settings.slack;
+    // A call may wait behind another one. Its caller may hang up just before the answer, and ask
+    // again. An acquire of `lockstepd` may also open a session and renew it.
+    const ServiceEntry& service = *find_service(settings.service);
+    const std::int64_t calls = service.built_in_as == "lockstepd" ? 5 : 3;
+    return std::max(settings.slack, plain_call(settings, service) * calls);
+}
+
+void excuse_unworkable_settings(const scenario::Resolved& settings, Outcome& outcome) {
+    const std::optional<Effect> obstacle = obstacle_of(settings);
+    if (!obstacle) return;
+    bool has_hindered = outcome.exercise.no_grant;
+    for (properties::Report& report : outcome.reports) {
+        if (report.verdict != properties::Verdict::Violated || !needs_progress(*report.first) ||
+            std::ranges::count(settings.expected_violations, properties::code_of(report.id)) > 0)
+            continue;
+        report = {report.id, properties::Verdict::NotExercised, {}, 0, 0, report.needs, false};
+        has_hindered = true;
+    }
+    if (!has_hindered) return;
+    outcome.effects.add(*obstacle);
+    // Raft promises no leader without random timeouts. The warning says what that left untested.
+    if (obstacle == Effect::RunsWithTiedTimeouts) outcome.exercise = {};
+}
+
+}  // namespace lockstep::harness

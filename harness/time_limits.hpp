@@ -1,0 +1,22 @@
+#pragma once
+
+#include "harness/run.hpp"
+#include "scenarios/resolve.hpp"
+
+/// Derives the time limits of a run from its settings.
+namespace lockstep::harness {
+
+/// Returns properties::Setup::request_time, for a network without losses.
+Duration longest_request(const scenario::Resolved& settings);
+/// Returns properties::Setup::longest_outage.
+Duration longest_outage(const scenario::Resolved& settings);
+
+/// Returns `run.slack`, or more if delays, disks and timers are too slow for it. A value below the
+/// default is the user's own demand, and stays as it is.
+Duration slack_of(const scenario::Resolved& settings);
+
+/// Some valid settings let no service work, such as a lease that is shorter than a request. This
+/// takes back the violations of time limits in such a run, and counts the reason as an Effect.
+void excuse_unworkable_settings(const scenario::Resolved& settings, Outcome& outcome);
+
+}  // namespace lockstep::harness
