@@ -4,6 +4,7 @@
 #include "core/base/joined.hpp"
 #include "harness/report/batch_unchecked.hpp"
 #include "harness/report/kind_list.hpp"
+#include "harness/report/review.hpp"
 #include "harness/report/unfired_faults.hpp"
 #include "harness/verdict/exercise.hpp"
 #include "harness/verdict/failure_kinds.hpp"
@@ -380,8 +381,9 @@ std::string batch_text(const Batch& batch, const Printing& how, const std::strin
         if (const std::string warning = warning_of(tally); !warning.empty())
             out += how.paint(Tone::Warn, "warning  ") +
                    wrapped(fmt::format("{}: {}", tally.scenario(), warning), 9, how.width) + "\n";
-    for (const std::string& warning : unfired_warnings(batch))
-        out += how.paint(Tone::Warn, "warning  ") + wrapped(warning, 9, how.width) + "\n";
+    for (const auto& warnings : {unfired_warnings(batch), review_warnings(batch)})
+        for (const std::string& warning : warnings)
+            out += how.paint(Tone::Warn, "warning  ") + wrapped(warning, 9, how.width) + "\n";
     return out;
 }
 

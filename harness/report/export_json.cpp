@@ -4,6 +4,7 @@
 #include "harness/effects.hpp"
 #include "harness/report/batch_unchecked.hpp"
 #include "harness/report/counts_json.hpp"
+#include "harness/report/review.hpp"
 #include "harness/report/unfired_faults.hpp"
 #include "harness/verdict/crash_kind.hpp"
 #include "harness/verdict/describe.hpp"
@@ -297,6 +298,7 @@ std::string batch_json(const Batch& batch, const Provenance& provenance) {
                 {"simulated_ns", sum.simulated.ns}}}};
     json["counts"] = Json::parse(counts_json(batch.tallies));
     json["unfired_faults"] = unfired_warnings(batch);
+    json["scenario_warnings"] = review_warnings(batch);
     Json scenarios = Json::array();
     for (std::size_t i = 0; i < batch.tallies.size(); ++i)
         scenarios.push_back(scenario_json(batch.tallies[i], batch.repeats[i]));

@@ -326,9 +326,12 @@ std::string subject_and_client(std::span<const scenario::Scenario> scenarios) {
 
 std::vector<FiredFaults> fired_faults(std::span<const Tally> tallies) {
     std::vector<FiredFaults> all(fault_words.begin(), fault_words.end());
-    for (const Tally& tally : tallies)
+    for (const Tally& tally : tallies) {
         for (const auto& [kind, fault] : tally.faults())
             all[family_of(kind)].count += fault.started;
+        for (const auto& [kind, count] : tally.review().without_effect)
+            all[family_of(kind)].count -= count;
+    }
     return all;
 }
 

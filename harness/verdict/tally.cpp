@@ -65,6 +65,10 @@ void Tally::add(const Outcome& outcome) {
         written_faults_[i].started += fault.started;
         written_faults_[i].missed += fault.missed;
     }
+    constexpr std::size_t sampled_runs = 100;
+    if (sample_.size() < sampled_runs && outcome.end == End::Finished &&
+        std::ranges::any_of(outcome.faults, [](const auto& kind) { return kind.started > 0; }))
+        sample_.emplace_back(outcome.seed, outcome.digest);
     steps_ += outcome.steps;
     if (!is_of_adversary(outcome)) simulated_ += outcome.simulated;
     digest_ = fold(digest_, outcome.digest);

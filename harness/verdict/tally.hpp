@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace lockstep::harness {
@@ -94,6 +95,13 @@ struct ExerciseTally {
     void add(const Outcome& outcome);
 };
 
+/// What review_runs() has found out about the runs of a user's scenario.
+struct Review {
+    std::vector<std::string> warnings;
+    /// The faults that fired but changed nothing, by kind. They do not count as injected.
+    std::map<std::string, std::uint64_t> without_effect;
+};
+
 /// The summed results of one scenario's runs. Add the outcomes in the order of their seeds: then
 /// the tally is the same for any number of worker processes.
 class Tally {
@@ -152,6 +160,11 @@ public:
         return promises_.at(static_cast<std::size_t>(id));
     }
 
+    /// The seeds and digests of the first runs that finished after a fault had fired.
+    const std::vector<std::pair<std::uint64_t, std::uint64_t>>& sample() const { return sample_; }
+    const Review& review() const { return review_; }
+    void set_review(Review review) { review_ = std::move(review); }
+
 private:
     void add_failure(Failure failure);
     void add_stray_crash(const std::string& end_detail);
@@ -180,6 +193,8 @@ private:
     std::vector<FaultCount> written_faults_;
     std::array<PromiseCounts, counted_promises.size()> promises_{};
     std::vector<Harm> harms_;
+    std::vector<std::pair<std::uint64_t, std::uint64_t>> sample_;
+    Review review_;
 };
 
 /// "clock-rate(server)"

@@ -149,8 +149,8 @@ TEST_CASE("exercise: a lock that only one client uses has not held") {
 
 TEST_CASE("exercise: an outage that the lock survives gets no warning") {
     const std::string run = "run s.toml --set 'fault[1].kind=crash-kill' --set 'fault[1].for=20s' ";
-    for (const char* sets :
-         {"--set 'fault[1].aim=leader'", "--set 'fault[1].aim=follower' --set workload.hold=2s"}) {
+    for (const char* sets : {"--set 'fault[1].kind=failover'",
+                             "--set 'fault[1].aim=follower' --set workload.hold=2s"}) {
         const Answer answer = with_file(one_fault, run + sets);
         CHECK(answer.code == 0);
         CHECK_FALSE(says(answer, "warning"));

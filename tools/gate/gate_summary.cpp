@@ -1,5 +1,6 @@
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
+#include "harness/report/review.hpp"
 #include "harness/report/unfired_faults.hpp"
 #include "harness/services.hpp"
 #include "support/text/html.hpp"
@@ -158,6 +159,8 @@ std::string gate_annotations(const GateReport& report) {
         out += annotation(false, "a setting has no effect", warning);
     for (const std::string& warning : unfired_warnings(report.all))
         out += annotation(false, "a fault never fired", warning);
+    for (const std::string& warning : review_warnings(report.all))
+        out += annotation(false, "a scenario tests less than it says", warning);
     for (const std::string& warning : fencing_warnings(report))
         out += annotation(false, "fencing was not put to the test", warning);
     for (const DistinctFailure& distinct : distinct_failures(report)) {

@@ -1,4 +1,5 @@
 #include "core/base/format.hpp"
+#include "harness/report/review.hpp"
 #include "harness/report/unfired_faults.hpp"
 #include "harness/verdict/result_lines.hpp"
 #include "tools/gate/gate_totals.hpp"
@@ -65,10 +66,12 @@ std::string verdict_block(const GateReport& report, const Printing& how) {
     return out;
 }
 
-/// Names each fault that never fired, and two of the other warnings.
+/// Names each fault that never fired, all that the reviews found, and two of the other warnings.
 std::string warning_lines(const GateReport& report, const Printing& how) {
     const std::vector<std::string> all = gate_warnings(report);
-    const std::size_t named = how.verbose ? all.size() : unfired_warnings(report.all).size() + 2;
+    const std::size_t first =
+        unfired_warnings(report.all).size() + review_warnings(report.all).size();
+    const std::size_t named = how.verbose ? all.size() : first + 2;
     std::string out;
     for (std::size_t i = 0; i < std::min(named, all.size()); ++i)
         out += how.paint(Tone::Warn, "warning  ") + wrapped(all[i], 9, how.width) + "\n";

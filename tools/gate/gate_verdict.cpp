@@ -3,6 +3,7 @@
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/effects.hpp"
+#include "harness/report/review.hpp"
 #include "harness/report/unfired_faults.hpp"
 #include "harness/verdict/promise_lines.hpp"
 #include "harness/verdict/promises.hpp"
@@ -184,6 +185,7 @@ std::string also_held_text(const GateReport& report) {
 
 std::vector<std::string> gate_warnings(const GateReport& report) {
     std::vector<std::string> all = unfired_warnings(report.all);
+    for (std::string& warning : review_warnings(report.all)) all.push_back(std::move(warning));
     for (std::string& warning : fencing_warnings(report)) all.push_back(std::move(warning));
     // Nobody can act on a warning about a mixed variant, which has no file.
     for (const Tally& tally : std::span(report.all.tallies).first(report.own_scenarios()))

@@ -5,6 +5,7 @@
 #include "harness/own_worker.hpp"
 #include "harness/report/batch.hpp"
 #include "harness/report/explore_about.hpp"
+#include "harness/report/review.hpp"
 #include "harness/run.hpp"
 #include "harness/services.hpp"
 #include "scenarios/resolve.hpp"
@@ -183,6 +184,7 @@ ExitCode explore(const ExploreArguments& arguments) {
     progress.finish();
     say_trouble(plan.store, arguments, said);
 
+    if (!batch.shard && !batch.exploration.interrupted) harness::review_runs(scenarios, batch);
     files.value().name_subject(batch, scenarios);
     const ExitCode code = files.value().write(batch, harness::build_id(), arguments.verbose);
     const bool quiet = arguments.json == "-" || arguments.junit == "-";

@@ -4,6 +4,7 @@
 #include "harness/catalogue.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "harness/own_worker.hpp"
+#include "harness/report/review.hpp"
 #include "harness/services.hpp"
 #include "harness/unused_settings.hpp"
 #include "harness/verdict/result_lines.hpp"
@@ -126,7 +127,7 @@ Result<std::vector<harness::Rate>> rates_of(const GateArguments& arguments) {
         // of the catalogue. They name the scenarios as the catalogue does.
         const auto is_path = [](const std::string& name) { return !path_of(name).empty(); };
         if (!harness::tests_only_lockstep() || !arguments.sets.empty() ||
-            std::any_of(arguments.scenarios.begin(), arguments.scenarios.end(), is_path))
+            std::ranges::any_of(or_catalogue(arguments.scenarios), is_path))
             return std::vector<harness::Rate>();
         return harness::parse_rates(harness::catalogue_rates(), "the rates of the catalogue");
     }
@@ -404,6 +405,7 @@ ExitCode gate(const GateArguments& arguments) {
     report.base_from = in.base_from;
     report.unused_settings = harness::unused_warnings(in.plan.scenarios, arguments.sets);
     report.reproduce_needs = in.reproduce_needs;
+    harness::review_runs(in.plan.scenarios, report.all);
     report.interrupted = report.interrupted || harness::StopSignals::caught();
     harness::find_reasons(in.plan, harness::known_of_base(known_still, ""), report, show);
     progress.finish();

@@ -3,6 +3,7 @@
 #include "core/base/format.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/explore/explore_store.hpp"
+#include "harness/report/review.hpp"
 #include "support/text/text.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/gate/command/batch_files.hpp"
@@ -33,18 +34,20 @@ std::vector<scenario::Scenario> scenarios_of(const harness::Merged& merged) {
 }  // namespace
 
 ExitCode merge(const MergeArguments& arguments) {
-    const auto merged = harness::merge(arguments.directories, {arguments.partial, arguments.out});
+    auto merged = harness::merge(arguments.directories, {arguments.partial, arguments.out});
     if (!merged) return bad_input(merged.error());
     // Open the output files only after a successful merge. A failed merge then changes no existing
     // files.
     auto files = BatchFiles::open(arguments.json, arguments.junit, arguments.rates);
     if (!files) return bad_input(files.error());
-    const harness::Batch& batch = merged.value().batch;
+    harness::Batch& batch = merged.value().batch;
     if (merged.value().missing > 0)
         fmt::print(stderr, "merge: {} of {} runs are missing, so their results are unknown\n",
                    harness::grouped(merged.value().missing),
                    harness::grouped(batch.exploration.total));
-    files.value().name_subject(batch, scenarios_of(merged.value()));
+    const std::vector<scenario::Scenario> scenarios = scenarios_of(merged.value());
+    harness::review_runs(scenarios, batch);
+    files.value().name_subject(batch, scenarios);
     return files.value().write(batch, merged.value().identity.build, arguments.verbose,
                                merged.value().identity.plan_epoch);
 }

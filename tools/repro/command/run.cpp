@@ -10,6 +10,7 @@
 #include "harness/explore/supervisor.hpp"
 #include "harness/history_export/writer.hpp"
 #include "harness/report/export_json.hpp"
+#include "harness/report/review.hpp"
 #include "harness/services.hpp"
 #include "harness/verdict/promises.hpp"
 #include "harness/verdict/result_lines.hpp"
@@ -243,6 +244,22 @@ std::optional<harness::Explanation> steps_to_crash(const Outcome& outcome,
     return harness::last_steps(outcome, resolved);
 }
 
+/// Returns the warnings of the run's review. Takes faults that touched nothing out of its counts.
+std::string reviewed(const scenario::Scenario& scenario, const harness::Repeat& repeat,
+                     const harness::Demands& demands, const harness::Printing& how,
+                     Outcome& outcome) {
+    if (outcome.end != End::Finished) return "";
+    harness::Review review =
+        harness::review_runs(scenario, repeat, harness::tally_of_run(outcome, demands));
+    for (harness::FaultCount& count : outcome.faults)
+        count.started -= review.without_effect[count.kind];
+    std::string out;
+    for (const std::string& warning : review.warnings)
+        out += fmt::format("  {}    {}\n", how.paint(Tone::Warn, "warning"),
+                           harness::wrapped(warning, 13, how.width));
+    return out;
+}
+
 void write_timelines(const std::string& title, const std::string& command, const Outcome& outcome,
                      const scenario::Resolved& resolved,
                      const std::optional<harness::Explanation>& explanation, Exports& exports) {
@@ -379,13 +396,14 @@ ExitCode run(const RunArguments& given) {
             why_text(why, outcome, how) +
             last_steps_text(outcome, resolved, crash ? crash->callers : std::vector<std::string>(),
                             paint);
+        const std::string warnings = reviewed(scenario, repeat, demands, how, outcome);
         // The explanation is a better short story.
         const std::string& events = told.value().story;
         fmt::print("\n{}{}{}{}  reproduce  {}\n{}  {}\n",
                    events.empty() || (story.is_short && why) ? "" : events + "\n", cause,
                    harness::verdict_text(outcome, demands, how,
                                          harness::subject_and_client({&scenario, 1}), !is_claim),
-                   pin_lines(outcome, resolved, how.width),
+                   warnings + pin_lines(outcome, resolved, how.width),
                    harness::repeat_command(repeat, arguments.seed),
                    arguments.html.empty() ? next_step(scenario, outcome, code, repeat) : "",
                    last_line(code, demands, outcome, difference, paint));

@@ -1,0 +1,199 @@
+#include "harness/report/review.hpp"
+
+#include "core/base/format.hpp"
+#include "harness/catalogue.hpp"
+#include "harness/effects.hpp"
+#include "harness/explore/idle_faults.hpp"
+#include "harness/marks.hpp"
+#include "harness/report/unfired_faults.hpp"
+#include "harness/services.hpp"
+#include "harness/unused_settings.hpp"
+#include "scenarios/fault_aliases.hpp"
+#include "scenarios/operations.hpp"
+#include "scenarios/run_length.hpp"
+#include "scenarios/scenario_toml.hpp"
+#include "scenarios/scenario_values.hpp"
+#include "sim/fault_traits.hpp"
+
+#include <algorithm>
+#include <string_view>
+
+namespace lockstep::harness {
+namespace {
+
+bool names_worker(const scenario::Scenario& scenario, const std::string& name) {
+    return name == "holder" || name == "next-waiter" || name == "any-client" || name == "clients" ||
+           std::ranges::count(scenario::client_names(scenario), name) > 0;
+}
+
+bool any_is_worker(const scenario::Scenario& scenario, const std::vector<std::string>& names) {
+    return std::ranges::any_of(names,
+                               [&](const auto& name) { return names_worker(scenario, name); });
+}
+
+/// Returns the likely reason why the fault changed nothing, and its repair.
+std::string_view why_idle(const scenario::Scenario& scenario, const IdleFault& idle) {
+    using enum sim::FaultEffect;
+    const sim::FaultEffect effect = sim::effect_of(idle.kind);
+    const auto any_links_are = [&](scenario::LinkChoice mode) {
+        return scenario.network.client_links == mode || scenario.network.server_links == mode;
+    };
+    if (effect == SlowDisk || effect == BadDisk) {
+        if (idle.listed &&
+            any_is_worker(scenario, scenario::split(scenario.faults[*idle.listed].aim.name)))
+            return "Simulated workers use no disk. For a worker that hangs in a write, use kind = "
+                   "\"stall-fiber\"";
+        if (sim::traits_of(idle.kind).hinders == sim::Hinders::ForGood)
+            return "No unsynced data was lost. Add a \"crash-power\" of the same process during "
+                   "this fault";
+        return "Nothing depended on that disk meanwhile. Aim at a process that stores data, or let "
+               "the fault last longer";
+    }
+    if (effect == WallClock)
+        return "Its target timed nothing by its wall clock. To disturb timers, use kind = "
+               "\"clock-drift\"";
+    if (effect == Disorder && any_links_are(scenario::LinkChoice::Ordered))
+        return "Ordered links neither repeat nor reorder messages. Set network.client_links and "
+               "network.server_links to \"datagram\"";
+    if (effect == Mishap && !sim::fields_of(idle.kind).message &&
+        any_links_are(scenario::LinkChoice::Datagram))
+        return "Datagram links have no connections. Set network.client_links and "
+               "network.server_links to \"ordered\"";
+    if (sim::fields_of(idle.kind).peers)
+        return "It hit no message that mattered. Check its aim, peers, direction and time, or make "
+               "it stronger";
+    return "Nobody needed its target meanwhile. Aim at a role such as \"holder\", or let the fault "
+           "last longer";
+}
+
+void add_idle_faults(const scenario::Scenario& scenario, const Tally& tally, Review& review) {
+    for (const IdleFault& idle : idle_faults(scenario, tally)) {
+        const std::string kind(sim::to_string(idle.kind));
+        if (const auto all = tally.faults().find(kind); all != tally.faults().end()) {
+            std::uint64_t& count = review.without_effect[kind];
+            count = std::min(count + idle.fired, all->second.started);
+        }
+        review.warnings.push_back(fmt::format(
+            "{} ({}) touched nothing, and does not count: {} the same events without it. {}",
+            idle.listed ? fmt::format("fault[{}]", *idle.listed + 1) : "swarm.kinds", kind,
+            idle.compared_runs > 1 ? grouped(idle.compared_runs) + " runs had"
+            : tally.runs() == 1    ? "the run had"
+                                   : "one run had",
+            why_idle(scenario, idle)));
+    }
+}
+
+/// Returns "" if the other servers can elect a leader while the old one is down.
+std::string why_no_successor(const scenario::Scenario& scenario) {
+    const bool has_groups = scenario.cluster.group_size > 0;
+    const std::uint32_t voters =
+        has_groups ? scenario.cluster.group_size : scenario.cluster.servers;
+    const bool votes = uses_key(find_service(scenario.service)->face, "raft.election_timeout_min");
+    if (voters > (votes ? 2U : 1U) || scenario::spares_of(scenario) > 0 ||
+        std::ranges::count(scenario.draws, "cluster.servers", &scenario::Choice::key) > 0)
+        return "";
+    return fmt::format("{}. Set cluster.{} to at least 3",
+                       voters == 1 ? "there is only one" : "one of two is no majority",
+                       has_groups ? "group_size" : "servers");
+}
+
+/// Returns "" unless a listed fault crashed the leader, and no other server ever took over then.
+std::string missing_failover(const scenario::Scenario& scenario, const Tally& tally) {
+    const auto elected = tally.marks().find(std::string(to_string(Mark::LeaderElected)));
+    if (elected == tally.marks().end() || elected->second.runs == 0) return "";
+    std::string why = why_no_successor(scenario);
+    if (why.empty() && tally.effects()[Effect::Failovers] > 0) return "";
+    for (std::size_t i = 0; i < tally.written_faults().size(); ++i) {
+        const sim::Fault& fault = scenario.faults.at(i);
+        if (tally.written_faults()[i].started == 0 || fault.aim.name != "leader" ||
+            sim::effect_of(fault.kind) != sim::FaultEffect::Crash)
+            continue;
+        if (why.empty())
+            why = fmt::format(
+                "the old leader was back before another was elected. Raise fault[{}].{}, and keep "
+                "the other servers running",
+                i + 1, sim::fields_of(fault.kind).period ? "down" : "for");
+        return fmt::format("fault[{}] crashed the leader, but no server took over, because {}",
+                           i + 1, why);
+    }
+    return "";
+}
+
+/// A scenario keeps only what a `failover` stands for, so this reads its file again.
+bool is_written_as_failover(const Repeat& repeat, std::size_t position) {
+    const std::string key = fmt::format("fault[{}].kind", position + 1);
+    const std::string name(scenario::failover.name);
+    if (std::ranges::count(repeat.sets, key + "=" + name) > 0) return true;
+    const auto keys = scenario::load_settings(repeat.scenario);
+    return keys && std::ranges::any_of(keys.value(), [&](const scenario::Setting& one) {
+               return one.field.key == key && one.field.value == name;
+           });
+}
+
+/// The workload `election` has two kinds of leaders. Returns "" if the scenario shows which one its
+/// author means, or if its faults reached the workers anyway.
+std::string mistaken_leader(const scenario::Scenario& scenario, const Repeat& repeat,
+                            const Tally& tally) {
+    const scenario::Workload& workload = scenario.workload;
+    if (workload.kind != scenario::WorkloadKind::Election || !workload.worker.empty() ||
+        workload.must_survive || workload.served_within || !scenario.expect.empty() ||
+        !scenario.required_marks.empty() || scenario.swarm || tally.failed() > 0 ||
+        tally.effects()[Effect::LeasesLost] > 0)
+        return "";
+    std::size_t mistaken = 0;
+    for (std::size_t i = scenario.faults.size(); i-- > 0;) {
+        const sim::Fault& fault = scenario.faults[i];
+        if (any_is_worker(scenario, scenario::split(fault.aim.name)) ||
+            any_is_worker(scenario, fault.peers) || fault.aim.by == sim::Aim::By::Trigger)
+            return "";
+        if (fault.aim.name == "leader" && !is_written_as_failover(repeat, i)) mistaken = i + 1;
+    }
+    if (mistaken == 0) return "";
+    return fmt::format(
+        "no fault hit a worker: in fault[{}], \"leader\" is the leading lock server. The elected "
+        "worker is aim = \"holder\". To test that it outlasts a fault of the server, set "
+        "workload.must_survive = true",
+        mistaken);
+}
+
+/// Some built-in scenarios show on purpose that a fault does no harm, also with other settings.
+bool has_users_faults(const Repeat& repeat) {
+    return is_scenario_path(repeat.scenario) ||
+           std::ranges::any_of(repeat.sets, [](const std::string& set) {
+               return set.starts_with("fault[") || set.starts_with("swarm.kinds=");
+           });
+}
+
+}  // namespace
+
+Review review_runs(const scenario::Scenario& scenario, const Repeat& repeat, const Tally& tally) {
+    Review review;
+    if (scenario.repro || tally.effects()[Effect::Runs] == 0 || !is_users_scenario(repeat))
+        return review;
+    if (tally.failed() == 0 && tally.intended_runs() == 0)
+        review.warnings.push_back(scenario::short_run_warning(scenario));
+    if (has_users_faults(repeat)) {
+        add_idle_faults(scenario, tally, review);
+        review.warnings.push_back(missing_failover(scenario, tally));
+        review.warnings.push_back(mistaken_leader(scenario, repeat, tally));
+    }
+    std::erase(review.warnings, "");
+    return review;
+}
+
+void review_runs(std::span<const scenario::Scenario> scenarios, Batch& batch) {
+    const std::size_t count =
+        std::min({scenarios.size(), batch.repeats.size(), batch.tallies.size()});
+    for (std::size_t i = 0; i < count; ++i)
+        batch.tallies[i].set_review(review_runs(scenarios[i], batch.repeats[i], batch.tallies[i]));
+}
+
+std::vector<std::string> review_warnings(const Batch& batch) {
+    std::vector<std::string> all;
+    for (const Tally& tally : batch.tallies)
+        for (const std::string& warning : tally.review().warnings)
+            all.push_back(tally.scenario() + ": " + warning);
+    return all;
+}
+
+}  // namespace lockstep::harness

@@ -1,0 +1,175 @@
+// Scenarios that a user could write from the manual, and the verdicts that they deserve.
+#include "tests/cli/program.hpp"
+#include "tests/support/effort.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <initializer_list>
+#include <string>
+
+namespace lockstep::test::true_verdicts {
+namespace {
+
+using program::Answer;
+using program::says;
+
+/// A folder with copies of the scenarios.
+class Cases : public program::Folder {
+public:
+    Cases() {
+        std::filesystem::copy(std::string(places::source_dir) + "/tests/gate/files/verdicts",
+                              path());
+    }
+
+    /// A word after "!" must be missing.
+    void expect(const std::string& arguments, int code,
+                std::initializer_list<std::string> words) const {
+        const Answer answer = lockstep_says(arguments);
+        INFO(arguments << "\n" << answer.out);
+        CHECK(answer.code == code);
+        for (const std::string& word : words) {
+            INFO(word);
+            const bool is_wanted = !word.starts_with('!');
+            CHECK(says(answer, word.substr(is_wanted ? 0 : 1)) == is_wanted);
+        }
+    }
+    void gate(const std::string& arguments, int code,
+              std::initializer_list<std::string> words) const {
+        expect("gate " + arguments + " --base x --jobs 1 --no-shrink" +
+                   few_or_all(" --corpus 4 --seeds 2", ""),
+               code, words);
+    }
+};
+
+TEST_CASE("verdicts: a run lasts for several turns of its workload") {
+    const Cases cases;
+    cases.expect("run one-tick.toml", 1, {"BELIEF-1"});
+    cases.expect("run one-tick.toml --set workload.period=1h", 0, {"grants     3,", "!too short"});
+    cases.write("handover.toml", R"(service = "redis"
+        workload = { kind = "election", hold = "3m", mistake = "releases-early" }
+        fault = [{ kind = "pause", aim = "next-waiter", at = "5s", for = "1s" }])");
+    cases.expect("explore handover.toml --seeds 3 --no-shrink", 1, {"FENCE-2"});
+}
+
+TEST_CASE("verdicts: a length of the user that is too short gets a warning") {
+    const Cases cases;
+    cases.gate("one-tick.toml --set run.faults_for=60s", 0,
+               {"too short for its workload", "(workload.hold)", "run.faults_for to at least"});
+    cases.gate("one-tick.toml --set run.faults_for=60s --set workload.period=1h", 4,
+               {"(workload.period)"});
+    cases.expect("run calm --set run.faults_for=2s", 0, {"!too short"});
+}
+
+TEST_CASE("verdicts: a pause that ends within the lock delay gets a warning") {
+    const Cases cases;
+    // In seed 2, the pause begins before the holder has learned of its grant.
+    cases.gate("pause-within-lock-delay.toml", 0, {"before another client could get the lock"});
+    cases.expect("run pause-within-lock-delay.toml --set 'fault[1].for=75s'", 1, {"FENCE-2"});
+}
+
+TEST_CASE("verdicts: the elected worker is not the leader") {
+    const Cases cases;
+    cases.gate("elected-leader-paused.toml", 0, {"no fault hit a worker", "aim = \"holder\""});
+    cases.expect("run elected-leader-paused.toml --set 'fault[1].aim=holder'", 1, {"FENCE-2"});
+    cases.expect("run elected-leader-paused.toml --set 'fault[1].kind=failover'", 0,
+                 {"!no fault hit a worker"});
+}
+
+TEST_CASE("verdicts: a fault that touches nothing gets a warning, and is not counted") {
+    const Cases cases;
+    const std::string warning = "fault[1] (disk-stall) touched nothing";
+    cases.gate("disk-of-a-worker.toml", 0, {warning, "workers use no disk", "injected   none"});
+    cases.expect("run disk-of-a-worker.toml", 0, {warning, "faults     none"});
+    cases.expect("run disk-of-a-worker.toml --set 'fault[1].aim=leader'", 0,
+                 {"!touched nothing", "1 disk fault"});
+    cases.expect("explore disk-of-a-worker.toml --seeds 2 --json e.json", 0, {warning});
+    CHECK(nlohmann::json::parse(cases.read("e.json")).at("scenario_warnings").size() == 1);
+
+    cases.write("twice.toml", R"(run.exact_times = true
+        swarm.kinds = ["duplicate"]
+        fault = [{ kind = "pause", aim = "worker-a", at = "5s", for = "20s" },
+                 { kind = "pause", aim = "worker-a", at = "5s", for = "20s" }])");
+    cases.expect("explore twice.toml --seeds 4", 0,
+                 {"fault[1] (pause) touched nothing", "!fault[2] (pause)", "faults     4 pauses;",
+                  "swarm.kinds (duplicate) touched nothing", "\"datagram\""});
+}
+
+TEST_CASE("verdicts: a failover without a new leader gets a warning") {
+    const Cases cases;
+    cases.gate("no-failover.toml", 0, {"no server took over", "there is only one"});
+    cases.expect("run no-failover.toml --set cluster.servers=2", 0, {"no majority"});
+    cases.expect("run no-failover.toml --set cluster.servers=3", 0, {"!took over"});
+}
+
+TEST_CASE("verdicts: valid faults and settings neither crash nor miss") {
+    const Cases cases;
+    cases.gate("swizzle-with-trigger.toml", 0, {});
+    cases.expect("run answer-to-holder-lost.toml", 0, {"!no such message", "!faults     none"});
+    cases.expect("run answer-to-holder-lost.toml --set 'fault[1].direction=out'", 0,
+                 {"no such message"});
+    cases.expect("run patterns-without-draw.toml", 0, {});
+    cases.expect("run patterns-without-draw.toml --set draw.cluster.servers=3,5", 0, {});
+    cases.expect("run chubby-tiny-renewal.toml --set run.faults_for=1s --set lease.ttl=1s", 0, {});
+}
+
+TEST_CASE("verdicts: drawn files that once failed without a bug of the service") {
+    const Cases cases;
+    const auto passes = [&](const std::string& text, const std::string& seed) {
+        cases.write("s.toml", text);
+        cases.expect("run s.toml --seed " + seed, 0, {});
+    };
+    passes("service = 'etcd'\nnetwork.delay = '0s'", "1");
+    passes("service = 'lockstepd'\ncluster = { rude_clients = 2, spares = 2 }", "836");
+    passes(
+        "service = 'lockstepd'\nservice_settings.lost_at = '5500ms'\n"
+        "operation = [{ kind = 'remove', aim = 'follower', at = '470ms..18s' }]",
+        "540");
+    cases.write("s.toml",
+                "service = 'lockstepd'\nservice_settings = { client = 'wrapper', name_bytes = 4 }");
+    cases.expect("run s.toml", 4, {"Raise service_settings.name_bytes"});
+}
+
+TEST_CASE("verdicts: a refusal of a default names the key that does not fit it") {
+    const Cases cases;
+    cases.write("s.toml", "cluster.clients = 3\nraft.election_timeout_min = \"50ms\"\n");
+    cases.expect("run s.toml", 2, {"s.toml:2: raft.heartbeat", "raft.election_timeout_min"});
+    cases.write("s.toml", R"(draw.workload.worker = ["mine"])");
+    cases.expect("run s.toml", 2, {"draw.workload.worker", "no worker of its own"});
+}
+
+TEST_CASE("verdicts: a folder stands for its scenarios") {
+    const Cases cases;
+    std::filesystem::create_directory(cases.path() + "/mine");
+    cases.expect("gate mine/", 2, {"without a scenario"});
+    cases.write("mine/first.toml", "cluster.servers = 1");
+    cases.write("mine/second.toml", "cluster.servers = 3");
+    cases.write("mine/lockstep.toml", "gate.jobs = 1");
+    cases.gate("mine --verbose", 0, {"2 scenarios"});
+    cases.expect("explore mine/ --seeds 1", 0, {"first", "second"});
+}
+
+TEST_CASE("verdicts: time limits allow for coarse timers and distant servers") {
+    const Cases cases;
+    cases.gate("coarse-timers-deadline.toml", 0, {"!progress was not tested"});
+    cases.gate("distant-servers.toml", 0, {"!progress was not tested"});
+    cases.gate("coarse-timers-election.toml", 0,
+               {"too few different election timeouts", "nobody got a lock"});
+    cases.write("slow.toml", R"(service = "lockstepd"
+        disk.sync = "900ms"
+        lease = { ttl = "30s", checkpoint_every = "2s" })");
+    cases.expect("run slow.toml", 0, {});
+    cases.write("late.toml", R"(service = "lockstepd"
+        network.delay = "100ms"
+        disk.sync = "20ms..50ms"
+        lease = { ttl = "2s", checkpoint_every = "2s" }
+        workload.kind = "many_locks"
+        raft = { heartbeat = "30ms", election_timeout_min = "300ms", election_timeout_max = "600ms" })");
+    cases.expect("run late.toml", 0, {});
+    // A slack below the default is a demand, and timeouts that can differ excuse nothing.
+    cases.expect("run distant-servers.toml --set run.slack=300ms", 1, {"AVAIL-1"});
+    cases.expect("run coarse-timers-election.toml --set raft.election_timeout_max=600ms", 0,
+                 {"!progress was not tested"});
+}
+
+}  // namespace
+}  // namespace lockstep::test::true_verdicts
