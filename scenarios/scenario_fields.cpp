@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
+#include "scenarios/key_tables.hpp"
 #include "scenarios/scenario_spelling.hpp"
 
 #include <algorithm>
@@ -221,6 +222,28 @@ std::vector<Field> fields(const Scenario& scenario) {
         all.push_back({"properties." + id, Shape::Text, text_of(least)});
     if (scenario.repro) visit_repro(*scenario.repro, add);
     return all;
+}
+
+std::vector<std::string> setting_keys() {
+    Setter set{};
+    Scenario scenario;
+    visit_scenario(scenario, set);
+    visit_swarm(scenario.swarm.emplace(), set);
+    return set.keys;
+}
+
+std::vector<std::string> fault_keys() {
+    Setter set{};
+    sim::Fault fault;
+    (void)set_in_fault(fault, set);
+    return set.keys;
+}
+
+std::vector<std::string> operation_keys() {
+    Setter set{};
+    Operation operation;
+    visit_operation(operation, set);
+    return set.keys;
 }
 
 std::vector<Field> operation_fields(const Operation& operation) {

@@ -115,6 +115,13 @@ endforeach()
 lockstep_tests(tests_core quick "${core_sources};${sim_sources};${properties_sources}"
   lockstep::harness lockstep::holder lockstep::node)
 take_sources(rapid_sources "rapid")
+# This test needs all services, and the others should not wait for their build.
+set(any_scenario ${CMAKE_CURRENT_SOURCE_DIR}/rapid/any_scenario_rapid.cpp)
+list(REMOVE_ITEM rapid_sources ${any_scenario})
+list(APPEND any_scenario ${CMAKE_CURRENT_SOURCE_DIR}/rapid/scenarios.cpp
+  ${CMAKE_CURRENT_SOURCE_DIR}/rapid/key_values.cpp)
+lockstep_tests(tests_any_scenario quick "${any_scenario}" lockstep::shrink
+  lockstep::services_lockstepd lockstep::services_adversary rapidcheck)
 lockstep_tests(tests_rapid quick "${rapid_sources}" lockstep::shrink lockstep::node rapidcheck)
 
 set(two_promises ${CMAKE_CURRENT_SOURCE_DIR}/testing/two_promises_test.cpp)

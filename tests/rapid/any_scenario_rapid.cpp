@@ -1,0 +1,280 @@
+// Demands a true verdict on any scenario file that the tables allow.
+//
+// LOCKSTEP_PROPERTY_SEED chooses the files. LOCKSTEP_SCENARIOS=N sets their number, and
+// LOCKSTEP_KEEP_SCENARIOS=FOLDER keeps each file that the reader accepts.
+#include "core/base/format.hpp"
+#include "core/base/hash.hpp"
+#include "core/base/joined.hpp"
+#include "harness/catalogue.hpp"
+#include "harness/effects.hpp"
+#include "harness/explore/isolated.hpp"
+#include "harness/report/review.hpp"
+#include "harness/services.hpp"
+#include "harness/time_limits.hpp"
+#include "scenarios/listed_faults.hpp"
+#include "tests/cli/program.hpp"
+#include "tests/rapid/scenarios.hpp"
+#include "tests/support/catch.hpp"
+#include "tests/support/effort.hpp"
+#include "tests/support/own_services.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdlib>
+#include <fstream>
+#include <variant>
+
+namespace lockstep::test::any_scenario {
+namespace {
+
+using harness::End;
+using harness::Outcome;
+using rapid::ScenarioFile;
+using scenario::Scenario;
+
+/// Several ordinary runs. A longer run is judged only up to here.
+constexpr std::uint64_t affordable_steps = 120'000;
+
+std::uint64_t from_environment(const char* name, std::uint64_t otherwise) {
+    const char* text = std::getenv(name);
+    return text == nullptr ? otherwise : std::stoull(text);
+}
+
+bool has(const std::string& text, std::string_view part) {
+    return text.find(part) != std::string::npos;
+}
+
+std::string complaint_about_refusal(const ScenarioFile& file, const std::string& message) {
+    const bool names_key = std::ranges::any_of(file.values, [&](const auto& value) {
+        const std::string& key = value.first;
+        const std::size_t end_of_table = key.find("].");
+        if (end_of_table != std::string::npos) return has(message, key.substr(0, end_of_table));
+        return has(message, key.starts_with("draw.") ? key.substr(5) : key);
+    });
+    if (!names_key) return "the refusal names no key of the file: " + message;
+    for (const char* advice :
+         {"xpected", " are ", " need", "set ", "use ", "leave ", "aim ", "add "})
+        if (has(message, advice)) return "";
+    return "the refusal does not say what would work: " + message;
+}
+
+/// The manual promises no progress if bytes or messages cost more time than a server has.
+bool may_be_overloaded(const scenario::Resolved& run) {
+    const Duration per_kib = run.server_link.per_kib + run.disk.per_kib;
+    const auto workers = static_cast<std::int64_t>(run.clients.size() * run.sessions);
+    return run.longest_queue() + per_kib * (workers + 1) >
+           std::min(run.heartbeat, run.renew_every) / 4;
+}
+
+/// True if the run keeps the stated assumptions, and asks for nothing that a correct core may miss.
+bool must_pass(const Scenario& scenario, const Outcome& outcome) {
+    const scenario::Resolved run = harness::resolve(scenario, outcome.seed);
+    const bool is_guarded = run.resource == scenario::ResourceKind::Store
+                                ? run.fencing == scenario::Fencing::Fenced
+                                : run.resource != scenario::ResourceKind::Mailer;
+    return harness::is_own_service(run.service) && is_guarded &&
+           run.workload.mistake == scenario::Mistake::None && !run.workload.served_within &&
+           !run.workload.must_survive && run.slack >= scenario::RunSettings().slack &&
+           !may_be_overloaded(run) && outcome.effects[harness::Effect::RunsWithDamagedDisk] == 0 &&
+           outcome.effects[harness::Effect::RunsBeyondDriftBound] == 0;
+}
+
+std::string complaint_about_run(const Scenario& scenario, const Outcome& outcome) {
+    if (outcome.end == End::Crashed) return "crash: " + outcome.end_detail;
+    if (has(outcome.end_detail, "steps in one instant")) return "hang: " + outcome.end_detail;
+    if (!must_pass(scenario, outcome)) return "";
+    for (const properties::Report& report : outcome.reports)
+        if (report.verdict == properties::Verdict::Violated)
+            return fmt::format("{}/{}: {}", properties::code_of(report.id), report.first->kind,
+                               report.first->evidence);
+    const bool is_dear = outcome.steps > affordable_steps;
+    return outcome.end == End::Finished || is_dear ? "" : "stuck: " + outcome.end_detail;
+}
+
+std::vector<std::uint64_t> events_of(const Outcome& outcome) {
+    std::vector<std::uint64_t> words;
+    const auto add = [&](const char*, const auto& field) {
+        words.push_back(events::word_of(field));
+    };
+    for (const harness::LoggedEvent& logged : outcome.log) {
+        const auto* event = std::get_if<events::Event>(&logged.what);
+        if (event == nullptr) continue;
+        words.push_back(hash_words(logged.at.ns, logged.process.value, event->index()));
+        std::visit([&](const auto& one) { one.visit(add); }, *event);
+    }
+    return words;
+}
+
+/// If the run is the same without the faults that fired, each of them needs a warning. If it is
+/// not, one of them must count.
+std::string complaint_about_warnings(const Scenario& scenario, const std::string& path,
+                                     const Outcome& outcome) {
+    harness::Tally tally(scenario.name, {});
+    tally.add(outcome);
+    const auto draws_swarm = [](const auto& choice) { return choice.key.starts_with("swarm."); };
+    if (scenario.swarm || std::ranges::any_of(scenario.draws, draws_swarm) ||
+        tally.sample().empty())
+        return "";
+    const scenario::Resolved run = harness::resolve(scenario, outcome.seed);
+    Scenario calm = scenario::pinned(scenario, run);
+    // The other faults stay, because the plan can decide how long a run lasts.
+    calm.faults.clear();
+    const std::vector<std::size_t> listed = scenario::listed_positions(scenario, run);
+    for (std::size_t i = 0; i < listed.size(); ++i)
+        if (outcome.written_faults[listed[i]].started == 0) calm.faults.push_back(run.plan[i]);
+    const Outcome control =
+        harness::run(calm, outcome.seed, {.keep_log = true, .step_limit = affordable_steps * 2});
+    const bool is_same = events_of(control) == events_of(outcome);
+    const std::string warnings = joined(harness::review_runs(scenario, {path, {}}, tally).warnings);
+    bool has_warned_of_all = true;
+    for (std::size_t i = 0; i < outcome.written_faults.size(); ++i)
+        if (outcome.written_faults[i].started > 0 &&
+            !has(warnings, fmt::format("fault[{}] (", i + 1)))
+            has_warned_of_all = false;
+    if (is_same == has_warned_of_all) return "";
+    return is_same ? "no warning: the faults changed no event" : "false warning: " + warnings;
+}
+
+/// What the program makes of one file.
+struct Trial {
+    std::string complaint;
+    std::string refusal = {};
+    bool is_whole = false;  ///< the run was affordable
+};
+
+class Bench {
+public:
+    Bench() { add_own_services(); }
+
+    Trial try_file(const ScenarioFile& file, std::uint64_t seed) const {
+        const std::string path = folder_.write("drawn.toml", file.text());
+        const auto loaded = harness::load_scenario(path, {});
+        if (!loaded)
+            return {complaint_about_refusal(file, loaded.error().message), loaded.error().message};
+        harness::IsolatedJobs child(
+            [&](std::size_t) { return judged(loaded.value(), path, seed); });
+        const auto end = std::chrono::steady_clock::now() + std::chrono::minutes(1);
+        const Outcome answer =
+            child.run(0, [end] { return std::chrono::steady_clock::now() > end; });
+        if (answer.end == End::OutOfTime) return {"hang: no result within a minute"};
+        return {answer.end_detail, "", answer.steps <= affordable_steps};
+    }
+
+    /// Leaves out each key and each table without which the same kind of complaint remains.
+    ScenarioFile shrunk(ScenarioFile file, std::uint64_t seed, const std::string& complaint) const {
+        const std::string kind = complaint.substr(0, complaint.find(':') + 1);
+        if (kind == "hang:") return file;
+        for (const bool whole_tables : {true, false})
+            for (const auto& [key, value] : ScenarioFile(file).values) {
+                if (whole_tables && !key.ends_with("].kind")) continue;
+                const std::string part = whole_tables ? key.substr(0, key.find('.')) : key;
+                ScenarioFile fewer = file;
+                std::erase_if(fewer.values,
+                              [&](const auto& one) { return one.first.starts_with(part); });
+                if (try_file(fewer, seed).complaint.starts_with(kind)) file = std::move(fewer);
+            }
+        return file;
+    }
+
+private:
+    static Outcome judged(const Scenario& scenario, const std::string& path, std::uint64_t seed) {
+        const Outcome outcome = harness::run(
+            scenario, seed, {.keep_log = !scenario.faults.empty(), .step_limit = affordable_steps});
+        Outcome answer;
+        answer.steps = outcome.steps;
+        answer.end_detail = complaint_about_run(scenario, outcome);
+        if (answer.end_detail.empty())
+            answer.end_detail = complaint_about_warnings(scenario, path, outcome);
+        return answer;
+    }
+
+    program::Folder folder_;
+};
+
+/// Draws files until the reader has accepted this many. After a refusal, it gives the key that the
+/// refusal begins with another value. Returns the entries of the tables that the accepted files
+/// use.
+std::set<std::string> check_files(std::uint64_t count) {
+    constexpr int repairs = 4;
+    const std::uint64_t first = from_environment("LOCKSTEP_PROPERTY_SEED", 1);
+    const Bench bench;
+    std::set<std::string> used;
+    std::uint64_t accepted = 0;
+    std::uint64_t whole = 0;
+    for (std::uint64_t n = 1; accepted < count; ++n) {
+        REQUIRE(n < 100 + count * 10);
+        rapid::FileDrawer drawer(hash_words(first, n));
+        ScenarioFile file = drawer.draw();
+        Trial trial = bench.try_file(file, n);
+        for (int i = 0; i < repairs && !trial.refusal.empty() && trial.complaint.empty(); ++i) {
+            drawer.redraw(file, trial.refusal.substr(0, trial.refusal.find(':')));
+            trial = bench.try_file(file, n);
+        }
+        if (!trial.complaint.empty())
+            FAIL_CHECK(fmt::format("{}\nwith --seed {} of:\n{}", trial.complaint, n,
+                                   bench.shrunk(file, n, trial.complaint).text()));
+        if (!trial.refusal.empty()) continue;
+        ++accepted;
+        whole += trial.is_whole ? 1 : 0;
+        used.merge(rapid::entries_in(file));
+        if (const char* folder = std::getenv("LOCKSTEP_KEEP_SCENARIOS"))
+            std::ofstream(fmt::format("{}/{}.toml", folder, n)) << file.text();
+    }
+    CHECK(whole * 2 > accepted);
+    return used;
+}
+
+}  // namespace
+
+TEST_CASE("any-scenario: each key, kind, aim and trigger of the tables is drawn") {
+    add_own_services();
+    std::set<std::string> missing = rapid::table_entries();
+    for (const char* entry : {"cluster.message_cost", "fault[].kind=swizzle", "fault[].when.within",
+                              "workload.kind=cron", "redis service_settings.renewal=none"})
+        CHECK(missing.contains(entry));
+    // The rarest words take thousands of draws.
+    if (!wants_all_cases())
+        std::erase_if(missing, [](const std::string& entry) {
+            return has(entry, "=") &&
+                   (has(entry, " ") || has(entry, "when.") || has(entry, "message"));
+        });
+    rapid::FileDrawer drawer(1);
+    for (int i = 0; i < 20'000 && !missing.empty(); ++i)
+        for (const std::string& entry : rapid::entries_in(drawer.draw())) missing.erase(entry);
+    CHECK(missing == std::set<std::string>());
+}
+
+TEST_CASE("any-scenario: the settings of the catalogue excuse no lack of progress") {
+    add_own_services();
+    for (const harness::CatalogueFile& file : harness::embedded_files("catalogue")) {
+        const Scenario scenario = harness::load_scenario(std::string(file.name), {}).value();
+        std::uint64_t excused = 0;
+        const std::uint64_t seeds = scenario.draws.empty() ? 1 : few_or_all(5U, 100U);
+        for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+            Outcome stalled;
+            stalled.exercise.no_grant = true;
+            harness::excuse_unworkable_settings(harness::resolve(scenario, seed), stalled);
+            excused += stalled.effects.counts.empty() ? 0 : 1;
+        }
+        INFO(file.name);
+        CHECK(excused == 0);
+    }
+}
+
+TEST_CASE("any-scenario: a drawn file is refused with advice, or gets a true verdict") {
+    check_files(from_environment("LOCKSTEP_SCENARIOS", few_or_all(20U, 100U)));
+}
+
+TEST_CASE("any-scenario: thousands of drawn files get a true verdict", "[long]") {
+    const std::set<std::string> used = check_files(5'000);
+    std::set<std::string> never_run = rapid::table_entries();
+    // Some words, and the settings of a rare service, may be missing by chance. A worker must be
+    // built into the program.
+    std::erase_if(never_run, [&](const std::string& entry) {
+        return used.contains(entry) || has(entry, "=") || has(entry, " ") ||
+               entry == "workload.worker";
+    });
+    CHECK(never_run == std::set<std::string>());
+}
+
+}  // namespace lockstep::test::any_scenario

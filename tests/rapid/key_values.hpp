@@ -1,0 +1,44 @@
+#pragma once
+
+#include "core/base/prng.hpp"
+#include "harness/services.hpp"
+#include "scenarios/scenario_fields.hpp"
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace lockstep::rapid {
+
+/// The values of one key of a scenario. It offers the reader a value of each type, and takes the
+/// words that a key allows from the reader's refusal.
+class KeyValues {
+public:
+    /// The key is one such as `lease.ttl`, `fault[2].aim` or `service_settings.grace`.
+    KeyValues(const harness::ServiceEntry& service, std::string key);
+
+    /// Returns the names that the key takes, such as the kinds of faults.
+    const std::vector<std::string>& words() const;
+    /// Returns a value in TOML, or "" if none is known. Most values lie within a factor of 16 of
+    /// the default. A few are extreme.
+    std::string draw(Prng& luck) const;
+    bool takes_time() const;
+    /// True for a key that says what a fault waits for, such as `when.point`.
+    bool makes_trigger() const;
+
+private:
+    std::optional<std::string> refusal_of(std::string_view text,
+                                          std::optional<scenario::Shape> shape = {}) const;
+    std::vector<std::string> find_words() const;
+    std::vector<std::string> names_for_free_text() const;
+    std::string usual_value() const;
+    Duration draw_time(Prng& luck) const;
+    std::string draw_count(Prng& luck) const;
+
+    const harness::ServiceEntry& service_;
+    std::string key_;  ///< of the first fault or operation, whichever was asked for
+    const world::SettingFace* setting_ = nullptr;  ///< null unless it is the service's own
+};
+
+}  // namespace lockstep::rapid
