@@ -114,7 +114,8 @@ void excuse_unworkable_settings(const scenario::Resolved& settings, Outcome& out
     if (!obstacle) return;
     bool has_hindered = outcome.exercise.no_grant;
     for (properties::Report& report : outcome.reports) {
-        if (report.verdict != properties::Verdict::Violated || !needs_progress(*report.first) ||
+        if (report.verdict != properties::Verdict::Violated || !report.first ||
+            !needs_progress(*report.first) ||
             std::ranges::count(settings.expected_violations, properties::code_of(report.id)) > 0)
             continue;
         report = {report.id, properties::Verdict::NotExercised, {}, 0, 0, report.needs, false};

@@ -89,7 +89,7 @@ bool KeyValues::makes_trigger() const {
     if (refusal_of("?")) return false;
     scenario::Scenario scenario = with_empty_lists();
     (void)scenario::set_value(scenario, key_, "?");
-    return scenario.faults[0].trigger && scenario.faults[0].trigger->what == "?";
+    return scenario.faults[0].trigger.value_or(sim::Trigger()).what == "?";
 }
 
 /// The reader checks these names only beside the rest of the scenario.
