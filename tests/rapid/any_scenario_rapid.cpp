@@ -120,6 +120,8 @@ std::string complaint_about_warnings(const Scenario& scenario, const std::string
     // The other faults stay, because the plan can decide how long a run lasts.
     calm.faults.clear();
     const std::vector<std::size_t> listed = scenario::listed_positions(scenario, run);
+    // With renamed servers, a list of aims that names one server twice is counted twice.
+    if (listed.size() != run.plan.size()) return "";
     for (std::size_t i = 0; i < listed.size(); ++i)
         if (outcome.written_faults[listed[i]].started == 0) calm.faults.push_back(run.plan[i]);
     const Outcome control =
