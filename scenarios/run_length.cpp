@@ -63,7 +63,7 @@ Duration longest_affordable(const Scenario& scenario) {
         std::clamp(scenario.cluster.shards, 1U, limits::shards);
     const Duration heartbeat = std::clamp(scenario.raft.heartbeat, milliseconds(1), seconds(10));
     return std::min(heartbeat * (heartbeats / replicas),
-                    scenario.swarm ? seconds(6 * 3'600) : limits::longest);
+                    scenario.swarm ? seconds(21'600) : limits::longest);
 }
 
 /// Three turns and three leases, and one turn after the faults.
