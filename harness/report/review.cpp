@@ -130,8 +130,8 @@ bool is_written_as_failover(const Repeat& repeat, std::size_t position) {
            });
 }
 
-/// The workload `election` has two kinds of leaders. Returns "" if the scenario shows which one its
-/// author means, or if its faults reached the workers anyway.
+/// In an `election`, "leader" can mean the servers' leader or the elected worker. Returns a warning
+/// if a fault hits the former where the author may have meant the latter, and "" otherwise.
 std::string mistaken_leader(const scenario::Scenario& scenario, const Repeat& repeat,
                             const Tally& tally) {
     const scenario::Workload& workload = scenario.workload;

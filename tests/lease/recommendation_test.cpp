@@ -220,7 +220,7 @@ TEST_CASE("lease-recommendation: slow answers in an excerpt are one incident") {
         CHECK(advice.screen.starts_with("Too little data to choose."));
         CHECK(advice.says("answers slower than 1 s count as outages"));
         CHECK(advice.says("--want 'outage survived > 12s'"));
-        // A shorter lease has so short a deadline that the gap in ping.txt costs it, too.
+        // This checks 20 s, because a shorter lease is also lost in the gap of ping.txt.
         CHECK(advice.figure(20, "losses") == Approx(1));
         CHECK(advice.figure(60, "crash takeover mean") == Approx(62.4).margin(0.5));
     }

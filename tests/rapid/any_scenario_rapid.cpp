@@ -58,7 +58,7 @@ std::string complaint_about_refusal(const ScenarioFile& file, const std::string&
     return "the refusal does not say what would work: " + message;
 }
 
-/// The manual promises no progress if bytes or messages cost more time than a server has.
+/// True if the servers may be too busy to keep up. A correct core need not make progress then.
 bool may_be_overloaded(const scenario::Resolved& run) {
     const Duration per_kib = run.server_link.per_kib + run.disk.per_kib;
     const auto workers = static_cast<std::int64_t>(run.clients.size() * run.sessions);
@@ -234,7 +234,7 @@ TEST_CASE("any-scenario: each key, kind, aim and trigger of the tables is drawn"
     for (const char* entry : {"cluster.message_cost", "fault[].kind=swizzle", "fault[].when.within",
                               "workload.kind=cron", "redis service_settings.renewal=none"})
         CHECK(missing.contains(entry));
-    // The rarest words take thousands of draws.
+    // Some values come up once in thousands of scenarios, so only the full run demands them.
     if (!wants_all_cases())
         std::erase_if(missing, [](const std::string& entry) {
             return has(entry, "=") &&

@@ -64,7 +64,7 @@ public:
         if (retries_) calls_.on_reset(server);
         if (server == calls_.server()) disconnect();
     }
-    /// The next call needs a new connection, so it leaves a server that fails.
+    /// Drops the connection. If the server fails the next call, the client tries another one.
     void disconnect() { stays_until_ = {}; }
     /// The server that gets the next call.
     sim::ProcessId server() const { return calls_.server(); }

@@ -37,7 +37,7 @@ std::string with_name(const std::string& who, const std::string& text) {
 /// A request stands at the time of its reply, when it has taken effect. One that is held stands
 /// where it was sent.
 void add_requests(std::vector<RankedLine>& lines, const std::vector<Request>& requests) {
-    // An open just before a write of its file, or a close just after it, tells nothing of its own.
+    // The story shows "open, write, close" of one file as the write alone.
     const auto frames_write = [&](const Request& call) {
         const std::size_t place = static_cast<std::size_t>(&call - requests.data());
         const std::size_t next = call.call == "open"    ? place + 1

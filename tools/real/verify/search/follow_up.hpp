@@ -31,7 +31,7 @@ public:
 
     FollowUp(const Parts& parts, Play play) : parts_(parts), play_(std::move(play)) {}
 
-    /// True if settle() may play further runs. No batch may be under way then.
+    /// True if settle() may start more runs. If so, let the current batch end before you call it.
     bool needs_runs(const Played& played) const;
     /// For a case that was played as `episode`. Returns false if the case is still to be tried.
     bool settle(Case& one, const Episode& episode, Played played);

@@ -15,8 +15,8 @@ inline constexpr std::uint32_t behind_all_occurrences = 1'000'000;
 inline constexpr std::uint32_t second_choice = 2;
 /// A further fault at a request that the first run has, too.
 inline constexpr std::uint32_t usual_request = 5;
-/// Beyond their own lane, faults of the infrastructure wait for the others. They are dearer, and
-/// mostly show what a lost request has shown.
+/// Faults of the infrastructure have their own share of the runs. Outside it they come last,
+/// because they take longer and mostly find the same bugs as a lost request.
 inline constexpr std::uint32_t of_infrastructure = 100 * per_occurrence;
 /// Within that lane, this many requests meet a long outage with refusals for each one that meets a
 /// silence or a restart, and for each earlier end of an outage.
