@@ -99,7 +99,6 @@ paths:
       operationId: campaign
       tags: [locks]
       summary: Acquire with a value or a minimum time
-      description: A server before 0.4.0 answers 404.
       parameters: [$ref: "#/components/parameters/IdempotencyKey"]
       requestBody: *acquireBody
       responses:
@@ -179,8 +178,7 @@ paths:
       description: |
         `lockstepctl release --force` makes this call. The holder's renewals get 409, and so do
         those of its session without `partial`. The lock passes on when the holder releases it, or when
-        its promised time is over. A change of leader can make that wait longer. While a server of
-        release 0.2.0 leads, the holder can renew again.
+        its promised time is over. A change of leader can make that wait longer.
       requestBody:
         content:
           application/json:
@@ -208,7 +206,7 @@ paths:
                   fencingToken: {$ref: "#/components/schemas/Token"}
                   remainingMs: {$ref: "#/components/schemas/Count"}
         "409":
-          description: Nobody holds the lock with this token, or its leader runs release 0.2.0.
+          description: Nobody holds the lock with this token.
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Refusal", required: [revoked]}
@@ -671,7 +669,7 @@ components:
     TooLarge: {description: The body has more than 4096 bytes., content: *refusal}
     Limit: {description: "There are too many locks, sessions or waiters.", content: *refusal}
     BadHttp: {description: "The request is malformed, too large or too slow, has an Origin header, or is for another cluster.", content: *refusal}
-    NotUpgraded: {description: "Nothing was done, because a member may run a release before 0.4.0.", content: *refusal}
+    NotUpgraded: {description: "Nothing was done, because a member may be too old for this call.", content: *refusal}
     Unavailable:
       description: |
         Nothing was done. The server has no leader, is overloaded or is stopping, or the cluster
@@ -723,7 +721,7 @@ components:
     WantsMembers: {type: boolean, default: false, description: "Asks for the cluster's id, and in a success also for the addresses of the members."}
     Members:
       type: array
-      description: HOST:PORT of each member that this server knows. Releases up to 0.4.0 leave it out.
+      description: HOST:PORT of each member that this server knows.
       items: {type: string}
     Warning: {type: string, description: "The acquire had a value or atLeastMs, which only a campaign reads."}
     Count: {type: integer, format: int64, minimum: 0}
@@ -748,7 +746,6 @@ components:
         changed: {type: boolean, description: Only in the answer to a watch.}
         holder:
           type: object
-          description: A leader of release 0.2.0 gives only the required members.
           required: [clientId, fencingToken, leaseDurationMs]
           properties:
             clientId: {$ref: "#/components/schemas/ClientId"}
