@@ -89,7 +89,7 @@ void EffectMeter::begin_hold(LockId lock, const Hold& hold) {
     holds_[lock] = hold;
 }
 
-/// Does not ask what the store has answered, because the store may be the part that is broken.
+/// Detects a late write by its token. Ignores the store's answer, because the store may be broken.
 void EffectMeter::on_write(sim::ProcessId store, FencingToken token) {
     if (token < highest_tokens_[store]) count_once(effects_, Effect::RunsWithLateWrite);
     on_token(store, token);
@@ -215,7 +215,8 @@ void EffectMeter::on_world_event(const world::Stamp& stamp, const sim::WorldEven
         stopping_ = true;
 }
 
-/// A plan has one fault for each process on one side of a partition, and the injector counts each.
+/// Corrects `counts` so that each partition counts once. The plan splits a partition into one fault
+/// for each process on one side, and the injector has counted all of them.
 void EffectMeter::count_partitions_once(std::vector<FaultCount>& counts) const {
     for (std::size_t next = 0; next < settings_.plan.size();) {
         const sim::FaultParts parts = sim::parts_of(settings_.plan, next);

@@ -73,9 +73,10 @@ private:
     FlatMap<LockId, Hold> holds_;
     FlatMap<LockId, Crash> crashed_holders_;  ///< until the lock's next grant
     LeaderChanges leaders_;
-    std::vector<bool> fired_;                               ///< by position in the plan of faults
-    std::vector<bool> missed_;                              ///< likewise
-    FlatMap<sim::ProcessId, FencingToken> highest_tokens_;  ///< that each store has been shown
+    std::vector<bool> fired_;   ///< by position in the plan of faults
+    std::vector<bool> missed_;  ///< by position in the plan of faults
+    /// The highest token that each store has seen.
+    FlatMap<sim::ProcessId, FencingToken> highest_tokens_;
     std::vector<Write> accepted_;
     std::vector<Write> refused_;
     bool stopping_ = false;

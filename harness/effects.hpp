@@ -36,8 +36,8 @@ enum class Effect : std::uint8_t {
     // Why workload.must_survive could not fail.
     HoldsUnopposed,  ///< no healthy holder had to keep its lock through a fault
     HoldsWithoutLock,
-    // What has put the two promises to the test. Each is 0 or 1 for one run.
-    RunsWithRiskCounts,  ///< runs that measured the next two; those of 0.8.0 did not
+    // These count the runs that could have broken fencing or lost a grant. A run adds 0 or 1.
+    RunsWithRiskCounts,  ///< runs that measured the next two counts, which 0.8.0 did not have
     /// Fencing had to act: a former holder's write reached the store after a later holder's
     /// request. The write counts even if the store accepted it, or if it was only a retry.
     RunsWithLateWrite,

@@ -9,16 +9,16 @@
 namespace lockstep::harness {
 namespace {
 
-/// No client notices these limits, so they suit each scenario.
+/// Returns random values for limits that clients cannot notice. Any scenario can use them.
 std::vector<scenario::Choice> unseen_limits() {
     return {{"limits.ended_nonces", {"32", "1", "1..4"}},
             {"limits.idle_clients", {"1000", "0..2"}},
             {"raft.large_table", {"4096", "0..8"}}};
 }
 
-/// Clients with shared sessions want more than the table allows. A limit that is met hides those
-/// behind it, so each is high in half of the seeds. Some workers never get all their locks, so
-/// the run does not demand that the service recovers.
+/// Returns settings under which the clients ask for more than the lock table allows. Each limit is
+/// high in half of the seeds, because a request that one limit refuses never tests the next. Some
+/// workers never get all their locks, so the run does not demand that the service recovers.
 std::vector<scenario::Choice> full_table() {
     return {{"service_settings.client", {"session", "session", "drawn", "library"}},
             {"service_settings.name_bytes", {"67108864"}},
@@ -57,10 +57,10 @@ std::string_view source_of_mixed(std::string_view name) {
 void make_mixed(scenario::Scenario& scenario, std::string_view name) {
     scenario.name = name;
     scenario.draws.push_back({"service_settings.upgrade", {"complete", "rollback", "partial"}});
-    // Two versions often differ only at a limit.
+    // Draw low limits, because two versions often behave differently only when a limit is reached.
     draw_instead(scenario, unseen_limits());
     if (name == full_table_variant) draw_instead(scenario, full_table());
-    // The scenario's demands were measured without these draws.
+    // Drop the required marks and shares: they were measured with the scenario's original settings.
     scenario.required_marks.clear();
     scenario.minimum_share.clear();
 }

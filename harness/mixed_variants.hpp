@@ -14,9 +14,10 @@ inline constexpr std::string_view full_table_variant = "lockstepd-limits-mixed";
 
 /// True if the scenario draws random faults for `lockstepd`.
 bool has_mixed_variant(const scenario::Scenario& scenario);
-/// Returns the scenario of which `name` would be a variant, or "".
+/// Returns the name of the scenario on which the mixed variant `name` is based, or "".
 std::string_view source_of_mixed(std::string_view name);
-/// Turns that scenario into the variant. Each seed draws the course of an upgrade, and low limits.
+/// Turns `scenario` into its mixed variant `name`. Each seed of the variant chooses a kind of
+/// upgrade and low limits at random.
 void make_mixed(scenario::Scenario& scenario, std::string_view name);
 
 }  // namespace lockstep::harness

@@ -149,7 +149,7 @@ bool can_be_judged(const scenario::Resolved& settings, properties::PropertyId id
     if (service.built_in_as != "lockstepd" || id != properties::PropertyId::Wake2)
         return has_evidence(service, id);
     if (services::lockstepd::crowds.in(settings)) return false;  // they disturb each waiter
-    // After a checkpoint, that renewal needs an entry in the log, which may wait for other syncs.
+    // With checkpoints, a renewal may need a log entry, which can wait behind other disk syncs.
     const Duration logged =
         settings.checkpoint_every ? settings.disk.sync_max * 3 - properties::prompt : Duration();
     const Duration notice = std::max(logged, Duration()) + settings.server_link.delay.max * 5 +
@@ -487,8 +487,8 @@ Duration Simulation::longest_settling() const {
            settings_.live1_bound() * changes;
 }
 
-/// Once the faults are over, each operation must come to an end. Exceptions: disks have lost data,
-/// or the cluster that it was meant for is lost.
+/// True if the operator has an unfinished operation that must still complete. It need not complete
+/// if disks have lost data, or if the cluster is restored from a backup.
 bool Simulation::operator_works() const {
     return operator_ && operator_->unfinished() != nullptr && settings_.recoverable &&
            marks_.count(Mark::DiskDishonest) == 0 && !restores(settings_);

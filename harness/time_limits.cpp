@@ -12,9 +12,10 @@
 namespace lockstep::harness {
 namespace {
 
-/// The time of one call that a healthy service must log, without any queue.
+/// Returns how long a healthy, idle service may take for one call that it writes to its log.
 Duration plain_call(const scenario::Resolved& settings, const ServiceEntry& service) {
-    const std::int64_t hops = service.built_in_as == "lockstepd" ? 4 : 2;  // it passes calls on
+    // lockstepd forwards calls to its leader, which adds two hops.
+    const std::int64_t hops = service.built_in_as == "lockstepd" ? 4 : 2;
     return settings.client_link.delay.max * 2 + settings.server_link.delay.max * hops +
            settings.disk.sync_max * 2 + settings.timer_resolution;
 }
@@ -35,7 +36,8 @@ std::optional<Effect> obstacle_to_elections(const scenario::Resolved& settings) 
 
 std::optional<Effect> obstacle_of(const scenario::Resolved& settings) {
     const ServiceEntry& service = *find_service(settings.service);
-    if (service.built_in_as.empty()) return std::nullopt;  // its needs are unknown
+    // We do not know how much time a user's own service needs.
+    if (service.built_in_as.empty()) return std::nullopt;
     if (settings.client_link.connection_timeout <= settings.client_link.delay.max * 2 &&
         (settings.client_link.mode == sim::LinkMode::Ordered ||
          settings.server_link.mode == sim::LinkMode::Ordered))
@@ -55,8 +57,9 @@ std::optional<Effect> obstacle_of(const scenario::Resolved& settings) {
     return std::nullopt;
 }
 
-/// Limits of effort count, too, because clients that are never served keep asking. LIVE-5 is left
-/// out, because it judges the user's own limits.
+/// True if a service that makes no progress can cause this violation. That includes limits of
+/// effort, because unserved clients keep retrying. It excludes LIVE-5, which checks the user's own
+/// limits.
 bool needs_progress(const properties::Violation& violation) {
     if (violation.id == properties::PropertyId::Lock5)
         return violation.kind == "release-not-applied";
@@ -123,7 +126,8 @@ void excuse_unworkable_settings(const scenario::Resolved& settings, Outcome& out
     }
     if (!has_hindered) return;
     outcome.effects.add(*obstacle);
-    // Raft promises no leader without random timeouts. The warning says what that left untested.
+    // Raft needs random timeouts to elect a leader. Do not report what such a run failed to
+    // exercise, because a warning already explains that.
     if (obstacle == Effect::RunsWithTiedTimeouts) outcome.exercise = {};
 }
 

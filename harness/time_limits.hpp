@@ -15,8 +15,8 @@ Duration longest_outage(const scenario::Resolved& settings);
 /// default is the user's own demand, and stays as it is.
 Duration slack_of(const scenario::Resolved& settings);
 
-/// Some valid settings let no service work, such as a lease that is shorter than a request. This
-/// takes back the violations of time limits in such a run, and counts the reason as an Effect.
+/// No service can work with some valid settings, such as a lease that is shorter than a request.
+/// For such a run, this removes the violations of time limits, and records the reason as an Effect.
 void excuse_unworkable_settings(const scenario::Resolved& settings, Outcome& outcome);
 
 }  // namespace lockstep::harness

@@ -74,7 +74,7 @@ std::optional<Scenario> repaired_combination(const Scenario& scenario, std::uint
         return std::ranges::count(conflict->keys, choice.key) > 0;
     };
     constexpr int tries_without_own_key = 50;
-    int in_vain = 0;  // conflicts in a row in which no drawn key could give way
+    int in_vain = 0;  // consecutive conflicts that involved none of the drawn keys
     for (int attempt = 0; attempt < 10 * attempts; ++attempt) {
         for (std::size_t i = 0; i < drawn.size(); ++i) {
             const Choice& choice = scenario.draws[i];
@@ -93,7 +93,8 @@ std::optional<Scenario> repaired_combination(const Scenario& scenario, std::uint
             invalid->key = "raft.election_timeout_min";
         if (conflict)
             in_vain = std::ranges::any_of(scenario.draws, is_in_conflict) ? 0 : in_vain + 1;
-        // A conflict that no draw resolves lies in the scenario's own settings, which are valid.
+        // If redrawing never resolves a conflict, the scenario's fixed settings cause it. Accept
+        // those.
         if (invalid || (conflict && in_vain < tries_without_own_key)) continue;
         for (const auto& lines : drawn) notes.insert(notes.end(), lines.begin(), lines.end());
         return chosen;

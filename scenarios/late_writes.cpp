@@ -24,8 +24,8 @@ public:
           patience_(run.workload.request_timeout.value_or(run.ttl)) {}
 
     void draw() {
-        // Only a store checks tokens. Other resources need fewer of these faults, which take a
-        // lease of time from the rest of the search.
+        // Stall a holder in 3 of 4 runs with a store, because only a store checks tokens. Otherwise
+        // do so in 1 of 4 runs, because each stall takes a whole lease away from other faults.
         const std::uint64_t quarters = run_.resource == ResourceKind::Store ? 3 : 1;
         if (draws_.below(4) >= quarters) return;
         const std::size_t before = run_.plan.size();
@@ -48,7 +48,7 @@ private:
         return milliseconds(draws_.between(least, std::max(least, most)).ns / million);
     }
 
-    /// Draws among those of the kinds that the scenario allows.
+    /// Picks one of `kinds` at random, leaving out those that the scenario does not allow.
     std::optional<sim::FaultKind> one_of(std::vector<sim::FaultKind> kinds) {
         std::erase_if(kinds, [&](sim::FaultKind kind) {
             return !swarm_.kinds.empty() && std::ranges::count(swarm_.kinds, kind) == 0;
@@ -102,7 +102,8 @@ private:
         add(std::move(fault), start, between(patience_ * 3 / 4, patience_ * 19 / 20));
     }
 
-    /// The next holder gets its token from another leader than the stalled one did.
+    /// Adds a failover, so that the stalled holder and the next one get tokens from different
+    /// leaders.
     void fail_over(Duration start) {
         const auto kind = one_of({CrashKill, CrashPower, Cut});
         if (!kind || !has_leader_) return;
@@ -114,7 +115,8 @@ private:
         add(std::move(fault), start + after, lasts);
     }
 
-    /// The store must remember the next holder's token when the late write arrives.
+    /// Adds a crash of the store, to test that it still knows the newest token when the late write
+    /// arrives.
     void crash_store(Duration start, Duration length) {
         const auto kind = one_of({CrashPower, CrashKill});
         if (!kind) return;
@@ -130,7 +132,8 @@ private:
     const Swarm& swarm_;
     const bool has_leader_;
     Prng draws_;
-    const Duration takeover_;  ///< of a silent holder's lock, if nothing else goes wrong
+    /// The time until a silent holder's lock passes on, without other faults.
+    const Duration takeover_;
     const Duration patience_;  ///< how long a worker repeats a write that has no answer
 };
 

@@ -131,7 +131,8 @@ sim::FaultPlan single_faults(sim::Fault fault, std::size_t position, Drawer& dra
 void plan_listed_faults(const Scenario& s, Drawer& draw, Resolved& r) {
     for (std::size_t i = 0; i < s.faults.size(); ++i) {
         sim::FaultPlan faults = single_faults(s.faults[i], i, draw, r);
-        // Up to 0.8.0, such a fault lost only messages that its aim had sent.
+        // Keep old repros valid: up to 0.8.0, this fault dropped only messages that its target
+        // sent.
         for (sim::Fault& fault : faults)
             if (fault.kind == sim::FaultKind::DropMessage && fault.peers.empty() &&
                 fault.direction == sim::Direction::Both && is_repro_up_to(s, "0.8.0"))

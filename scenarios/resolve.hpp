@@ -96,7 +96,7 @@ struct Resolved {
     std::vector<ChosenStrike> chosen_strikes{};
     Duration message_cost{};
 
-    /// How long a message may wait at a server that is busy with those of all other processes.
+    /// How long a message may wait at a server behind the messages of all other processes.
     Duration longest_queue() const;
     std::uint32_t first_servers() const {
         return static_cast<std::uint32_t>(servers.size()) - spares;

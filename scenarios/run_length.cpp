@@ -19,7 +19,7 @@ Duration within_limits(Duration span) {
 /// The longest time from the start of one turn of a worker to the start of its next.
 struct Turn {
     Duration length;
-    const char* longest_key = "";  ///< of the part that takes longest
+    const char* longest_key = "";  ///< the setting for the longest part of the turn
 
     void add(const char* key, Duration part) {
         if (within_limits(part) > length) longest_key = key;
@@ -27,8 +27,8 @@ struct Turn {
     }
 };
 
-/// A long `hold` of the workload `election` asks for a leader that lasts until a fault hits it. The
-/// end of its term matters only without faults, or if the application goes wrong at a handover.
+/// True if the run need not last until the elected worker's `hold` ends, because a fault is meant
+/// to end its term. False for mistakes that show only at an orderly handover.
 bool has_lasting_leader(const Scenario& scenario) {
     const Mistake mistake = scenario.workload.mistake;
     return scenario.workload.kind == WorkloadKind::Election &&
@@ -36,7 +36,8 @@ bool has_lasting_leader(const Scenario& scenario) {
            mistake != Mistake::ReleasesEarly && mistake != Mistake::ReusesState;
 }
 
-/// The turn is empty without built-in workers. Users' workers fit their own times.
+/// Returns the longest turn of a built-in worker, or an empty turn if there is no such worker. A
+/// user's own worker chooses its times itself.
 Turn turn_of(const Scenario& scenario) {
     using enum WorkloadKind;
     const Workload& workload = scenario.workload;
@@ -55,7 +56,7 @@ Turn turn_of(const Scenario& scenario) {
     return turn;
 }
 
-/// A longer run would exceed the simulator's limit on steps, or draw too many faults.
+/// Returns the longest run that stays within the simulator's limits on steps and random faults.
 Duration longest_affordable(const Scenario& scenario) {
     constexpr std::int64_t heartbeats = 30'000'000;
     const std::int64_t replicas =
@@ -66,12 +67,14 @@ Duration longest_affordable(const Scenario& scenario) {
                     scenario.swarm ? seconds(21'600) : limits::longest);
 }
 
-/// Three turns and three leases, and one turn after the faults.
+/// Returns enough time for three turns of a worker, for three leases, and for one turn after the
+/// last fault.
 Duration time_for_workload(const Scenario& scenario, Duration end_of_faults) {
     const Duration turn = turn_of(scenario).length;
     if (turn == Duration{}) return {};
     const Duration lease = within_limits(scenario.lease.ttl.max);
-    // The quiet period lasts for over a lease, and so does the time in which the workers finish.
+    // Two later phases add at least a lease each: the quiet period, and the workers' time to
+    // finish.
     const Duration later = scenario.run.budget == Budget::Recoverable ? lease : Duration{};
     return std::min(std::max({turn * 3, lease * 3 - later * 2, end_of_faults + turn - later}),
                     longest_affordable(scenario));
@@ -145,7 +148,8 @@ Duration longest_work(const Workload& workload) {
 bool is_repro_up_to(const Scenario& scenario, std::string_view release) {
     if (!scenario.repro) return false;
     const std::string& version = scenario.repro->version;
-    return version.size() == release.size() && version <= release;  // "0.10.0" sorts before it, too
+    // Compare the sizes too, because "0.10.0" sorts before "0.8.0" as text.
+    return version.size() == release.size() && version <= release;
 }
 
 bool is_repro_up_to_0_7(const Scenario& scenario) {

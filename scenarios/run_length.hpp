@@ -12,8 +12,8 @@
 /// has not set.
 namespace lockstep::scenario {
 
-/// Makes room for all listed faults and operations, and for several turns and leases of the
-/// workload, whatever a seed draws. The scenario need not have been checked.
+/// Makes the run long enough for all listed faults and operations, and for several turns and leases
+/// of the workload, with any seed. Also works on a scenario that is not yet validated.
 void make_room(Scenario& scenario);
 
 /// Like apply_sets(), but makes room for what the settings have made longer.
@@ -23,8 +23,8 @@ std::optional<Error> apply_sets_with_room(Scenario& scenario,
 /// Returns the least `run.faults_for` that cuts neither a fault nor the workload short.
 Duration time_for_faults(const Scenario& scenario);
 
-/// If the workers stop before a second turn or a lease can end, says so and names the repair.
-/// Returns "" otherwise, and for a repro. The scenario must have been checked.
+/// Returns a warning with advice if the run is too short for a worker's second turn, or for a lease
+/// to expire. Returns "" otherwise, and for a repro. The scenario must be valid.
 std::string short_run_warning(const Scenario& scenario);
 
 /// Returns the time after the faults that workload.served_within and workload.must_survive need to
@@ -37,7 +37,7 @@ Duration longest_work(const Workload& workload);
 
 /// True for a repro that version 0.7.0 or an earlier one wrote.
 bool is_repro_up_to_0_7(const Scenario& scenario);
-/// The same for another release up to 0.9.9.
+/// True for a repro that `release` or an earlier version wrote. `release` must be at most 0.9.9.
 bool is_repro_up_to(const Scenario& scenario, std::string_view release);
 
 }  // namespace lockstep::scenario

@@ -403,7 +403,7 @@ Result<Flattener> flattened(std::string_view text, const std::string& file) {
     return flat;
 }
 
-/// Makes the scenario of a file. The error is about a single key.
+/// Builds a scenario from the keys of a file. Returns an error if one key is invalid by itself.
 Result<Scenario> scenario_of(Flattener& file, const Surroundings& around) {
     Scenario scenario;
     scenario.service = around.service;
@@ -418,8 +418,8 @@ std::optional<Objection> objection_to(const Scenario& scenario, const Surroundin
                                                         : around.check_service(scenario);
 }
 
-/// An objection may be about a default that does not fit the file's own settings. Returns the first
-/// of these without which the objection would be another, or null.
+/// An objection may name a key that is not in the file, because its default conflicts with a key
+/// that is. Returns the first entry of the file whose removal changes the objection, or null.
 const Entry* cause_of(const Objection& objection, const Flattener& file,
                       const Surroundings& around) {
     if (file.lines.contains(objection.key)) return nullptr;

@@ -8,7 +8,7 @@ std::optional<TimeConflict> conflict_of_times(const Scenario& scenario) {
     const Lease& lease = scenario.lease;
     const RaftSettings& raft = scenario.raft;
     const std::int64_t workers = std::int64_t{scenario.cluster.clients} * scenario.cluster.sessions;
-    // A message may wait at a server behind one of each other process.
+    // At a server, a message may wait behind one message from every other process.
     const Duration message = scenario.network.delay.max + scenario.network.per_kib +
                              scenario.cluster.message_cost * (workers + scenario.cluster.servers);
     const Duration sync = scenario.disk.sync.max + scenario.disk.per_kib;

@@ -142,7 +142,7 @@ void FaultInjector::await_new_connection(ProcessId a, ProcessId b) {
 void FaultInjector::swizzle(std::size_t fault) {
     State& state = states_[fault];
     Prng luck(world_.luck(purpose("fault/swizzle"), state.order, 0, 0));
-    state.acts = 0;  // counts the turns from here on; the wait for a trigger was an act, too
+    state.acts = 0;  // reset, because waiting for the trigger has counted as an act
     mix(state.peers, luck);
     state.back = state.peers;
     do {

@@ -11,7 +11,7 @@ bool are_on_one_side(const Fault& one, const Fault& other) {
         return std::ranges::count(fault.peers, "!" + aim.name) > 0;
     };
     if (!spares(one, other.aim) || !spares(other, one.aim)) return false;
-    // Apart from that, the two must be equal, and have the same other side.
+    // Apart from their targets, the two faults must be equal, including their remaining peers.
     const auto without_both = [&](Fault fault) {
         fault.aim = {};
         std::erase(fault.peers, "!" + one.aim.name);

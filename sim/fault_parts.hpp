@@ -4,9 +4,9 @@
 
 #include <cstddef>
 
-/// A fault of links has one target. So a partition with three processes on one side is three
-/// neighbours in a plan, each of which excludes the other two from its peers. People have written
-/// one fault, so reports count and tell these parts as one.
+/// A link fault has only one target. So a partition with three processes on one side becomes three
+/// consecutive faults in the plan, and each excludes the other two targets from its peers. The user
+/// wrote one fault, so reports count and describe these parts as one.
 namespace lockstep::sim {
 
 /// Positions in a plan, from `begin` to before `end`.

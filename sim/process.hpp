@@ -139,9 +139,9 @@ public:
     /// end.
     void point(std::uint32_t point);
 
-    /// Makes each message that the process receives or sends take this much of its one processor.
-    /// The program gets a message when that time is over. What it sends leaves at once, and delays
-    /// the next message that it gets. Other work waits behind the messages that came before it.
+    /// Sets the processor time for each message that the process receives or sends. A received
+    /// message reaches the program after that time. A sent message leaves at once, but delays the
+    /// next received one. Other work waits behind the messages that came before it.
     void set_message_cost(Duration cost) { message_cost_ = cost; }
 
     /// Null while the process is down.
@@ -272,8 +272,9 @@ private:
     std::uint64_t going_on_sequence_ = 0;
 
     Duration message_cost_;
-    SimTime busy_until_;             ///< when the processor has done all work that was charged
-    bool has_paid_message_ = false;  ///< the next message of the backlog has been charged
+    SimTime busy_until_;  ///< when the processor has finished the messages so far
+    /// The cost of the next message in the backlog is already in `busy_until_`.
+    bool has_paid_message_ = false;
 };
 
 }  // namespace lockstep::sim

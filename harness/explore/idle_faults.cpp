@@ -17,7 +17,7 @@ namespace {
 
 /// Beyond the first few runs, the comparisons of one scenario may take this many steps.
 constexpr std::uint64_t steps_to_compare = 5'000'000;
-/// Only tested code that hangs without the fault should ever meet this limit.
+/// Timeout for the comparisons, in case the tested code hangs when a fault is left out.
 constexpr std::chrono::minutes longest_comparison(5);
 
 /// Hashes the events of a run, except for the simulator's own, such as the start of a fault. Keeps
@@ -54,7 +54,8 @@ private:
     const EventTrail* other_;
     std::uint64_t hash_ = 0;
     std::vector<std::uint64_t> by_second_;
-    std::vector<bool> fired_;  ///< by position in the plan, up to the last one that fired
+    /// Whether each fault of the plan fired; ends at the last one that did.
+    std::vector<bool> fired_;
     bool has_differed_ = false;
 };
 
@@ -80,7 +81,7 @@ std::uint64_t faults_fired_in(const Outcome& outcome) {
     return count;
 }
 
-/// Compares one run with its variants that lack a fault.
+/// Repeats one seed with faults left out, and compares the events with the original run.
 class SeedComparison {
 public:
     SeedComparison(const scenario::Scenario& scenario, std::uint64_t seed)
@@ -93,8 +94,9 @@ public:
 
     const Outcome& original() const { return original_; }
 
-    /// Returns the steps that this took. A fault without effect also stays out of the later
-    /// comparisons. Otherwise, each of two equal faults would make the other look idle.
+    /// Repeats the run without the suspect fault, and returns the number of simulated steps. A
+    /// fault without effect also stays out of later comparisons. Otherwise, two equal faults would
+    /// cover for each other, and both would seem to have no effect.
     std::uint64_t compare(Suspect& suspect) {
         std::vector<bool> is_left_out = is_left_out_;
         bool has_fired = false;
@@ -135,8 +137,8 @@ private:
     std::uint64_t still_fired_;
 };
 
-/// Returns two numbers for each suspect: its compared runs, or zero if it was cleared, and how
-/// often it fired in them.
+/// Returns two numbers for each suspect fault: how many runs were compared, and how often it fired
+/// in them. The first number is zero if the fault turned out to have an effect.
 std::vector<std::int64_t> compare_sample(const scenario::Scenario& scenario, const Tally& tally,
                                          std::vector<Suspect> suspects) {
     const std::uint64_t allowed = steps_to_compare + tally.steps() / tally.runs() * 4;
@@ -157,7 +159,8 @@ std::vector<std::int64_t> compare_sample(const scenario::Scenario& scenario, con
     return numbers;
 }
 
-/// A listed fault with three targets can count three times in each run.
+/// Estimates how often the fault fired in all runs. A fault with three targets can count three
+/// times in each run.
 std::uint64_t fired_in_all_runs(const IdleFault& fault, const Tally& tally) {
     if (!fault.listed) return tally.faults().at(std::string(sim::to_string(fault.kind))).started;
     return fault.fired * tally.written_faults()[*fault.listed].started / fault.compared_runs;

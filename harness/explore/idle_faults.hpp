@@ -18,10 +18,10 @@ struct IdleFault {
     std::uint64_t fired = 0;  ///< in all runs of the tally, as Tally::faults counts them
 };
 
-/// Repeats runs of the tally's sample without each fault, and compares the events of servers,
-/// clients and resources. The first difference clears a fault, so this usually costs less than one
-/// run for each. The work has a limit, and a fault that was never compared is not reported. The
-/// runs are made in a child process.
+/// Returns the faults that fired but had no effect. To find them, a child process repeats some runs
+/// without each fault, and compares the events of servers, clients and resources. It stops at the
+/// first difference, so a fault usually costs less than one run. The total work is limited, and a
+/// fault that was never compared is not reported.
 std::vector<IdleFault> idle_faults(const scenario::Scenario& scenario, const Tally& tally);
 
 }  // namespace lockstep::harness

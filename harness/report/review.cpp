@@ -83,7 +83,7 @@ void add_idle_faults(const scenario::Scenario& scenario, const Tally& tally, Rev
     }
 }
 
-/// Returns "" if the other servers can elect a leader while the old one is down.
+/// Explains why no new leader can be elected while the old one is down. Returns "" if one can.
 std::string why_no_successor(const scenario::Scenario& scenario) {
     const bool has_groups = scenario.cluster.group_size > 0;
     const std::uint32_t voters =
@@ -97,7 +97,8 @@ std::string why_no_successor(const scenario::Scenario& scenario) {
                        has_groups ? "group_size" : "servers");
 }
 
-/// Returns "" unless a listed fault crashed the leader, and no other server ever took over then.
+/// Returns a warning if a listed fault crashed the leader, but no other server ever took over.
+/// Returns "" otherwise.
 std::string missing_failover(const scenario::Scenario& scenario, const Tally& tally) {
     const auto elected = tally.marks().find(std::string(to_string(Mark::LeaderElected)));
     if (elected == tally.marks().end() || elected->second.runs == 0) return "";
@@ -119,7 +120,8 @@ std::string missing_failover(const scenario::Scenario& scenario, const Tally& ta
     return "";
 }
 
-/// A scenario keeps only what a `failover` stands for, so this reads its file again.
+/// True if the user wrote this fault as a `failover`. Loading replaces that word with the
+/// underlying fault, so this function reads the file again.
 bool is_written_as_failover(const Repeat& repeat, std::size_t position) {
     const std::string key = fmt::format("fault[{}].kind", position + 1);
     const std::string name(scenario::failover.name);
@@ -130,8 +132,8 @@ bool is_written_as_failover(const Repeat& repeat, std::size_t position) {
            });
 }
 
-/// In an `election`, "leader" can mean the servers' leader or the elected worker. Returns a warning
-/// if a fault hits the former where the author may have meant the latter, and "" otherwise.
+/// In an `election`, "leader" can mean the leading server or the elected worker. Returns a warning
+/// if a fault hits the server although the author may have meant the worker, and "" otherwise.
 std::string mistaken_leader(const scenario::Scenario& scenario, const Repeat& repeat,
                             const Tally& tally) {
     const scenario::Workload& workload = scenario.workload;
@@ -156,7 +158,8 @@ std::string mistaken_leader(const scenario::Scenario& scenario, const Repeat& re
         mistaken);
 }
 
-/// Some built-in scenarios show on purpose that a fault does no harm, also with other settings.
+/// True if the user chose the faults, in a file or with --set. Built-in faults need no warning,
+/// because some are harmless on purpose.
 bool has_users_faults(const Repeat& repeat) {
     return is_scenario_path(repeat.scenario) ||
            std::ranges::any_of(repeat.sets, [](const std::string& set) {

@@ -11,10 +11,11 @@
 /// long enough, and that each fault touched something. The result never changes an exit code.
 namespace lockstep::harness {
 
-/// May repeat some of the tally's runs. Finds nothing for repros and unchanged built-in scenarios.
+/// Reviews the runs of one scenario, and may repeat some of them. The review is empty for repros
+/// and for unchanged built-in scenarios.
 Review review_runs(const scenario::Scenario& scenario, const Repeat& repeat, const Tally& tally);
 
-/// Gives each tally its review. `scenarios` are those of the first tallies.
+/// Stores a review in the tallies of the batch. `scenarios[i]` belongs to the tally at index i.
 void review_runs(std::span<const scenario::Scenario> scenarios, Batch& batch);
 
 /// Returns the warnings of all reviews, each after the name of its scenario.

@@ -57,15 +57,16 @@ std::vector<std::string> peers_named(const std::string& word, const Outcome& out
     for (std::size_t i = 0; i < outcome.process_kinds.size(); ++i) {
         const sim::ProcessKind kind = outcome.process_kinds[i];
         const char* group = kind == Server ? "servers" : kind == Client ? "clients" : "resources";
-        // The probe starts after the last fault.
+        // Leave out the probe: it starts after the last fault, so no fault affects it.
         if ((word == "others" || word == group) && outcome.process_names[i] != "probe")
             names.push_back(outcome.process_names[i]);
     }
     return names.empty() ? std::vector{word} : names;
 }
 
-/// Makes `part` a fault between the two sides of its partition. `side` has the names of the aimed
-/// processes, or their roles where no process is known. `part.peers` must not name that side.
+/// Rewrites the aim and the peers of `part` so that they list both sides of its partition. `side`
+/// has the names of the targets, or their roles if the processes are unknown. `part.peers` must not
+/// contain these targets.
 void name_both_sides(sim::Fault& part, std::vector<std::string> side, const Outcome& outcome) {
     constexpr std::size_t most_named = 12;
     std::vector<std::string> left_out = side;
@@ -91,7 +92,8 @@ void name_both_sides(sim::Fault& part, std::vector<std::string> side, const Outc
         return "{" + joined(names) + "}";
     };
     part.aim = {sim::Aim::By::Process, braced(side)};
-    // Only the run knows which process an excluded role has spared.
+    // Do not list the other side if it is too long, or if it excludes a role such as `leader`. We
+    // do not know here which process had that role.
     if (other_side.size() > most_named ||
         std::ranges::any_of(left_out, [&](const std::string& name) {
             return place_of(name) == std::ssize(outcome.process_names);

@@ -34,8 +34,8 @@ public:
     /// Says what the fault did, for a story. Names the process that it hit, if that is given, in
     /// place of its role. Leaves out the trigger.
     std::string fault_at(std::uint32_t position, sim::ProcessId hit) const;
-    /// The same, with the process that each started fault of the plan has hit. A partition needs
-    /// those of all its parts; without `hits`, they come from the log of the outcome.
+    /// Maps the position of each started fault to the process that it hit. fault_at() needs this to
+    /// describe all parts of a partition. The overload without `hits` reads them from the log.
     using Hits = std::map<std::uint32_t, sim::ProcessId>;
     std::string fault_at(std::uint32_t position, sim::ProcessId hit, const Hits& hits) const;
     /// Returns a likely reason why the fault had no effect.

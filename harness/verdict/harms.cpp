@@ -15,7 +15,7 @@ namespace {
 
 using properties::PropertyId;
 
-/// What a user of the lock suffers, with causes before their effects.
+/// The harms that a user of the lock can notice. A cause is listed before its effects.
 constexpr std::array<std::pair<PropertyId, std::string_view>, 8> harms_to_users{{
     {PropertyId::Grant1, "a grant was lost"},
     {PropertyId::Lock3, "a lease ended early"},

@@ -55,10 +55,10 @@ struct PromiseCounts {
 PromiseCounts promise_counts(std::span<const Tally> tallies, properties::PromiseId id);
 Effects effects_of(std::span<const Tally> tallies);
 
-/// Returns the number of runs with this risk: RunsWithLateWrite or RunsWithGrantAtRisk. Returns
-/// std::nullopt if no run has counted it, as in results of 0.8.0 and of the adversary.
+/// Returns how many runs had `risk`, which is RunsWithLateWrite or RunsWithGrantAtRisk. Returns
+/// std::nullopt if no run measured it, as in results of 0.8.0 and of the adversary.
 std::optional<std::uint64_t> runs_at_risk(const Effects& effects, Effect risk);
-/// True if the promise held only in runs without a late write.
+/// True if the promise held, but no run that kept it had a late write for fencing to refuse.
 bool fencing_never_acted(const PromiseCounts& of_exclusion_under_fencing);
 
 /// Gives the commonest reason why the runs have not tested the promise.

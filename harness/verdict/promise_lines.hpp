@@ -19,15 +19,16 @@ struct PromiseLine {
 /// "held", "broken", "excused" or "not tested"
 const char* word_for(PromiseResult result);
 
-/// The two main promises always get a line. The weaker two stand in for fencing where no run has
-/// judged it, and a lost update always gets one. `of_worker`: the runs tested a user's worker.
+/// Returns a line for "mutual exclusion under fencing" and one for "no lost grant". If no run has
+/// checked fencing, adds plain mutual exclusion and "no lost update". That last line also appears
+/// if an update was lost, or if the runs tested a user's worker (`of_worker`).
 std::vector<PromiseLine> promise_lines(std::span<const Tally> tallies, bool of_worker);
 
-/// Says how often the runs that kept this promise have put it to the test: "fencing had to act in
-/// 46". Returns "" for other promises than the two main ones.
+/// Says in how many runs a promise that held was really at risk: "fencing had to act in 46".
+/// Returns "" unless `id` is ExclusionUnderFencing or NoLostGrant.
 std::string risk_text(std::span<const Tally> tallies, properties::PromiseId id);
 
-/// Accounts for each failed run: "4 runs: a lease ended early".
+/// Returns lines that count the failed runs by their harm: "4 runs: a lease ended early".
 std::vector<std::string> harm_lines(std::span<const Tally> tallies);
 
 }  // namespace lockstep::harness

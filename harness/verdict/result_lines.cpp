@@ -197,13 +197,14 @@ std::string two_promises(std::span<const Tally> tallies) {
     return joined(parts, ", and ") + (has_excuses ? with_excuses : "");
 }
 
-/// Returns "" for a single run, whose story shows this better.
+/// Says how often fencing had to act, and how often a grant was at risk. Returns "" for a single
+/// run, because its story already shows that.
 std::string risks_of_two_promises(std::span<const Tally> tallies) {
     std::vector<std::string> parts;
     for (const PromiseId id : {PromiseId::ExclusionUnderFencing, PromiseId::NoLostGrant}) {
         const PromiseCounts counts = promise_counts(tallies, id);
         if (counts.result() == PromiseResult::Held && counts[PromiseResult::Held] > 1 &&
-            (id == PromiseId::NoLostGrant || !fencing_never_acted(counts)))  // a note says that
+            (id == PromiseId::NoLostGrant || !fencing_never_acted(counts)))  // has its own note
             parts.push_back(risk_text(tallies, id));
     }
     return joined(parts, "; ");

@@ -29,12 +29,12 @@ struct NamedPromise {
     std::span<const PropertyId> parts;  ///< a violation of any of these breaks the promise
     /// A run shows the promise only if it has exercised this property.
     PropertyId shown_by;
-    /// A violation of one of these does not break the promise, but may be the only sign of harm to
-    /// it. So reports do not say that it held. For example, if a release frees the lock of another
-    /// holder, the service reports an orderly end of that grant, and only LIN-1 objects.
+    /// If one of these properties is violated, reports call the promise neither broken nor held.
+    /// The violation may be the only visible sign of a broken promise. For example, a release that
+    /// frees another holder's lock looks like a normal release, and violates only LIN-1.
     std::span<const PropertyId> spoilt_by = {};
-    /// These spoil the promise only in a run that could not judge all `parts`. For example, only
-    /// LIN-1 sees a repeated token of a service that reports no grants.
+    /// Like `spoilt_by`, but only for runs that could not check all `parts`. For example, if a
+    /// service reports no grants, only LIN-1 can detect a repeated token.
     std::span<const PropertyId> stand_ins = {};
 };
 

@@ -119,7 +119,7 @@ struct Setup {
 
     /// How late a process may do something for which it has set a timer.
     Duration timer_delay() const { return prompt + timer_tick; }
-    /// By how much two election timeouts can surely differ, after both were rounded to ticks.
+    /// The width of the range of election timeouts, less what rounding to timer ticks may remove.
     Duration timeout_spread() const {
         return election_timeout_max - election_timeout_min - timer_tick * 2;
     }

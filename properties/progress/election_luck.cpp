@@ -52,7 +52,7 @@ void ElectionLuck::campaigns(const Stamp& stamp, sim::SimTime since, Term term) 
     const bool is_first = term > v.term;
     if (is_first) {
         const Duration gap = stamp.at - v.began;
-        // With coarse timers, equal gaps are no coincidence.
+        // Coarse timers make equal gaps between elections normal, so those do not count as repeats.
         v.repeats = v.spoilt > 0 && setup.timer_tick <= setup.vote_time &&
                     std::abs((gap - v.gap).ns) <= setup.vote_time.ns;
         v.gap = gap;

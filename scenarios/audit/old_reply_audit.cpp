@@ -11,7 +11,8 @@
 namespace lockstep::audit {
 namespace {
 
-/// A client may send a request at any time, for example because an old reply names another leader.
+/// False for events that only report a sent request. These are harmless: a client may send at any
+/// time, for example because an old reply names another leader.
 bool is_more_than_sending(const events::Event& event) {
     return !std::holds_alternative<events::OpenSent>(event) &&
            !std::holds_alternative<events::RenewalSent>(event) &&
@@ -34,7 +35,8 @@ void OldReplyAudit::after(const client::Client& client, const client::Effects& e
         }
     client::Client copy = client;
     client::Effects again;
-    copy.step(client::Tick{}, now, again);  // what is due now is no effect of a reply
+    // Run the due timers first, so that their effects are not blamed on a reply.
+    copy.step(client::Tick{}, now, again);
     for (const auto& [kind, kept] : replies_)
         for (const client::Receive& old : kept) {
             again.clear();

@@ -9,9 +9,9 @@
 
 namespace lockstep::audit {
 
-/// The network may deliver any reply again, at any later time. A reply that has had its effect must
-/// have no second one. This audit tries that on a copy of the client, so the run does not change,
-/// and need not wait for such a copy to do harm.
+/// Checks that a client ignores a duplicate of a reply that it has already handled. The network may
+/// deliver such a duplicate at any time. The audit feeds old replies to a copy of the client, so
+/// the run itself does not change.
 class OldReplyAudit {
 public:
     /// Call this before the client receives the reply.
@@ -21,7 +21,7 @@ public:
 
 private:
     std::optional<client::Receive> current_;
-    /// By the kind of event: the latest replies that have caused one.
+    /// For each kind of event, the latest replies that caused such an event.
     std::map<std::size_t, std::deque<client::Receive>> replies_;
 };
 

@@ -108,7 +108,7 @@ protected:
     void keep_renewing(Duration every);
     /// Ends these renewals for the current grant, and does not tell the application.
     void stop_renewing(LockId lock, SessionId session);
-    /// The same for all grants, also for later ones.
+    /// Like stop_renewing(), but for all current and future grants.
     void end_renewals() { has_ended_renewals_ = true; }
     /// Starts a fiber of the library, which Habits::renews_with_callbacks applies to.
     void spawn_renewer(const char* name, std::function<void()> body);

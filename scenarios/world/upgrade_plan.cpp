@@ -25,7 +25,7 @@ Prng upgrade_draws(const scenario::Resolved& settings, const char* name, std::ui
     return Prng(hash_words(settings.seed, hash_name(name), number));
 }
 
-/// The server's place in an order that the seed draws for each round. Spares come last.
+/// Returns the server's position in this round's random order of restarts. Spares come last.
 std::int64_t place_in_round(const scenario::Resolved& settings, sim::ProcessId server,
                             std::uint64_t round) {
     const std::uint64_t first = settings.first_servers();
@@ -34,7 +34,8 @@ std::int64_t place_in_round(const scenario::Resolved& settings, sim::ProcessId s
     return static_cast<std::int64_t>((server.value + shift) % first);
 }
 
-/// From one to all but one of the first servers stay old, and every second spare.
+/// True if a partial upgrade skips this server. It skips at least one of the initial servers, but
+/// never all of them. It also skips every second spare.
 bool stays_old(const scenario::Resolved& settings, sim::ProcessId server) {
     const std::int64_t first = settings.first_servers();
     const std::int64_t place = place_in_round(settings, server, 0);
@@ -104,7 +105,8 @@ PlannedLife life_from(const scenario::Resolved& settings, sim::ProcessId server,
     if (course == Upgrade::None) return {};
     std::int64_t rounds = course == Upgrade::Rollback ? 2 : 1;
     if (course == Upgrade::Partial && stays_old(settings, server)) rounds = 0;
-    // Each server has a slot in each round. The last slot is free, so that it ends among faults.
+    // Each server restarts in its own time slot. One more slot stays empty, so that the round ends
+    // while faults are still being injected.
     const auto slots = std::ssize(settings.servers) + 1;
     PlannedLife life{.is_old = true};
     for (std::int64_t round = 0; round < rounds; ++round) {

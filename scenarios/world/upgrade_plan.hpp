@@ -14,7 +14,7 @@ namespace lockstep::world {
 enum class Upgrade : std::uint8_t {
     None,
     Complete,  ///< all servers begin old, and are upgraded one after the other
-    Rollback,  ///< the same, and then back again
+    Rollback,  ///< like Complete, and then all servers return to the old version
     Partial,   ///< some servers stay old, so the cluster must recover from its faults while mixed
 };
 inline constexpr Choice<Upgrade, 4> upgrade{
@@ -40,9 +40,9 @@ std::string base_misfit();
 
 /// True if a run of the scenario may have old servers.
 bool needs_base(const scenario::Scenario& scenario);
-/// Writes the commit of this program's base into a scenario that needs one and names none.
+/// If the scenario needs a base but names none, sets it to the commit that this program has linked.
 void name_base(scenario::Scenario& scenario);
-/// Objects if the scenario needs a base that this program lacks.
+/// Returns an error if the scenario needs a base commit that is not linked into this program.
 std::optional<scenario::Objection> check_base(const scenario::Scenario& scenario);
 
 /// One life of a server, from a start to the next crash or stop.

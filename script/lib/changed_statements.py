@@ -12,9 +12,9 @@ from pathlib import Path
 
 from cpp_source import OPENING, Source
 
-# A comment with these words spares the statement or function below it.
+# A comment with these words excludes the statement or function below it from the measurement.
 ONLY_IN_SERVE = re.compile(r"//.*only serve/ runs this", re.IGNORECASE)
-# A lambda may also be evaluated by the compiler, which cannot call the counter.
+# Skip the counter at compile time, because a lambda may run in a constant expression.
 COUNTER = "(__builtin_is_constant_evaluated() ? void() : lockstep_statement_ran({})); "
 PRELUDE = 'extern "C" void lockstep_statement_ran(unsigned);\n#line 1\n'
 
@@ -26,7 +26,7 @@ class Statement:
     function: str
     first: int
     last: int
-    needs_braces: bool  # it is the body of an `if` or a loop, and has none
+    needs_braces: bool  # it is the body of an `if` or a loop, written without braces
 
 
 class Statements:
@@ -36,8 +36,8 @@ class Statements:
         self.source = source
         self.words = source.words
         self.all: list[Statement] = []
-        self.owner: dict[int, int] = {}  # of each word: the innermost statement
-        self.spared: dict[int, str] = {}  # of a statement: why it is not measured
+        self.owner: dict[int, int] = {}  # maps each word to the innermost statement that contains it
+        self.spared: dict[int, str] = {}  # maps a statement to the reason why it is not measured
         for self.function, brace in source.functions():
             first = len(self.all)
             self.block(brace)
@@ -46,7 +46,7 @@ class Statements:
                 head -= 1
             if first == len(self.all):
                 continue
-            # The head of a function runs when its first statement does.
+            # A change in a function's signature counts as a change of its first statement.
             self.owner.update(dict.fromkeys(range(head, brace), first))
             if {"constexpr", "consteval"} & set(self.words[head:brace]):
                 self.spare_from(first, "constexpr")
@@ -64,7 +64,7 @@ class Statements:
         return self.source.partner[bracket] + 1
 
     def block(self, brace: int) -> int:
-        """Like the next two, returns the index of the word after what it has read."""
+        """Parses a block, and returns the index of the word after it."""
         at = brace + 1
         while at < self.source.partner[brace]:
             at = self.statement(at, needs_braces=False)
@@ -115,7 +115,7 @@ class Statements:
         return end + 1
 
     def lambdas(self, at: int, end: int) -> None:
-        """Reads the bodies of lambdas. Unlike a list of values, a body has statements."""
+        """Parses the bodies of lambdas in this range. Semicolons tell a body from an initializer list."""
         while at < end:
             is_body = (self.words[at] == "{" and self.words[self.after(at) - 2] in (";", "}")
                        and ";" in self.words[at:self.after(at)]
@@ -128,9 +128,9 @@ class Statements:
 
 
 def changed_words(old: list[str], new: Source) -> Iterator[tuple[int, bool]]:
-    """Yields the index of each word that is new, with False, or that follows a deletion, with True.
+    """Yields (index, False) for each new word, and (index, True) for each word that follows a deletion.
 
-    Compares the words of whole lines, so a changed comment or indentation changes nothing.
+    Compares the words of whole lines, so changes of comments or indentation do not count.
     """
     lines = lines_of(new)
     starts = list(lines)
@@ -145,7 +145,7 @@ def changed_words(old: list[str], new: Source) -> Iterator[tuple[int, bool]]:
 
 
 def lines_of(source: Source) -> dict[int, str]:
-    """Returns the words of each line that has some, by the index of the first."""
+    """Maps the index of each line's first word to the words of that line. Skips empty lines."""
     lines: dict[int, str] = {}
     first = 0
     for at, word in enumerate(source.words):
@@ -188,7 +188,7 @@ class Changes:
         old = list(lines_of(Source(base, path)).values()) if (base / path).is_file() else []
         changed = list(changed_words(old, source))
         if changed and path.suffix == ".hpp":
-            # The simulator has its own copies of inline functions.
+            # Headers are not measured: the simulator has its own copies of inline functions, without counters.
             self.not_measured.append(f"{places(path, [source.line(word) for word, _ in changed])} (a header)")
             return
         parsed = Statements(source)

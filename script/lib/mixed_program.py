@@ -33,7 +33,7 @@ def tool(build: Path, name: str) -> str:
 
 
 def home_of_adapter(source: Path) -> Path:
-    """The base's own adapter fits its classes, even if the change has renamed their functions."""
+    """Returns the tree whose adapter to compile. Prefers the base, as the change may have renamed functions."""
     def version(tree: Path) -> list[str]:
         return re.findall(r"calls_version = \d+", (tree / CALLS).read_text()) if (tree / CALLS).is_file() else []
     return source if version(source) == version(ROOT) else ROOT
@@ -46,7 +46,7 @@ def node_compiler(build: Path) -> list[str]:
 
 
 def sealed_core(folder: Path, commit: str) -> Path:
-    """Returns one object with the whole core of the base, whose only known names are EXPORTED."""
+    """Returns one object file with the whole core of the base. It hides all symbols except those in EXPORTED."""
     source = folder / "source"
     home = home_of_adapter(source)
     recipe = hashlib.sha256(b"".join(path.read_bytes() for path in (home / CALLS, home / ADAPTER, Path(__file__))))
@@ -58,7 +58,7 @@ def sealed_core(folder: Path, commit: str) -> Path:
     for path in (CALLS, ADAPTER):
         (overlay / path).parent.mkdir(parents=True, exist_ok=True)
         shutil.copyfile(home / path, overlay / path)
-    # The base's own build may need packages that are long gone. Its core needs none of them.
+    # If the base could not be built, for example for lack of an old package, use the current build's options.
     is_built = (folder / "has-baseline").is_file()
     build = (source if is_built else ROOT) / "build/dev"
     compiler = [*node_compiler(build), "-iquote", str(overlay), "-iquote", str(source), "-w", "-g0",
@@ -83,7 +83,7 @@ def sealed_core(folder: Path, commit: str) -> Path:
         libraries = list(pool.map(library, names))
     adapter = compiled(overlay / ADAPTER, f'-DLOCKSTEP_BASE_COMMIT="{commit}"')
     part, renames = overlay / "core.o", overlay / "renames.txt"
-    # Without groups, the linker cannot take today's copy of an inline function for the base's.
+    # Dissolve section groups, so that the linker cannot replace the base's inline functions with the current ones.
     output_of([tool(build, "LINKER"), "-r", "-S", "--force-group-allocation", "-o", part, adapter, "--start-group",
                *libraries, "--end-group"])
 
@@ -106,7 +106,7 @@ def other_changed_folders(commit: str) -> list[str]:
 
 
 def counting_objects(checkout: Checkout, base: Path, commit: str) -> list[Path]:
-    """Returns objects that replace those with changed statements, and one with their list."""
+    """Compiles the changed files with counters. Returns their object files, and one that lists the statements."""
     changes = Changes(base, ROOT)
     if others := other_changed_folders(commit):
         changes.not_measured.append(f"the changes in {', '.join(others)} (outside of core/)")
@@ -123,7 +123,7 @@ def counting_objects(checkout: Checkout, base: Path, commit: str) -> list[Path]:
         compiler, source = checkout.units[unit]
         if source.is_relative_to(ROOT / "core"):  # the build compiles each file by itself
             source = overlay / source.relative_to(ROOT)
-        relative = os.path.relpath(overlay, checkout.build)  # as ccache passes it on
+        relative = os.path.relpath(overlay, checkout.build)  # ccache gives the compiler relative paths
         return subprocess.run([*compiler, "-iquote", relative, f"-fmacro-prefix-map={relative}/=", "-w",
                                "-c", source, "-o", checkout.object_for(unit)],
                               cwd=checkout.build, capture_output=True, check=False).returncode == 0

@@ -1,4 +1,4 @@
-// The table of a claim has the figures of the run's own report.
+// Tests that the table of a claim shows the same figures as the report of the run.
 #include "core/base/format.hpp"
 #include "harness/catalogue.hpp"
 #include "scenarios/scenario_toml.hpp"

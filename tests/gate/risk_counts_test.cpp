@@ -1,4 +1,4 @@
-// The counts of runs that have put the two promises to the test.
+// Tests the counts of runs in which fencing had to act, or a grant was at risk.
 #include "core/base/format.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/support/effort.hpp"
@@ -32,7 +32,7 @@ std::vector<json> events_in(const std::string& text) {
     return events;
 }
 
-/// Goes by the order of the grants, and compares no tokens.
+/// Detects a late write from the order of the grants, without relying on the order of their tokens.
 bool has_late_write(const std::vector<json>& events) {
     std::map<json, std::size_t> place_of_grant;  // by token
     std::map<json, std::size_t> latest_user;     // by resource
@@ -50,7 +50,7 @@ bool has_late_write(const std::vector<json>& events) {
     return false;
 }
 
-/// Follows the servers' side of each grant, until the power cuts at the end of the run.
+/// True if the servers' events show a grant at risk. Ignores the power cuts at the end of the run.
 bool has_grant_at_risk(const std::vector<json>& events) {
     std::vector<json> held;  // the events that made the grants
     json leader;
@@ -96,8 +96,8 @@ TEST_CASE("risks: the exported events give both counts of a verdict") {
     const json counts = json::parse(folder.read("g.json")).at("counts");
     CHECK(counts.at("runs_with_late_write") == late_writes);
     CHECK(counts.at("runs_with_grant_at_risk") == grants_at_risk);
-    // The lines count only among the runs that could have broken their promise. In `chaos`, many
-    // runs have a resource without tokens.
+    // The gate counts late writes only in runs with fencing. So its count can be lower in `chaos`,
+    // where many runs have a resource without tokens.
     const int acted =
         counts.at("promises").at("mutual_exclusion_under_fencing").at("fencing_had_to_act");
     if (scenario != "chaos") CHECK(acted == late_writes);

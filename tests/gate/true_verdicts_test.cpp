@@ -21,7 +21,8 @@ public:
                               path());
     }
 
-    /// A word after "!" must be missing.
+    /// Runs the command, and checks its exit code and output. A word that starts with "!" must not
+    /// appear.
     void expect(const std::string& arguments, int code,
                 std::initializer_list<std::string> words) const {
         const Answer answer = lockstep_says(arguments);
@@ -165,7 +166,8 @@ TEST_CASE("verdicts: time limits allow for coarse timers and distant servers") {
         workload.kind = "many_locks"
         raft = { heartbeat = "30ms", election_timeout_min = "300ms", election_timeout_max = "600ms" })");
     cases.expect("run late.toml", 0, {});
-    // A slack below the default is a demand, and timeouts that can differ excuse nothing.
+    // A slack below the default is enforced. Progress is also checked once election timeouts can
+    // differ.
     cases.expect("run distant-servers.toml --set run.slack=300ms", 1, {"AVAIL-1"});
     cases.expect("run coarse-timers-election.toml --set raft.election_timeout_max=600ms", 0,
                  {"!progress was not tested"});

@@ -124,7 +124,8 @@ TEST_CASE("layout: a forbidden include is seen, a permitted one is not") {
 }
 
 TEST_CASE("layout: live and verify share an engine, and know nothing of each other") {
-    // These two rooms reach all others of their tools, and the episodes and the engine.
+    // `live` and `verify` must not include each other. Test their `command` folders, which may
+    // include the most.
     for (const std::string room : {"model", "run", "results", "search", "command"})
         CHECK_FALSE(arrow_allowed("tools/real/live/command", "tools/real/verify/" + room));
     for (const std::string room :

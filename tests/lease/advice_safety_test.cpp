@@ -32,23 +32,25 @@ using nlohmann::json;
 
 struct Client {
     std::string preset;
-    double timeout_s = 0;  ///< of a request; 5 s if the client has none, or it grows with the lease
+    double timeout_s = 0;  ///< the request timeout; 5 s if the client has no fixed timeout
     bool stops_in_time = false;
 };
 
-/// Only the leader's links are slow. Quick candidates take its lease earliest.
+/// A case in which only the leader's links are slow. That is the worst case, because fast
+/// candidates take over earliest.
 struct SlowLeader {
     std::string preset;
     json setting;
     double round_trip_s = 0;
-    std::string direction;  ///< in which the time is lost
+    std::string direction;  ///< the direction of the link that is delayed
 
     /// Returns the number of runs in which two workers believed that they held the lock.
     int overlaps(const Cases& in, const std::string& fault, double length_s, int seeds) const {
         const double cycle_s = setting.at("renew_s").get<double>() + round_trip_s;
         const double from_s = 15 + 2 * cycle_s;
         const double end_s = from_s + 2 * cycle_s + length_s + 20;
-        // No round trip may be longer than the question said, and a write takes up to this long.
+        // A write takes up to this long without a fault. The total must stay within the given round
+        // trip.
         constexpr double usual_s = 0.03;
         in.write(
             "s.toml",

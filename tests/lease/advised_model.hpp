@@ -10,8 +10,8 @@
 
 namespace lockstep::test::advised_model {
 
-/// Returns a scenario without faults, in which the model of the preset has this setting of a
-/// report. All keys are dotted, so that the caller can append others.
+/// Returns a scenario without faults that runs the preset's model with `setting`, taken from a JSON
+/// report. It has no TOML table headers, so the caller can append any key.
 inline std::string scenario_of(std::string_view preset, const nlohmann::json& setting) {
     const auto time = [&](const char* key) {
         return static_cast<int>(setting.at(key).get<double>() * 1'000);

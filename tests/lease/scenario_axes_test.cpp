@@ -47,7 +47,8 @@ double older_than(double age, double interval) {
     return older / all;
 }
 
-/// Returns the age of the last renewal that this share of all moments exceeds.
+/// The inverse of older_than(): returns the age that the last renewal exceeds with the chance
+/// `share`.
 double age_exceeded_by(double share, double interval) {
     double age = 0;
     while (older_than(age, interval) > share) age += interval / 1'000;
@@ -70,8 +71,8 @@ TEST_CASE("lease-axes: a pause and a crash at fixed times cost what arithmetic s
         "--set run.faults_for=20s --set run.budget=unlimited ",
         few_or_all(20, 400));
     constexpr double pause = 8.4;
-    // Every second pause waits for a write. With rare writes, the arithmetic would have to know
-    // them.
+    // Every second pause begins at a write. Make writes frequent, so that the expected values below
+    // can ignore that wait.
     const json paused =
         sweep(in, question + "--set 'fault[1].for=8400ms' --set workload.period=230ms")
             .report.at("rows");
@@ -188,7 +189,7 @@ TEST_CASE("lease-axes: each figure shows what it rests on") {
     CHECK(few.says("A p99 needs 100 takeovers"));
     CHECK(few.says(fmt::format(" {} {:.1f} s - ", row.at("holder_crashes").get<int>(),
                                row["takeover_median_s"]["value"].get<double>())));
-    // Table and plot have the same unit and base.
+    // The table and the plot both count expired leases over the same number of runs.
     CHECK(few.says("in 4 runs"));
     CHECK(program::says({0, in.read("p/losses.svg")}, "leases expired in 4 runs"));
     CHECK(program::says({0, in.read("p/losses.svg")},

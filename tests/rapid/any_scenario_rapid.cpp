@@ -32,7 +32,8 @@ using harness::Outcome;
 using rapid::ScenarioFile;
 using scenario::Scenario;
 
-/// Several ordinary runs. A longer run is judged only up to here.
+/// The step limit of a run, enough for several ordinary runs. A longer run is checked only this
+/// far.
 constexpr std::uint64_t affordable_steps = 120'000;
 
 std::uint64_t from_environment(const char* name, std::uint64_t otherwise) {
@@ -105,8 +106,8 @@ std::vector<std::uint64_t> events_of(const Outcome& outcome) {
     return words;
 }
 
-/// If the run is the same without the faults that fired, each of them needs a warning. If it is
-/// not, one of them must count.
+/// Checks the warnings about faults without effect. If the run stays the same without the faults
+/// that fired, each needs a warning. Otherwise, at least one must count as injected.
 std::string complaint_about_warnings(const Scenario& scenario, const std::string& path,
                                      const Outcome& outcome) {
     harness::Tally tally(scenario.name, {});
@@ -117,7 +118,7 @@ std::string complaint_about_warnings(const Scenario& scenario, const std::string
         return "";
     const scenario::Resolved run = harness::resolve(scenario, outcome.seed);
     Scenario calm = scenario::pinned(scenario, run);
-    // The other faults stay, because the plan can decide how long a run lasts.
+    // Keep the faults that never fired, because they can affect the length of the run.
     calm.faults.clear();
     const std::vector<std::size_t> listed = scenario::listed_positions(scenario, run);
     // With renamed servers, a list of aims that names one server twice is counted twice.
@@ -137,11 +138,11 @@ std::string complaint_about_warnings(const Scenario& scenario, const std::string
     return is_same ? "no warning: the faults changed no event" : "false warning: " + warnings;
 }
 
-/// What the program makes of one file.
+/// The result of loading and running one scenario file.
 struct Trial {
     std::string complaint;
     std::string refusal = {};
-    bool is_whole = false;  ///< the run was affordable
+    bool is_whole = false;  ///< the run ended within `affordable_steps`
 };
 
 class Bench {
@@ -162,7 +163,7 @@ public:
         return {answer.end_detail, "", answer.steps <= affordable_steps};
     }
 
-    /// Leaves out each key and each table without which the same kind of complaint remains.
+    /// Shrinks the file: removes keys and tables as long as the same kind of complaint remains.
     ScenarioFile shrunk(ScenarioFile file, std::uint64_t seed, const std::string& complaint) const {
         const std::string kind = complaint.substr(0, complaint.find(':') + 1);
         if (kind == "hang:") return file;
@@ -193,9 +194,8 @@ private:
     program::Folder folder_;
 };
 
-/// Draws files until the reader has accepted this many. After a refusal, it gives the key that the
-/// refusal begins with another value. Returns the entries of the tables that the accepted files
-/// use.
+/// Checks random files until the reader has accepted `count` of them. If the reader refuses a key,
+/// retries with another value. Returns the entries of table_entries() that the accepted files use.
 std::set<std::string> check_files(std::uint64_t count) {
     constexpr int repairs = 4;
     const std::uint64_t first = from_environment("LOCKSTEP_PROPERTY_SEED", 1);

@@ -47,13 +47,14 @@ Words kinds_of_faults() {
     return all;
 }
 
-/// Returns a number from `middle / 16` to `middle * 16`, with each factor of two equally often.
+/// Returns a random number from `middle / 16` to `middle * 16`, spread evenly on a logarithmic
+/// scale.
 std::int64_t around(std::int64_t middle, Prng& luck) {
     const std::int64_t low = (middle << luck.below(8)) / 16;
     return luck.between(low, low * 2 + 1);
 }
 
-/// Keeps two digits, as people do.
+/// Rounds down to two significant digits, like a number that a person would write.
 std::int64_t rounded(std::int64_t number) {
     std::int64_t unit = 1;
     while (number / unit >= 100) unit *= 10;
@@ -92,7 +93,8 @@ bool KeyValues::makes_trigger() const {
     return scenario.faults[0].trigger.value_or(sim::Trigger()).what == "?";
 }
 
-/// The reader checks these names only beside the rest of the scenario.
+/// Returns valid names for a key such as `service`. The reader accepts any text for such a key at
+/// first, so it cannot list them.
 Words KeyValues::names_for_free_text() const {
     Words all;
     if (key_ == "service") {
@@ -172,7 +174,7 @@ Duration KeyValues::draw_time(Prng& luck) const {
         const bool is_in_list = key_.find('[') != std::string::npos;
         usual.max = is_in_list && luck.below(4) > 0 ? middles.back() : one_of(middles, luck);
     }
-    // Distant servers and slow disks are far from the defaults.
+    // Often scale short times up, to cover distant servers and slow disks.
     if (usual.max < milliseconds(10) && luck.below(2) == 0) usual.max = usual.max * 16;
     return Duration{rounded(around(usual.max.ns, luck))};
 }

@@ -11,8 +11,8 @@
 
 namespace lockstep::rapid {
 
-/// The values of one key of a scenario. It offers the reader a value of each type, and takes the
-/// words that a key allows from the reader's refusal.
+/// Generates values for one key of a scenario. To learn the key's type, it passes sample values to
+/// the scenario reader. It takes the allowed words from the reader's error message.
 class KeyValues {
 public:
     /// The key is one such as `lease.ttl`, `fault[2].aim` or `service_settings.grace`.
@@ -37,8 +37,9 @@ private:
     std::string draw_count(Prng& luck) const;
 
     const harness::ServiceEntry& service_;
-    std::string key_;  ///< of the first fault or operation, whichever was asked for
-    const world::SettingFace* setting_ = nullptr;  ///< null unless it is the service's own
+    std::string key_;  ///< a key of a fault or operation always has the index 1 here
+    /// Null unless the key is a setting of the service.
+    const world::SettingFace* setting_ = nullptr;
 };
 
 }  // namespace lockstep::rapid

@@ -141,7 +141,7 @@ ScenarioFile FileDrawer::draw() {
     for (std::uint64_t left = luck_.below(whose == 0 ? own.size() + 1 : 3);
          left > 0 && !own.empty(); --left)
         redraw(file, "service_settings." + own[luck_.below(own.size())].name);
-    // Times work against each other, so half of the files change nothing else.
+    // Time settings often conflict with each other, so half of the files change only those.
     const std::vector<std::string>& chosen = luck_.below(2) == 0 ? keys : times;
     for (std::uint64_t left = 1 + luck_.below(8); left > 0; --left) {
         const std::string& key = chosen[luck_.below(chosen.size())];

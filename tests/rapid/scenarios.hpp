@@ -23,9 +23,9 @@ struct ScenarioFile {
     std::string text() const;
 };
 
-/// Draws files from the program's own tables of settings, services, faults, aims and triggers. It
-/// learns what a key takes by asking the reader, so a new key needs no edit here, unless it takes
-/// any text. The reader refuses many of the files.
+/// Generates random scenario files from the program's tables of settings, services, faults, aims
+/// and triggers. It asks the scenario reader which values a key accepts, so only a new key with
+/// free text needs an edit here. Many of the files are invalid.
 class FileDrawer {
 public:
     explicit FileDrawer(std::uint64_t seed) : luck_(seed) {}
@@ -41,8 +41,8 @@ private:
     Prng luck_;
 };
 
-/// Returns what the tables have: each key, and `key=word` for each kind, aim and other choice.
-/// Faults are called `fault[]`, and the settings of a service have its name in front.
+/// Returns every known key, and `key=word` for each word that a key allows. Keys of faults begin
+/// with `fault[]`, and settings of a service begin with the service's name.
 std::set<std::string> table_entries();
 /// Returns the entries that the file uses, in the same form.
 std::set<std::string> entries_in(const ScenarioFile& file);

@@ -48,7 +48,8 @@ Outcome passing_run(const std::string& name, std::uint64_t seed,
     return passing_run(load_scenario(name, sets).value(), seed, options);
 }
 
-/// For a seed that is kept because of its rare situation.
+/// Runs a seed that was chosen for a rare situation. Leaves out late writes, which would change the
+/// run.
 Outcome passing_rare_run(const std::string& name, std::uint64_t seed) {
     return passing_run(test::without_late_writes(load_scenario(name, {}).value(), seed), seed);
 }

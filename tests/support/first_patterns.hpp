@@ -11,9 +11,9 @@
 
 namespace lockstep::test {
 
-/// Returns what the seed draws, without its last faults: those that these lines of Resolved::drawn
-/// count. A seed that a test keeps for a rare situation reaches that situation only without the
-/// faults that were added after it was found.
+/// Returns the scenario of this seed without its last random faults. The given lines of
+/// Resolved::drawn say how many to remove. Tests keep some seeds for a rare situation, and faults
+/// that were added to the swarm later would prevent that situation.
 inline scenario::Scenario without_last_faults(const scenario::Scenario& scenario,
                                               std::uint64_t seed,
                                               std::initializer_list<std::string_view> lines) {

@@ -20,7 +20,7 @@ Test built_in_workers() {
     return Test("calm").set("cluster.clients", "3").set("workload.hold", "300ms");
 }
 
-/// Users' workers have another store, with many keys.
+/// A user-written worker. Unlike the built-in workers, it uses the store with many keys.
 void add_to_balance(Worker& me) {
     auto lock = me.locks().acquire("account");
     if (!lock) return;

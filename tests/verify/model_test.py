@@ -1,12 +1,12 @@
-"""Holds the complete search against a brute-force model, on generated programs.
+"""Compares the complete search with a brute-force model, on generated programs.
 
-The model finds all ends of two workers on a store of two numbers: in each order, without a fault
-and with each single kill, lost request, lost reply and outage. An outage loses any number of requests
-of one worker in a row, or of both. The check of a correct program accepts all these ends. That of a wrong
-one refuses one that only an outage of one worker reaches, or else the end that the fewest paths reach.
+The model finds all final states of two workers on a store of two numbers. It tries each interleaving, without a fault
+and with each single kill, lost request, lost reply and outage. An outage loses any number of consecutive requests, of
+one worker or of both. The check of a correct program accepts all these states. The check of a wrong program refuses one
+state: one that only an outage of one worker reaches, or else the rarest.
 
-LOCKSTEP_MODEL_PROGRAMS=20 tries so many programs. LOCKSTEP_MODEL_MINUTES=45 tries further ones until
-they have taken so much processor time, and LOCKSTEP_MODEL_SEED chooses the first.
+LOCKSTEP_MODEL_PROGRAMS=20 tries this many programs. LOCKSTEP_MODEL_MINUTES=45 tries further ones until they have taken
+this much processor time, and LOCKSTEP_MODEL_SEED chooses the first.
 """
 import itertools
 import os
@@ -81,7 +81,7 @@ def ends_of(workers, has_outages=True):
 
 
 def ends_with_server_down(workers):
-    """Returns the ends if both workers lose a row of requests. The first of each row may have been carried out."""
+    """Returns the final states if both workers lose consecutive requests. Each one's first may still take effect."""
     @cache
     def ends(data, states):
         found = set()

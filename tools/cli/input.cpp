@@ -51,8 +51,8 @@ ExitCode bad_input(const Error& error) {
 
 namespace {
 
-/// Returns the scenario files of a folder in the order of their names. Returns the name itself if
-/// it is that of a built-in scenario, or of no folder with such files.
+/// If `name` is a folder with scenario files, returns these files, sorted. Otherwise, or if a
+/// built-in scenario has this name, returns only `name`.
 std::vector<std::string> files_or_name(const std::string& name) {
     namespace fs = std::filesystem;
     std::vector<std::string> files;

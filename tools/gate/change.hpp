@@ -12,13 +12,13 @@ namespace lockstep::harness {
 
 /// The runs in which servers of both versions met.
 struct Upgrades {
-    std::string base;  ///< its commit
+    std::string base;  ///< the commit of the old version
     std::uint64_t planned = 0;
     std::uint64_t least = 0;  ///< with fewer runs, the gate is undecided
     std::uint64_t runs = 0;
     std::uint64_t failed = 0;
-    // By what the servers ran at the end. A run that ended before any server had changed its
-    // version is in none of these.
+    // The runs, counted by the versions that the servers had at the end. A run that ended before
+    // any server changed its version is not counted here.
     std::uint64_t upgraded = 0;
     std::uint64_t rolled_back = 0;
     std::uint64_t left_mixed = 0;
@@ -38,7 +38,7 @@ struct UnrunLines {
 };
 
 struct ChangedCode {
-    std::uint64_t statements = 0;  ///< those that were measured
+    std::uint64_t statements = 0;  ///< the number of changed statements that were measured
     std::vector<UnrunLines> never_ran = {};
     std::vector<std::string> not_measured = {};  ///< each names a place and the reason
 };
@@ -54,7 +54,7 @@ struct Shift {
 
 struct Comparison {
     std::uint64_t pairs = 0;      ///< seeds that both programs ran
-    std::uint64_t differing = 0;  ///< pairs with two digests
+    std::uint64_t differing = 0;  ///< seeds for which the two programs gave different digests
     std::vector<std::string> scenarios = {};
     std::vector<Shift> shifts = {};
     std::vector<std::string> not_compared = {};  ///< each names a scenario or figure, and why
@@ -67,7 +67,7 @@ struct ChangeReport {
     std::optional<Comparison> compared;
 };
 
-/// What no mixed run tests.
+/// Lists the aspects of an upgrade that the mixed runs do not test.
 std::vector<std::string> left_out_of_upgrades();
 /// "core/server/handover.cpp:48-55"
 std::string place_of(const UnrunLines& lines);

@@ -19,7 +19,7 @@ extern "C" {
 [[gnu::weak]] const char* lockstep_changed_statements();
 
 void lockstep_statement_ran(unsigned number) {
-    // If all workers wrote each time, they would wait for each other's caches.
+    // Write only once. Repeated writes would make the workers contend for the shared cache line.
     if (number < statement_flags.size() && statement_flags[number] == 0)
         statement_flags[number] = 1;
 }

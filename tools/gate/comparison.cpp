@@ -27,26 +27,27 @@ namespace {
 constexpr std::uint64_t compared_seeds = 20;
 constexpr double clear_z = 3.5;
 constexpr std::size_t most_compared = 6;
-/// A dead leader, a dead holder, and no faults. A short budget may reach only the first ones.
+/// The scenarios to compare by default. They cover a crashed leader, a crashed holder, and no
+/// faults. With a short budget, only the first ones run.
 constexpr std::array<std::string_view, 5> telling_scenarios{
     "leader-crash-after-grant", "holder-dies-at-the-end-of-trouble", "calm-on-lockstepd",
     "holder-dies-at-the-end-of-trouble-on-lockstepd", "calm"};
-/// A run without faults has shown its figures by then.
+/// Shortens the runs without faults, because 15 s are enough to measure their figures.
 constexpr const char* short_calm = "run.faults_for=15s";
 constexpr const char* unreadable = "the baseline cannot read the scenario";
 
 struct ComparedFigure {
     const char* name;
-    const char* path;  ///< in the output of `run --json`; of a list, the mean counts
+    const char* path;  ///< where the figure is in the output of `run --json`; a list is averaged
     bool is_time;
-    std::int64_t least;  ///< a smaller shift does not matter, however clear it is
+    std::int64_t least;  ///< smaller shifts are ignored, even if they are statistically significant
 };
 constexpr std::array<ComparedFigure, 4> compared_figures{
     {{"messages", "/messages", false, 20},
      {"median latency of an acquire", "/figures/acquire_p50_ns", true, milliseconds(2).ns},
      {"time without a leader", "/downtime/longest_ns", true, milliseconds(20).ns},
      {"takeover", "/takeovers_ns", true, milliseconds(20).ns}}};
-// In place of a figure.
+// Special values that mark a missing figure.
 constexpr std::int64_t has_no_value = -1;  ///< nothing of this kind happened in the run
 constexpr std::int64_t has_no_key = -2;
 
@@ -165,7 +166,8 @@ private:
         return left().count() == 0 ? BaselineQuestion().patience : left();
     }
 
-    /// Returns the file, or "" if the baseline lacks the scenario.
+    /// Writes the baseline's version of the scenario to a file. Returns the path, or "" if the
+    /// baseline lacks the scenario.
     std::string write_baselines_own(const std::string& name,
                                     const scenario::Scenario& scenario) const {
         const ProgramOutput shown = output_of({baseline_, "show", name}, patience());
@@ -221,7 +223,7 @@ private:
     const std::string& directory_;
     const std::chrono::steady_clock::time_point begin_ = std::chrono::steady_clock::now();
     Comparison result_;
-    std::set<std::string> lacking_;                            ///< names of figures
+    std::set<std::string> lacking_;                            ///< the names of missing figures
     std::map<std::string, std::vector<std::string>> skipped_;  ///< scenarios, by the reason
 };
 

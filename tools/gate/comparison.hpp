@@ -20,7 +20,8 @@ Comparison compare_with_baseline(const GatePlan& plan, bool are_named, const std
 
 /// One figure of one seed: that of the baseline, and that of this program.
 using FigurePair = std::pair<std::int64_t, std::int64_t>;
-/// Returns both means, if they differ by a tenth and by `least`, and if chance cannot explain that.
+/// Returns the two means if they differ by at least 10% and by at least `least`, and if the
+/// difference is statistically significant.
 std::optional<FigurePair> clear_shift(std::span<const FigurePair> pairs, std::int64_t least);
 
 }  // namespace lockstep::harness

@@ -24,8 +24,8 @@ std::vector<GateRegression> replay_regressions(const std::vector<RegressionFile>
 /// Without `searches`, it tries no other seeds and timings.
 std::vector<GateRegression> replay_regressions(const std::vector<RegressionFile>& files,
                                                bool searches);
-/// Calls `before_search` for each regression whose run the code has changed. The search for its
-/// failure with other seeds and timings then takes seconds.
+/// Replays the regressions. If a change of the code has altered a run, this may search for the
+/// failure with other seeds and timings. That takes seconds, so it calls `before_search` first.
 std::vector<GateRegression> replay_regressions(
     const std::vector<RegressionFile>& files, bool searches,
     const std::function<void(const RegressionFile&)>& before_search);

@@ -82,8 +82,9 @@ std::string missing_runs(const GateReport& report) {
         budget % 60 == 0 ? fmt::format("{}m", budget / 60) : fmt::format("{}s", budget));
 }
 
-/// A mixed run says nothing about upgrades if no server changed its version, or if it also fails
-/// with only old servers. Returns "" unless that is true of most of the required runs.
+/// Returns a warning if most of the required mixed runs did not test an upgrade, and "" otherwise.
+/// A run does not test one if no server changed its version, or if it also fails with only old
+/// servers.
 std::string doubt_about_upgrades(const GateReport& report) {
     const std::optional<Upgrades>& mixed = report.change.upgrades;
     if (!mixed || mixed->runs < std::max(mixed->least, enough_to_see) || report.stopped_at_failure)

@@ -68,11 +68,11 @@ struct GateFailure {
     /// An entry of known.toml for the same property that matches no failure: perhaps a mistyped
     /// one.
     std::string unmatched_known = {};
-    /// For a failure that a mixed run has found: with which servers it shows.
+    /// Says which server versions are needed to reproduce a failure of a mixed run.
     enum class Versions : std::uint8_t {
         NotMixed,
         Both,  ///< only with servers of both versions: the change breaks upgrades
-        Old,   ///< also with only old servers: the change may be its repair
+        Old,   ///< also with only old servers: an old bug, which the change may fix
         New,   ///< also with only new servers: an ordinary failure
     } versions = Versions::NotMixed;
 };

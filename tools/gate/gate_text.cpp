@@ -66,7 +66,7 @@ std::string verdict_block(const GateReport& report, const Printing& how) {
     return out;
 }
 
-/// Names each fault that never fired, all that the reviews found, and two of the other warnings.
+/// Returns all warnings about unfired faults, all warnings of the reviews, and two of the others.
 std::string warning_lines(const GateReport& report, const Printing& how) {
     const std::vector<std::string> all = gate_warnings(report);
     const std::size_t first =

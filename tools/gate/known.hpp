@@ -21,8 +21,8 @@ struct KnownFailure {
     std::string owner;  ///< who works on the failure
     Day expires = 0;    ///< the last day on which the failure passes
     int line = 0;
-    /// Commits from which this version differs on purpose. An entry that has some excuses a failure
-    /// only in a run whose old servers are built from one of these commits.
+    /// Commits from which this version differs on purpose. If the list is not empty, the entry
+    /// applies only to runs whose old servers are built from one of these commits.
     std::vector<std::string> bases = {};
 };
 
@@ -36,7 +36,7 @@ struct KnownFailure {
 /// An error gives the line. Errors are: a fingerprint or property that does not exist, an unknown
 /// or missing key, and an invalid date.
 Result<std::vector<KnownFailure>> load_known(const std::string& path);
-/// Returns the intended differences from this commit. For "", returns the ordinary entries.
+/// Returns the entries whose `bases` contain `commit`. For "", returns the entries without bases.
 std::vector<KnownFailure> known_of_base(std::vector<KnownFailure> known, std::string_view commit);
 /// Returns the known failure with this fingerprint, or null. An entry without a cause stands for
 /// failures with any cause. An entry with the same cause comes before it.

@@ -11,8 +11,8 @@
 namespace lockstep::harness {
 
 /// Something that a run may achieve: reach a required mark, fire a kind of fault, violate a
-/// property as expected, or give a property something to judge. `Risk` puts one of the two promises
-/// to the test; files of rates do not have it.
+/// property as expected, or give a property something to check. `Risk` is a late write or a grant
+/// at risk, and is not stored in files of rates.
 enum class Feat : std::uint8_t { Mark, Fault, Violation, Judged, Risk };
 /// "mark", "fault", "violation", "judged", "risk"
 std::string_view to_string(Feat feat);

@@ -31,7 +31,7 @@ scenario::Scenario with_versions(scenario::Scenario scenario, Versions versions)
     if (versions != Versions::Old && versions != Versions::New) return scenario;
     (void)scenario::set_value(scenario, "service_settings.versions",
                               versions == Versions::Old ? "old" : "new");
-    // The repro of an ordinary failure needs no other commit.
+    // This failure also occurs with only new servers, so its repro does not need the base commit.
     if (versions == Versions::New)
         std::erase_if(scenario.service_settings,
                       [](const auto& setting) { return setting.first == "base"; });
@@ -118,7 +118,7 @@ private:
     void take_turn(const SeedOrder& order, std::uint64_t first, std::uint64_t runs) {
         std::vector<std::pair<std::size_t, Outcome>> failed;
         const Exploration ran = explore(
-            explore_plan(first, runs),  // its "seeds" are places in the order
+            explore_plan(first, runs),  // its "seeds" are indexes into the SeedOrder
             [&](std::size_t, std::uint64_t place) {
                 const auto [subject, seed] = order[place];
                 VersionMeter meter(harness::resolve(result_.scenarios[subject], seed));
@@ -138,7 +138,7 @@ private:
         for (const GivenUp& one : ran.given_up)
             result_.exploration.given_up.push_back({order[one.seed].subject, order[one.seed].seed});
         result_.upgrades.failed += failed.size();
-        // One failure that blocks is enough. Each further one would cost controls and shrinking.
+        // Stop at the first blocking failure, because each one costs control runs and shrinking.
         for (const auto& [subject, outcome] : failed)
             if (!result_.blocks) blame(subject, outcome);
     }
@@ -172,7 +172,7 @@ private:
     /// Finds out whether the new version, the old one, or only their mix makes this run fail.
     void blame(std::size_t subject, const Outcome& mixed) {
         std::vector<Fingerprint> open = fingerprints(mixed);
-        // Takes the failures that a control run shows, too.
+        // Removes from `open` the failures that the control run has too, and returns them.
         const auto take = [&open](const Outcome& control) {
             const std::vector<Fingerprint> found = fingerprints(control);
             std::vector<Fingerprint> taken;
@@ -196,7 +196,7 @@ private:
         tally.add(outcome);
         const scenario::Scenario scenario =
             with_versions(result_.scenarios[subject], Versions::New);
-        // Entries of known.toml may name a cause. Finding it takes many runs.
+        // Finding the cause takes many runs, so do it only if an entry of known.toml depends on it.
         const std::vector<Fingerprint> plain = fingerprints(outcome);
         std::vector<Fingerprint> found = plain;
         if (plan_.causes_decide)
@@ -287,7 +287,7 @@ void drop_echoes(Outcome& outcome, const std::vector<KnownFailure>& known) {
         report.violations = 0;
     }
     if (is_excused) return;
-    outcome.end = End::Finished;  // also a crash came later
+    outcome.end = End::Finished;  // a crash after the replicas diverged is dropped, too
     outcome.end_detail.clear();
 }
 
@@ -302,7 +302,7 @@ Result<MixedRuns> run_mixed(const GatePlan& plan, std::uint64_t runs,
     result.upgrades.least = std::min(runs, least_mixed_runs);
     std::vector<std::string> names{std::string(full_table_variant)};
     for (const CatalogueFile& file : catalogue_files()) {
-        // Loading all scenarios would take a second.
+        // Filter by the text first, because loading all scenarios would take a second.
         if (file.text.find("\n[swarm") == std::string_view::npos) continue;
         const auto plain = load_scenario(std::string(file.name), {});
         if (plain && has_mixed_variant(plain.value()))

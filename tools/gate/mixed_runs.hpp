@@ -19,14 +19,14 @@ struct MixedRuns {
     bool blocks = false;  ///< the verdict is certain, so the gate needs no further runs
 };
 
-/// Once two replicas differ, the checkers follow only one of them. So what they report later may be
-/// only the echo of that difference. If `known` excuses the difference, crashes and what clients
-/// and stores suffer still count, because their checkers follow no replica.
+/// Removes the violations that came after two replicas diverged. The checkers follow only one
+/// replica, so these may be false positives. If `known` excuses the divergence, this keeps crashes
+/// and harm to clients and stores, whose checkers do not depend on a replica.
 void drop_echoes(Outcome& outcome, const std::vector<KnownFailure>& known);
 
-/// Runs up to `runs` new seeds of the swarms of lockstepd, and stops at a failure that blocks. Once
-/// it has its minimum, it takes at most a quarter of the plan's budget. `known` must not contain
-/// expired entries.
+/// Runs up to `runs` new seeds of the swarms of lockstepd, and stops at a blocking failure. Also
+/// stops after a quarter of the plan's budget, if the required runs are done. `known` must not
+/// contain expired entries.
 Result<MixedRuns> run_mixed(const GatePlan& plan, std::uint64_t runs,
                             const std::vector<KnownFailure>& known,
                             std::chrono::steady_clock::time_point begin,
@@ -35,7 +35,7 @@ Result<MixedRuns> run_mixed(const GatePlan& plan, std::uint64_t runs,
 /// Appends the scenarios to the plan, and their results to the report.
 void add_mixed_runs(MixedRuns mixed, GatePlan& plan, GateReport& report);
 
-/// Returns the scenario in which the failure shows: a control run has other `versions`.
+/// Returns the scenario that reproduces the failure, with the server versions that it needs.
 scenario::Scenario scenario_of(const GatePlan& plan, const GateFailure& failure);
 
 }  // namespace lockstep::harness

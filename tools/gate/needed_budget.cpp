@@ -22,8 +22,7 @@ std::chrono::seconds needed_budget(const GateReport& report) {
     }
     needed += (fixed_runs > 0 ? fixed / real(fixed_runs) : usual_run) *
               real((report.corpus_seeds + report.min_seeds) * report.all.tallies.size());
-    // Further runs take their turns meanwhile, and the scenarios that have not run yet may be
-    // slower.
+    // Double the estimate: optional runs take time too, and the remaining scenarios may be slower.
     constexpr double allowance = 2;
     const double wall = Seconds(report.elapsed).count();
     const double estimate = used.count() > 0 ? wall * (needed / used) * allowance : 0;

@@ -6,8 +6,8 @@
 
 namespace lockstep::harness {
 
-/// Estimates a budget in which this machine makes all required runs, from the speed of those that
-/// it has made. Errs on the long side, and gives whole minutes from a minute on.
+/// Estimates the budget that this machine needs for all required runs, from its speed so far. The
+/// estimate is generous. Above a minute, it is rounded to whole minutes.
 std::chrono::seconds needed_budget(const GateReport& report);
 
 }  // namespace lockstep::harness

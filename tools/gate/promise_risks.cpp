@@ -27,8 +27,8 @@ std::vector<std::string> fencing_warnings(const GateReport& report) {
 
 void add_minimums_of_promises(GateReport& report) {
     using enum properties::PromiseId;
-    // In a healthy build, each count is several times as high, even without random faults.
-    // So only a real change misses this minimum, and chance does not.
+    // A healthy build exceeds this minimum several times over, even without random faults. So bad
+    // luck alone cannot make a gate miss it.
     constexpr std::uint64_t one_run_in = 50;
     const auto core = std::ranges::find(report.run_counts, TestedCode::Core, &RunCounts::code);
     if (!report.all.whole_catalogue || core == report.run_counts.end() ||

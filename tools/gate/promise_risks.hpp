@@ -5,14 +5,14 @@
 #include <string>
 #include <vector>
 
-/// What the gate does if too few runs have put the two promises to the test.
+/// Warnings and minimums for a gate in which too few runs had a late write or a grant at risk.
 namespace lockstep::harness {
 
 /// Warns if fencing never had to act, and names a fault that would make it act.
 std::vector<std::string> fencing_warnings(const GateReport& report);
 
-/// The gate of the whole catalogue demands that some of the core's runs have a late write, and some
-/// a grant at risk. Adds nothing to any other gate, and to one that has failed or is undecided.
+/// Requires that some runs of the core have a late write, and that some have a grant at risk.
+/// Applies only to a gate of the whole catalogue that has not failed and is not undecided.
 void add_minimums_of_promises(GateReport& report);
 
 }  // namespace lockstep::harness

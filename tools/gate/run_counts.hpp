@@ -57,7 +57,8 @@ struct RunCounts {
     std::set<BrokenOnPurpose> broken = {};           ///< by `beyond_assumptions`
     std::set<properties::PropertyId> violated = {};  ///< by `intended`
     std::set<std::size_t> scenarios = {};            ///< that had a run; places in the gate's plan
-    Duration takeover = {};  ///< the longest time after which these scenarios pass a lock on
+    /// The longest time that these scenarios need to replace a silent holder.
+    Duration takeover = {};
 
     std::uint64_t sound_runs() const;
     std::uint64_t runs() const { return sound_runs() + beyond_assumptions + intended + failed; }

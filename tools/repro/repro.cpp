@@ -148,7 +148,8 @@ bool is_intact(const Repro& repro, const std::string& path, std::uint64_t checks
                                      repro.version) == checksum;
 }
 
-/// A partition counts as started if any of its parts has, so only the log shows a missing part.
+/// True if the counts prove that all faults started. They cannot prove it for a partition with
+/// several parts, which counts as started as soon as one part has.
 bool all_started(const Outcome& outcome, const sim::FaultPlan& plan) {
     return sim::count_whole_faults(plan) == plan.size() &&
            std::all_of(outcome.faults.begin(), outcome.faults.end(),

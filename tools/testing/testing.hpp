@@ -55,10 +55,11 @@ public:
     explicit Runs(std::shared_ptr<own::Search> search);
     /// Also demands your own promises, and that no worker has thrown or ended in a deadlock.
     [[nodiscard]] CheckResult check(const Promise& promise) const;
-    /// Whether any run of explore() or run() has put a promise to the test; verify() throws
-    /// std::logic_error. A write is late if it reaches the store after a later holder's request.
+    /// True if, in any run, a write reached the store after a later holder's request. Works on the
+    /// results of explore() and run(). Throws std::logic_error on the result of verify().
     bool had_late_write() const;
-    /// A grant is at risk if it is held across a change of the leader, or a restart of its server.
+    /// True if, in any run, a grant was held across a change of the leader or a restart of its
+    /// server.
     bool had_grant_at_risk() const;
     friend std::ostream& operator<<(std::ostream& out, const Runs& runs);
 

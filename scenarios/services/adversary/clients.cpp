@@ -126,8 +126,9 @@ private:
     std::vector<std::size_t> places_;  ///< by the HttpJudge's number; from one, and zero for none
     std::optional<sim::SimTime> forgotten_;  ///< when the firewall last forgot the connections
     sim::SimTime overloaded_until_;
-    bool has_second_cluster_ = false;  ///< at the addresses of the unreachable servers
-    Servers unreachable_ = 0;          ///< for all clients
+    /// Another cluster answers at the addresses of the unreachable servers.
+    bool has_second_cluster_ = false;
+    Servers unreachable_ = 0;  ///< the servers that no client can reach
 };
 
 void Clients::act(Move::Kind kind, Host& host, Choices& choices) {
@@ -186,8 +187,8 @@ void Clients::forget_connections() {
     }
 }
 
-/// The servers close idle connections, and let each new handshake wait in vain. The clients then
-/// back off. That excuses late acquires and releases for a while, but no late renewal.
+/// Simulates an overload: the servers close idle connections, and answer no new handshakes. The
+/// clients back off, so acquires and releases may be late for a while. Renewals must stay on time.
 void Clients::overload(Choices& choices) {
     if (is_overloaded()) return;
     const Duration lasts =

@@ -53,8 +53,9 @@ public:
         Duration first_wait;
         Duration longest_wait;
         bool without_connection = false;  ///< also try again if no server could be reached
-        /// Once a server has served a request, the client stays with it until the connection
-        /// breaks, or until it has been silent for this long. Zero: each failure moves the client.
+        /// Once a server has served a request, the client keeps using it until the connection
+        /// breaks, or until the server has been silent for this long. If zero, the client changes
+        /// servers after each failure.
         Duration longest_silence = {};
     };
     /// From now on, `call` avoids the servers that it could not reach, as a load balancer does.

@@ -26,7 +26,8 @@ inline constexpr world::Setting<bool> real_connections{
     "the client waits for a silent server, and notices a broken connection, as the real one does. "
     "Repros up to version 0.8.0 run without this"};
 
-/// Links that reorder or lose messages have no connections.
+/// True if the model simulates connections. That needs links that neither reorder nor lose
+/// messages.
 inline bool has_real_connections(const scenario::Resolved& settings) {
     return real_connections.in(settings) && real_errors.in(settings) &&
            settings.client_link.mode == sim::LinkMode::Ordered;

@@ -86,7 +86,8 @@ std::optional<std::string> SessionClient::session(LocalTime until) {
     while (process().now() < until) {
         const LocalTime sent = process().now();
         if (!store_.call_once(opening(key))) {
-            // On a network without delay, refusals alone would let no time pass.
+            // Sleep before the retry. On a network without delay, this loop would otherwise stop
+            // simulated time.
             if (process().now() - sent < microseconds(10)) process().sleep(milliseconds(1));
             continue;
         }

@@ -47,7 +47,8 @@ void read_members(Reading& in, raft::Membership& members) {
     for (NodeId& id : members.retired) id = NodeId(read_small(in));
 }
 
-/// Encodes the orders again, in today's format, with the fields that Claims reads.
+/// Reads the orders that the base has decoded, and encodes them in the current format. Keeps only
+/// the fields that Claims reads.
 node::Effects::Write read_orders(Reading& in) {
     node::Effects::Write write{read_small(in), {}};
     for (std::uint64_t left = in.word(); left > 0; --left) {
@@ -182,7 +183,7 @@ void BaseNode::tell_owner(base_calls::ToSimulator what, std::uint32_t group, Rea
     owner_.on_event(group, event);
 }
 
-/// Does for the base's log files what world::RaftLog does for today's.
+/// Handles a call from a log file of the base, as world::RaftLog does for the current version.
 std::string BaseNode::serve_log(Reading in) {
     const auto what = static_cast<base_calls::ToSimulator>(in.word());
     const std::uint32_t group = read_small(in);

@@ -107,7 +107,7 @@ void RudeCaller::change_nothing() {
     if (settings.operations.empty() && is.last_voter)
         changes.push_back({ChangeKind::Remove, server});
     if (settings.operations.empty() && !settings.mixed_settings && !scene_.hosts.used() &&
-        server.value <= settings.first_servers())  // a spare would really join
+        server.value <= settings.first_servers())  // adding a spare would succeed
         changes.push_back({ChangeKind::AddLearner, server, address_of(settings, server)});
     call({.verb = Verb::Change, .change = changes[prng.below(changes.size())], .idle = true});
 }

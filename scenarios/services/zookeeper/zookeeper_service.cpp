@@ -84,8 +84,8 @@ public:
         note("is disconnected, and gives the lock up, because stops_when is \"disconnected\"");
         lose_all(events::LossReason::DeadlinePassed);
         end_session();
-        // Once it is connected again, the real client deletes its node. The mistake of
-        // `checks_owner` is to keep it.
+        // The real client deletes its node after it reconnects. With `checks_owner` off, the model
+        // makes the mistake of keeping the node.
         if (!checks_owner_) return;
         given_up_.push_back(last_session_);
         disconnected_.notify_all();

@@ -68,7 +68,7 @@ TEST_CASE("connections: client-go stays with a silent API server, and with a hea
         lost += losses("kubernetes-silent-server", {peers}, seeds);
         CHECK(losses("kubernetes-silent-server", {peers, as_before}, 1) == 0);
     }
-    CHECK(lost == seeds);  // in each seed, the leader uses one of the three
+    CHECK(lost == seeds);  // in each seed, the holder uses one of the three servers
     lost = 0;
     for (const char* aim : {"fault[1].aim=n1", "fault[1].aim=n2", "fault[1].aim=n3"}) {
         lost += losses("kubernetes-paused-server", {aim}, seeds);
@@ -110,7 +110,7 @@ TEST_CASE("connections: a cause does not blame the service for a library or a se
                                "service_settings.retry=40s workload.served_within=5s "
                                "workload.hold=3s workload.think=1ms..9s");
     CHECK(polling.blames(PropertyId::Live5, "has not asked again"));
-    // Here it was the service.
+    // Here the service forgets the lock, so the cause must not blame an expired lease.
     const models::Runs forgetful("redis", "{kind='crash-kill', aim='n1', at='12s', for='100ms'}",
                                  models::leading("cluster.servers=1 workload.must_survive=true"),
                                  1);

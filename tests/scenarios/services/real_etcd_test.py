@@ -1,4 +1,4 @@
-"""Holds the model of etcd against three real servers whose leader is stopped or killed."""
+"""Compares the model of etcd with three real servers whose leader is stopped or killed."""
 import json
 import signal
 import socket
@@ -16,8 +16,8 @@ TTLS = (5, 10, 15)
 HOLDERS = 16  # for each TTL and trial
 TRIALS = 4
 SEEDS = 200
-# The holders of one trial share its election, whose length decides how many renewals it meets. And
-# more of the model's holders are connected to the leader: about four in ten, not a third.
+# The tolerance is wide for two reasons. All holders of a trial see the same election, so their losses are correlated.
+# Also, about 40% of the model's holders are connected to the leader, instead of a third.
 TOLERANCE = 0.33
 
 
@@ -34,7 +34,7 @@ def start(stack, *command, stdout=subprocess.DEVNULL):
 
 
 def start_cluster(stack):
-    """Returns the processes by the URL for their clients."""
+    """Starts three servers. Returns a map from each client URL to its process."""
     folder = stack.enter_context(tempfile.TemporaryDirectory())
     urls = free_urls(6)
     members = ",".join(f"n{i}={urls[3 + i]}" for i in range(3))

@@ -39,12 +39,13 @@ struct FollowedCase {
         return report;
     }
 
-    /// A skip has ended the lease 7, whose holder was still renewing it.
+    /// Pretends that a time skip let lease 7 expire while its holder was still renewing it.
     void skip_a_renewal() {
         played.result.observed.skip = Skip{seconds(1), {{1, {7}, true}}, {{2, {7}, true}}, 1};
     }
 
-    /// The check fails after --for, and passes after something new that comes this much later.
+    /// Pretends that the check fails at the end of --for, but passes after a request that comes
+    /// `after` later.
     static void recover(Played& one, Duration after) {
         Observed& run = one.result.observed;
         one.result.excused = {adapter::Outcome::CheckFailed};

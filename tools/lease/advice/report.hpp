@@ -22,7 +22,7 @@ struct Conclusions {
     std::string emitted;  ///< the answer as settings of another system, if requested
     std::string command;  ///< reproduces the whole sweep
     std::string asked;    ///< options for the answer, such as " --want 'losses < 1/month'"
-    /// If no setting meets the targets: what else would, and at which risk.
+    /// If no setting meets the targets: other changes that would meet them, each with its risk.
     std::vector<std::string> levers = {};
 };
 

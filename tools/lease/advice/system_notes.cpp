@@ -60,7 +60,8 @@ void add_notes_of_own_clients(const Sweep& sweep, std::vector<AnswerLine>& notes
             "renewals hold for a client that retries as they do."));
 }
 
-/// Names today's setting if it does not fit the round trips, and the first such of the sweep.
+/// Adds notes on settings that leave too little time for the round trips: the user's current
+/// setting, and the first such setting of the sweep.
 void add_notes_on_round_trips(const Sweep& sweep, std::vector<AnswerLine>& notes) {
     const auto add = [&](const char* words, const Setting& setting) {
         const std::string why = why_unfit(setting, sweep.round_trips);
@@ -75,7 +76,7 @@ void add_notes_on_round_trips(const Sweep& sweep, std::vector<AnswerLine>& notes
             sweep.now->setting);
     for (const SettingResult& one : sweep.results)
         if (add("{} is ruled out: {}.", one.setting)) break;
-    // Only the reader of a report of 0.8.0 or before knows the slowest round trip alone.
+    // A report of 0.8.0 or earlier gives `slowest`, but not `slow`.
     const bool is_old_report = sweep.round_trips.slow.ns == 0 && sweep.round_trips.slowest.ns > 0;
     if (is_old_report && std::ranges::any_of(sweep.results, [&](const SettingResult& one) {
             return !why_unfit(one.setting, sweep.round_trips).empty();
@@ -138,7 +139,7 @@ std::vector<AnswerLine> notes_on_less_room(const Sweep& sweep, const Setting& ad
     if (!sweep.now || system == nullptr || system->deadline != systems::Deadline::FromNextRenewal)
         return {};
     const auto room = [](const Setting& one) { return longest_safe_deadline(one) - one.deadline; };
-    // With --rtt, the user has said how slow an answer can be.
+    // No warning is needed with --rtt, because the advice then allows for the slowest answer.
     if (sweep.round_trips.slowest.ns > 0 || room(advised) >= room(sweep.now->setting)) return {};
     return {
         warning_line("This leaves less room for a slow answer than your setting, and too slow an "

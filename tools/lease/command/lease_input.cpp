@@ -160,7 +160,7 @@ void keep_safety_of_now(lease::Setting& now, lease::Choices& choices) {
         choices.base.accepts_slow_release = false;
         choices.base.name.clear();
     }
-    // The program stops by its own timer, which the library lacks.
+    // The user's program enforces a deadline that its library lacks. Keep one in the advice.
     if (choices.deadline.kind == lease::Choice::Kind::Unset && lease::has_own_deadline(now) &&
         lease::overlaps_after_cut(*lease::system_named(now.system)))
         choices.deadline = scaled(std::max(now.deadline, now.lease * 2 / 3), now);

@@ -15,7 +15,7 @@ namespace lockstep::cli {
 Result<lease::SweepPlan> lease_plan(const LeaseArguments& arguments,
                                     const std::vector<lease::Want>& wants);
 
-/// The same for inputs that have been read.
+/// Like the overload above, but takes inputs that are already loaded into `world`.
 Result<lease::SweepPlan> lease_plan(const LeaseArguments& arguments,
                                     const std::vector<lease::Want>& wants, lease::Conditions world);
 

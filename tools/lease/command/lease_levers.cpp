@@ -76,7 +76,7 @@ Lever all_together(const std::vector<Lever>& levers) {
 std::vector<Lever> levers_of_system(const lease::RoundTrips& round_trips,
                                     const lease::Setting& closest) {
     std::vector<Lever> levers;
-    // Quick round trips add little to a takeover, and to what a stop costs.
+    // Suggest faster round trips only if they are slow now. Otherwise the gain would be small.
     if (round_trips.slowest > milliseconds(100))
         levers.push_back({"with round trips of a few milliseconds",
                           "the holder must run close to a service that is never overloaded",
@@ -114,7 +114,8 @@ public:
             Question question = asked;
             question.arguments.without_defaults = true;
             lever.pull(question);
-            if (question.arguments.lease.empty()) question.arguments.points = 0;  // only for plots
+            // The extra points would serve only the plots.
+            if (question.arguments.lease.empty()) question.arguments.points = 0;
             if (const auto setting = setting_for(question))
                 found.push_back(fmt::format("{}, {} meets all targets. The risk: {}.", lever.change,
                                             lease::setting_text(*setting), lever.risk));

@@ -8,9 +8,9 @@
 
 namespace lockstep::cli {
 
-/// If no setting meets the targets, returns what the user could change so that one does, each with
-/// its risk. It asks the question again with each change, and names only those that succeed.
-/// `world` has the inputs. It is null for a stored report, whose question cannot be asked again.
+/// If no setting meets the targets, returns other changes that would help, each with its risk.
+/// Repeats the search with each change, and keeps those that succeed. `world` has the inputs. It is
+/// null for a stored report, whose search cannot be repeated.
 std::vector<std::string> levers_for(const LeaseArguments& arguments, const lease::Conditions* world,
                                     const lease::Sweep& sweep,
                                     const lease::Conclusions& conclusions);

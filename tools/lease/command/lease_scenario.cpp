@@ -78,8 +78,8 @@ bool is_replaced_by_renew(const LeaseArguments& arguments, const std::string& se
     return !arguments.renew.empty() && set.starts_with("lease.renew_every=");
 }
 
-/// The sweep checks --set against each of its leases. So if the scenario's own lease does not fit
-/// these settings, the shortest lease that fits takes its place.
+/// Loads the scenario with the values of --set. If these conflict with the scenario's own lease,
+/// uses the shortest lease of the sweep that fits them.
 Result<scenario::Scenario> load_for_sweep(const LeaseArguments& arguments,
                                           const lease::SweepAxes& axes) {
     std::vector<std::string> sets = arguments.sets;
@@ -97,7 +97,7 @@ Result<scenario::Scenario> load_for_sweep(const LeaseArguments& arguments,
         if (other) return other;
         at_last_lease = other.error();
     }
-    // An error that ends as before has nothing to do with the lease, and should not mention it.
+    // If another lease gives the same error, the lease is not the cause. Return the original error.
     const std::string& message = at_last_lease.message;
     if (own.error().message.ends_with(message.substr(message.rfind(':') + 1))) return own;
     return at_last_lease;
@@ -115,8 +115,8 @@ Result<scenario::Scenario> scenario_of_sweep(const LeaseArguments& arguments,
     return loaded;
 }
 
-/// Returns a command for the row's failing run. If --set would give other faults or times, this
-/// writes the run to a file.
+/// Returns a command that reproduces the row's failing run. If --set cannot give the same faults
+/// and times, writes the run to a file for that command.
 std::string command_for_failure(const LeaseArguments& arguments, const scenario::Scenario& original,
                                 const lease::LeaseRow& row, const harness::Outcome& failure) {
     const auto written_out = [&](const scenario::Scenario& scenario) {

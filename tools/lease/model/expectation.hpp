@@ -11,8 +11,8 @@ inline constexpr double stop_margin = 1.25;
 
 /// Returns the mean round trip.
 Duration usual_answer(const Conditions& world);
-/// Returns the time that a renewal may need beside a pause: three slow round trips. If the pause
-/// lets its write time out, client-go reads the record, and then writes again.
+/// Returns the time that a renewal may need in addition to a pause: three slow round trips. If the
+/// pause makes a write time out, client-go reads the record, and then writes again.
 Duration recovery_from_pause(const Conditions& world);
 /// Returns how often an assumed stop begins in a month. Stops that fill the month overlap.
 double assumed_stops_a_month(const Source& source);

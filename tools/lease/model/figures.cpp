@@ -296,11 +296,11 @@ Duration outage_borne(const Setting& setting, Duration round_trip) {
     const Duration tries_for =
         setting.system.empty() ? setting.stops_working_after() : setting.believes_for();
     const Duration grace = setting.believes_for() - tries_for;
-    // The last answer was on its way for one round trip. A new connection and a renewal take two.
+    // Subtract three round trips: for the last answer, for a new connection, and for the renewal.
     const std::int64_t room = (tries_for - setting.renew_every - round_trip * 3).ns;
     const std::int64_t retry = waiting_for_answers(setting, round_trip).retry_every.ns;
     if (room <= 0) return {};
-    // If attempts take time, they keep no rhythm, and the last one may fail just before the end.
+    // Slow attempts do not start at fixed times. Assume that one fails just before the outage ends.
     if (round_trip > milliseconds(20)) return {std::max<std::int64_t>(room - retry, 0)};
     // Without grace, an attempt at the deadline itself is too late, because its answer takes time.
     constexpr Duration answer = milliseconds(20);

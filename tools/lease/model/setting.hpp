@@ -134,8 +134,7 @@ struct Choices {
     bool keeps_renewal = false;
     /// Where the user has left the renewal open and the system can set it, it is never rarer.
     Duration rarest_renewal = Duration::max();
-    /// Where the user has left the deadline open, it leaves room for an answer that takes this
-    /// long.
+    /// If the user gave no deadline, the chosen deadline allows for an answer that takes this long.
     Duration slowest_answer = {};
 };
 /// Returns the possible settings in ascending order, without impossible and unsafe ones.

@@ -166,7 +166,7 @@ Duration longest_safe_deadline(const Setting& setting, Duration round_trip) {
     const Duration room = shrink(safe, own.drift_bound) - own.margin - setting.deadline_grace;
     // client-go tries to release for another renewDeadline, before it stops the leader's work.
     const std::int64_t deadlines = needs_room_for_release(setting) ? 2 : 1;
-    // The client waits for no answer longer than for its deadline.
+    // Cap the round trip at the deadline, because the client never waits longer for an answer.
     return (room - std::min(round_trip, std::max(room, Duration{}) / (deadlines + 1))) / deadlines;
 }
 
@@ -184,7 +184,8 @@ std::string why_unfit(const Setting& setting, const RoundTrips& round_trips) {
                       (needs_room_for_release(setting) ? setting.deadline : Duration{})),
             span_text(std::max(protected_for(setting), Duration{})));
     }
-    // NewFromKubeconfig in client-go's package resourcelock. Patroni waits for retry_timeout.
+    // client-go's request timeout is set in resourcelock.NewFromKubeconfig. Patroni's is
+    // retry_timeout.
     const Duration timeout =
         system == &patroni ? setting.deadline : std::max(setting.deadline / 2, seconds(1));
     if (timeout > round_trips.slow + round_trips.slow / 10) return "";

@@ -40,8 +40,8 @@ const systems::System* system_named(std::string_view name);
 std::string server_change_for(const Setting& setting);
 /// False if the next holder has to wait for the lease after a deploy.
 bool releases_at_exit(const Setting& setting);
-/// A Kubernetes leader works until its release is answered, and the next one may start when that
-/// release is stored. With slower round trips than this, the advice is to do without releases.
+/// If round trips are slower than this, the advice is not to release the lease. A Kubernetes leader
+/// works until its release is answered, but the next leader may start once the release is stored.
 inline constexpr Duration slowest_harmless_release = milliseconds(100);
 /// True if the lease must also cover the time for which a cut-off leader tries to release.
 bool needs_room_for_release(const Setting& setting);
@@ -69,11 +69,11 @@ bool unsafe_with_drift(const Setting& setting, Ppm drift, Duration round_trip = 
 /// client-go's and Patroni's loops begin to wait when the answer to a renewal arrives. The lease
 /// began when the service stored that renewal, which may be a whole round trip earlier.
 Duration longest_safe_deadline(const Setting& setting, Duration round_trip = {});
-/// Returns a reason if the setting is unsafe with the slowest round trip, or if the client would
-/// not wait for a slow one. Such a setting is never recommended, either.
+/// Explains why the setting is unsafe with the slowest round trip, or why the client would time out
+/// on a slow one. Returns "" if the setting fits. An unfit setting is never recommended.
 std::string why_unfit(const Setting& setting, const RoundTrips& round_trips);
 
-/// True if no setting of the library stops a cut-off holder before the next one starts.
+/// True if a cut-off holder can still be working when the next one starts, with any setting.
 bool overlaps_after_cut(const systems::System& system);
 /// True if the setting has a deadline that the library lacks, so that the program has to keep it.
 bool has_own_deadline(const Setting& setting);

@@ -16,7 +16,8 @@ namespace {
 
 using harness::span_text;
 
-/// Returns a time among the service's own settings, or its default. Zero if it has no such setting.
+/// Returns the duration of the service's setting `name`, or its default. Returns zero if the
+/// service has no such setting.
 Duration own_time(const scenario::Scenario& run, const world::ServiceFace& face,
                   const std::string& name) {
     const auto setting = std::ranges::find(face.settings, name, &world::SettingFace::name);
@@ -53,7 +54,8 @@ std::string about_deadline(const char* key, const LeaseRow& row) {
 
 std::string about_idle_workers(const harness::Effects& effects) {
     using enum harness::Effect;
-    // Fewer than one in a hundred do not reach the p99.
+    // Say nothing if at most 1% of the takeovers are affected, because that does not change the
+    // p99.
     if (effects[UnwantedTakeovers] * 100 <= effects[HolderCrashes]) return "";
     return fmt::format(
         "{} of the takeovers include time in which nobody asked for the lock. Raise "

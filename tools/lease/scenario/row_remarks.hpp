@@ -7,8 +7,8 @@
 
 namespace lockstep::lease {
 
-/// Returns a sentence for each setting that matters more for this row than its lease does, and for
-/// what the real system needs before it grants this lease.
+/// Returns remarks for this row. They name settings that affect the result more than the lease
+/// does, and any configuration that the real system needs to grant this lease.
 std::vector<std::string> row_remarks(const ScenarioSweep& sweep, const LeaseRow& row);
 
 }  // namespace lockstep::lease

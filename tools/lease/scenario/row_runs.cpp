@@ -14,9 +14,9 @@ namespace {
 
 using scenario::Scenario;
 
-/// Returns std::nullopt if the client chooses the interval, from its lease.
+/// Returns the renewal interval, or std::nullopt if the client derives it from the lease.
 std::optional<Duration> renewal_of(const Scenario& scenario, std::uint64_t seed) {
-    // A repro has written the client's choice out.
+    // A repro stores even the default interval, a third of the lease. Treat that as not set.
     if (scenario.repro && scenario.lease.renew_every == scenario.lease.ttl.max / 3) return {};
     if (std::ranges::count(scenario.draws, "lease.renew_every", &scenario::Choice::key) == 0)
         return scenario.lease.renew_every;
@@ -24,18 +24,18 @@ std::optional<Duration> renewal_of(const Scenario& scenario, std::uint64_t seed)
     return scenario::choose(scenario, seed, notes).lease.renew_every;
 }
 
-/// Returns a number from 0 to 2. Over all seeds, these numbers form a triangle with its top at 1.
+/// Returns by how many renewal cycles to delay the faults: 0 to 2, in a triangular distribution.
 ///
-/// Jitter and round trips make the true cycle a little shorter or longer than we assume. If the
-/// shifts were spread evenly over one cycle, an error of 5% would favour 5% of the points. With the
-/// triangle, it favours no point by more than 1%.
+/// Faults should hit each phase of the cycle equally often, but jitter and round trips make its
+/// length uncertain. With a uniform delay of up to one cycle, an error of 5% would favour 5% of the
+/// phases. The triangular distribution favours no phase by more than 1%.
 double cycles_to_wait(std::uint64_t seed) {
-    // The multiples of the golden ratio leave no large gap, however few seeds there are.
+    // Multiples of the golden ratio cover 0..1 evenly, even with few seeds.
     const double even = std::ldexp(static_cast<double>(seed * 0x9e3779b97f4a7c15ULL >> 11), -53);
     return even < 0.5 ? std::sqrt(2 * even) : 2 - std::sqrt(2 - 2 * even);
 }
 
-/// The loss of a whole `lockstepd` cluster is a fault, too, but stands among its settings.
+/// Also delays the loss of a whole `lockstepd` cluster, which is a setting and not a listed fault.
 void shift_cluster_loss(Scenario& pinned, Duration shift) {
     constexpr const char* key = "service_settings.lost_at";
     if (harness::find_service(pinned.service)->built_in_as != "lockstepd") return;
@@ -68,7 +68,8 @@ bool shifts_faults(const Scenario& scenario) {
 }
 
 void shift_faults(Scenario& pinned, std::uint64_t seed, Duration cycle) {
-    // A fault that comes before the first grant waits for it, and so always meets a fresh lease.
+    // Move the faults behind the first grant. An earlier fault would wait for that grant, and so
+    // always hit a fresh lease.
     const Duration first_grant = pinned.raft.election_max.max * 2;
     Duration first_fault = first_grant;
     for (const sim::Fault& fault : pinned.faults) first_fault = std::min(first_fault, fault.start);

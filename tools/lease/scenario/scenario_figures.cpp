@@ -27,7 +27,7 @@ using properties::PromiseId;
 
 constexpr std::array both_promises{PromiseId::ExclusionUnderFencing, PromiseId::NoLostGrant};
 
-/// With fewer, the p99 would be the longest takeover, and would grow with the seeds.
+/// The p99 needs this many takeovers. With fewer, it would just be the maximum.
 constexpr std::size_t takeovers_for_p99 = 100;
 
 /// "15 s", or "15 s renewed every 2 s" if the sweep has several intervals.

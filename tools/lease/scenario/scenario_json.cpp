@@ -47,7 +47,8 @@ std::string json_of(std::vector<std::string> texts) {
 
 std::string row_json(const ScenarioSweep& sweep, const LeaseRow& row) {
     const RowFigures figures = figures_of(sweep, row);
-    // Readers of earlier releases expect the keys of the p99 wherever there is a median.
+    // Earlier releases always wrote a p99 beside a median. Keep its keys for programs that read
+    // them.
     std::optional<Estimate> p99 = figures.takeover_p99;
     if (!p99 && figures.takeover_median) p99 = Estimate{unbounded, {unbounded, unbounded}};
     return JsonObject()

@@ -17,10 +17,10 @@ namespace {
 
 /// One figure for each value on the x axis. Times are in seconds.
 using Curve = std::vector<std::pair<double, Estimate>>;
-/// One curve for each value of the other axis. With only one axis, that value is zero.
+/// Maps each value of the second swept setting to its curve. If only one is swept, the key is zero.
 using Curves = std::map<double, Curve>;
 
-/// The axis with more values runs from left to right.
+/// True if the sweep has more renewal intervals than leases. The x axis then shows the intervals.
 bool has_renewals_on_x(const ScenarioSweep& sweep) {
     std::set<Duration> leases;
     std::set<Duration> renewals;
@@ -53,7 +53,7 @@ public:
     SweepPlot(const ScenarioSweep& sweep, Drawing& plot)
         : canvas_(plot.canvas), renewals_on_x_(has_renewals_on_x(sweep)) {}
 
-    /// Call it for all curves, before draw_frame().
+    /// Extends the axes to fit these curves. Call this for all curves before draw_frame().
     void make_room_for(const Curves& curves) {
         for (const auto& [other, curve] : curves)
             for (const auto& [x, estimate] : curve) {
@@ -62,7 +62,7 @@ public:
             }
     }
 
-    /// `may_be_logarithmic`: the figure is never zero.
+    /// Pass `may_be_logarithmic` only if the plotted value is never zero.
     void draw_frame(const std::string& y_title, bool may_be_logarithmic) {
         x_.widen(2, 1.12);
         frame_.x = Scale::of(x_.low, x_.high, plot_area.left, plot_area.right);
@@ -76,7 +76,7 @@ public:
                   is_logarithmic ? y_title + " (log scale)" : y_title);
     }
 
-    /// Returns true if the names of the curves have taken the place of the legend.
+    /// Draws the curves. Returns true if it has written their names where the legend would be.
     bool draw_lines(const Curves& curves) {
         constexpr std::array styles{"series", "limit", "graceful", "want", "second", "limit-soft"};
         const bool has_names = curves.begin()->first > 0;

@@ -34,14 +34,14 @@ struct LeaseRow : PlannedRow {
 
 struct ScenarioSweep {
     scenario::Scenario scenario;
-    std::uint64_t seeds = 0;  ///< each row has the seeds 1 to this
+    std::uint64_t seeds = 0;  ///< each row runs the seeds from 1 to this number
     std::string left_out;     ///< see PlannedRows
     std::vector<LeaseRow> rows = {};
     harness::Exploration exploration = {};
     std::string command = {};  ///< that repeats the sweep; its caller sets it
 };
 
-/// Returns the scenario that this seed runs in this row. The row must know its client's times.
+/// Returns the scenario for one seed of a row. `row.client` must already be filled in.
 scenario::Scenario run_of(const scenario::Scenario& scenario, const LeaseRow& row,
                           std::uint64_t seed);
 
@@ -49,7 +49,7 @@ scenario::Scenario run_of(const scenario::Scenario& scenario, const LeaseRow& ro
 /// "no lost grant", or null. It also counts if the scenario intends it, or has no fencing.
 const properties::Report* broken_promise(const harness::Outcome& outcome);
 
-/// Fails like plan_rows().
+/// Runs all rows. Returns the same errors as plan_rows().
 Result<ScenarioSweep> sweep_scenario(
     const scenario::Scenario& scenario, const SweepAxes& axes, std::uint64_t seeds, unsigned jobs,
     const std::function<void(const harness::ExploreProgress&)>& on_progress);

@@ -25,7 +25,7 @@ using scenario::Scenario;
 constexpr std::size_t values_in_one_range = 9;
 constexpr std::size_t values_in_each_of_two_ranges = 5;
 
-/// Choice::is_range() is true for a list, too.
+/// True for a range such as 2s..60s. Unlike Choice::is_range(), false for a list of values.
 bool is_open_range(const Choice& choice) {
     return choice.is_range() && choice.listed.empty();
 }
@@ -37,13 +37,13 @@ std::size_t values_in_range(const SweepAxes& axes) {
                        : values_in_each_of_two_ranges;
 }
 
-/// Returns the real system behind a model, or null. Servers may be configured for longer leases.
+/// Returns the real system that the service models, or null.
 const systems::System* system_behind(const harness::ServiceEntry& service) {
     return systems::find(service.built_in_as) != nullptr ? system_named(service.built_in_as)
                                                          : nullptr;
 }
 
-/// The model of Kubernetes runs with any times, but client-go does not start with some.
+/// Returns why the real client-go would refuse these times, or "". The model would accept them.
 std::string refusal_of_client_go(const Scenario& pinned) {
     Setting setting = defaults_of(systems::kubernetes, pinned.lease.ttl.max);
     for (const auto& [key, time] : {std::pair{"service_settings.renew_deadline", &setting.deadline},
@@ -61,7 +61,7 @@ public:
           axes_(axes),
           service_(*harness::find_service(scenario.service)),
           system_(system_behind(service_)),
-          // Rows can be compared only if they have the same seeds. So one seed can rule a row out.
+          // All rows must run the same seeds, so a row is refused if it is invalid for any seed.
           seeds_to_check_(std::ranges::any_of(scenario.draws, draws_client_times) ? seeds : 1) {}
 
     std::optional<Error> objection() const {
@@ -130,7 +130,7 @@ private:
     }
 
     std::string refusal_of(const RowSetting& setting) const {
-        // A model runs with any lease, but its figures would mislead if the system grants another.
+        // Refuse a lease that the real system would not grant, because its figures would mislead.
         if (const Duration nearest = granted(setting.lease); nearest != setting.lease) {
             if (setting.lease >= system_->shortest_lease && setting.lease <= system_->longest_lease)
                 return fmt::format("{} grants only whole seconds", system_->title);
@@ -183,8 +183,8 @@ private:
         return rows;
     }
 
-    /// Spreads the values of a range over the part of it that is accepted. `rounded` returns the
-    /// nearest value that the system can express.
+    /// Returns the values to try. For a range, they cover only the part that `refusal` accepts.
+    /// `rounded` returns the nearest value that the system can express.
     std::vector<Duration> values_of(Choice choice, const std::function<Duration(Duration)>& rounded,
                                     const std::function<std::string(Duration)>& refusal) {
         if (!is_open_range(choice)) return choice.values({}, 1);
@@ -203,14 +203,15 @@ private:
         fine = within_range(fine);
         const auto is_accepted = [&](Duration value) { return refusal(value).empty(); };
         const auto low = std::ranges::find_if(fine, is_accepted);
-        if (low == fine.end()) return {choice.high};  // its row has the refusal
+        // All values are refused, so keep one row to show the reason.
+        if (low == fine.end()) return {choice.high};
         const Duration high = *std::find_if(fine.rbegin(), fine.rend(), is_accepted);
         for (const auto& [end, kept] : {std::pair{choice.low, *low}, {choice.high, high}})
             if (end != kept) leave_out(span_text(end), refusal(end));
         choice.low = *low;
         choice.high = high;
         std::vector<Duration> values = choice.round_values({}, values_in_range(axes_));
-        // Both ends have been rounded to three digits.
+        // Restore the exact ends of the range, which were rounded to three digits.
         values.front() = choice.low;
         values.back() = choice.high;
         return within_range(values);
@@ -222,7 +223,8 @@ private:
                                     example, refusal);
     }
 
-    /// Keeps a refused row if the user has named its pair, or if a value would have no other row.
+    /// Removes the refused rows that come from a range. Each value that the user has listed keeps
+    /// at least one row.
     std::vector<PlannedRow> without_refused_of_ranges(const std::vector<PlannedRow>& all) {
         if (!is_open_range(axes_.lease) && !is_open_range(axes_.renew)) return all;
         const auto is_in_same_line = [this](const PlannedRow& a, const PlannedRow& b) {

@@ -20,7 +20,7 @@ struct SweepAxes {
     bool never_renews = false;
     std::optional<std::size_t> points = {};
 
-    /// Returns the leases before any is refused.
+    /// Returns all requested leases, including those that the service will refuse.
     std::vector<Duration> leases() const;
 };
 

@@ -97,9 +97,10 @@ struct Verdict {
     std::vector<std::string> caveats = {};
     /// The failure of a race counts even if a second try misses that race.
     bool is_race = false;
-    /// DidNotHit only because the lock kept its holder while the faults lasted.
+    /// True if the outcome is DidNotHit only because the lock never changed hands during the
+    /// faults.
     bool lacks_hand_over = false;
-    /// `details` are the last lines of a client that still runs, which rarely say why it is stuck.
+    /// True if `details` has only the last output of a running client. That rarely explains a hang.
     bool has_idle_details = false;
 
     /// Keeps the worse one, or this one if they are equally bad.

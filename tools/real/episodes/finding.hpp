@@ -42,8 +42,8 @@ struct ReproPlace {
 /// Says that two runs of the episode have differed, and finds out where.
 std::string doubt_about(const Workers& workers, const Repro& repro);
 
-/// Shrinks the example, unless `shrinking` is null or the example does not repeat. Writes its
-/// repro, and replays that file. After Ctrl-C, it only writes the repro.
+/// Shrinks the finding's failing run, writes a repro, and replays that file. Does not shrink if
+/// `shrinking` is null or the run is not reproducible. After Ctrl-C, it only writes the repro.
 void work_out(Finding& finding, const Workers& workers, const harness::ShrinkOptions* shrinking,
               const ReproPlace& place);
 

@@ -162,7 +162,8 @@ public:
     virtual std::optional<std::size_t> choose(const std::vector<NodeId>& /*listeners*/) {
         return std::nullopt;
     }
-    /// The node opens a connection. True makes World::run_until() return before the peer sees it.
+    /// Is called when the node opens a connection. Return true to stop World::run_until() before
+    /// the peer sees the connection.
     virtual bool stops_at_connect(NodeId /*peer*/) { return false; }
     /// The peer has refused a connection of the node, or a cut has swallowed its first packet.
     virtual void cannot_connect(NodeId /*peer*/, bool /*is_refused*/) {}
@@ -220,8 +221,8 @@ public:
     /// The ends at `node` of its connections with `other` time out. The other ends learn of it
     /// when the link lets them.
     virtual void abandon(NodeId node, NodeId other) = 0;
-    /// As abandon(), but only for established connections, and nothing tells the other ends. Each
-    /// is reset when it next sends bytes or a keepalive.
+    /// Silently drops the established connections between the nodes. Unlike with abandon(), the
+    /// other end gets a reset only when it next sends bytes or a keepalive.
     virtual void vanish(NodeId node, NodeId other) = 0;
     /// Null removes the tap.
     virtual void set_tap(NodeId node, Tap* tap) = 0;

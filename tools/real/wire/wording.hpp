@@ -48,10 +48,10 @@ Wording list_of(const std::vector<Wording>& parts, const char* separator = ", ")
 Wording text_wording(std::string_view bytes);
 /// The same for one value, without the secrets that can be recognised.
 Wording value_wording(std::string_view bytes, const Secrets& secrets);
-/// Returns `shown`, the words for these bytes, or else the bytes as a quoted string. It quotes a
-/// text that is empty, that has white space at an end, or that `is_ambiguous`.
+/// Returns `bytes` as a quoted string if they are empty, begin or end with white space, or if
+/// `is_ambiguous` is set. Otherwise returns `shown`, their usual display form.
 std::string quoted_if_needed(const std::string& shown, std::string_view bytes, bool is_ambiguous);
-/// The same for a text in SQL, which must not look like NULL.
+/// Like quoted_if_needed(), for an SQL string. Also quotes a string that looks like NULL.
 std::string sql_text(const std::string& shown, std::string_view bytes);
 /// True if text_wording() would drop or replace white space, which falsifies binary data.
 bool loses_blanks(std::string_view bytes);

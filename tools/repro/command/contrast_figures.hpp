@@ -22,8 +22,8 @@ struct ContrastCounts {
     Duration calm;                  ///< from the first of these to the last
 };
 
-/// Counts what the run's Outcome lacks, until the workers are told to finish. It needs
-/// RunOptions::observe_io.
+/// Measures the figures that Outcome does not have. Stops when the workers are told to finish.
+/// Needs RunOptions::observe_io.
 class ContrastMeter final : public world::Observer {
 public:
     explicit ContrastMeter(const scenario::Resolved& settings);

@@ -244,7 +244,8 @@ std::optional<harness::Explanation> steps_to_crash(const Outcome& outcome,
     return harness::last_steps(outcome, resolved);
 }
 
-/// Returns the warnings of the run's review. Takes faults that touched nothing out of its counts.
+/// Reviews the run, and returns the warnings. Removes faults without effect from the counts in
+/// `outcome`.
 std::string reviewed(const scenario::Scenario& scenario, const harness::Repeat& repeat,
                      const harness::Demands& demands, const harness::Printing& how,
                      Outcome& outcome) {

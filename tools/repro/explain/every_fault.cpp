@@ -83,8 +83,8 @@ struct ToldFaults {
     std::size_t left_out = 0;
 };
 
-/// Tells each fault that had struck before the failure, if `is_needed(position)`. `is_proven`
-/// is false if no trial has shown that the failure needs them.
+/// Adds to the story each fault that fired before the failure and for which `is_needed(position)`
+/// is true. Set `is_proven` if trial runs have shown that the failure needs these faults.
 template <class IsNeeded>
 ToldFaults tell_faults(Explanation& told, const Chronicle& log, const scenario::Resolved& settings,
                        IsNeeded is_needed, bool is_proven) {
@@ -93,7 +93,7 @@ ToldFaults tell_faults(Explanation& told, const Chronicle& log, const scenario::
     std::vector<ExplainedStep> untold;
     std::vector<std::string> names;
     const SpanTale* last = nullptr;
-    std::set<std::size_t> named;  // by the position of their first part
+    std::set<std::size_t> named;  // faults already described, by the position of their first part
     ToldFaults result{std::vector<bool>(settings.plan.size())};
     for (const SpanTale& fault : log.faults()) {
         if (fault.from > end || fault.fault >= settings.plan.size() || !is_needed(fault.fault))
@@ -153,7 +153,7 @@ Explanation explain_with_faults(const scenario::Scenario& scenario, const Outcom
                                 const properties::Violation& violation,
                                 const std::function<bool()>& stop) {
     const scenario::Resolved settings = harness::resolve(scenario, outcome.seed);
-    // A repro may not have been shrunk, or may have been edited since.
+    // Test whether each fault is needed, because a repro may be unshrunk or edited.
     if (scenario.repro)
         return explain_repro(outcome, settings, violation,
                              needs_each_fault(scenario, outcome, violation, stop));

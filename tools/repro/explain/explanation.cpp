@@ -182,7 +182,7 @@ void merge_twins(Telling& t, std::vector<Place>& shown) {
     }
 }
 
-/// Each part of a partition has an event of its own, and all of them have the same text.
+/// Shows each partition once. Its parts have separate events, which all have the same text.
 void merge_parts_of_partitions(Telling& t, std::vector<Place>& shown) {
     std::set<std::size_t> told;
     for (const Place place : shown)
@@ -197,7 +197,8 @@ void merge_parts_of_partitions(Telling& t, std::vector<Place>& shown) {
     });
 }
 
-/// A lease that ends early does its harm a moment later, when the next client gets the lock.
+/// If a lease ended early, adds the resulting harm to the explanation: a second client got the
+/// lock.
 void add_second_holder(const Telling& t, Explanation& told) {
     if (properties::traits_of(t.violation.id).topic != properties::Topic::EarlyEnd) return;
     const auto& reports = t.log.outcome().reports;

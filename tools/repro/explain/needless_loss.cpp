@@ -10,10 +10,10 @@
 namespace lockstep::harness {
 namespace {
 
-/// Adds the last note since the renewal to the cause. A note of the holder's own library says why
-/// it has not renewed again.
+/// Appends the holder's last note since `renewed` to the cause. Its library may have noted why it
+/// stopped renewing.
 void add_reason_of_expiry(Telling& t, const HoldTale& lost, Place renewed) {
-    // A note at the moment of the grant comes before the grant's event.
+    // Start at the first entry of that instant, because a note can be logged just before the grant.
     const Place from = t.log.last_by(t.log.time(renewed) - Duration{1}) + 1;
     t.pivot += last_note(t, lost.client, from, t.at + 1);
     for (Place place = from; place <= t.at; ++place)
@@ -22,14 +22,16 @@ void add_reason_of_expiry(Telling& t, const HoldTale& lost, Place renewed) {
             t.looks_like = "a client library that gives up after its renewals have failed";
 }
 
-/// The lock is gone, and no event says why. `renewed` is the last confirmed renewal, or the grant.
+/// Explains the loss of a lock for which no event gives a reason. `renewed` is the last confirmed
+/// renewal, or the grant.
 void tell_silent_loss(Telling& t, const HoldTale& lost, Place renewed) {
     const std::string holder = t.name(lost.client);
     const Place call = last_call_to_server(t, lost.client, t.at);
     const auto since = [&t](Place place) { return t.log.time(t.at) - t.log.time(place); };
-    // A tenth allows for the time that the last answer was under way.
+    // Subtract 10% for the time that the last answer spent in the network.
     const Duration lease = t.settings.usable_ttl() * 9 / 10;
-    // Some models report no renewals. Then only a long silence shows that there were none.
+    // Some models do not report renewals. For them, only a long silence shows that renewals
+    // stopped.
     const bool is_silent = call != nowhere && since(call) >= lease / 2;
     if (since(renewed) >= lease && (renewed != lost.told || is_silent)) {
         t.pivot = fmt::format("{}'s lease expired, because it was not renewed after {}.", holder,
@@ -57,7 +59,7 @@ void tell_reported_loss(Telling& t, const HoldTale& lost, Place renewed) {
     t.pivot = gave_up ? fmt::format("No renewal succeeded in time, so {} gave the lock up.", holder)
               : told != nullptr ? fmt::format("{} learned that its session was over.", holder)
                                 : fmt::format("The servers let {}'s lease expire.", holder);
-    // Some models report no renewals, so their absence shows nothing.
+    // Mention renewals only if one was seen, because some models do not report them.
     if (renewed != lost.told)
         t.pivot += fmt::format(" Its last renewal was confirmed at {}.", t.words.when(renewed));
     t.pivot += note;

@@ -98,7 +98,8 @@ std::string reserve_text(const Telling& t, const Reserve& reserve) {
     return text + ".";
 }
 
-/// The hold has ended at `freed`, and the client has not got the lock since.
+/// Explains a wait for a free lock: the last hold ended at `freed`, but `waiter` never got the
+/// lock.
 void blame_free_lock(Telling& t, const HoldTale& hold, Place freed, sim::ProcessId waiter) {
     t.pivot = fmt::format("{}'s hold of {} ended at {}, and no client got the lock after that.",
                           t.name(hold.client), t.words.lock(hold.lock), t.words.when(freed));

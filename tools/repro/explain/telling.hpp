@@ -111,7 +111,7 @@ Place server_clock_jump(const Telling& telling, Place from, Place to);
 /// Adds the last note that a server or this client made between the places to the story. Returns
 /// the note as a sentence with a leading space, or an empty string.
 std::string last_note(Telling& telling, sim::ProcessId client, Place from, Place to);
-/// Returns where the client last sent anything to a server, up to the place, or `nowhere`.
+/// Returns the log position of the client's last message to a server up to `by`, or `nowhere`.
 Place last_call_to_server(const Telling& telling, sim::ProcessId client, Place by);
 /// Blames the client and returns true if its grant belongs to an earlier or ended session.
 bool blame_old_grant(Telling& telling, const HoldTale& hold);

@@ -17,7 +17,7 @@ struct ChangedSettings {
 /// `written` is the user's scenario, before a seed has drawn its values.
 ChangedSettings changed_settings(const scenario::Scenario& written, const Shrunk& shrunk);
 
-/// A setting that has its default neither before nor after shrinking.
+/// A setting that differs from its default in both the original and the shrunk scenario.
 struct UnusualSetting {
     std::string text;  ///< such as "resource.fencing = none"
     scenario::Scenario original_with_default;

@@ -103,8 +103,8 @@ std::optional<sim::SimTime> two_holders_at(const Outcome& outcome) {
     return std::nullopt;
 }
 
-/// The smallest run in which a lease ends early has one client, and shows no harm. So a violation
-/// that can lead to two holders keeps them. A lost update is the greater harm, and needs no help.
+/// True if this violation can lead to two holders. Shrinking then keeps both holders, because a run
+/// with one client would show no harm. False for a lost update, which shows its harm by itself.
 bool can_lead_to_two_holders(properties::PropertyId id) {
     const properties::Traits& traits = properties::traits_of(id);
     return traits.concern == properties::Concern::Timing ||
@@ -165,7 +165,8 @@ private:
     std::uint64_t taken_ = 0;
 };
 
-/// Returns when the run has shown all that it must, or std::nullopt if it never does.
+/// Returns the time at which the run has shown the failure, and two holders if those are required.
+/// Returns std::nullopt if it never does.
 std::optional<sim::SimTime> Shrinker::failure_time(const Outcome& outcome) const {
     const auto failed =
         (before_bad_end_ ? violated_at : failed_at)(outcome, why_, options_.with_excused);
@@ -412,7 +413,7 @@ Shrunk Shrinker::shrink(const Scenario& scenario, std::uint64_t seed) {
     result.seed = seed_;
     result.outcome = std::move(outcome);
     result.after = size_of(current_, failed_);
-    keeps_two_holders_ = false;  // a setting is needed only if the failure itself goes
+    keeps_two_holders_ = false;  // from here on, test only for the failure itself
     if (failed) result.needed_settings = needed_settings(result, seed);
     result.tried = tried_;
     result.elapsed = elapsed();

@@ -55,7 +55,8 @@ Outcome with_log(const scenario::Scenario& scenario, std::uint64_t seed, const O
                                         : run(scenario, seed, logged);
 }
 
-/// The story of a repro names each of its faults. `is_minimal`: shrinking has finished.
+/// Adds the story to `facts`. For a repro, it names every fault. Set `is_minimal` if shrinking
+/// finished.
 void add_story(const Outcome& outcome, const scenario::Scenario& scenario, std::uint64_t seed,
                const Fingerprint& why, bool of_repro, bool is_minimal, FailureFacts& facts) {
     const scenario::Resolved settings = harness::resolve(scenario, seed);

@@ -172,7 +172,8 @@ private:
     void tell(const sim::Resumed& e);
     void tell(const sim::DeadlinePassed& e);
     void tell(const sim::FaultStarted& e);
-    /// True if a line of this instant has this text. Each part of a partition would give one.
+    /// True if the story already has this text at this instant. Avoids a line for each part of a
+    /// partition.
     bool has_just_said(const std::string& text) const;
     void tell(const sim::FaultEnded& e);
     void tell(const sim::FaultMissed& e);
@@ -241,7 +242,7 @@ private:
     std::vector<std::string> group_victims_;
     std::string group_fault_text_;
     Names::Hits hits_;
-    /// By the position of a partition's first part: the number of the line that tells its start.
+    /// Maps the position of a partition's first part to the story line that reports its start.
     std::map<std::size_t, std::size_t> partition_lines_;
     bool fault_began_ = false;
     bool repeat_told_ = false;

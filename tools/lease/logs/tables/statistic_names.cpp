@@ -113,9 +113,9 @@ bool follows_longest(const std::vector<std::string>& all, std::size_t at) {
            has_any({word, all.end()}, words_for_events);
 }
 
-/// Returns the identifier without the words that belong to a service's name, as "rate" does in
-/// "exchange-rate-api". `all` are the words of the whole header, and the identifier's begin at
-/// `first`. `only_if_sure` keeps a word that could also be a statistic.
+/// Removes from the identifier the words of a service's name, such as "rate" in
+/// "exchange-rate-api". `all` has the words of the whole header, and the identifier starts at
+/// `all[first]`. With `only_if_sure`, a word stays if it could also name a statistic.
 std::string without_name_words(const std::string& identifier, const std::vector<std::string>& all,
                                std::size_t first, bool only_if_sure) {
     const auto words = words_of_name(identifier);

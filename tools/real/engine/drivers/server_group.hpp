@@ -41,9 +41,10 @@ public:
     std::optional<std::size_t> leader();
     /// Like leader(), but asks a sentinel. A former primary believes for long that it leads.
     std::optional<std::size_t> announced_primary();
-    /// Call this until it returns true. Sends the request again each second without that answer.
+    /// Sends the probe to the server once a second, and returns true once the expected answer has
+    /// come. Does not block, so call it repeatedly.
     bool has_answered(std::size_t server, const live::Probe& probe);
-    /// Drops the questions of these three that have no answer yet.
+    /// Cancels the pending requests of leader(), announced_primary() and has_answered().
     void stop_asking() { leader_probes_.clear(); }
     /// See ServerPlace::primary. It counts for each later start.
     void set_primary(std::size_t server) { place_.primary = server; }

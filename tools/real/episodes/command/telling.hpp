@@ -21,7 +21,7 @@ struct Teller {
     void finding(const adapter::Finding& one, bool has_story) const;
 };
 
-/// adapter::work_out(), with progress lines. Without a budget, it does not shrink.
+/// Calls adapter::work_out(), and prints its progress. Shrinks only if there is a `budget`.
 void work_out(adapter::Finding& finding, adapter::Workers workers,
               std::optional<std::chrono::milliseconds> budget,
               const adapter::ReproPlace& place = {".lockstep/repros"});

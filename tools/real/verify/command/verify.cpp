@@ -28,7 +28,8 @@ namespace {
 constexpr std::size_t most_stories = 5;
 /// A search that needs less processor time gets no advice on how to shorten it.
 constexpr Duration long_search = seconds(300);
-/// A program that always recovers late would otherwise get a notice in each run.
+/// The least time between two notices. A program that always recovers late would print one in each
+/// run.
 constexpr std::chrono::seconds between_notices{60};
 
 /// Returns the same command with a higher limit. It repeats the runs so far, and then goes on.

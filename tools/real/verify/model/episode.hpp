@@ -47,14 +47,14 @@ struct Episode {
     bool has_faults() const { return !faults.empty() || !choices.faults.empty(); }
 };
 
-/// What only `verify` knows of a run.
+/// The part of a run's result that is specific to `verify`.
 struct OwnResult {
     Observed observed{};
     /// With Observed::recovery: the verdict of the hasty run, whose story and digest this has.
     adapter::Verdict excused{};
 };
 
-/// Add new members to OwnResult, which travels whole between processes.
+/// Add new members to OwnResult and not here, so that they are sent between processes.
 struct RunResult : adapter::EpisodeResult, OwnResult {
     std::uint64_t requests() const {
         return std::accumulate(observed.requests.begin(), observed.requests.end(),

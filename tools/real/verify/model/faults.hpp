@@ -139,31 +139,32 @@ enum class Moment : std::uint8_t {
     Receive,  ///< each time that a server sends bytes to it, or that such a call has ended
     Request,  ///< this and the next one count decoded requests. Only repros of format 3 do so
     Reply,
-    Start,    ///< of the run, for a wrong clock. It has no count
+    Start,    ///< the start of the run, where a wrong clock begins; the number is unused
     Connect,  ///< each time that the program opens a connection. Only outages begin there
 };
 
-/// A fault that begins at one place of one program.
+/// A fault that begins at a given send, receive or other Moment of one program.
 struct RequestFault {
     FaultKind kind = FaultKind::Pause;
     std::size_t program = 0;
     Moment moment = Moment::Send;
     std::uint32_t number = 1;
-    /// For a kill: until the new start. For a deploy: until SIGTERM. For a failover: from the cut
-    /// to the death of the leader. For a planned one: until the old primary closes its connections.
-    /// For a wrong clock: its error.
+    /// The length of the fault. A kill lasts until the restart, and a deploy until SIGTERM. A
+    /// failover lasts from the cut to the leader's death, and a planned failover until the old
+    /// primary closes its connections. For a wrong clock, this is the clock's error.
     Duration lasts{};
     bool strikes_all = false;  ///< an outage of all programs, and not only of this one
-    /// An outage or a vanished server may come this long after the place, during a blocking read.
+    /// Delays the start of an Outage or Vanish, so that the fault hits during a blocking read.
     Duration delay{};
 
-    /// True if its number is that of a Place.
+    /// True if `number` identifies a Place, which is a send or a receive.
     bool has_place() const { return moment != Moment::Start && moment != Moment::Connect; }
     bool is_at_send() const { return moment == Moment::Send || moment == Moment::Request; }
     bool operator==(const RequestFault&) const = default;
 };
 
-/// A failover holds it only until the leader is known, and is cut off or hands over.
+/// True if the fault holds back the program's send. A failover does so only until the leader has
+/// been cut off or hands over.
 inline bool holds_send(const RequestFault& fault) {
     return fault.is_at_send() && (is_wait(fault.kind) || is_failover(fault.kind));
 }

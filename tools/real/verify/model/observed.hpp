@@ -99,7 +99,8 @@ struct Recovery {
     /// When the workers last did something new within that time; zero: never. Only
     /// set_last_news() knows this.
     Duration last_news{};
-    /// A skip of time has ended a lease that was being renewed, and without skips the check fails.
+    /// True if the recovery depends on a time skip: the skip let a lease expire that was still
+    /// being renewed, and the check fails without skips.
     bool needs_skip = false;
 };
 
@@ -112,7 +113,7 @@ struct Observed {
     bool has_followed_order = true;
     Duration longest_hold{};  ///< of a request that has waited for its turn
     std::vector<Route> routes{};
-    /// One for each program and server. Its number is that of Moment::Connect.
+    /// The first connection of each program to each server, numbered as for Moment::Connect.
     std::vector<Place> first_connections{};
     /// For each of Choices::faults: when it has struck.
     std::vector<std::optional<Duration>> struck_at{};

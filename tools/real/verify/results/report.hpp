@@ -37,9 +37,10 @@ struct Report : adapter::Tally {
     std::set<std::string> listed_kinds{};  ///< those that have cases, or that --faults names
     std::string limits{};                  ///< see limits_text()
     std::vector<std::string> lowered{};    ///< see Controls::lowered()
-    /// The kinds that even a complete search would not have, each with its reason.
+    /// The kinds of faults that even a complete search would not try, each with the reason.
     std::map<std::string, std::string> missing_kinds{};
-    bool has_reasons = true;  ///< false for the merged parts of an earlier release
+    /// False if this report merges shards of a release without `missing_kinds`.
+    bool has_reasons = true;
     std::set<std::string> warnings{};
     std::string doubt{};  ///< why no search can prove anything: a line, and then details
 

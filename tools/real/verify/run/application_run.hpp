@@ -11,7 +11,7 @@ struct Patience {
     bool pauses_only_if_allowed = false;
 };
 
-/// First empties the folder, which an earlier run may have used.
+/// Runs the episode once. Empties its folder first, because an earlier run may have used it.
 RunResult play_once(const Subject& subject, const Episode& episode,
                     const adapter::EpisodeFiles& files, Patience patience);
 

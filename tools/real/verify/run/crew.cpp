@@ -296,7 +296,8 @@ void Crew::on_exit(std::size_t number, int status) {
         site_.tell({Life, {}, site_.name_of(number), "fails with " + program.last_failure});
 }
 
-/// The other programs meet an outage of all wherever they are, as if at a send.
+/// Returns a hit for each program that the outage affects. The other programs are treated as if
+/// they were about to send.
 std::vector<Traffic::Hit> Crew::hit_for_each_program(const Traffic::Hit& outage) const {
     std::vector<Traffic::Hit> all{outage};
     for (std::size_t number = 0; outage.fault.strikes_all && number < programs_.size(); ++number) {

@@ -9,9 +9,9 @@
 /// Makes one line of many requests. Requests are in the order in which they were sent.
 namespace lockstep::verify {
 
-/// Keeps the first request of each loop, and counts the later rounds in its Request::repeats and
-/// Request::similar. Two different changes of the `checked` data are never folded into one. If no
-/// request names that data, this holds for all changes.
+/// Collapses loops: keeps the first request of each, and counts the repetitions in its
+/// Request::repeats and Request::similar. Never merges two different writes to the `checked` data.
+/// If no request names that data, it never merges any two different writes.
 std::vector<Request> with_loops_folded(const std::vector<Request>& requests, const Names& checked);
 
 /// Replaces a program's consecutive calls on a database of SQLite and on its journal by one

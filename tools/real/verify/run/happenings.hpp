@@ -23,7 +23,7 @@ struct Happening {
     /// Of a pause or a kill: until when the worker did not run.
     std::optional<Duration> until{};
     bool is_kill = false;
-    bool is_thread_death = false;  ///< of an Output
+    bool is_thread_death = false;  ///< an Output that reports the death of a thread
 };
 
 /// Returns the requests and the happenings in their order, with their ranks. Leaves out routine.

@@ -11,9 +11,9 @@
 
 namespace lockstep::verify {
 
-/// During a skip of time, no program can renew its lease. So a skip may free a lock that a stuck
-/// program would have kept for ever. To detect that, this class records the requests that programs
-/// repeat before a skip, and the waiting requests that get a new reply after it.
+/// Detects when a time skip may have hidden a hang. No program can renew its lease while simulated
+/// time jumps ahead, so the jump may free a lock that a stuck program would have kept for ever.
+/// This class records which requests repeat before a skip, and which get a new reply after it.
 class Loops {
 public:
     void add(const Request& request);
@@ -22,13 +22,13 @@ public:
     void on_skip(Duration now, Duration last_news);
 
     const std::optional<Skip>& skip() const { return skip_; }
-    /// Returns the repeated requests that may change data, if their last round came after `time`.
-    /// Requests that are known to have changed data come first.
+    /// Returns the requests that may write data and were still being repeated after `time`.
+    /// Requests that are known to have written come first.
     std::vector<const Request*> since(Duration time) const;
 
 private:
     std::map<std::uint64_t, Request> last_rounds_;        ///< by Request::question
-    std::map<std::uint64_t, std::uint64_t> times_asked_;  ///< likewise
+    std::map<std::uint64_t, std::uint64_t> times_asked_;  ///< by Request::question
     std::optional<Skip> skip_;
     Duration skipped_at_;
 };
@@ -37,15 +37,16 @@ inline Touch touch_of(const Request& request) {
     return {request.question, request.names, request.is_stored};
 }
 
-/// A run without skips ends at the first of these two limits.
+/// A run without time skips ends when it reaches either of these limits.
 inline constexpr Duration longest_unskipped = seconds(3'600);
 inline constexpr std::uint64_t most_unskipped_requests = 10'000;
 
-/// True if the run `passed` has ended only because of its skips. `loops` are the requests that the
-/// programs still repeat at the time `until` of the same run without skips.
+/// True if the run `passed` would have hung without its time skips. The caller repeats the run
+/// without skips up to the time `until`, and passes the requests that still repeat as `loops`.
 bool is_cured_by_skip(const Observed& passed, const std::vector<Touch>& loops, Duration until);
-/// True if a program kept writing some data until a skip, and a request on that data got a new
-/// reply after it. A request without decoded names may be a renewal, too.
+/// True if the time skip may have let a lease expire: a program kept writing some data before the
+/// skip, and a request on that data got a new reply after it. A request that could not be decoded
+/// counts as a possible renewal.
 bool may_have_ended_lease(const Skip& skip);
 
 }  // namespace lockstep::verify

@@ -14,9 +14,10 @@ class Outages {
 public:
     explicit Outages(Site& site) : site_(site) {}
 
-    /// Tells the story of an outage that begins.
+    /// Adds the start of an outage to the story.
     void announce(const Traffic::Hit& hit);
-    /// These two concern only the program of the hit. `traffic` is that program's.
+    /// Begin and end the outage for the one program that `hit` names. `traffic` belongs to that
+    /// program.
     void begin(const Traffic::Hit& hit, const Traffic& traffic);
     void end(const Traffic::Hit& hit);
     /// Call this after each wait.

@@ -18,8 +18,9 @@ bool is_a_pass(const RunResult& result) {
     return result.error.empty() && result.verdict.outcome == adapter::Outcome::Passed;
 }
 
-/// Returns the run in which the workers have recovered, after `patient` has passed with `longest`
-/// more than --for. Time alone must not mend the check, because then the evidence has expired.
+/// Returns a run that shows a real recovery, or std::nullopt. `patient` is a run that passed after
+/// its workers got the extra time `longest`. That proves nothing if the check also passes with idle
+/// workers, because the wrong data may simply have expired.
 std::optional<Observed> true_recovery(Duration longest, Observed patient, const Subject& subject,
                                       const Episode& episode, const adapter::EpisodeFiles& files,
                                       adapter::Outcome failure) {
@@ -37,7 +38,7 @@ std::optional<Observed> true_recovery(Duration longest, Observed patient, const 
     return std::nullopt;
 }
 
-/// The wait for a recovery can take minutes of processor time.
+/// Tells the user that the run waits for a recovery, which can take minutes of processor time.
 void announce_wait(const RunResult& failure, Duration longest, const adapter::EpisodeFiles& files) {
     const std::string& complaint = failure.observed.complaint;
     std::ofstream(files.notice) << fmt::format(
@@ -48,9 +49,9 @@ void announce_wait(const RunResult& failure, Duration longest, const adapter::Ep
         complaint.empty() ? "" : " with `" + shortened(complaint, 80) + "`", length_text(longest));
 }
 
-/// At the end of --for, work that is only late looks like work that is lost. So if the failure has
-/// changed after `recovery`, this takes the story of that run, and returns true. The verdict and
-/// the digest stay, because control runs and repros are compared with them.
+/// If the longer run `later` fails in another way, copies its story into `failure` and returns
+/// true. That story is better, because at the end of --for, late work looks like lost work. Keeps
+/// the verdict and the digest, because control runs and repros are compared with them.
 bool take_later_story(RunResult& failure, RunResult later, Duration recovery) {
     if (!later.error.empty() || !is_failure(later.verdict.outcome)) return false;
     if (later.verdict.outcome == failure.verdict.outcome &&
@@ -68,8 +69,9 @@ bool take_later_story(RunResult& failure, RunResult later, Duration recovery) {
     return true;
 }
 
-/// Lets the workers of the failed run go on for longer and longer. If they recover, the result
-/// becomes a pass. Returns false if the log and the timeline are not those of its story.
+/// Repeats the failed run with more and more time for the workers. If they recover, `result`
+/// becomes a pass. Returns false if the written log and timeline belong to another run than the
+/// story.
 bool await_recovery(RunResult& result, const std::vector<Duration>& recoveries,
                     const Subject& subject, const Episode& episode,
                     const adapter::EpisodeFiles& files) {
@@ -91,7 +93,7 @@ bool await_recovery(RunResult& result, const std::vector<Duration>& recoveries,
     return recoveries.empty();
 }
 
-/// The new requests after --for, and how long after it they came.
+/// Returns the kinds of requests that first appeared after --for ended, and how long after.
 std::map<std::uint64_t, Duration> late_news(const Observed& of) {
     std::map<std::uint64_t, Duration> all;  // by their shapes
     for (const Hint& hint : of.hints)
@@ -120,7 +122,7 @@ std::optional<Episode> recovering_without_skips(Episode episode, const Observed&
         return std::nullopt;
     episode.unskipped_from = recovered.skip->from;
     episode.is_hasty = true;
-    // The rest of that hour is for --for.
+    // Leave a quarter of the time limit for the normal work during --for.
     episode.recoveries = {std::min(recovered.recovery->given, longest_unskipped * 3 / 4)};
     return episode;
 }

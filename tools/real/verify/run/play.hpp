@@ -17,10 +17,10 @@ std::string why_episode_cannot_play(const Subject& subject, const Episode& episo
 /// Lengths for Episode::recoveries, between these two.
 std::vector<Duration> recoveries_between(Duration shortest, Duration longest);
 
-/// Returns a run without faults, whose workers go on for `more` after --for.
+/// Returns a fault-free episode whose workers run for the time of --for plus `more`.
 Episode working_longer(const Application& application, Duration more);
-/// Returns the episode without the skips of `recovered`, with as much of its time to recover as a
-/// run without skips can have. Returns nothing if no skip can have caused that recovery.
+/// Returns an episode that tests whether the workers of `recovered` also recover without time
+/// skips. Returns std::nullopt if no skip can have caused their recovery.
 std::optional<Episode> recovering_without_skips(Episode episode, const Observed& recovered);
 /// True if a change that the first run makes comes only after --for. That surely is a recovery.
 bool does_usual_work_late(const Observed& run, const Observed& first);

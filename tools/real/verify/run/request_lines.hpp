@@ -13,8 +13,8 @@ namespace lockstep::verify {
 /// With the time and the name, a line of a story has at most 110 columns.
 inline constexpr std::size_t longest_story_line = 87;
 
-/// Writes the requests of one story. A long request or reply must be shortened. The line then
-/// keeps the words in which it differs from the previous and the next request on the same data.
+/// Formats the requests of one story. When it shortens a long request or reply, it keeps the words
+/// that differ from the neighbouring requests on the same data.
 class RequestLines {
 public:
     /// The requests are in the story's order, and must outlive this. The values that several

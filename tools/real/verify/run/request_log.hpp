@@ -85,8 +85,9 @@ private:
         std::string last_words;
         std::optional<Duration> received;
     };
-    /// Recognises loops; each signature has one. A request is a further round if no new signature
-    /// has come since its last time. In A B A B, that holds for the second B, but not the second A.
+    /// The state for detecting loops, kept for each request signature. A request repeats a loop if
+    /// no new signature has appeared since its last occurrence. In A B A B, the second B repeats a
+    /// loop. The second A does not, because B was new.
     struct Round {
         std::size_t signatures_then = 0;  ///< how many were known at the latest such request
         std::size_t place = 0;            ///< in `kept_`: the latest such request that was kept

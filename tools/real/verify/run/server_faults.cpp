@@ -47,7 +47,8 @@ void ServerFaults::begin(const Traffic::Hit& hit) {
         site_.put_away(site_.engine.server_nodes().at(one.server).folder / name);
 }
 
-/// As if another machine had taken over the server's address and data.
+/// Silently drops the server's connections, as if another machine had taken over its address and
+/// data.
 void ServerFaults::vanish(const Traffic::Hit& hit, std::size_t server) {
     tell(Happening::Kind::FaultBegins, server,
          fmt::format("vanishes without a reset while {} waits for it, and comes back without its "
@@ -100,7 +101,8 @@ ServerFaults::Step ServerFaults::hand_over(const Active& one) {
     return Step::Electing;
 }
 
-/// A sentinel takes a new primary from the hello message of a peer, if that has a higher epoch.
+/// Announces the new primary to the sentinels. They accept it from a hello message with a higher
+/// epoch.
 ServerFaults::Step ServerFaults::tell_sentinels(Active& one) {
     constexpr std::uint64_t epochs_per_failover = 1'000;
     adapter::ServerGroup& group = site_.engine.servers_of(one.part);

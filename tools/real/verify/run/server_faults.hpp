@@ -30,8 +30,9 @@ public:
     std::uint64_t failovers() const { return failovers_; }
 
 private:
-    /// A restart begins at Down. A planned failover goes from Asking through HandingOver, Electing,
-    /// Publishing and Announcing to Demoted, and any other through CutOff and Electing to Down.
+    /// The steps of a server fault. A restart begins at Down.
+    /// Planned failover: Asking, HandingOver, Electing, Publishing, Announcing, Demoted.
+    /// Other failovers: Asking, CutOff, Electing, Down.
     enum class Step : std::uint8_t {
         Asking,
         CutOff,

@@ -20,7 +20,7 @@ struct SuspectWrite {
     std::optional<std::size_t> commit{};
     /// The write of somebody else that came between `read` and this one: a lost update.
     std::optional<std::size_t> overwritten{};
-    /// The last request before it with which its program took other data over, such as a lock.
+    /// The same program's last takeover before this write, such as acquiring a lock.
     std::optional<std::size_t> takeover{};
     bool is_in_race = false;  ///< it has overwritten another write in that way, or was overwritten
     bool is_named = false;    ///< the check's output has one of its words
@@ -143,8 +143,8 @@ private:
         }
     }
 
-    /// A takeover changes data on a server that several programs change, after another program or
-    /// as the first. Renewals of a lock are no takeovers, but its grants are.
+    /// Finds takeovers: writes to shared data on a server, by a program that was not its last
+    /// writer. For example, acquiring a lock is a takeover, but renewing it is not.
     void find_takeovers() {
         std::map<std::uint64_t, std::set<std::string_view>> writers;
         for (const auto& [place, write] : writes_)

@@ -14,8 +14,8 @@ struct RankedRequest {
     std::uint32_t* rank;
 };
 
-/// Lowers the ranks of the writes that most likely made the check fail, of the reads and the
-/// grants of locks before them, and of failed connections. It needs no other run to compare with.
+/// Gives priority (a lower rank) to the writes that most likely made the check fail. Does the same
+/// for the reads and lock grants before these writes, and for failed connections.
 ///
 /// The requests are in the order in which they took effect. `checked` is the data that the check
 /// has read, and `complaint` is what it has printed.

@@ -72,7 +72,8 @@ struct OtherRoute {
 
 struct RandomSeed {
     std::uint64_t seed = 0;
-    std::optional<FaultKind> kind{};  ///< one that it surely has, and that only seeds have
+    /// A kind of fault that this seed is sure to inject, and that only random seeds try.
+    std::optional<FaultKind> kind{};
 };
 
 /// The queues of the search. The first six are those of Part.

@@ -16,7 +16,7 @@ namespace {
 using enum FaultKind;
 
 constexpr std::uint64_t seeds_of_first_part = 6;
-/// The short pauses come behind this many of the likeliest cases.
+/// The search tries this many of the likeliest cases before it tries short pauses.
 constexpr std::uint64_t earliest_cases = 40;
 constexpr std::size_t shuffled_runs = 4;
 /// Further copies of a command are taken to look like these.
@@ -31,7 +31,8 @@ constexpr Duration short_pause = seconds(60) * 14;
 constexpr std::size_t likeliest_ends = 5;
 
 std::uint64_t key_of(const RequestFault& fault) {
-    // Other lengths follow from the limits, which control runs may lower at any time.
+    // For other kinds, leave the length out of the key. It depends on limits that control runs may
+    // lower.
     const bool has_lengths = fault.kind == Deploy || fault.kind == Failover || is_skew(fault.kind);
     return hash_words(hash_words(static_cast<std::uint64_t>(fault.kind), fault.program,
                                  static_cast<std::uint64_t>(fault.moment), fault.number),
@@ -163,8 +164,8 @@ bool CaseList::add_fault(FaultAt what, std::uint64_t order_key, Priority priorit
     return frontier_.add({std::move(what), priority, key});
 }
 
-/// Adds an outage of a server for all programs, and behind it the same for one. Other faults have
-/// no variants. Returns how many cases were new.
+/// Adds a case for the fault. A server outage gives two cases: first for all programs, then for
+/// only one. Returns how many cases were new.
 std::size_t CaseList::add_with_variants(FaultAt what, const Place& place, std::uint64_t order_key,
                                         Priority priority) {
     std::size_t added = 0;

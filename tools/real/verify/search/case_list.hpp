@@ -15,7 +15,7 @@
 
 namespace lockstep::verify {
 
-/// With faults of the infrastructure, the likeliest cases are this many fewer.
+/// The number of runs that infrastructure faults, if enabled, take from the likeliest cases.
 inline constexpr std::size_t runs_of_infrastructure = 30;
 
 /// Says which cases there are, and which come first.
@@ -47,7 +47,7 @@ private:
         const Observed& run;
         std::vector<const Hint*> hints{};  ///< of each place; null if it has none
         std::vector<Duration> gaps{};      ///< from each place to the next one of its program
-        /// For how long the program then waits for bytes on that connection.
+        /// For each place: how long the program then waits for bytes on the same connection.
         std::vector<Duration> waits{};
         std::vector<std::uint64_t> order_keys{};  ///< of its first 0, 1, 2 and so on steps
 

@@ -54,7 +54,7 @@ public:
     Blame blame(Case& one, const Episode& episode, const RunResult& failure);
     /// Leaves out what has failed a control run.
     Episode within_limits(Episode episode, Duration longest_wait) const;
-    /// Names each limit that is lower than at first, as in "outages were cut to 50 s".
+    /// Describes each limit that the search has lowered, as in "outages were cut to 50 s".
     std::vector<std::string> lowered() const;
     /// Says what went untested, and how to test it.
     std::vector<std::string> warnings() const;

@@ -16,7 +16,7 @@ namespace {
 
 using adapter::Outcome;
 
-/// Cases with the same key need only one run without skips.
+/// Returns a key for grouping similar cases. Each group is repeated only once without time skips.
 std::uint64_t key_of_skip(const Case& one, const Skip& skip) {
     const auto* const fault = std::get_if<FaultAt>(&one.what);
     std::uint64_t key = fault == nullptr || fault->hint == nullptr ? 0 : fault->hint->shape;
@@ -24,7 +24,7 @@ std::uint64_t key_of_skip(const Case& one, const Skip& skip) {
     return key;
 }
 
-/// True if a run without skips could show that this one has ended only because of them.
+/// True if the time skips of this run may have hidden a hang.
 bool may_hide_hang(const Observed& run) {
     return run.skip && !run.recovery &&
            is_cured_by_skip(run, run.skip->loops, run.skip->from + longest_unskipped);
@@ -53,7 +53,8 @@ void FollowUp::add_result(const Case& one, const Episode& episode, Played played
     const Observed& run = played.result.observed;
     if (played.has_verdict()) parts_.remarks.add(played.result);
     if (played.has_verdict() && fault != nullptr && !run.struck_at.back()) {
-        // Shorter waits can change the run that another case was listed from.
+        // A missed fault proves nondeterminism only if the case comes from the first run. Other
+        // runs can change when the search shortens its waits.
         const bool repeats_first_run = !fault->from->episode.has_faults() &&
                                        fault->from->episode.starts.empty() &&
                                        !episode.choices.is_serial;
@@ -67,7 +68,7 @@ void FollowUp::add_result(const Case& one, const Episode& episode, Played played
     parts_.ledger.add_case(one, episode, played, run.recovery.has_value());
 }
 
-/// True if Recovery::last_news needs a run of working_longer() that was not played yet.
+/// True if a run of working_longer() is still needed to compute Recovery::last_news.
 bool FollowUp::needs_longer_run(const Observed& run) const {
     return run.recovery && !longer_runs_.contains(run.recovery->given) &&
            !does_usual_work_late(run, parts_.first);
@@ -85,7 +86,8 @@ bool FollowUp::settle_recovery(const Case& one, const Episode& episode, Played p
     const Observed none;
     const Observed& longer = longer_runs_.contains(given) ? longer_runs_[given] : none;
     set_last_news(run, longer);
-    // A run without skips can only change the excuse. It is too short to prove a failure.
+    // Repeat the run without time skips. That run is too short to prove a failure, so it can change
+    // only the reason why the case is set aside.
     const std::optional<Episode> unskipped = recovering_without_skips(episode, run);
     if (run.recovery && run.recovery->last_news > Duration() && unskipped) {
         const std::uint64_t key = key_of_skip(one, run.skip.value_or(Skip()));
@@ -119,7 +121,8 @@ bool FollowUp::settle_skip(Case& one, const Episode& episode, Played played) {
     return true;
 }
 
-/// Returns the run without skips of this case's group, or null if there is no time for it.
+/// Returns the run without time skips that all cases with this key_of_skip() share. Returns null if
+/// no time is left to make it.
 const FollowUp::Unskipped* FollowUp::unskipped_run(const Case& one, Episode episode,
                                                    const Observed& run) {
     const Skip skip = run.skip.value_or(Skip());
@@ -148,7 +151,8 @@ void FollowUp::judge_first_skip() {
         judge_unskipped(one, *again);
 }
 
-/// The skip may also have hidden what the check objects to. That says nothing about other cases.
+/// Handles a failure that appeared only without time skips. Then removes that run from the cache,
+/// because its failure applies only to this case.
 bool FollowUp::judge_unskipped(Case& one, const Unskipped& again) {
     const bool is_tried = judge(one, again.episode, again.played);
     std::erase_if(unskipped_, [&](const auto& kept) { return &kept.second == &again; });

@@ -16,7 +16,7 @@ namespace lockstep::verify {
 /// A failure, a late recovery or a skip of time may need further runs for that.
 class FollowUp {
 public:
-    /// The parts of the search that it reads and updates.
+    /// The parts of the search that FollowUp reads and updates.
     struct Parts {
         const Application& application;
         const Observed& first;  ///< the first run without a fault
@@ -33,11 +33,12 @@ public:
 
     /// True if settle() may start more runs. If so, let the current batch end before you call it.
     bool needs_runs(const Played& played) const;
-    /// For a case that was played as `episode`. Returns false if the case is still to be tried.
+    /// Decides and records the result of a case that ran as `episode`. Returns false if the case
+    /// must be tried again.
     bool settle(Case& one, const Episode& episode, Played played);
-    /// Looks whether the first run has ended only because of a skip of time.
+    /// Checks whether the first run would have hung without a time skip.
     void judge_first_skip();
-    /// True while a failure gets its verdict. Those runs may exceed the budget.
+    /// True while control runs examine a failure. These runs may exceed the budget.
     bool is_judging() const { return is_judging_; }
 
 private:
@@ -58,7 +59,7 @@ private:
     const Parts parts_;
     const Play play_;
     std::map<std::uint64_t, Unskipped> unskipped_;                           ///< by key_of_skip()
-    std::map<std::uint64_t, std::optional<Recovery>> unskipped_recoveries_;  ///< likewise
+    std::map<std::uint64_t, std::optional<Recovery>> unskipped_recoveries_;  ///< same key
     std::map<Duration, Observed> longer_runs_;  ///< see working_longer()
     bool is_judging_ = false;
 };

@@ -27,8 +27,9 @@ public:
 
     bool has(Lane lane) const { return !queue_of(lane).cases.empty(); }
     std::vector<Case> take(Lane lane, std::size_t most);
-    /// Takes the case with the lowest score from the first lane that has one, up to `last`. A case
-    /// without a score is not wanted. No score may be lower than the case's rank.
+    /// Removes and returns the case with the lowest score in the first lane that has a scored case.
+    /// Searches the lanes up to `last`. `score_of` returns std::nullopt to skip a case, and must
+    /// never return less than the case's rank.
     std::optional<Case> take_best(
         Lane last, const std::function<std::optional<std::uint64_t>(const Case&)>& score_of);
     /// The lanes after Lane::Groups take turns.

@@ -13,16 +13,17 @@ namespace {
 
 /// A program that tries again for ever shows nothing new after so many attempts.
 constexpr std::size_t most_attempts_listed = 20;
-/// A shorter wait for the server is no blocking read.
+/// A wait for the server counts as a blocking read if it lasts at least this long.
 constexpr Duration shortest_blocking_read = milliseconds(100);
-/// The errors of a clock, in thousandths of the limit. A round error can be a whole number of a
-/// program's ticks, and so have no effect. With 45 s, these are 41.3, 45, 7.3, 2.1 and 0.3 s.
+/// The clock errors to try, in thousandths of the limit. Most are not round, because a multiple of
+/// a program's period may have no effect. A limit of 45 s gives 41.3, 45, 7.3, 2.1 and 0.3 s.
 constexpr std::array<std::int64_t, 5> clock_errors{917, 1'000, 163, 47, 7};
 
 constexpr std::array kinds_of_outage{FaultKind::TotalOutage, FaultKind::Outage,
                                      FaultKind::SilentTotalOutage, FaultKind::SilentOutage};
 
-/// Refusals come first, because a program notices them at once.
+/// Ranks outages that refuse connections before silent ones, because a program notices them at
+/// once.
 std::uint32_t rank_of_variant(FaultKind kind) {
     return is_silent(kind) ? second_choice : 0;
 }
@@ -82,7 +83,8 @@ void CaseList::add_in_turns(const Source& source, Kinds kinds, Duration until) {
     }
 }
 
-/// A program that starts during an outage takes other paths than one that loses its connection.
+/// Adds an outage at each first connection. Failing to connect runs other code than losing a
+/// connection.
 void CaseList::add_outages_at_connects(const Source& source) {
     std::uint32_t rank = second_choice;
     for (const Place& place : source.run.first_connections) {
@@ -101,13 +103,13 @@ void CaseList::add_outages_at_connects(const Source& source) {
     }
 }
 
-/// Gives the first blocking read of each shape an early turn.
+/// Gives a high priority to faults during the first blocking read of each request shape.
 void CaseList::add_blocking_reads(const Source& source) {
     std::set<std::uint64_t> shapes;
     std::uint32_t rank = second_choice;
     for (std::size_t i = 0; i < source.run.places.size(); ++i) {
         const Hint* const hint = source.hints[i];
-        // A last request that needs no answer, such as a goodbye, only looks like one.
+        // Skip a final request that needs no answer, such as a goodbye. It is not a blocking read.
         if (source.waits[i] < shortest_blocking_read || hint == nullptr ||
             (hint->relevance == Relevance::Routine && !hint->last_receive) ||
             !shapes.insert(hint->shape).second)

@@ -29,7 +29,8 @@ public:
     void excuse(Excuse excuse, const CalmPace& calm, const Episode& episode, const Played& failure);
     void excuse_by_recovery(const Recovery& recovery, Episode episode, Played played);
     void excuse_by_skip(const Episode& unskipped, const Played& failure);
-    /// Writes the text of each excuse. Call this last, because its advice covers all runs.
+    /// Writes the explanations of the failures that were set aside. Call this after the search,
+    /// because their advice depends on all runs.
     void finish(const Controls& controls);
 
 private:

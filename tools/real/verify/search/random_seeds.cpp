@@ -14,7 +14,8 @@ bool is_timed(FaultKind kind) {
     return is_only_drawn(kind) || kind == FaultKind::Restart;
 }
 
-/// Only seeds have the timed kinds, so any few seeds in a row begin with each of them.
+/// Returns the kind of the seed's first fault. Consecutive seeds cycle through the timed kinds,
+/// because no other part of the search tries those.
 std::optional<FaultKind> first_kind_of(const Application& application, std::uint64_t seed) {
     std::vector<FaultKind> timed = application.kinds;
     std::erase_if(timed, [](FaultKind kind) { return !is_timed(kind); });

@@ -15,13 +15,14 @@ inline constexpr std::uint32_t behind_all_occurrences = 1'000'000;
 inline constexpr std::uint32_t second_choice = 2;
 /// A further fault at a request that the first run has, too.
 inline constexpr std::uint32_t usual_request = 5;
-/// Faults of the infrastructure have their own share of the runs. Outside it they come last,
-/// because they take longer and mostly find the same bugs as a lost request.
+/// Ranks infrastructure faults last once their reserved runs are used up. They are slow, and mostly
+/// find the same bugs as a lost request.
 inline constexpr std::uint32_t of_infrastructure = 100 * per_occurrence;
-/// Within that lane, this many requests meet a long outage with refusals for each one that meets a
-/// silence or a restart, and for each earlier end of an outage.
+/// Lane::Infrastructure tries this many long outages with refused connections for each variant. The
+/// variants are a silent outage, a restart, and a shorter outage.
 inline constexpr std::uint32_t outages_per_variant = 3;
-/// The wrong clock of a further copy mostly shows what that of the first has shown.
+/// Ranks a wrong clock later for each further copy of a program, because it mostly finds the same
+/// bugs.
 inline constexpr std::uint32_t per_further_copy = 4;
 
 // Of interleavings.

@@ -22,10 +22,10 @@ namespace {
 using adapter::Outcome;
 using WallClock = std::chrono::steady_clock;
 
-/// An error that comes this often will come in the other cases, too.
+/// The search gives up after this many errors, because the other cases would have them too.
 constexpr std::size_t most_errors = 3;
-/// Cases are played in batches, whose results can add better ones. Small batches follow those
-/// sooner, and large ones keep more jobs busy.
+/// Cases run in batches, and their results can add more promising cases. Small batches reach those
+/// new cases sooner. Large batches keep more jobs busy.
 constexpr std::size_t smallest_batch = 16;
 constexpr std::size_t largest_batch = 256;
 constexpr std::size_t cases_before_estimate = 3;
@@ -101,7 +101,8 @@ private:
             options_.on_progress(stage_, {runs(), planned_runs(), 0, elapsed(), options_.budget});
     }
 
-    /// A run that Ctrl-C or the budget has ended is not taken.
+    /// Runs the episodes, and passes each result to `take`. Skips runs that Ctrl-C or the budget
+    /// cut short.
     void play_all(std::span<const Episode> episodes,
                   const std::function<bool(std::size_t, Played)>& take) {
         const bool has_deadline =
@@ -136,7 +137,7 @@ private:
         return played;
     }
 
-    /// Returns nothing after Ctrl-C or an error.
+    /// Runs all workers together without a fault. Returns std::nullopt after Ctrl-C or an error.
     std::optional<Played> play_together() {
         std::optional<Played> played = play_other(together(application_), "without a fault");
         if (!played || played->has_verdict()) return played;
@@ -147,8 +148,8 @@ private:
         return std::nullopt;
     }
 
-    /// Plays the same run twice, one after the other, because runs may share files. Returns false
-    /// if no search can follow.
+    /// Makes the fault-free run twice. The two do not run in parallel, because they may share
+    /// files. Returns false if the search cannot go on.
     bool play_first_runs() {
         std::optional<Played> first = play_together();
         if (!first) return false;
@@ -168,7 +169,8 @@ private:
         application_.calm.endless = first->result.observed.endless;
         application_.calm.requests = first->result.requests();
         if (!first->failed()) application_.calm.quiet = first->result.observed.longest_quiet;
-        // What is now known about its pace moves the jumps of time, and with them its places.
+        // Run again: the pace that was just measured changes the time skips, and so the sends and
+        // receives.
         if (!first->failed() && first->result.observed.has_unasked_pause) first = play_together();
         if (!first) return false;
         first_ = first->result.observed;
@@ -182,7 +184,8 @@ private:
             if (has_failed) first->repeats = true;
             ledger_.add_case({FaultFree(), {Lane::Likeliest}}, together(application_), *first);
         }
-        // Workers that hang without a fault would make each further run take a simulated day.
+        // Do not search on if the workers hang without a fault: each run would take a simulated
+        // day.
         if (!has_failed ||
             (options_.keeps_going && is_users_objection(first->result.verdict.outcome)))
             return true;
@@ -235,8 +238,9 @@ private:
         follow_up_ = nullptr;
     }
 
-    /// A limit among the likeliest cases leaves the search undecided, but only before the run
-    /// `last_of_likeliest`. Those that are left by then count as cases of the second part.
+    /// Runs the cases in the order that Turns chooses. The search is undecided if a limit stops it
+    /// while likeliest cases are left. After `last_of_likeliest` runs, the remaining ones count as
+    /// cases of the second part, and no longer make it undecided.
     void play_in_turns(std::uint64_t last_of_likeliest, const Tools& tools) {
         Turns turns(frontier_, std::ranges::all_of(application_.kinds, is_of_infrastructure));
         batch_ = turns.opening();
@@ -269,8 +273,8 @@ private:
                 "done");
     }
 
-    /// Ends at the first result that needs further runs, such as control runs. The cases behind
-    /// that one stay in `batch_`, so that their kinds do not lose their turns.
+    /// Runs the batch up to the first result that needs further runs, such as control runs. The
+    /// remaining cases stay in `batch_`, so that they run next.
     void play_batch(const Tools& tools) {
         std::vector<Episode> episodes;
         episodes.reserve(batch_.size());
@@ -344,8 +348,9 @@ private:
     Frontier frontier_;
     Remarks remarks_{application_};
     Ledger ledger_{report_, subject_, options_.keeps_going};
-    const FollowUp* follow_up_ = nullptr;  ///< while cases are tried
-    std::string calm_failure_;             ///< group_of() the first run, if that has failed
+    const FollowUp* follow_up_ = nullptr;  ///< set only while the search tries cases
+    /// The result of group_of() for the first run, if that run failed.
+    std::string calm_failure_;
     bool has_estimated_ = false;
     std::vector<Case> batch_;  ///< cases that were taken from the frontier
     std::size_t played_of_batch_ = 0;

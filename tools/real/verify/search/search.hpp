@@ -14,10 +14,11 @@
 /// The search of `lockstep verify`. docs/test-your-program.md describes its order.
 namespace lockstep::verify {
 
-/// A search that has made this many runs, with control runs, is never undecided for its limit.
+/// After this many runs, including control runs, reaching a limit no longer makes a search
+/// undecided.
 inline constexpr std::uint64_t most_runs_of_first_part = 150;
-/// Without a limit of the user, the faults at one request of each group and the rest get this many
-/// runs.
+/// The default numbers of runs, if the user sets no limit. The first is for faults at one request
+/// of each group of similar requests. The second is for all remaining cases.
 inline constexpr std::uint64_t usual_runs_of_groups = 3'000;
 inline constexpr std::uint64_t usual_runs_of_rest = 200;
 

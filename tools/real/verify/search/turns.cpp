@@ -20,8 +20,9 @@ constexpr auto kinds_of_opening = [] {
 }();
 static_assert(kinds_of_opening.size() == optional_kinds);
 
-/// Kills and pauses are the likeliest cases, so they get the turns of depth. Outages and failovers
-/// have many variants, and get several turns. Overlap also stands for the runs without a fault.
+/// The order in which the kinds of faults take turns. Kills and pauses are left out, because they
+/// already run as the likeliest cases. Outages and failovers appear several times, because they
+/// have many variants. Overlap also stands for the fault-free runs.
 constexpr auto kinds_of_round = [] {
     using enum FaultKind;
     return std::array{Outage,      Failover, Overlap,    Outage, ClockAhead, LostReply, Outage,
@@ -41,7 +42,7 @@ std::optional<FaultKind> kind_of(const Case& one) {
         one.what);
 }
 
-/// Lane::Groups ranks reads and writes alike. But a fault mostly does its harm at a write.
+/// Ranks writes before reads, unlike Lane::Groups, because a fault mostly does its harm at a write.
 std::uint64_t rank_in_its_kind(const Case& one) {
     const auto* const at = std::get_if<FaultAt>(&one.what);
     const bool is_read = at != nullptr && at->hint != nullptr && !at->hint->changes;
@@ -66,7 +67,8 @@ std::vector<Case> Turns::opening() {
     for (const FaultKind kind : kinds_of_opening)
         if (std::optional<Case> one = best_of(kind, Lane::LookAlikes))
             taken.push_back(*std::move(one));
-    // The run in which one worker is ahead shows the best further cases of the infrastructure.
+    // Also take the run in which one worker is ahead. It reveals good places for infrastructure
+    // faults.
     if (std::optional<Case> ahead = best_of(FaultKind::Overlap, Lane::Infrastructure))
         taken.push_back(*std::move(ahead));
     return taken;
@@ -95,7 +97,8 @@ std::optional<Case> Turns::for_depth(const Room& room) {
 
 std::vector<Case> Turns::next(std::size_t most, Room room) {
     std::vector<Case> taken;
-    // The results of these cases add better ones, so their batches are small, and have no others.
+    // Run infrastructure cases in small batches of their own, because their results add better
+    // cases.
     if (is_only_infrastructure_ && frontier_.has(Lane::Infrastructure) && room.of_groups > 0) {
         most = std::min<std::size_t>(most, batch_of_infrastructure);
         room.of_groups = std::min(room.of_groups, frontier_.left(Part::Infrastructure));

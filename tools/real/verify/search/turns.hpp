@@ -26,7 +26,8 @@ public:
 
     /// Takes the best case of each kind.
     std::vector<Case> opening();
-    /// Takes up to `most` cases. Takes none only if no case has room.
+    /// Takes up to `most` cases. The result is empty only if `room` allows none of the remaining
+    /// cases.
     std::vector<Case> next(std::size_t most, Room room);
 
 private:
