@@ -55,41 +55,41 @@ void add_access_options(CLI::App& app, Options& options) {
     };
     add("--server", options.servers, "URL,...", "Servers to try (default 127.0.0.1:7400)")
         ->envname("LOCKSTEP_SERVER");
-    add("--tls-cert", options.tls.cert, "FILE", "Your certificate")->envname("LOCKSTEP_TLS_CERT");
-    add("--tls-key", options.tls.key, "FILE", "Its key")->envname("LOCKSTEP_TLS_KEY");
-    add("--tls-ca", options.tls.ca, "FILE", "The authority of the servers' certificates")
+    add("--tls-cert", options.tls.cert, "FILE", "Your TLS certificate")
+        ->envname("LOCKSTEP_TLS_CERT");
+    add("--tls-key", options.tls.key, "FILE", "Private key for --tls-cert")
+        ->envname("LOCKSTEP_TLS_KEY");
+    add("--tls-ca", options.tls.ca, "FILE", "CA certificate for verifying the servers")
         ->envname("LOCKSTEP_TLS_CA");
     app.add_flag("--fixed-servers", options.fixed_servers,
-                 "Never call other members, as behind a proxy (LOCKSTEP_FIXED_SERVERS=1)");
+                 "Use only the --server addresses, such as a proxy (LOCKSTEP_FIXED_SERVERS=1)");
     add("--timeout", options.timeout, "TIME", "How long to retry during an outage (default 10s)");
 }
 
 void add_lock_command(CLI::App& app, Options& options) {
     CLI::App& lock = *app.add_subcommand("lock", "Run a job under a lock: lock NAME -- COMMAND...");
-    lock.add_option("NAME", options.name, "The lock")->required();
-    lock.add_option("--lease", options.lease, "How long the lock outlives its holder (default 10s)")
+    lock.add_option("NAME", options.name, "Name of the lock")->required();
+    lock.add_option("--lease", options.lease, "Time until an unrenewed lock expires (default 10s)")
         ->type_name("TIME");
     add_text(lock, "--renew", options.renew,
-             "How often to renew it (default: a third of the lease)")
+             "How often to renew the lease (default: a third of the lease)")
         ->type_name("TIME");
     add_text(lock, "--wait", options.wait,
-             "How long to wait for it; 0: not at all (default: "
-             "no limit)")
+             "How long to wait for the lock; 0 tries once (default: no limit)")
         ->type_name("TIME");
     add_text(lock, "--grace", options.grace,
-             "From SIGTERM to SIGKILL (default: a tenth of the lease, at most 5s)")
+             "Time between SIGTERM and SIGKILL (default: a tenth of the lease, at most 5s)")
         ->type_name("TIME");
     add_text(lock, "--at-least", options.at_least,
-             "Keep the lock so long after the grant, even if the job ends or fails; makes 0 the "
-             "default of --wait")
+             "Hold the lock for at least this long, even if the job ends or fails; "
+             "--wait then defaults to 0")
         ->type_name("TIME");
-    lock.add_flag(
-        "--skip-if-held", options.skip_if_held,
-        "Exit with 0 and print nothing if the lock is held; makes 0 the default of --wait");
-    lock.add_option("--value", options.value, "What `watch` shows, such as the leader's address");
+    lock.add_flag("--skip-if-held", options.skip_if_held,
+                  "Exit with 0 and print nothing if the lock is held; --wait then defaults to 0");
+    lock.add_option("--value", options.value, "Text for `watch` to show, such as your address");
     add_text(lock, "--client-id", options.client_id, "The holder's label (default HOST:PID)");
     lock.footer(std::string("The job gets LOCKSTEP_FENCING_TOKEN and LOCKSTEP_LOCK. It is stopped "
-                            "with all its children\nbefore the lease can end. For --server and "
+                            "with all its children\nbefore the lease can expire. For --server and "
                             "TLS, see lockstepctl --help.\n\n") +
                 exit_codes);
 }
@@ -98,36 +98,37 @@ void add_other_commands(CLI::App& app, Options& options) {
     app.add_subcommand("status", "Ask each member for its state")
         ->add_flag("--json", options.json, "Print JSON");
     CLI::App& locks = *app.add_subcommand("locks", "List held locks, or one lock with its waiters");
-    CLI::Option* const name = locks.add_option("NAME", options.name, "Only this lock");
-    locks.add_option("--prefix", options.prefix, "Only names that begin so")->excludes(name);
+    CLI::Option* const name = locks.add_option("NAME", options.name, "Show only this lock");
+    locks.add_option("--prefix", options.prefix, "List only names with this prefix")
+        ->excludes(name);
     locks.add_flag("--json", options.json, "Print JSON");
 
     CLI::App& watch = *app.add_subcommand("watch", "Print a lock's holder, and then each change");
-    watch.add_option("NAME", options.name, "The lock")->required();
+    watch.add_option("NAME", options.name, "Name of the lock")->required();
     watch.add_flag("--once", options.once, "Print only the present holder");
     watch.add_flag("--json", options.json, "Print JSON, one object in each line");
 
     CLI::App& release = *app.add_subcommand("release", "Take a lock from its holder, with --force");
-    release.add_option("NAME", options.name, "The lock")->required();
+    release.add_option("NAME", options.name, "Name of the lock")->required();
     release.add_flag("--force", options.force,
-                     "Refuse the holder's renewals; the next holder waits until its lease is over");
+                     "Refuse the holder's renewals, so that its lease expires");
     release.add_flag("--immediately", options.immediately,
-                     "Do not wait. Risk: the old holder may work on beside the next one");
+                     "Free the lock at once, although the old holder may still be working");
 
     const auto add_id = [&](CLI::App* command) {
-        add_number(*command, "ID", options.member, "The member, as `status` shows it")->required();
+        add_number(*command, "ID", options.member, "Member ID, as `status` shows it")->required();
         return command;
     };
     CLI::App& member = *app.add_subcommand("member", "Add or remove a member");
     member.require_subcommand(1);
-    add_id(member.add_subcommand("add", "Make a voter of a server that ran `lockstepd join`"));
-    add_id(member.add_subcommand("remove", "Remove a member for good"));
+    add_id(member.add_subcommand("add", "Add a voting member, after it ran `lockstepd join`"));
+    add_id(member.add_subcommand("remove", "Remove a member permanently"));
     add_number(*add_id(app.add_subcommand("leader", "Hand leadership to a member")), "--shard",
-               options.group, "Only this shard, counted from 0");
+               options.group, "Hand over only this shard (the first is 0)");
 
     CLI::App& backup = *app.add_subcommand("backup", "Write a file for `lockstepd restore`");
     backup.add_option("FILE", options.file, "A new file, or - for standard output")->required();
-    backup.add_flag("--force", options.force, "Replace FILE");
+    backup.add_flag("--force", options.force, "Overwrite FILE if it exists");
 }
 
 int run_command(const CLI::App& app, const Options& options) {

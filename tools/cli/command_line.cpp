@@ -216,7 +216,7 @@ bool CommandLine::repeats_need_no_config(const Words* sets) {
 }
 
 void add_version(CommandLine& line) {
-    Command& command = line.add("version", "Prints version, plan epoch, compiler and build");
+    Command& command = line.add("version", "Prints the version and details of the build");
     command.options->footer("Two programs with the same build hash print the same digests.");
     command.run = version;
     command.has_settings = false;

@@ -9,7 +9,7 @@
 /// Checks and options that several commands share.
 namespace lockstep::cli {
 
-inline constexpr const char* scenario_help = "Name in the catalogue, or path of a .toml file";
+inline constexpr const char* scenario_help = "Name of a built-in scenario, or a .toml file";
 inline constexpr const char* set_help = "Changes a setting of the scenario; may be repeated";
 
 /// Accepts only plain decimal numbers. CLI11 alone would read -1 as the largest number and 010 as

@@ -30,7 +30,7 @@ void add_compare(CommandLine& line) {
         ->type_name("SERVICE");
     command
         ->add_option("--faults", arguments.faults,
-                     "Kinds of trouble, separated by commas (default: all)")
+                     "Faults to inject, separated by commas (default: all)")
         ->type_name("NAME,...")
         ->delimiter(',')
         ->allow_extra_args(false);
@@ -42,12 +42,12 @@ void add_compare(CommandLine& line) {
         ->check(whole_number());
     command
         ->add_option("--lease", arguments.lease,
-                     "One lease for all rows (default: that of each library)")
+                     "Lease length for all services (default: each library's own)")
         ->type_name("SPAN");
     add_jobs(command, arguments.jobs);
     add_sets(command, arguments.sets);
     command->add_flag("-v,--verbose", arguments.verbose,
-                      "Explains each bad result (default with services and --faults)");
+                      "Explains each bad result (default if you name both services and --faults)");
     const auto file = [&](const char* name, std::string& value, const char* help) {
         command->add_option(name, value, help)->type_name("FILE");
     };
@@ -56,12 +56,12 @@ void add_compare(CommandLine& line) {
     file("--json", arguments.json, "Writes all numbers as JSON; - for stdout");
     command
         ->add_option("--shrink-for", arguments.shrink_for,
-                     "Time to shrink each story of the page (default 5s)")
+                     "Time to shrink each failure for --html (default 5s)")
         ->type_name("SPAN")
         ->check(wall_time());
     command
         ->add_option("--waiters", arguments.waiters,
-                     "Injects no faults, but measures hand-overs while so many clients wait")
+                     "Measures lock handovers with this many waiting clients, without faults")
         ->type_name("N,...")
         ->delimiter(',')
         ->allow_extra_args(false)
@@ -69,7 +69,7 @@ void add_compare(CommandLine& line) {
     file("--plot", arguments.plot,
          "With --waiters: draws how many clients a release wakes, as SVG");
     command->footer(
-        "Runs each service through the same kinds of trouble, and searches for the\n"
+        "Runs each service with the same kinds of faults, and searches for the\n"
         "weakest fault that loses an update, gives two holders, or blocks the lock.\n"
         "\n"
         "Examples:\n"

@@ -11,15 +11,16 @@ void add_gate_files(CLI::App* command, GateArguments& arguments) {
     const auto file = [&](const char* name, std::string& value, const char* help) {
         command->add_option(name, value, help)->type_name("FILE");
     };
-    file("--known", arguments.known, "Known failures to let pass (default known.toml)");
-    file("--baseline", arguments.baseline, "Another build, to compare failures and figures");
-    file("--rates", arguments.rates, "Rates of a healthy build (default: the catalogue's)");
+    file("--known", arguments.known, "File of known failures that may pass (default known.toml)");
+    file("--baseline", arguments.baseline, "Compares failures and figures with this other build");
+    file("--rates", arguments.rates,
+         "Expected event rates, from `explore --rates` (default: built in)");
     file("--junit", arguments.junit, "Writes a JUnit report; - for stdout");
     file("--json", arguments.json, "Writes the results as JSON; - for stdout");
     file("--summary", arguments.summary, "Writes a summary in Markdown; - for stdout");
     command
         ->add_option("--regressions", arguments.regressions,
-                     "Folder of repros (default scenarios/regressions)")
+                     "Folder of repros to replay (default scenarios/regressions)")
         ->type_name("DIR");
     command
         ->add_option("--out", arguments.out,
@@ -45,7 +46,7 @@ void add_explore(CommandLine& line) {
         arguments.reproduce_without_config = line.repeats_need_no_config(&arguments.sets);
     };
     command->add_option("scenarios", arguments.scenarios,
-                        "Names or paths of .toml files (default: the catalogue)");
+                        "Scenario names or .toml files (default: the catalogue)");
     command
         ->add_option("--seeds", arguments.seeds, "Number of seeds of each scenario (default 1000)")
         ->type_name("N")
@@ -61,8 +62,7 @@ void add_explore(CommandLine& line) {
         ->type_name("SPAN")
         ->check(wall_time());
     command
-        ->add_option("--watchdog", arguments.watchdog,
-                     "Stops a run that takes longer (default 10m)")
+        ->add_option("--watchdog", arguments.watchdog, "Time limit for a single run (default 10m)")
         ->type_name("SPAN")
         ->check(wall_time());
     command->add_option("--out", arguments.out, "Folder for results (default .lockstep)")
@@ -70,22 +70,22 @@ void add_explore(CommandLine& line) {
         ->check(directory());
     command->add_flag("--no-out", arguments.no_out, "Stores no results");
     command->add_flag("-v,--verbose", arguments.verbose,
-                      "Tables of all scenarios, faults, marks and properties");
+                      "Adds tables of scenarios, faults, marks and properties");
     command->add_flag("--no-shrink", arguments.no_shrink, "Does not shrink or explain failures");
     command
         ->add_option("--shrink-for", arguments.shrink_for,
                      "Time to shrink each kind of failure (default 30s)")
         ->type_name("SPAN")
         ->check(wall_time());
-    command->add_option("--shard", arguments.shard, "Runs only one part of the seeds: 2/4")
+    command
+        ->add_option("--shard", arguments.shard, "Runs only part i of n of the seeds, such as 2/4")
         ->type_name("i/n");
     command->add_option("--json", arguments.json, "Writes the results as JSON; - for stdout")
         ->type_name("FILE");
     command->add_option("--junit", arguments.junit, "Writes a JUnit report; - for stdout")
         ->type_name("FILE");
     command
-        ->add_option("--rates", arguments.rates,
-                     "Writes how often marks and faults occur, for `gate`")
+        ->add_option("--rates", arguments.rates, "Writes event and fault rates, for `gate --rates`")
         ->type_name("FILE");
     add_sets(command, arguments.sets);
     command->footer(
@@ -120,10 +120,9 @@ void add_merge(CommandLine& line) {
     command->add_option("--junit", arguments.junit, "Writes a JUnit report; - for stdout")
         ->type_name("FILE");
     command
-        ->add_option("--rates", arguments.rates,
-                     "Writes how often marks and faults occur, for `gate`")
+        ->add_option("--rates", arguments.rates, "Writes event and fault rates, for `gate --rates`")
         ->type_name("FILE");
-    command->add_flag("--partial", arguments.partial, "Accepts missing runs");
+    command->add_flag("--partial", arguments.partial, "Merges even if some runs are missing");
     command->add_flag("-v,--verbose", arguments.verbose,
                       "Prints all tables, like `explore --verbose`");
     command->footer(
@@ -147,39 +146,45 @@ void add_gate(CommandLine& line) {
         arguments.reproduce_without_config = line.repeats_need_no_config(&arguments.sets);
     };
     command->add_option("scenarios", arguments.scenarios,
-                        "Names or paths of .toml files (default: the catalogue)");
+                        "Scenario names or .toml files (default: the catalogue)");
     command->add_flag("--pr", arguments.pr, "Lets failures pass if the baseline has them, too");
-    command->add_option("--base", arguments.base, "Determines the new seeds (default: git commit)")
+    command
+        ->add_option("--base", arguments.base,
+                     "Derives the new seeds from this text (default: the git commit)")
         ->type_name("TEXT");
     const auto number = [&](const char* name, auto& value, const char* help) {
         return command->add_option(name, value, help)->type_name("N")->check(whole_number());
     };
-    number("--seeds", arguments.seeds, "New seeds of each scenario (default 50; catalogue: 10)")
+    number("--seeds", arguments.seeds,
+           "New seeds for each scenario (default 50, or 10 for the whole catalogue)")
         ->each([&arguments](const std::string&) { arguments.seeds_given = true; });
     number("--swarm-seeds", arguments.swarm_seeds,
-           "More for random faults (up to 5000; with --seeds, 0)");
+           "Extra runs with random faults (default up to 5000, or 0 with --seeds)");
     number("--adversary-seeds", arguments.adversary_seeds,
-           "More for the adversary (default 10000; with --seeds, 0)");
-    number("--corpus", arguments.corpus, "Fixed seeds of each (20; catalogue without --seeds: 2)")
+           "Extra runs in which an adversary orders events (default 10000, or 0 with --seeds)");
+    number("--corpus", arguments.corpus,
+           "Fixed seeds for each scenario (default 20, or 2 for the catalogue without --seeds)")
         ->each([&arguments](const std::string&) { arguments.corpus_given = true; });
     number("--min-seeds", arguments.min_seeds,
-           "New seeds that must finish in time (default: a tenth)");
+           "New seeds that each scenario must finish (default: a tenth of --seeds)");
     number("--min-random-runs", arguments.min_random_runs,
-           "Random runs that must finish (up to 1000; with --seeds, 0)");
+           "Runs with random faults that must finish (default up to 1000, or 0 with --seeds)");
     number("--mixed-runs", arguments.mixed_runs,
-           "In script/gate: upgrades (default 2000; with --seeds, 200)");
+           "Runs that test an upgrade; needs script/gate (default 2000, or 200 with --seeds)");
     add_jobs(command, arguments.jobs);
     const auto span = [&](const char* name, std::string& value, const char* help) {
         command->add_option(name, value, help)->type_name("SPAN")->check(wall_time());
     };
-    span("--budget", arguments.budget, "Time for all runs (default 5m)");
+    span("--budget", arguments.budget, "Time limit for all runs (default 5m)");
     span("--shrink-for", arguments.shrink_for, "Time to shrink a failure (default 30s)");
     command->add_flag("--no-shrink", arguments.no_shrink, "Writes repros without shrinking them");
     command
-        ->add_option("--twice", arguments.twice, "Share of runs to repeat and compare (default 2%)")
+        ->add_option("--twice", arguments.twice,
+                     "Share of runs repeated to check determinism (default 2%)")
         ->type_name("SHARE");
     add_sets(command, arguments.sets);
-    command->add_flag("-v,--verbose", arguments.verbose, "Prints all stages, stories and minimums");
+    command->add_flag("-v,--verbose", arguments.verbose,
+                      "Prints details of each stage and failure");
     add_gate_files(command, arguments);
     command->footer(
         "docs/ci.md has workflows. Exit codes: 0 passed, 1 a failure blocks the change,\n"
@@ -198,7 +203,7 @@ void add_confirm(CommandLine& line) {
     CLI::App* command = added.options;
     added.own_keys = {"set"};  // a repro has the settings with which it was found
     added.completions = {.files = "!*.toml"};
-    command->add_option("repro", arguments.repro, "A repro, as `gate` and `shrink` write it")
+    command->add_option("repro", arguments.repro, "Repro file from `gate` or `shrink`")
         ->type_name("FILE")
         ->required();
     command->add_option("--seeds", arguments.seeds, "Number of seeds (default 1000)")
@@ -209,7 +214,7 @@ void add_confirm(CommandLine& line) {
     command->footer(
         "Prints whether the repro still fails, how many other seeds fail, and an upper\n"
         "limit for the failure rate (95% confidence). Use it after a fix: no failure in n\n"
-        "runs means a rate below 3/n. Runs in which a fault hit nobody do not count.\n"
+        "runs means a rate below 3/n. Runs in which a fault found no target do not count.\n"
         "Exit codes: 0 no failure, 1 a failure, 3 undecided.\n"
         "\n"
         "Examples:\n"
@@ -218,23 +223,25 @@ void add_confirm(CommandLine& line) {
 }
 
 void add_accept(CommandLine& line) {
-    auto& arguments = line.add("accept", "Keeps a repro as a regression", accept);
+    auto& arguments = line.add("accept", "Saves a repro as a regression test", accept);
     Command& added = line.last();
     CLI::App* command = added.options;
     added.completions = {.files = "!*.toml"};
     command->add_option("repro", arguments.file, "A file that `shrink` or `explore` wrote")
         ->required();
-    command->add_option("--to", arguments.to, "Folder (default scenarios/regressions)")
+    command
+        ->add_option("--to", arguments.to, "Folder to save it in (default scenarios/regressions)")
         ->type_name("DIR");
-    command->add_option("--name", arguments.name, "Name of the new file (default: the same)")
+    command
+        ->add_option("--name", arguments.name, "Name of the new file (default: the repro's name)")
         ->type_name("NAME");
     command
         ->add_option("--story", arguments.story,
-                     "What the regression is about (default: the explanation)")
+                     "Description of the test (default: the failure's explanation)")
         ->type_name("TEXT");
     command->footer(
-        "Runs the repro first, and refuses it if a fault no longer hits anybody, or if\n"
-        "its own settings cause the failure, as no fencing does. Does not overwrite files.\n"
+        "Runs the repro first. Refuses it if a fault no longer finds a target, or if a\n"
+        "setting such as resource.fencing=none causes the failure. Overwrites no file.\n"
         "\n"
         "Example:\n"
         "  lockstep accept .lockstep/repros/chaos-LOCK-3-4711.toml --name early-expiry");

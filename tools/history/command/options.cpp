@@ -16,13 +16,13 @@ void add_check(CommandLine& line) {
         ->required();
     command
         ->add_option("--clock-error", arguments.clock_error,
-                     "Largest error of each clock, if there are several: 5ms")
+                     "Largest error of the recording clocks, such as 5ms")
         ->type_name("SPAN");
     command->add_option("--ttl", arguments.ttl, "TTL of leases, if the history gives none: 10s")
         ->type_name("SPAN");
     command
         ->add_option("--drift-bound", arguments.drift_bound,
-                     "How much faster one clock may run: 1%, 200ppm")
+                     "Largest drift between clocks, such as 1% or 200ppm")
         ->type_name("SHARE");
     command
         ->add_option("--time-unit", arguments.time_unit,
@@ -30,25 +30,27 @@ void add_check(CommandLine& line) {
         ->type_name("UNIT");
     command
         ->add_option("--ttl-unit", arguments.ttl_unit,
-                     "Unit of the TTLs, if it differs from the times")
+                     "Unit of the TTLs (default: same as --time-unit)")
         ->type_name("UNIT");
     command->add_flag("--reentrant", arguments.reentrant,
-                      "A holder may acquire again; counts nested holds");
-    command->add_option("--permits", arguments.permits, "Each lock is a semaphore for N holders")
+                      "Lets a holder acquire its own lock again");
+    command
+        ->add_option("--permits", arguments.permits,
+                     "Treats each lock as a semaphore for N holders")
         ->type_name("N")
         ->check(whole_number());
     command->add_flag("--self-renewing", arguments.self_renewing,
-                      "The library renews leases in the background");
+                      "Assumes that the library renews leases by itself");
     command
         ->add_option("--served-within", arguments.served_within,
-                     "A lock that is stuck for longer is a violation: 30s")
+                     "Fails if a lock is stuck for longer than this")
         ->type_name("SPAN");
     command->add_flag("--json", arguments.json, "Prints the verdict as JSON");
     command
         ->add_option("--html", arguments.html, "Writes the timeline as an HTML page; - for stdout")
         ->type_name("FILE");
     command->footer(
-        "docs/other-locks/history-format.md has the format, and record.md recorders.\n"
+        "See docs/other-locks/history-format.md for the format, record.md for recording.\n"
         "A property is undecidable if the history does not show enough to check it.\n"
         "Several files are merged by time. Files of `lockstepd run --events` work, too.\n"
         "Exit codes: 0 held, 1 violated, 2 bad input, 3 undecidable, or nothing to check,\n"

@@ -18,29 +18,37 @@ namespace {
 template <class Arguments>
 std::vector<CLI::Option*> add_reading_options(CLI::App& command, Arguments& arguments) {
     return {
-        command.add_option("--format", arguments.format, "Format, if it is not recognised")
+        command.add_option("--format", arguments.format, "Format of the logs (default: detected)")
             ->type_name("NAME"),
-        command.add_option("--column", arguments.column, "Column of a table: name, number or all")
+        command
+            .add_option("--column", arguments.column,
+                        "Table column to read: its name, its number, or all")
             ->type_name("NAME"),
-        command.add_option("--unit", arguments.unit, "Unit of numbers without one: ns us ms s m h")
+        command.add_option("--unit", arguments.unit, "Unit of bare numbers: ns, us, ms, s, m or h")
             ->type_name("UNIT")
             ->check(CLI::IsMember({"ns", "us", "ms", "s", "m", "h"}).description("")),
-        command.add_option("--decimal", arguments.decimal, "Decimal mark of a table: point comma")
+        command
+            .add_option("--decimal", arguments.decimal, "Decimal mark in tables: point or comma")
             ->type_name("MARK")
             ->check(CLI::IsMember({"point", "comma"}).description("")),
         command
-            .add_option("--dates", arguments.dates, "Order in dates such as 01/02/2026: dmy mdy")
+            .add_option("--dates", arguments.dates,
+                        "How to read dates such as 01/02/2026: dmy or mdy")
             ->type_name("ORDER")
             ->check(CLI::IsMember({"dmy", "mdy"}).description("")),
-        command.add_option("--where", arguments.where, "Rows of a table: Event=Down, or all")
+        command
+            .add_option("--where", arguments.where,
+                        "Selects table rows, such as Event=Down; `all` reads every row")
             ->type_name("COLUMN=VALUE")
             ->allow_extra_args(false),
         command
-            .add_option("--cumulative", arguments.cumulative, "Values are running totals: yes no")
+            .add_option("--cumulative", arguments.cumulative,
+                        "Whether the values are running totals: yes or no")
             ->type_name("ANSWER")
             ->check(CLI::IsMember({"yes", "no"}).description("")),
         command
-            .add_option("--pattern", arguments.pattern, "Finds the length in the lines of any log")
+            .add_option("--pattern", arguments.pattern,
+                        "Regular expression that extracts a duration from each line")
             ->type_name("REGEX")};
 }
 
@@ -55,7 +63,9 @@ void add_data(CommandLine& line) {
         ->type_name("FILE")
         ->required();
     add_reading_options(*command, arguments);
-    command->add_option("--as", arguments.as, "What was measured: pause rtt disk outage lost")
+    command
+        ->add_option("--as", arguments.as,
+                     "What the log records: pause, rtt, disk, outage or lost (leases)")
         ->type_name("WHAT")
         ->check(CLI::IsMember({"pause", "rtt", "disk", "outage", "lost"}).description(""));
     command->add_flag("--json", arguments.json, "Prints JSON");
@@ -73,7 +83,8 @@ void add_data(CommandLine& line) {
 }
 
 void add_probe(CommandLine& line) {
-    auto& arguments = line.add("probe", "Measures pauses of this machine, and connections", probe);
+    auto& arguments =
+        line.add("probe", "Measures this machine's pauses and network latency", probe);
     Command& added = line.last();
     CLI::App* command = added.options;
     added.own_keys = {"out"};  // a file; for other commands, the folder for results
@@ -83,7 +94,9 @@ void add_probe(CommandLine& line) {
     command->add_option("--every", arguments.every, "Length of each sleep (default 1ms)")
         ->type_name("SPAN")
         ->check(wall_time());
-    command->add_option("--ping", arguments.ping, "Also connects to this address, 5 times a second")
+    command
+        ->add_option("--ping", arguments.ping,
+                     "Also measures the time to connect to this address, 5 times a second")
         ->type_name("HOST:PORT");
     command
         ->add_option("--out", arguments.out, "Writes this file (default probe.txt); - for stdout")
@@ -156,15 +169,15 @@ private:
 
     void add_scenario() {
         command_.add_option("scenario", arguments_.scenario,
-                            "Compares leases in this scenario, without logs");
-        group_ = "With a scenario (also --lease, --renew, --points, --jobs, and files of results)";
-        number("--seeds", arguments_.seeds, "Runs of each row (default 400)");
+                            "Scenario in which to compare leases, instead of using logs");
+        group_ = "With a scenario (--lease, --renew, --points, --jobs and output files also apply)";
+        number("--seeds", arguments_.seeds, "Number of runs for each setting (default 400)");
         add_sets(&command_, arguments_.sets);
         command_.get_option("--set")->group(group_);
     }
 
     void add_world() {
-        group_ = "Inputs (DATA: log files, or a rate and lengths; several add up)";
+        group_ = "Inputs (DATA is one or more log files, or estimates such as '1/day x 2s..20s')";
         list("--pauses", arguments_.pauses, "Pauses of the lock holder: gc.log, or 1/day x 2s..20s",
              "DATA");
         list("--rtt", arguments_.rtt, "Round trips to the lock service: ping.txt, or 1ms..5ms",
@@ -174,11 +187,12 @@ private:
              "Times when nobody reaches the service: 2/month x 5s..90s", "DATA");
         list("--partitions", arguments_.partitions,
              "Times when only the holder cannot reach the service", "DATA");
-        list("--failovers", arguments_.failovers, "Changes of the service's leader: 1/week",
-             "DATA");
-        list("--crashes", arguments_.crashes, "Crashes of lock holders (default 1/week)", "RATE");
+        list("--failovers", arguments_.failovers,
+             "How often the service changes its leader, such as 1/week", "DATA");
+        list("--crashes", arguments_.crashes, "How often the lock holder crashes (default 1/week)",
+             "RATE");
         list("--deploys", arguments_.deploys,
-             "Orderly restarts of the holder; they count only if given", "RATE");
+             "How often the holder restarts cleanly (default: not counted)", "RATE");
         text("--drift", arguments_.drift, "How slow the holder's clock may run: 200ppm, 1%",
              "SHARE");
     }
@@ -188,7 +202,7 @@ private:
         for (CLI::Option* option : add_reading_options(command_, arguments_)) grouped(option);
         command_
             .add_flag("--skip-unreadable", arguments_.skip_unreadable,
-                      "Recommends although some values cannot be read")
+                      "Gives advice even if some values cannot be read")
             ->group(group_);
     }
 
@@ -198,23 +212,24 @@ private:
              "SPAN");
         text("--renew", arguments_.renew, "Renewal interval: 5s, a range, lease/3, or never",
              "SPAN");
-        text("--job", arguments_.job, "With --renew never, the jobs: 2m..10m, 24/day x 10m",
-             "SPAN");
-        text("--deadline", arguments_.deadline, "When the holder stops working: 10s, lease-30s",
-             "SPAN");
+        text("--job", arguments_.job,
+             "Job length for --renew never, such as 2m..10m or '24/day x 10m'", "SPAN");
+        text("--deadline", arguments_.deadline,
+             "How long the holder works without a renewal, such as 10s or lease-30s", "SPAN");
         text("--lock-delay", arguments_.lock_delay,
              "How long nobody gets a lock after its lease expired", "SPAN");
         std::vector<std::string> names;
         for (const lease::Preset& known : lease::presets()) names.emplace_back(known.name);
         text("--preset", arguments_.preset,
-             "The system whose client holds the lock (default lockstep)", "NAME")
+             "Lock system to simulate; see the list below (default lockstep)", "NAME")
             ->check(CLI::IsMember(names).description(""));
-        grouped(command_.add_flag("--release-on-cancel", arguments_.release_on_cancel,
-                                  "The Kubernetes leader releases its lease at a deploy"));
-        number("--points", arguments_.points, "Number of settings in a range (default 20)")
+        grouped(
+            command_.add_flag("--release-on-cancel", arguments_.release_on_cancel,
+                              "Assumes that the Kubernetes leader releases its lease on shutdown"));
+        number("--points", arguments_.points, "Number of values to try in a range (default 20)")
             ->check(CLI::Range(2, 1'000).description(""));
         grouped(command_.add_flag("--without-defaults", arguments_.without_defaults,
-                                  "Leaves out the defaults of known systems"));
+                                  "Does not compare with the default settings of known systems"));
     }
 
     void add_former_options() {
@@ -229,12 +244,13 @@ private:
         text("--span", arguments_.span, "Simulated time (default 90d, or 3 x the longest log)",
              "SPAN");
         number("--seed", arguments_.seed, "Random seed (default 1)");
-        text("--budget", arguments_.budget, "Stops after this time, with wider intervals", "SPAN")
+        text("--budget", arguments_.budget, "Stops after this time, with less precise results",
+             "SPAN")
             ->check(wall_time());
         grouped(command_.add_flag("--every-renewal", arguments_.every_renewal,
                                   "Also simulates renewals that cannot fail; slow"));
         text("--shard", arguments_.shard,
-             "Simulates only this part of the settings: 2/4; see --from", "I/N");
+             "Simulates only part I of N of the settings; --from combines the parts", "I/N");
         of_the_sweep_ = false;
         add_jobs(&command_, arguments_.jobs, "Threads (default: one for each core)");
         command_.get_option("--jobs")->group(group_);
@@ -242,24 +258,26 @@ private:
 
     void add_questions() {
         group_ = "Costs and targets";
-        grouped(command_
-                    .add_option("--want", arguments_.wants,
-                                "Targets: 'losses < 1/month', 'outage survived > 60s'")
-                    ->type_name("WANT")
-                    ->allow_extra_args(false));
+        grouped(
+            command_
+                .add_option("--want", arguments_.wants,
+                            "Target to meet, such as 'losses < 1/month' or 'outage survived > 60s'")
+                ->type_name("WANT")
+                ->allow_extra_args(false));
         text("--loss-cost", arguments_.loss_cost,
-             "Time that a lost lease costs (default 10m, unless --want limits them)", "SPAN");
+             "Time that each expired lease costs you (default 10m, unless --want limits losses)",
+             "SPAN");
         grouped(command_.add_flag("--without-allowance", arguments_.without_allowance,
-                                  "Expects no longer pauses or outages than yours"));
+                                  "Assumes that your inputs include the worst pause and outage"));
         of_the_sweep_ = true;
-        text("--now", arguments_.now, "Your lease, or lease/deadline/renewal: 15s/10s/2s",
-             "SETTING");
+        text("--now", arguments_.now,
+             "Your current lease, or lease/deadline/renewal such as 15s/10s/2s", "SETTING");
         of_the_sweep_ = false;
-        text("--emit", arguments_.emit, "Prints the recommendation as settings of that system",
+        text("--emit", arguments_.emit, "Prints the advice as configuration for this system",
              "SYSTEM")
             ->check(CLI::IsMember(lease::emit_names()).description(""));
-        list("--observed", arguments_.observed, "Losses that you saw: '3 losses in 90d', or a log",
-             "COUNT");
+        list("--observed", arguments_.observed,
+             "Checks the model against real expired leases: a log, or '3 losses in 90d'", "COUNT");
     }
 
     void add_results() {
@@ -275,7 +293,7 @@ private:
         file("--json", arguments_.json, "Writes all results as JSON; - for stdout");
         grouped(command_
                     .add_option("--from", arguments_.from,
-                                "Reads files that --json wrote instead of simulating")
+                                "Loads earlier results of --json, and does not simulate")
                     ->type_name("FILE"));
     }
 
@@ -323,11 +341,16 @@ void add_lease(CommandLine& line) {
     command->footer(
         "With a scenario: runs it for each lease (default 2s..60s), with the same faults.\n"
         "With logs: simulates months of each setting, with the same pauses and outages.\n"
-        "Recommends the setting that loses the least time: lost leases, and waits after\n"
-        "crashes and deploys. Without --lease, it searches lease, deadline and renewal.\n"
-        "The column `unseen` has the losses by longer pauses or outages than yours; they count,\n"
-        "unless you add --without-allowance. Each --want must be met. If a log does not\n"
-        "say its column, unit or length: 'stops.csv column pause unit ms in 7d'.\n" +
+        "Recommends the setting that wastes the least time on expired leases and on\n"
+        "waits after crashes and deploys. The setting must meet each --want.\n"
+        "Without --lease, it searches for the best lease, deadline and renewal interval.\n"
+        "\n"
+        "Your logs may miss the worst pause. The column `unseen` estimates how many\n"
+        "leases would expire in longer pauses and outages. The advice includes them;\n"
+        "--without-allowance leaves them out.\n"
+        "\n"
+        "If a file does not state its column, its unit or the period that it covers,\n"
+        "add them after its name: --pauses 'stops.csv column pause unit ms in 7d'.\n\n" +
         harness::wrapped("--preset: " + joined(presets), 0, 80) +
         "\n--emit: " + joined(lease::emit_names()) +
         "\n"

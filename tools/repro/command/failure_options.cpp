@@ -12,9 +12,10 @@ void add_shrink(CommandLine& line) {
     added.origins = {{"--set", &arguments.sets_from}};
     added.completions = {.scenarios = true, .files = "!*.toml"};
     command->add_option("scenario", arguments.scenario, scenario_help)->required();
-    add_seed(command, arguments, "Seed that fails (default: a repro's, or 1)");
+    add_seed(command, arguments, "Seed that fails (default: from the repro file, or 1)");
     command
-        ->add_option("--property", arguments.property, "Property that fails (default: the first)")
+        ->add_option("--property", arguments.property,
+                     "Violated property to examine (default: the first)")
         ->type_name("ID");
     command->add_option("--for", arguments.span, "Stops after this time (default 2m)")
         ->type_name("SPAN")
@@ -23,7 +24,8 @@ void add_shrink(CommandLine& line) {
         ->add_option("--out", arguments.out,
                      "File for the repro (default: one in .lockstep/repros)")
         ->type_name("FILE");
-    command->add_flag("-v,--verbose", arguments.verbose, "Tells each step of the adversary");
+    command->add_flag("-v,--verbose", arguments.verbose,
+                      "Prints all steps of an adversary scenario");
     add_sets(command, arguments.sets);
     command->footer(
         "Removes faults, processes and settings as long as the run still fails in the same\n"
@@ -42,27 +44,31 @@ void add_replay(CommandLine& line) {
     CLI::App* command = added.options;
     added.own_keys = {"set"};  // a repro has the settings with which it was found
     added.completions = {.files = "!*.toml"};
-    command->add_option("repro", arguments.file, "A file that `shrink`, `explore` or `live` wrote")
+    command
+        ->add_option("repro", arguments.file,
+                     "Repro file from `gate`, `explore`, `shrink`, `verify` or `live`")
         ->required();
     command
-        ->add_option("--against", arguments.against, "Compares the events with those in this file")
+        ->add_option("--against", arguments.against, "Compares the run with a file from --events")
         ->type_name("FILE");
     command
         ->add_option("--events", arguments.events, "Writes the events as JSON lines; - for stdout")
         ->type_name("FILE");
-    command->add_flag("-v,--verbose", arguments.verbose, "Tells each step of the adversary");
+    command->add_flag("-v,--verbose", arguments.verbose,
+                      "Prints all steps of an adversary scenario");
     add_sets(command, arguments.sets);
     command->footer(
-        "With --set, tries a repair, and leaves the file as it is. A repro of `live` runs\n"
-        "the commands in its table [live], so read it first if it is not your own.\n"
-        "Exit codes: 0 it no longer fails, 1 it fails, 3 undecided, because a fault no\n"
-        "longer hits anybody, 4 the same program computes another digest than before.\n"
+        "Use --set to test whether another setting fixes the failure. The file stays\n"
+        "unchanged. A repro from `verify` or `live` runs the commands that it contains,\n"
+        "so read the file first if it is not your own.\n"
+        "Exit codes: 0 it no longer fails, 1 it fails, 3 undecided (a fault no longer\n"
+        "finds a target), 4 not deterministic (the same build gave a different run).\n"
         "\n"
         "Examples:\n"
         "  lockstep replay .lockstep/repros/chaos-LOCK-3-4711.toml\n"
         "  lockstep replay mine.toml --set service_settings.appendfsync=always\n"
-        "  lockstep replay mine.toml --events a.jsonl   # with one program, then with another\n"
-        "  lockstep replay mine.toml --against a.jsonl");
+        "  lockstep replay mine.toml --events a.jsonl    # record with one build\n"
+        "  lockstep replay mine.toml --against a.jsonl   # compare with another build");
 }
 
 void add_pinpoint(CommandLine& line) {
@@ -75,16 +81,17 @@ void add_pinpoint(CommandLine& line) {
     command
         ->add_option("scenario", arguments.scenario, "A repro, or the name or path of a scenario")
         ->required();
-    add_seed(command, arguments, "Seed (default: the repro's, or 1)");
+    add_seed(command, arguments, "Seed that fails (default: from the repro file, or 1)");
     command
-        ->add_option("--property", arguments.property, "Property that fails (default: the first)")
+        ->add_option("--property", arguments.property,
+                     "Violated property to examine (default: the first)")
         ->type_name("ID");
     command->add_option("--points", arguments.points, "Number of moments to try (default 40)")
         ->type_name("N")
         ->check(whole_number());
-    command->add_option("--html", arguments.html, "Writes the timeline with the results as a page")
+    command->add_option("--html", arguments.html, "Writes the timeline and results as HTML")
         ->type_name("FILE");
-    command->add_option("--runs", arguments.runs, "Runs from each moment (default 100)")
+    command->add_option("--runs", arguments.runs, "Runs to try from each moment (default 100)")
         ->type_name("N")
         ->check(whole_number());
     command->add_flag("-v,--verbose", arguments.verbose, "Prints a line for each moment");

@@ -32,20 +32,19 @@ void add_run(CommandLine& line) {
         arguments.reproduce_without_config = line.repeats_need_no_config();
     };
     command->add_option("scenario", arguments.scenario, scenario_help)->required();
-    add_seed(command, arguments, "Random seed (default: a repro's, or 1)");
+    add_seed(command, arguments, "Random seed (default 1, or the seed of a repro file)");
     add_sets(command, arguments.sets);
-    command->add_flag("--story", arguments.story, "Tells the main events of the whole run");
+    command->add_flag("--story", arguments.story, "Prints the main events of the whole run");
     command->add_flag("-v,--verbose", arguments.verbose,
                       "Prints every event, message, mark and property");
     command->add_option("--until", arguments.until, "Ends the run at this simulated time: 12.5s")
         ->type_name("TIME");
     command
         ->add_option("--break", arguments.break_at,
-                     "Stops in gdb: at the `violation`, or at a time")
+                     "Breakpoint for gdb: `violation`, or a simulated time")
         ->type_name("WHERE");
     command
-        ->add_option("--budget", arguments.budget,
-                     "Stops the run after this time, without a verdict: 5m")
+        ->add_option("--budget", arguments.budget, "Gives up after this much real time, such as 5m")
         ->type_name("SPAN")
         ->check(wall_time());
     command
@@ -81,7 +80,7 @@ void add_digest(CommandLine& line) {
     added.origins = {{"--set", &arguments.sets_from}, {"scenarios", &arguments.scenarios_from}};
     added.completions = {.scenarios = true, .files = "!*.toml", .values = codec_values};
     command->add_option("scenarios", arguments.scenarios,
-                        "Names or paths of .toml files (default: the catalogue)");
+                        "Scenario names or .toml files (default: the catalogue)");
     command->add_option("--seeds", arguments.seeds, "Seeds of each scenario (default 20)")
         ->type_name("N")
         ->check(whole_number());
@@ -90,14 +89,15 @@ void add_digest(CommandLine& line) {
         ->check(whole_number());
     command
         ->add_option("--wire-codec", arguments.wire_codec,
-                     "Encodes and decodes all messages, or none")
+                     "Turns the serialisation of messages on or off")
         ->type_name("on|off")
         ->check(CLI::IsMember({"on", "off"}).description(""));
     command->add_flag("--twice", arguments.twice,
                       "Repeats all runs in another process and compares");
     add_sets(command, arguments.sets);
     command->footer(
-        "Prints lines of `scenario seed digest`. Every build of the same plan epoch must\n"
+        "Prints lines of `scenario seed digest`. A digest is a hash of the run.\n"
+        "All builds for which `lockstep version` shows the same plan epoch must\n"
         "print the same lines. The exit code is 1 if a run crashes. With --twice, it is 4\n"
         "if a digest differs.\n"
         "\n"
@@ -113,7 +113,8 @@ void add_list(CommandLine& line) {
     added.has_settings = false;
     added.completions = {.words = [] { return list_groups(); }};
     command
-        ->add_option("group", arguments.group, "What to list (default: the claims, and the groups)")
+        ->add_option("group", arguments.group,
+                     "Group to list (default: claims and the group names)")
         ->type_name("GROUP")
         ->check(CLI::IsMember(list_groups()).description(""));
     command->add_flag("--markdown", arguments.markdown, "Prints the properties as a table");
@@ -127,14 +128,14 @@ void add_list(CommandLine& line) {
 }
 
 void add_show(CommandLine& line) {
-    auto& arguments = line.add("show", "Prints a scenario of this program, to copy", show);
+    auto& arguments = line.add("show", "Prints a built-in scenario to copy and edit", show);
     Command& added = line.last();
     CLI::App* command = added.options;
     added.has_settings = false;
     added.completions = {.scenarios = true};
     command
         ->add_option("scenario", arguments.scenario,
-                     "Its name (`lockstep list scenarios`, `lockstep list incidents`)")
+                     "Name from `lockstep list scenarios` or `lockstep list incidents`")
         ->required();
     command->footer(
         "Examples:\n"

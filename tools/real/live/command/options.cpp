@@ -33,56 +33,57 @@ void add_library_options(CLI::App& command, adapter::Arguments& arguments) {
         command
             .add_option_function<std::vector<std::string>>(
                 "--adapter", take_adapters,
-                "Tests a library through a program that you write; repeat it to mix versions")
+                "Your program that calls the library under test; give several to mix versions")
             ->type_name("COMMAND")
             ->allow_extra_args(false)
             ->group(group);
     CLI::Option* const wrapper =
         add("--wrapper", arguments.wrapper, "COMMAND",
-            "Tests a command that runs {job} under {lock} at {host}:{port}, for {ttl} s");
+            "Lock command to test; fills in {job}, {lock}, {host}, {port} and {ttl} in seconds");
     const auto not_empty = [](const std::string& text) {
         return std::string(text.empty() ? "found nothing; expected a command" : "");
     };
     adapter->check(not_empty);
     wrapper->check(not_empty)->excludes(adapter);
-    add("--situation", arguments.situations, "NAME,...", "Runs only these situations")
+    add("--situation", arguments.situations, "NAME,...",
+        "Runs only these test cases, such as holder-cut-off")
         ->delimiter(',')
         ->allow_extra_args(false);
     add("--expect", arguments.expected, "NAME[=RESULT],...",
-        "Situations that are known to fail; with seeds, their results")
+        "Test cases that are expected to fail; with --seeds, the expected kinds of failure")
         ->delimiter(',')
         ->allow_extra_args(false);
     add("--patience", arguments.patience, "SPAN",
-        "How long to wait for a grant or an answer (default: fits the server)")
+        "How long to wait for a grant or an answer (default: depends on the server)")
         ->check(wall_time());
     add("--max-idle", arguments.max_idle, "SPAN",
-        "How long a free lock may stay unused beside a waiter (default: fits the library)")
+        "How long a client may wait for a free lock (default: depends on the library)")
         ->check(wall_time());
-    add("--parallel", arguments.parallel, "N", "Situations at the same time (default 12)")
+    add("--parallel", arguments.parallel, "N", "Test cases to run at once (default 12)")
         ->check(CLI::Range(1, 64));
     add("--server-command", arguments.server_command, "COMMAND",
-        "Starts any other server, on {host}:{port} and with its data in {dir}")
+        "Command that starts a custom server on {host}:{port}, with its data in {dir}")
         ->excludes(command.get_option("--server"));
     add("--server-ready", arguments.server_ready, "COMMAND",
-        "Succeeds when that server is ready (default: its port is open)");
+        "Command that succeeds once the custom server is ready (default: waits for its port)");
     const auto flag = [&](const char* name, bool& value, const char* help) {
         command.add_flag(name, value, help)->group(group);
     };
     flag("--no-lease", arguments.no_lease,
-         "The locks of that server last as long as their connection");
-    flag("--durable", arguments.durable, "That server must keep its locks through a kill");
-    add("--permits", arguments.permits, "N", "The lock is a semaphore with N permits")
+         "Assumes that the custom server keeps a lock until its connection closes");
+    flag("--durable", arguments.durable, "Requires that locks survive a kill of the custom server");
+    add("--permits", arguments.permits, "N", "Tests a semaphore with N permits")
         ->check(CLI::Range(1, 16));
-    flag("--read-write", arguments.read_write, "The lock has readers and writers");
-    flag("--no-renewal", arguments.no_renewal, "A holder has one lease, and then stops by itself");
+    flag("--read-write", arguments.read_write, "Tests a read-write lock");
+    flag("--no-renewal", arguments.no_renewal, "Assumes that holders stop within one lease");
     flag("--must-survive", arguments.must_survive,
-         "A holder must keep its lock through a short fault");
+         "Requires that a holder keeps its lock through a short fault");
     add("--json", arguments.json, "FILE", "Writes the results as JSON; - for stdout");
     add("--junit", arguments.junit, "FILE", "Writes the results as JUnit XML; - for stdout");
 }
 
 void add_simulation_options(CLI::App& command, LiveArguments& arguments) {
-    constexpr const char* group = "From a seed";
+    constexpr const char* group = "Simulation";
     SeedsArguments& exploring = arguments.exploring;
     const auto add = [&](const char* name, auto& value, const char* type, const char* help) {
         return command.add_option(name, value, help)->type_name(type)->group(group);
@@ -91,9 +92,9 @@ void add_simulation_options(CLI::App& command, LiveArguments& arguments) {
         command.add_flag(name, value, help)->group(group);
     };
     flag("--simulate", arguments.library.simulate, "Runs servers and clients under simulated time");
-    add("--seeds", exploring.seeds, "N", "Explores: each seed draws its own faults")
+    add("--seeds", exploring.seeds, "N", "Runs this many seeds, each with its own random faults")
         ->check(whole_number());
-    add("--seed", arguments.library.seed, "N", "Runs this seed, and tells its story")
+    add("--seed", arguments.library.seed, "N", "Runs this one seed, and prints what happened")
         ->check(whole_number());
     add("--first-seed", exploring.first_seed, "N", "First seed (default 1)")->check(whole_number());
     add_jobs(&command, exploring.jobs);
@@ -101,15 +102,15 @@ void add_simulation_options(CLI::App& command, LiveArguments& arguments) {
     flag("--fail-fast", exploring.fail_fast, "Ends at the first failure");
     add("--budget", exploring.budget, "SPAN", "Starts no new runs after this time: 90s, 5m, 2h")
         ->check(wall_time());
-    add("--watchdog", exploring.watchdog, "SPAN", "Stops a run that takes longer (default 10m)")
+    add("--watchdog", exploring.watchdog, "SPAN", "Time limit for a single run (default 10m)")
         ->check(wall_time());
-    add("--shard", exploring.shard, "i/n", "Runs only one part of the seeds: 2/4");
+    add("--shard", exploring.shard, "i/n", "Runs only part i of n of the seeds, such as 2/4");
     flag("--no-shrink", exploring.no_shrink, "Does not shrink failures");
     add("--shrink-for", exploring.shrink_for, "SPAN",
         "Time to shrink each kind of failure (default 2m)")
         ->check(wall_time());
     command.add_flag("-v,--verbose", exploring.verbose,
-                     "A row for each situation or seed, and whole stories");
+                     "Prints each test case or seed, and all steps of each failure");
 }
 
 /// Refuses options that make no sense together. Option::excludes would list them all in the help.
@@ -198,19 +199,19 @@ void add_live(CommandLine& line) {
         text(name, value, "SPAN", help)->check(wall_time());
     };
     text("service", arguments.service, "SERVICE",
-         "etcd, redis, redis-failover, zookeeper or lockstepd (default: all, with all faults). For "
-         "your own library also redlock, etcd-cluster, zookeeper-cluster, lockstepd-cluster, "
-         "consul, kubernetes, postgres, pgbouncer or file");
+         "Service to test: etcd, redis, redis-failover, zookeeper or lockstepd (default: all). "
+         "With --adapter or --wrapper, also: redlock, etcd-cluster, zookeeper-cluster, "
+         "lockstepd-cluster, consul, kubernetes, postgres, pgbouncer or file");
     text("--server", arguments.server, "PATH",
          "Server program to test (default: the installed one)");
     text("--faults", arguments.faults, "NAME", "Fault to inject (default pause)")
         ->check(CLI::IsMember({"none", "pause", "crash-kill", "cut", "delay"}));
-    text("--aim", arguments.aim, "WHO", "Process to disturb (default leader)")
+    text("--aim", arguments.aim, "WHO", "Process that the fault hits (default leader)")
         ->check(CLI::IsMember({"leader", "server", "holder", "client"}));
-    span("--fault-for", arguments.fault_for, "How long each fault lasts (default: fits the lease)");
+    span("--fault-for", arguments.fault_for, "Length of each fault (default: depends on --ttl)");
     span("--extra", arguments.extra,
-         "How much a delay adds to each packet (default: fits the lease)");
-    span("--run-for", arguments.run_for, "How long the clients work at most (default 50s)");
+         "Latency that --faults delay adds to each packet (default: depends on --ttl)");
+    span("--run-for", arguments.run_for, "Time limit for the clients' work (default 50s)");
     text("--ttl", arguments.ttl, "SPAN", "Length of a lease (default 2s; kubernetes: 15s)")
         ->check(wall_time())
         ->check([](const std::string& ttl) {
@@ -221,30 +222,31 @@ void add_live(CommandLine& line) {
         });
     text("--workload", arguments.workload, "NAME", "What the clients do (default counter)")
         ->check(CLI::IsMember({"counter", "election", "cron"}));
-    command->add_option("--clients", arguments.clients, "Client processes (default 4)")
+    command->add_option("--clients", arguments.clients, "Number of client processes (default 4)")
         ->type_name("N")
         ->check(CLI::Range(2, 26));
     command
-        ->add_option("--runs", arguments.runs, "Repeats the test (default 1, or 3 without SERVICE)")
+        ->add_option("--runs", arguments.runs, "Number of runs (default 1, or 3 without SERVICE)")
         ->type_name("N")
         ->check(whole_number())
         ->check([](const std::string& runs) {
             return std::string(runs == "0" ? "found 0; expected 1 or more" : "");
         });
     command->add_flag("--careful", arguments.careful,
-                      "Clients apply the known repairs, and the store checks fencing tokens");
+                      "Makes clients check that they still hold the lock, and turns fencing on");
     text("--fencing", arguments.fencing, "NAME",
-         "What the store checks: none, or fenced (default with --careful)")
+         "Whether the store checks fencing tokens (default: only with --careful)")
         ->check(CLI::IsMember({"none", "fenced"}));
     command->add_flag("--against-model", arguments.against_model,
-                      "Simulates the same test, and prints both results");
-    text("--history", arguments.history, "FILE", "Where to write what the clients saw");
+                      "Also runs the test on the service's model, and prints both results");
+    text("--history", arguments.history, "FILE",
+         "Writes the clients' calls and results to this file");
     text("--markdown", arguments.markdown, "FILE",
          "Without SERVICE: writes the table as Markdown; - for stdout");
     CLI::Option* const endpoints =
         command
             ->add_option("--endpoints", arguments.endpoints,
-                         "Tests a service that runs already, and disturbs only the clients")
+                         "Tests a running service at these addresses; faults hit only the clients")
             ->type_name("HOST:PORT,...")
             ->delimiter(',')
             ->allow_extra_args(false)
@@ -252,14 +254,12 @@ void add_live(CommandLine& line) {
     text("--prefix", arguments.prefix, "NAME",
          "Prefix of every key that the test creates (default lockstep-live)")
         ->needs(endpoints);
-    text("--user", arguments.user, "NAME", "User of the service")->needs(endpoints);
-    text("--password-file", arguments.password_file, "FILE", "The first line is the password")
+    text("--user", arguments.user, "NAME", "User name for logging in")->needs(endpoints);
+    text("--password-file", arguments.password_file, "FILE", "File with the password in line 1")
         ->needs(endpoints);
-    text("--cacert", arguments.authority, "FILE", "With https: certificate of its authority")
-        ->needs(endpoints);
-    text("--cert", arguments.certificate, "FILE", "With https: certificate of the clients")
-        ->needs(endpoints);
-    text("--key", arguments.key, "FILE", "With https: key of that certificate")->needs(endpoints);
+    text("--cacert", arguments.authority, "FILE", "CA certificate for https")->needs(endpoints);
+    text("--cert", arguments.certificate, "FILE", "Client certificate for https")->needs(endpoints);
+    text("--key", arguments.key, "FILE", "Private key for --cert")->needs(endpoints);
     command->add_flag("--yes", arguments.yes, "Runs the test even if the service holds other data")
         ->needs(endpoints);
     add_library_options(*command, arguments.library);
@@ -274,7 +274,7 @@ void add_live(CommandLine& line) {
     });
     command->footer(
         "Starts the servers and clients on this machine, causes faults, and checks what the\n"
-        "clients saw. Everything that was started ends with the command.\n"
+        "clients saw. Stops them all at the end. Without SERVICE, it tries every fault.\n"
         "\n"
         "Examples:\n"
         "  lockstep live redis --adapter 'node my-lock.js' --simulate\n"

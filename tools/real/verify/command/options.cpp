@@ -19,31 +19,32 @@ void add_program_options(CLI::App* command, VerifyArguments& arguments) {
     const auto add = adder_to(command, "Options");
     command
         ->add_option("servers", arguments.servers,
-                     "redis, postgres, mysql, mongodb, etcd, zookeeper, consul, kubernetes, "
-                     "lockstepd, or any "
-                     "other of `live`")
+                     "Servers to start: redis, postgres, mysql, mongodb, etcd, zookeeper, "
+                     "consul, kubernetes, lockstepd, or any other service that "
+                     "`lockstep live --help` lists")
         ->type_name("SERVER");
-    add("--worker", subject.workers, "COMMAND", "Your program; may be repeated")
+    add("--worker", subject.workers, "COMMAND", "Command that starts your program; may be repeated")
         ->allow_extra_args(false);
     add("--service", arguments.services, "COMMAND",
         "Your web service. It listens on $PORT, and workers call it at $SERVICE_URL")
         ->allow_extra_args(false);
     add("--copies", subject.copies, "N", "Copies of each worker and of the service (default 1)")
         ->check(whole_number());
-    add("--check", subject.check, "COMMAND", "Exits with 0 if the data is right");
+    add("--check", subject.check, "COMMAND",
+        "Command that checks the data; exit code 0 means correct");
     add("--fail-on", subject.fail_on, "TEXT",
         "Fails a run in which a worker or service prints this; may be repeated")
         ->allow_extra_args(false);
-    add("--setup", subject.setup, "COMMAND", "Runs before the workers");
+    add("--setup", subject.setup, "COMMAND", "Command to run before the workers start");
     add("--for", arguments.stop_after, "SPAN",
-        "For workers that never end: SIGTERM comes so long after the last fault")
+        "Stops endless workers with SIGTERM this long after the last fault")
         ->check(wall_time());
     add("--server", subject.server, "PATH",
-        "Program of the first server (default: the installed one)");
+        "Executable for the first SERVER (default: the installed one)");
     add("--server-command", subject.server_command, "COMMAND",
-        "Starts any other server, on {host}:{port} and with its data in {dir}");
+        "Command that starts a custom server on {host}:{port}, with its data in {dir}");
     add("--server-ready", subject.server_ready, "COMMAND",
-        "Succeeds when that server is ready (default: its port is open)");
+        "Command that succeeds once the custom server is ready (default: waits for its port)");
 }
 
 void add_search_options(CLI::App* command, VerifyArguments& arguments) {
@@ -51,43 +52,45 @@ void add_search_options(CLI::App* command, VerifyArguments& arguments) {
     const char* const group = "The search";
     const auto add = adder_to(command, group);
     add("--faults", arguments.subject.faults, "NAME,...",
-        "pause, kill, kill-before, late, lost-request, lost-reply, deploy, cut, clock-step, "
-        "restart, outage, failover, clock-skew (together: default); forget, replace, vanish; or "
-        "none")
+        "Faults to inject, or none. Default: pause, kill, kill-before, late, lost-request, "
+        "lost-reply, deploy, cut, clock-step, restart, outage, failover, clock-skew. "
+        "Also available: forget, replace, vanish")
         ->delimiter(',')
         ->allow_extra_args(false);
     add("--longest-pause", arguments.longest_pause, "SPAN",
-        "Limits pauses and delays (default 25h)")
+        "Longest pause or delay to inject (default 25h)")
         ->check(wall_time());
     add("--longest-outage", arguments.longest_outage, "SPAN",
-        "Limits outages (default 5m, or --longest-pause if that is less)");
+        "Longest outage to inject (default 5m, or --longest-pause if that is less)");
     add("--clock-error", arguments.clock_error, "SPAN",
         "How wrong a clock may be (default 45s, or --longest-pause if that is less)");
     add("--longest-recovery", arguments.longest_recovery, "SPAN",
-        "Work after --for that may still mend a failed check (default: --longest-pause)");
+        "Extra time after --for in which workers may repair the data (default: --longest-pause)");
     command
         ->add_flag("--keep-going", arguments.keeps_going,
                    "Goes on after a failure, and shows up to five different ones")
         ->group(group);
-    command->add_flag("--strict", arguments.is_strict, "Exits with 4 if a failure was set aside")
+    command
+        ->add_flag("--strict", arguments.is_strict,
+                   "Exits with 4 instead of 0 if the report excuses a failure")
         ->group(group);
-    add("--seeds", exploring.seeds, "N", "Random seeds with several faults (default 16)")
+    add("--seeds", exploring.seeds, "N", "Number of runs with several random faults (default 16)")
         ->check(whole_number())
         ->check(CLI::Range(0, 1'000'000));
-    add("--first-seed", exploring.first_seed, "N", "First of them (default 1)")
+    add("--first-seed", exploring.first_seed, "N", "First seed for --seeds (default 1)")
         ->check(whole_number());
-    add("--max-runs", arguments.most_runs, "N", "Goes on until so many runs, or the last case")
+    add("--max-runs", arguments.most_runs, "N", "Searches for up to this many runs")
         ->check(whole_number());
-    add("--budget", exploring.budget, "SPAN", "Goes on for so long, or until the last case: 10m")
+    add("--budget", exploring.budget, "SPAN", "Searches for up to this long, such as 10m")
         ->check(wall_time());
     add("--max-faults", arguments.most_faults, "N",
-        "Faults in one run, apart from random seeds (default 2)")
+        "Most faults to combine in one run; does not limit --seeds (default 2)")
         ->check(whole_number())
         ->check(CLI::Range(1, 10));
     add_jobs(command, exploring.jobs);
     command->get_option("--jobs")->group(group);
-    add("--shard", exploring.shard, "i/n", "Runs only one part of the cases: 2/4");
-    add("--watchdog", exploring.watchdog, "SPAN", "Stops a run that takes longer (default 10m)")
+    add("--shard", exploring.shard, "i/n", "Runs only part i of n of the cases, such as 2/4");
+    add("--watchdog", exploring.watchdog, "SPAN", "Time limit for a single run (default 10m)")
         ->check(wall_time());
 }
 
@@ -111,11 +114,11 @@ void add_verify(CommandLine& line) {
         ->group(group);
     add("--json", arguments.json, "FILE", "Writes the results as JSON; - for stdout");
     add("--junit", arguments.junit, "FILE", "Writes the results as JUnit XML; - for stdout");
-    command->add_flag("-v,--verbose", exploring.verbose, "All requests, and whole stories")
+    command->add_flag("-v,--verbose", exploring.verbose, "Prints all requests and all steps")
         ->group(group);
     command->footer(
         "Runs the servers and your commands under simulated time. They find the servers in\n"
-        "REDIS_URL, DATABASE_URL, PGHOST and their like, and at the usual ports of localhost.\n"
+        "variables such as REDIS_URL, DATABASE_URL and PGHOST, or at the usual local ports.\n"
         "\n"
         "Examples:\n"
         "  lockstep verify redis postgres --setup ./setup --worker ./worker --copies 2 --check "
