@@ -380,7 +380,8 @@ void FaultInjector::miss(std::size_t fault) {
 }
 
 bool FaultInjector::quiet() const {
-    return active_ == 0 && dead_.empty() && world_.restarts_pending() == 0;
+    return active_ == 0 && dead_.empty() && world_.restarts_pending() == 0 &&
+           std::ranges::none_of(loads_, &Load::disk_troubled);
 }
 
 void FaultInjector::heal() {

@@ -130,6 +130,19 @@ TEST_CASE("verdicts: drawn files that once failed without a bug of the service")
     cases.expect("run s.toml", 4, {"Raise service_settings.name_bytes"});
 }
 
+TEST_CASE("verdicts: recovery is due only after the syncs that a fault has slowed down") {
+    const Cases cases;
+    cases.write("s.toml", R"(workload.wait_max = "1ms"
+        [[fault]]
+        kind = "disk-slow"
+        aim = "servers"
+        extra = "39s"
+        for = "3100ms"
+        when = { message = "close", within = "47s" })");
+    cases.expect("run s.toml --seed 5107", 0, {});
+    cases.expect("run s.toml --seed 5107 --set 'fault[1].extra=10m'", 0, {});
+}
+
 TEST_CASE("verdicts: a refusal of a default names the key that does not fit it") {
     const Cases cases;
     cases.write("s.toml", "cluster.clients = 3\nraft.election_timeout_min = \"50ms\"\n");
