@@ -2,7 +2,6 @@
 
 #include "harness/marks.hpp"
 #include "harness/services.hpp"
-#include "scenarios/listed_faults.hpp"
 #include "sim/fault_parts.hpp"
 
 #include <algorithm>
@@ -248,7 +247,7 @@ void EffectMeter::report(const scenario::Scenario& scenario, Outcome& outcome) c
 
     for (const sim::Fault& fault : scenario.faults)
         outcome.written_faults.push_back({std::string(sim::to_string(fault.kind)), 1, 0, 1});
-    const std::vector<std::size_t> listed = scenario::listed_positions(scenario, settings_);
+    const std::vector<std::size_t>& listed = settings_.listed_positions;
     for (std::size_t i = 0; i < std::min(listed.size(), fired_.size()); ++i) {
         if (!fired_[i]) continue;
         outcome.written_faults[listed[i]].started = 1;

@@ -5,7 +5,6 @@
 #include "scenarios/choices.hpp"
 #include "scenarios/drawer.hpp"
 #include "scenarios/late_writes.hpp"
-#include "scenarios/listed_faults.hpp"
 #include "scenarios/operated_services.hpp"
 #include "scenarios/operations.hpp"
 #include "scenarios/pinned_check.hpp"
@@ -139,6 +138,7 @@ void plan_listed_faults(const Scenario& s, Drawer& draw, Resolved& r) {
                 fault.direction = sim::Direction::Out;
         if (choose_strike(s, i, faults, r, draw)) r.chosen_strikes.push_back({i, r.plan.size()});
         r.plan.insert(r.plan.end(), faults.begin(), faults.end());
+        r.listed_positions.resize(r.plan.size(), i);
     }
 }
 
@@ -281,21 +281,6 @@ Resolved resolve_without_late_writes(const Scenario& scenario, std::uint64_t see
     r.expected_violations = expected_violations(scenario);
     r.expected_to_hold = expected_to_hold(scenario);
     return r;
-}
-
-std::vector<std::size_t> listed_positions(const Scenario& scenario, const Resolved& run) {
-    std::vector<std::string> notes;
-    const auto changes_targets = [](const Choice& choice) {
-        return choice.key.ends_with("].aim") || choice.key.ends_with("].kind");
-    };
-    if (std::ranges::any_of(scenario.draws, changes_targets))
-        return listed_positions(choose(scenario, run.seed, notes), run);
-    Drawer draw(run.seed, notes);
-    std::vector<std::size_t> positions;
-    for (std::size_t i = 0; i < scenario.faults.size(); ++i)
-        positions.insert(positions.end(), single_faults(scenario.faults[i], i, draw, run).size(),
-                         i);
-    return positions;
 }
 
 Scenario pinned(const Scenario& scenario, const Resolved& resolved) {

@@ -95,6 +95,9 @@ struct Resolved {
     };
     std::vector<ChosenStrike> chosen_strikes{};
     Duration message_cost{};
+    /// `plan` begins with the listed faults, but a fault that is aimed at three processes has three
+    /// entries there. This has the position in Scenario::faults for each of these first entries.
+    std::vector<std::size_t> listed_positions{};
 
     /// How long a message may wait at a server behind the messages of all other processes.
     Duration longest_queue() const;

@@ -4,7 +4,6 @@
 #include "harness/explore/isolated.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "harness/services.hpp"
-#include "scenarios/listed_faults.hpp"
 #include "scenarios/world/recorder.hpp"
 
 #include <algorithm>
@@ -86,7 +85,6 @@ class SeedComparison {
 public:
     SeedComparison(const scenario::Scenario& scenario, std::uint64_t seed)
         : settings_(harness::resolve(scenario, seed)),
-          listed_(scenario::listed_positions(scenario, settings_)),
           pinned_(scenario::pinned(scenario, settings_)),
           is_left_out_(settings_.plan.size()),
           original_(run(pinned_, seed, {.observer = &trail_})),
@@ -124,12 +122,12 @@ public:
 
 private:
     bool belongs_to(const IdleFault& fault, std::size_t planned) const {
-        if (planned < listed_.size()) return fault.listed == listed_[planned];
+        if (planned < settings_.listed_positions.size())
+            return fault.listed == settings_.listed_positions[planned];
         return !fault.listed && settings_.plan[planned].kind == fault.kind;
     }
 
     const scenario::Resolved settings_;
-    const std::vector<std::size_t> listed_;
     scenario::Scenario pinned_;
     std::vector<bool> is_left_out_;  ///< by position in the plan
     EventTrail trail_;

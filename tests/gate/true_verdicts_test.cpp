@@ -95,6 +95,15 @@ TEST_CASE("verdicts: a fault that touches nothing gets a warning, and is not cou
                   "swarm.kinds (duplicate) touched nothing", "\"datagram\""});
 }
 
+TEST_CASE("verdicts: a fault that names one server twice does not hide the next fault") {
+    const Cases cases;
+    cases.write("s.toml", R"(service = "postgres"
+        cluster.servers = 1
+        fault = [{ kind = "pause", aim = ["n1", "any-server"], at = "5s", for = "2s" },
+                 { kind = "pause", aim = "holder", at = "9s", for = "2s" }])");
+    cases.expect("explore s.toml --seeds 2", 0, {"4 pauses", "!fault[2]"});
+}
+
 TEST_CASE("verdicts: a failover without a new leader gets a warning") {
     const Cases cases;
     cases.gate("no-failover.toml", 0, {"no server took over", "there is only one"});

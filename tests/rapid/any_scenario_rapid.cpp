@@ -11,7 +11,6 @@
 #include "harness/report/review.hpp"
 #include "harness/services.hpp"
 #include "harness/time_limits.hpp"
-#include "scenarios/listed_faults.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/rapid/scenarios.hpp"
 #include "tests/support/catch.hpp"
@@ -120,9 +119,7 @@ std::string complaint_about_warnings(const Scenario& scenario, const std::string
     Scenario calm = scenario::pinned(scenario, run);
     // Keep the faults that never fired, because they can affect the length of the run.
     calm.faults.clear();
-    const std::vector<std::size_t> listed = scenario::listed_positions(scenario, run);
-    // With renamed servers, a list of aims that names one server twice is counted twice.
-    if (listed.size() != run.plan.size()) return "";
+    const std::vector<std::size_t>& listed = run.listed_positions;
     for (std::size_t i = 0; i < listed.size(); ++i)
         if (outcome.written_faults[listed[i]].started == 0) calm.faults.push_back(run.plan[i]);
     const Outcome control =
