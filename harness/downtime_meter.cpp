@@ -24,6 +24,7 @@ void DowntimeMeter::on_event(const world::Stamp& stamp, const events::Event& eve
         // A majority has a newer term now, so no earlier leader can commit.
         group.leader = stamp.process;
         group.has_led = true;
+        last_election_ = stamp.at;
     } else if (group.leader == stamp.process) {
         group.leader = {};
     }
@@ -109,6 +110,13 @@ TimeWithoutService DowntimeMeter::finish(sim::SimTime now) {
     for (auto& [number, group] : groups_) end_downtime(group, now);
     is_over_ = true;
     return longest_;
+}
+
+bool DowntimeMeter::has_kept_first_leaders() const {
+    const auto led =
+        std::ranges::count_if(groups_, [](const auto& one) { return one.second.has_led; });
+    return std::cmp_equal(led, settings_.shards) && longest_.length == Duration() &&
+           last_election_ < sim::SimTime() + settings_.election_min * 2;
 }
 
 }  // namespace lockstep::harness

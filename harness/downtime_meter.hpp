@@ -21,6 +21,9 @@ public:
     explicit DowntimeMeter(const scenario::Resolved& settings);
 
     TimeWithoutService finish(sim::SimTime now);
+    /// True if each group elected a leader at its first attempt, and never needed another one.
+    /// Call finish() first.
+    bool has_kept_first_leaders() const;
 
     void on_event(const world::Stamp& stamp, const events::Event& event) override;
     void on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) override;
@@ -47,6 +50,7 @@ private:
     std::set<std::pair<sim::ProcessId, Absence>> absences_;
     std::set<std::pair<sim::ProcessId, sim::ProcessId>> cuts_;
     bool is_over_ = false;
+    sim::SimTime last_election_;
     TimeWithoutService longest_;
 };
 

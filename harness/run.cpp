@@ -79,8 +79,8 @@ Outcome build_and_run(const scenario::Scenario& scenario, std::uint64_t seed,
     if (!meter.had_rivals()) outcome.effects.add(Effect::RunsWithoutRival);
     survival->amend(outcome);
     waits.report(outcome);
-    excuse_unworkable_settings(settings, outcome);
     if (has_downtime) outcome.downtime = downtime.finish(sim::SimTime{} + outcome.simulated);
+    excuse_unworkable_settings(settings, !downtime.has_kept_first_leaders(), outcome);
     return outcome;
 }
 

@@ -490,8 +490,10 @@ Duration Simulation::longest_settling() const {
 /// True if the operator has an unfinished operation that must still complete. It need not complete
 /// if disks have lost data, or if the cluster is restored from a backup.
 bool Simulation::operator_works() const {
+    if (restores(settings_) && world_.now().ns >= services::lockstepd::lost_at.in(settings_).ns)
+        return false;
     return operator_ && operator_->unfinished() != nullptr && settings_.recoverable &&
-           marks_.count(Mark::DiskDishonest) == 0 && !restores(settings_);
+           marks_.count(Mark::DiskDishonest) == 0;
 }
 
 void Simulation::heal() {

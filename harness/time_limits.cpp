@@ -20,11 +20,12 @@ Duration plain_call(const scenario::Resolved& settings, const ServiceEntry& serv
            settings.disk.sync_max * 2 + settings.timer_resolution;
 }
 
-std::optional<Effect> obstacle_to_elections(const scenario::Resolved& settings) {
+std::optional<Effect> obstacle_to_elections(const scenario::Resolved& settings,
+                                            bool may_have_tied) {
     const Duration tick = settings.timer_resolution;
     const Duration round_trip = settings.server_link.delay.max * 2;
     const bool has_peers = settings.servers.size() > 1;
-    if (has_peers &&
+    if (may_have_tied && has_peers &&
         settings.election_max - settings.election_min < tick + round_trip + settings.disk.sync_max)
         return Effect::RunsWithTiedTimeouts;
     if (stretch(settings.heartbeat, settings.drift_bound) + tick + round_trip +
@@ -34,7 +35,7 @@ std::optional<Effect> obstacle_to_elections(const scenario::Resolved& settings) 
     return std::nullopt;
 }
 
-std::optional<Effect> obstacle_of(const scenario::Resolved& settings) {
+std::optional<Effect> obstacle_of(const scenario::Resolved& settings, bool may_have_tied) {
     const ServiceEntry& service = *find_service(settings.service);
     // We do not know how much time a user's own service needs.
     if (service.built_in_as.empty()) return std::nullopt;
@@ -43,7 +44,7 @@ std::optional<Effect> obstacle_of(const scenario::Resolved& settings) {
          settings.server_link.mode == sim::LinkMode::Ordered))
         return Effect::RunsWithShortConnections;
     if (uses_key(service.face, "raft.election_timeout_min"))
-        if (const auto obstacle = obstacle_to_elections(settings)) return obstacle;
+        if (const auto obstacle = obstacle_to_elections(settings, may_have_tied)) return obstacle;
     if (!is_own_service(settings.service)) return std::nullopt;
     constexpr std::uint64_t name_of_one_client = 10;
     if (service.built_in_as == "lockstepd" &&
@@ -112,8 +113,9 @@ Duration slack_of(const scenario::Resolved& settings) {
     return std::max(settings.slack, plain_call(settings, service) * calls);
 }
 
-void excuse_unworkable_settings(const scenario::Resolved& settings, Outcome& outcome) {
-    const std::optional<Effect> obstacle = obstacle_of(settings);
+void excuse_unworkable_settings(const scenario::Resolved& settings, bool may_have_tied,
+                                Outcome& outcome) {
+    const std::optional<Effect> obstacle = obstacle_of(settings, may_have_tied);
     if (!obstacle) return;
     bool has_hindered = outcome.exercise.no_grant;
     for (properties::Report& report : outcome.reports) {

@@ -17,6 +17,8 @@ Duration slack_of(const scenario::Resolved& settings);
 
 /// No service can work with some valid settings, such as a lease that is shorter than a request.
 /// For such a run, this removes the violations of time limits, and records the reason as an Effect.
-void excuse_unworkable_settings(const scenario::Resolved& settings, Outcome& outcome);
+/// Election timeouts that are too alike excuse a run only if its candidates `may_have_tied`.
+void excuse_unworkable_settings(const scenario::Resolved& settings, bool may_have_tied,
+                                Outcome& outcome);
 
 }  // namespace lockstep::harness

@@ -195,5 +195,14 @@ TEST_CASE("verdicts: time limits allow for coarse timers and distant servers") {
                  {"!progress was not tested"});
 }
 
+TEST_CASE("verdicts: timeouts that are too alike excuse no run without a tie") {
+    const Cases cases;
+    cases.write("s.toml", R"(run.slack = "1ms"
+        cluster.servers = 3
+        disk.sync = "1ms..60ms"
+        raft = { election_timeout_min = "1s", election_timeout_max = "1050ms" })");
+    cases.expect("explore s.toml --seeds 4 --no-shrink", 1, {"AVAIL-1"});
+}
+
 }  // namespace
 }  // namespace lockstep::test::true_verdicts

@@ -252,7 +252,7 @@ TEST_CASE("any-scenario: the settings of the catalogue excuse no lack of progres
         for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
             Outcome stalled;
             stalled.exercise.no_grant = true;
-            harness::excuse_unworkable_settings(harness::resolve(scenario, seed), stalled);
+            harness::excuse_unworkable_settings(harness::resolve(scenario, seed), true, stalled);
             excused += stalled.effects.counts.empty() ? 0 : 1;
         }
         INFO(file.name);

@@ -114,6 +114,7 @@ TEST_CASE("connections: a cause does not blame the service for a library or a se
     const models::Runs forgetful("redis", "{kind='crash-kill', aim='n1', at='12s', for='100ms'}",
                                  models::leading("cluster.servers=1 workload.must_survive=true"),
                                  1);
+    CHECK(forgetful.always(PropertyId::Live5));
     CHECK_FALSE(forgetful.blames(PropertyId::Live5, "lease expired"));
 }
 
