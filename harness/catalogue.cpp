@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "harness/bound_rafts.hpp"
+#include "harness/built_in.hpp"
 #include "harness/judge.hpp"
 #include "harness/marks.hpp"
 #include "harness/missing_setting.hpp"
@@ -81,12 +82,6 @@ Result<scenario::Scenario> load(const std::string& name_or_path, const Surroundi
                                  : from_catalogue(name_or_path, around);
 }
 
-/// Not every program of `harness` has this service.
-bool is_node(const std::string& service) {
-    const ServiceEntry* entry = find_service(service);
-    return entry != nullptr && entry->built_in_as == "lockstepd";
-}
-
 bool is_written_for_raft(const CatalogueFile& file) {
     const auto scenario = parse(file, {"raft", nullptr});
     return scenario && scenario.value().service == "raft";
@@ -119,7 +114,7 @@ bool switches_to_node(const scenario::Scenario& scenario, const std::vector<std:
     std::string service = scenario.service;
     for (const std::string& set : sets)
         if (set.starts_with(key)) service = set.substr(key.size());
-    return service != scenario.service && is_node(service);
+    return service != scenario.service && is_lockstepd(service);
 }
 
 std::optional<Error> use_variant(scenario::Scenario& scenario, const std::string& source) {
@@ -251,7 +246,7 @@ void fit_servers(scenario::Scenario& scenario, const std::string& name_or_path,
 void audit_lockstepd(scenario::Scenario& scenario, const std::string& name_or_path,
                      const std::vector<std::string>& sets) {
     const bool file_counts = !(scenario.repro && scenario.repro->version == "0.2.0");
-    if (is_node(scenario.service) &&
+    if (is_lockstepd(scenario.service) &&
         !is_set_by_user("run.audits", file_counts ? name_or_path : "", sets))
         scenario.run.audits = true;
 }
@@ -290,8 +285,7 @@ void keep_former_defaults(scenario::Scenario& scenario) {
     };
     if (scenario.repro->version == "0.1.0")
         for (const auto& [name, value] : former_defaults) keep(name, value);
-    if (scenario::is_repro_up_to_0_7(scenario) || scenario.repro->version == "0.8.0")
-        keep("real_connections", "false");
+    if (scenario::is_repro_up_to(scenario, "0.8.0")) keep("real_connections", "false");
     if (!scenario::is_repro_up_to_0_7(scenario)) return;
     keep("real_errors", "false");
     if (service->built_in_as == "dynamodb") keep("timeout", "1s");
@@ -343,7 +337,7 @@ std::vector<CatalogueFile> catalogue_files() {
         // Keep a file that cannot be parsed, so that its error is reported.
         if (!scenario || !check_service(scenario.value())) fitting.push_back(file);
         if (scenario && scenario.value().service == "raft" &&
-            is_node(name_of_built_in("lockstepd")) && variant_of(file.text).cannot.empty())
+            is_lockstepd(name_of_built_in("lockstepd")) && variant_of(file.text).cannot.empty())
             fitting.push_back({file.folder, name_of_variant(file), file.text});
     }
     return fitting;
@@ -372,14 +366,14 @@ Result<scenario::Scenario> load_scenario(const std::string& name_or_path,
     keep_former_defaults(scenario);
     fit_servers(scenario, source, sets);
     audit_lockstepd(scenario, source, sets);
-    if (is_node(scenario.service)) world::name_base(scenario);
+    if (is_lockstepd(scenario.service)) world::name_base(scenario);
     if (auto error = objection_to(scenario, source, sets)) return *std::move(error);
     if (auto error = refuse_fencing(scenario, source, sets)) return *std::move(error);
     // The catalogue demands marks and shares only of the service for which a scenario was written.
     if (!is_path(source) && scenario.workload.worker.empty()) {
         const auto original = load(source, {"raft", nullptr});
         if (original && scenario.service != original.value().service &&
-            !(original.value().service == "raft" && is_node(scenario.service))) {
+            !(original.value().service == "raft" && is_lockstepd(scenario.service))) {
             scenario.required_marks.clear();
             scenario.minimum_share.clear();
         }

@@ -1,6 +1,7 @@
 #include "harness/group_properties.hpp"
 
 #include "core/base/format.hpp"
+#include "harness/built_in.hpp"
 #include "harness/services.hpp"
 #include "properties/facts/property_traits.hpp"
 #include "scenarios/services/lockstepd/hosts.hpp"
@@ -22,9 +23,7 @@ bool matters_more(const properties::Violation& a, const properties::Violation& b
 std::unique_ptr<properties::Transfers> transfers_of(const scenario::Resolved& settings) {
     if (settings.server_link.per_kib.ns == 0 && settings.disk.per_kib.ns == 0) return nullptr;
     namespace lockstepd = services::lockstepd;
-    const ServiceEntry* service = find_service(settings.service);
-    const bool pads = service != nullptr && service->built_in_as == "lockstepd" &&
-                      lockstepd::connections.in(settings);
+    const bool pads = is_lockstepd(settings.service) && lockstepd::connections.in(settings);
     constexpr std::uint64_t usual_member = 32;
     const std::uint64_t member = usual_member + (pads ? lockstepd::address_length.in(settings) : 0);
     return std::make_unique<properties::Transfers>(

@@ -1,5 +1,6 @@
 #include "harness/missing_setting.hpp"
 
+#include "harness/built_in.hpp"
 #include "harness/node_properties.hpp"
 #include "harness/services.hpp"
 #include "properties/facts/property_traits.hpp"
@@ -30,8 +31,7 @@ std::string_view never_heals(const Scenario& s) {
     return unless(s.run.budget == scenario::Budget::Recoverable, "run.budget=recoverable");
 }
 bool tests_node(const Scenario& s) {
-    const ServiceEntry* service = find_service(s.service);
-    return service != nullptr && service->built_in_as == "lockstepd";
+    return is_lockstepd(s.service);
 }
 
 }  // namespace

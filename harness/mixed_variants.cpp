@@ -1,5 +1,6 @@
 #include "harness/mixed_variants.hpp"
 
+#include "harness/built_in.hpp"
 #include "harness/services.hpp"
 #include "scenarios/choices.hpp"
 
@@ -45,8 +46,7 @@ void draw_instead(scenario::Scenario& scenario, std::vector<scenario::Choice> dr
 }  // namespace
 
 bool has_mixed_variant(const scenario::Scenario& scenario) {
-    const ServiceEntry* service = find_service(scenario.service);
-    return scenario.swarm && service != nullptr && service->built_in_as == "lockstepd";
+    return scenario.swarm && is_lockstepd(scenario.service);
 }
 
 std::string_view source_of_mixed(std::string_view name) {

@@ -83,10 +83,6 @@ std::vector<ServiceEntry>& registry() {
     return this_program().services;
 }
 
-bool is_lockstepd(const ServiceEntry& service) {
-    return service.built_in_as == "lockstepd";
-}
-
 std::vector<ServiceEntry>::iterator first_added() {
     return std::ranges::find(registry(), std::string(), &ServiceEntry::built_in_as);
 }
@@ -288,7 +284,7 @@ std::optional<scenario::Objection> check_abilities(const ServiceEntry& service,
                  "service_settings.moves can list its moves"}};
     if (is_adversary(service.name) && scenario::value_of(scenario, "cluster.clients") == "0")
         return {{"cluster.clients", "expected at least 1, because the adversary needs a caller"}};
-    if (is_lockstepd(service)) {
+    if (is_lockstepd(service.name)) {
         if (changes(scenario, "lease.hold_max"))
             return {{"lease.hold_max", "leave it out, because lockstepd never ends a hold"}};
         if (changes(scenario, "cluster.group_size"))
@@ -374,7 +370,7 @@ private:
         if (scenario_.repro) return;  // patterns of a swarm wait for any event, with any service
         if (bound_raft(service_.name) != nullptr) return;
         const auto all = reported_events(service_);
-        if (service_.name != "raft" && !is_lockstepd(service_) &&
+        if (!is_raft_or_lockstepd(service_.name) &&
             std::find(all.begin(), all.end(), name) == all.end())
             object(".when.event", fmt::format("found \"{}\"; the events of service {} are {}", name,
                                               service_.name, joined(all)));
@@ -427,10 +423,17 @@ const std::vector<ServiceEntry>& services() {
     return registry();
 }
 
-bool is_own_service(const std::string& service) {
+bool is_lockstepd(const std::string& service) {
     const ServiceEntry* entry = find_service(service);
-    return entry != nullptr && (entry->built_in_as == "raft" || entry->built_in_as == "lockstepd" ||
-                                entry->built_in_as == "adversary");
+    return entry != nullptr && entry->built_in_as == "lockstepd";
+}
+
+bool is_raft_or_lockstepd(const std::string& service) {
+    return service == "raft" || is_lockstepd(service);
+}
+
+bool is_own_service(const std::string& service) {
+    return is_raft_or_lockstepd(service) || is_adversary(service);
 }
 
 const ServiceEntry* find_service(std::string_view name) {
@@ -468,7 +471,7 @@ std::optional<scenario::Objection> check_service(const scenario::Scenario& scena
         return scenario::Objection{"service_settings." + wrong->key, std::move(wrong->message)};
     if (auto wrong = check_drawn_settings(*entry, scenario)) return wrong;
     if (auto wrong = check_drawn_names(scenario)) return wrong;
-    if (entry->built_in_as == "lockstepd")
+    if (is_lockstepd(entry->name))
         if (auto wrong = world::check_base(scenario)) return wrong;
     if (auto wrong = check_worker(scenario)) return wrong;
     if (auto wrong = check_size(*entry, scenario)) return wrong;
@@ -515,7 +518,7 @@ bool has_evidence(const ServiceEntry& service, properties::PropertyId id) {
     if (is_adversary(service.name)) return is_judged_in(properties::JudgedIn::Adversary, id);
     const properties::Offer offer = properties::traits_of(id).offer;
     if (service.name == "raft") return offer != OwnChecks && offer != Http;
-    if (is_lockstepd(service)) return offer != OwnChecks && why_not_for_node(id).empty();
+    if (is_lockstepd(service.name)) return offer != OwnChecks && why_not_for_node(id).empty();
     switch (offer) {
         case Nothing:
             return true;

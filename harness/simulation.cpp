@@ -3,6 +3,7 @@
 #include "core/base/assert.hpp"
 #include "core/base/format.hpp"
 #include "harness/bound_rafts.hpp"
+#include "harness/built_in.hpp"
 #include "harness/findings.hpp"
 #include "harness/group_properties.hpp"
 #include "harness/node_properties.hpp"
@@ -120,9 +121,7 @@ std::optional<std::uint32_t> trigger_number(const std::string& service, sim::Tri
 }
 
 bool restores(const scenario::Resolved& settings) {
-    const ServiceEntry* service = find_service(settings.service);
-    return service != nullptr && service->built_in_as == "lockstepd" &&
-           services::lockstepd::lost_at.in(settings).ns > 0;
+    return is_lockstepd(settings.service) && services::lockstepd::lost_at.in(settings).ns > 0;
 }
 
 /// Audits follow a single cluster.
@@ -144,9 +143,9 @@ bool can_be_judged(const scenario::Resolved& settings, properties::PropertyId id
     // A shard that is nearly full of names logs each time that it fills up, and no event shows
     // that.
     using services::lockstepd::name_bytes;
-    if (id == properties::PropertyId::Cost3 && service.built_in_as == "lockstepd")
+    if (id == properties::PropertyId::Cost3 && is_lockstepd(service.name))
         return name_bytes.in(settings) >= name_bytes.by_default;
-    if (service.built_in_as != "lockstepd" || id != properties::PropertyId::Wake2)
+    if (id != properties::PropertyId::Wake2 || !is_lockstepd(service.name))
         return has_evidence(service, id);
     if (services::lockstepd::crowds.in(settings)) return false;  // they disturb each waiter
     // With checkpoints, a renewal may need a log entry, which can wait behind other disk syncs.

@@ -1,6 +1,7 @@
 #include "harness/stall_check.hpp"
 
 #include "core/base/format.hpp"
+#include "harness/built_in.hpp"
 #include "harness/group_properties.hpp"
 #include "harness/services.hpp"
 #include "harness/time_limits.hpp"
@@ -34,9 +35,7 @@ Duration few_requests(const scenario::Resolved& settings) {
 
 /// Models may stall by design, and so may workers that make a mistake or give up too soon.
 bool promises_work(const scenario::Resolved& settings) {
-    const ServiceEntry* service = find_service(settings.service);
-    if (service == nullptr || (service->name != "raft" && service->built_in_as != "lockstepd"))
-        return false;
+    if (!is_raft_or_lockstepd(settings.service)) return false;
     const scenario::Workload& workload = settings.workload;
     if (!workload.worker.empty()) return false;
     const Duration requests = few_requests(settings);

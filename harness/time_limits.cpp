@@ -1,5 +1,6 @@
 #include "harness/time_limits.hpp"
 
+#include "harness/built_in.hpp"
 #include "harness/effects.hpp"
 #include "harness/services.hpp"
 #include "harness/unused_settings.hpp"
@@ -13,9 +14,9 @@ namespace lockstep::harness {
 namespace {
 
 /// Returns how long a healthy, idle service may take for one call that it writes to its log.
-Duration plain_call(const scenario::Resolved& settings, const ServiceEntry& service) {
+Duration plain_call(const scenario::Resolved& settings) {
     // lockstepd forwards calls to its leader, which adds two hops.
-    const std::int64_t hops = service.built_in_as == "lockstepd" ? 4 : 2;
+    const std::int64_t hops = is_lockstepd(settings.service) ? 4 : 2;
     return settings.client_link.delay.max * 2 + settings.server_link.delay.max * hops +
            settings.disk.sync_max * 2 + settings.timer_resolution;
 }
@@ -47,10 +48,10 @@ std::optional<Effect> obstacle_of(const scenario::Resolved& settings, bool may_h
         if (const auto obstacle = obstacle_to_elections(settings, may_have_tied)) return obstacle;
     if (!is_own_service(settings.service)) return std::nullopt;
     constexpr std::uint64_t name_of_one_client = 10;
-    if (service.built_in_as == "lockstepd" &&
+    if (is_lockstepd(settings.service) &&
         services::lockstepd::name_bytes.in(settings) < name_of_one_client)
         return Effect::RunsWithoutRoomForNames;
-    const Duration call = plain_call(settings, service);
+    const Duration call = plain_call(settings);
     if (settings.usable_ttl() < settings.renew_every + call * 2 ||
         (settings.hold_max.ns > 0 &&
          shrink(settings.hold_max, settings.drift_bound) - settings.margin < call))
@@ -77,9 +78,7 @@ bool needs_progress(const properties::Violation& violation) {
 /// zero if bytes or messages cost time, because the size of a snapshot and the load are not known,
 /// and for services that make no such promise.
 Duration longest_request(const scenario::Resolved& settings) {
-    const ServiceEntry* service = find_service(settings.service);
-    const bool forwards = service != nullptr && service->built_in_as == "lockstepd";
-    if (settings.service != "raft" && !forwards) return {};
+    if (!is_raft_or_lockstepd(settings.service)) return {};
     if (settings.server_link.per_kib.ns > 0 || settings.disk.per_kib.ns > 0) return {};
     if (settings.message_cost.ns > 0) return {};
     const std::uint64_t workers =
@@ -89,7 +88,7 @@ Duration longest_request(const scenario::Resolved& settings) {
     const Duration at_leader =
         (settings.server_link.delay.max * 8 * reordered + settings.disk.sync_max * 6) * appends +
         settings.timer_resolution;
-    if (!forwards) return at_leader;
+    if (!is_lockstepd(settings.service)) return at_leader;
     // A caller connects to any server, which passes the call on to the leader.
     return at_leader + settings.client_link.delay.max * 4 +
            settings.server_link.delay.max * 2 * reordered + settings.timer_resolution;
@@ -98,9 +97,7 @@ Duration longest_request(const scenario::Resolved& settings) {
 /// AVAIL-1 in docs/properties.md. Clients have timeouts of their own, so they need more than ten
 /// election timeouts if those are short. Returns zero for services that make no such promise.
 Duration longest_outage(const scenario::Resolved& settings) {
-    const ServiceEntry* service = find_service(settings.service);
-    if (service == nullptr || (service->name != "raft" && service->built_in_as != "lockstepd"))
-        return {};
+    if (!is_raft_or_lockstepd(settings.service)) return {};
     return std::clamp(seconds(20), settings.live1_bound(), settings.live1_bound() * 2);
 }
 
@@ -108,9 +105,8 @@ Duration slack_of(const scenario::Resolved& settings) {
     if (settings.slack < scenario::RunSettings().slack) return settings.slack;
     // A call may wait behind another one. Its caller may hang up just before the answer, and ask
     // again. An acquire of `lockstepd` may also open a session and renew it.
-    const ServiceEntry& service = *find_service(settings.service);
-    const std::int64_t calls = service.built_in_as == "lockstepd" ? 5 : 3;
-    return std::max(settings.slack, plain_call(settings, service) * calls);
+    const std::int64_t calls = is_lockstepd(settings.service) ? 5 : 3;
+    return std::max(settings.slack, plain_call(settings) * calls);
 }
 
 void excuse_unworkable_settings(const scenario::Resolved& settings, bool may_have_tied,

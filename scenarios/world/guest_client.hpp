@@ -110,6 +110,7 @@ protected:
     void stop_renewing(LockId lock, SessionId session);
     /// Like stop_renewing(), but for all current and future grants.
     void end_renewals() { has_ended_renewals_ = true; }
+    bool has_ended_renewals() const { return has_ended_renewals_; }
     /// Starts a fiber of the library, which Habits::renews_with_callbacks applies to.
     void spawn_renewer(const char* name, std::function<void()> body);
 

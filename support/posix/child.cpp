@@ -227,10 +227,6 @@ void Child::resume() const {
     signal(SIGCONT);
 }
 
-void Child::ask_to_end() const {
-    signal(SIGTERM);
-}
-
 void Child::kill() {
     signal(is_keeper_ ? SIGTERM : SIGKILL);
     wait();

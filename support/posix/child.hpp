@@ -73,8 +73,6 @@ public:
     /// Stops the process until resume(). It cannot notice this.
     void pause() const;
     void resume() const;
-    /// Asks the process to end (SIGTERM).
-    void ask_to_end() const;
     /// Kills the process, and returns when it is gone.
     void kill();
     /// Sends the signal to the process and to those that it has started in its group.

@@ -122,7 +122,7 @@ RedisClient::Answer RedisClient::ask(const Ask& ask) {
             tries_again ? held_at : std::numeric_limits<std::uint64_t>::max();
         redis_.wait_for_change(key, seen, std::min(until, process().now() + settings_.ttl));
     });
-    if (renewal_failed_ && answer.outcome == events::AcquireOutcome::Granted)
+    if (has_ended_renewals() && answer.outcome == events::AcquireOutcome::Granted)
         note("its library has stopped renewing after an earlier error, so the key will expire");
     return answer;
 }
@@ -137,7 +137,6 @@ std::optional<LocalTime> RedisClient::renew(LockId lock, SessionId session, cons
     if (!got && renewal.in(settings_) == Renewal::UntilError) {
         note("its library stops renewing after an error, so the key will expire");
         end_renewals();
-        renewal_failed_ = true;
     }
     if (!got) return std::nullopt;
     if (!got->met && !careful_) {

@@ -41,7 +41,6 @@ private:
     const std::uint32_t wanted_;  ///< number of replicas that must have each change
     const bool careful_;
     kv::Client redis_;
-    bool renewal_failed_ = false;  ///< with Renewal::UntilError
 };
 
 }  // namespace lockstep::services
