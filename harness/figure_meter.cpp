@@ -120,6 +120,12 @@ void FigureMeter::on_returned(Client& client, const events::AcquireReturned& ans
     figures_.acquires.add(now_ - request->called);
 }
 
+void FigureMeter::on_told(Client& client, const events::GrantTold& told) {
+    for (Request& request : client.requests)
+        if (request.session == told.session && request.lock == told.lock)
+            request.token = told.token;
+}
+
 void FigureMeter::resume(Client& client, SessionId session) {
     std::erase_if(client.suspended, [&](const Request& hold) {
         if (hold.session != session) return false;
@@ -141,7 +147,8 @@ bool FigureMeter::ignores_kind(std::size_t kind) const {
     };
     return !is_any(events::AcquireCalled{}, events::AcquireReturned{}, events::ReleaseCalled{},
                    events::LossTold{}, events::CloseCalled{}, events::OpenSent{},
-                   events::SessionTold{}, events::SessionAwaited{}, events::DeadlineMoved{});
+                   events::SessionTold{}, events::SessionAwaited{}, events::DeadlineMoved{},
+                   events::GrantTold{});
 }
 
 void FigureMeter::on_event(const world::Stamp& stamp, const events::Event& event) {
@@ -158,6 +165,8 @@ void FigureMeter::on_event(const world::Stamp& stamp, const events::Event& event
         });
     else if (const auto* moved = std::get_if<events::DeadlineMoved>(&event))
         resume(*client, moved->session);
+    else if (const auto* told = std::get_if<events::GrantTold>(&event))
+        on_told(*client, *told);
     else
         on_rare_event(*client, event);
 }
@@ -195,6 +204,12 @@ void FigureMeter::on_world_event(const world::Stamp& stamp, const sim::WorldEven
         };
         std::ranges::copy_if(client->requests, std::back_inserter(client->suspended), is_over);
         end_requests(*client, is_over);
+        // No renewal brings back a hold after its grant's own deadline.
+        const auto is_over_for_good = [deadline](const Request& r) {
+            return r.held && events::grant_deadline_key(r.lock, r.token) == deadline->key;
+        };
+        std::erase_if(client->suspended, is_over_for_good);
+        end_requests(*client, is_over_for_good);
     } else if (std::holds_alternative<sim::ProcessStopped>(event)) {
         end_requests(*client, [](const Request&) { return true; });
         client->suspended.clear();

@@ -35,6 +35,7 @@ private:
         sim::SimTime called;
         LockId lock;
         bool held = false;
+        FencingToken token = {};
     };
     struct Client {
         std::vector<Request> requests;
@@ -59,6 +60,7 @@ private:
     Demand& demand_for(LockId lock);
     void on_called(Client& client, const events::AcquireCalled& call);
     void on_returned(Client& client, const events::AcquireReturned& answer);
+    static void on_told(Client& client, const events::GrantTold& told);
     void resume(Client& client, SessionId session);
     void on_rare_event(Client& client, const events::Event& event);
     template <class Ends>

@@ -107,7 +107,7 @@ constexpr bool is_grant_deadline(std::uint64_t key) {
 }
 
 /// The application learned that it holds the lock. It believes so until LossTold, ReleaseCalled,
-/// CloseCalled, a crash, or the session's deadline.
+/// CloseCalled, a crash, or the deadline of its session or grant.
 struct GrantTold {
     static constexpr const char* name = "grant-told";
     LockId lock;

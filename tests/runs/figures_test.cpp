@@ -132,6 +132,15 @@ TEST_CASE("figures: an outage counts although waits and sessions end in it") {
     }
 }
 
+TEST_CASE("figures: a paused worker holds its lock only until the deadline of its grant") {
+    const auto scenario = test::scenario_from(R"(lease = { ttl = "60s", hold_max = "2s" }
+        run.exact_times = true
+        workload = { hold = "1s", think = "1ms", wait_max = "100s" }
+        fault = [{ kind = "pause", aim = "holder", at = "10s", for = "20s" },
+                 { kind = "pause", aim = "servers", at = "10001ms", for = "20s" }])");
+    CHECK(run(scenario, 1).figures.without_service.length.ns > seconds(17).ns);
+}
+
 TEST_CASE("figures: sums and rates") {
     Figures first{1, seconds(1), 10, {}, 0, 0, 2, {seconds(1), seconds(5), 1}};
     Figures second{1, seconds(2), 15, {}, 0, 0, 7, {seconds(1), seconds(9), 2}};
