@@ -192,6 +192,8 @@ struct Outcome {
     std::vector<Duration> takeovers = {};
     /// One count for each `[[fault]]` of the scenario, in the order of its file.
     std::vector<FaultCount> written_faults = {};
+    /// The run got stuck because too many messages were in flight. Results do not store this.
+    bool is_flooded = false;
 };
 
 /// True for a run of the adversary, which schedules its steps outside of the simulated world.

@@ -549,6 +549,7 @@ void Simulation::report(Outcome& outcome) const {
     outcome.simulated = world_.now() - sim::SimTime{};
     if (const char* how = way_it_got_stuck(end_)) {
         outcome.end = End::Stuck;
+        outcome.is_flooded = end_ == sim::RunEnd::Flooded;
         outcome.end_detail = fmt::format("{} at {}.{:03} s", how, world_.now().ns / 1'000'000'000,
                                          world_.now().ns % 1'000'000'000 / 1'000'000);
     }

@@ -101,7 +101,7 @@ TEST_CASE("incidents: a repair must also repair the scenario that was shrunk") {
                   {"says nothing about the original scenario", "!prevents"});
     }
 
-    in.expect("shrink long-lease-long-pause.toml --out l.toml", 0,
+    in.expect("shrink long-lease-long-pause.toml -j1 --out l.toml", 0,
               {"story .*its lease is 10 s, not 15 s", "changed +lease.ttl 15s to 10s"});
     in.expect("replay l.toml --set lease.ttl=30s", 1, {"STILL FAILS", "!prevents"});
     in.expect("replay l.toml --set resource.fencing=fenced", 0,

@@ -227,7 +227,7 @@ TEST_CASE("explain: a flood of messages is counted") {
     log.sent(1, n2, n1, 1).sent(2'000, n2, n1, 2);
     for (int number = 3; number < 8; ++number) log.sent(2'500, n1, n2, number);
     log.outcome().end = harness::End::Stuck;
-    log.outcome().end_detail = "too many messages in flight at 2.500 s";
+    log.outcome().is_flooded = true;
     tells(harness::last_steps(log.outcome(), log.settings()),
           {"6 messages were sent in the last second; 5 of them were", "from n1 to n2"});
 }

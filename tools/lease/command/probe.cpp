@@ -6,6 +6,7 @@
 #include "support/text/text.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/cli/output.hpp"
+#include "tools/cli/status_line.hpp"
 #include "tools/lease/command/commands.hpp"
 #include "tools/lease/logs/formats/probe_text.hpp"
 
@@ -169,28 +170,26 @@ void watch_address(const Address& address, const Times& times, Lines& lines, Cou
     }
 }
 
-/// Shows the progress in one line of the terminal, which each call overwrites.
-void show(std::int64_t elapsed, std::int64_t total, const Counts& counts) {
+std::string probe_progress(std::int64_t elapsed, std::int64_t total, const Counts& counts) {
     constexpr std::int64_t width = 24;
     const auto filled = static_cast<std::size_t>(std::min(elapsed, total) * width / total);
-    fmt::print(stderr, "\r\x1b[K[{}{}] {} of {}, {} stalls, longest {}", std::string(filled, '#'),
-               std::string(width - filled, '.'), harness::long_span_text({elapsed}),
-               harness::long_span_text({total}), harness::grouped(counts.stalls),
-               harness::span_text({counts.longest / 1'000 * 1'000}));
-    std::fflush(stderr);
+    return fmt::format("[{}{}] {} of {}, {} stalls, longest {}", std::string(filled, '#'),
+                       std::string(width - filled, '.'), harness::long_span_text({elapsed}),
+                       harness::long_span_text({total}), harness::grouped(counts.stalls),
+                       harness::span_text({counts.longest / 1'000 * 1'000}));
 }
 
 /// Writes the collected lines until the time is over or a signal arrives.
 void tend(std::int64_t span, const Times& times, Lines& lines, Counts& counts, OutputFile& out) {
     // A connection may take two seconds before its line is added.
     constexpr std::int64_t behind = 3'000'000'000;
-    const bool terminal = ::isatty(STDERR_FILENO) == 1;
+    StatusLine status;
     const std::int64_t began = read_clock(CLOCK_MONOTONIC);
     std::int64_t alive = began;
     for (;;) {
         const std::int64_t now = read_clock(CLOCK_MONOTONIC);
         if (harness::StopSignals::caught() || now - began >= span) break;
-        if (terminal) show(now - began, span, counts);
+        if (status.on_terminal()) status.show(probe_progress(now - began, span, counts));
         // If the process is killed, these lines show how long it was measuring.
         if (now - alive >= 1'000'000'000) {
             alive = now;
@@ -198,10 +197,6 @@ void tend(std::int64_t span, const Times& times, Lines& lines, Counts& counts, O
             lines.write(now - behind, out);
         }
         sleep_until(std::min(now + 100'000'000, began + span));
-    }
-    if (terminal) {
-        fmt::print(stderr, "\r\x1b[K");
-        std::fflush(stderr);
     }
 }
 

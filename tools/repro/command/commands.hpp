@@ -54,6 +54,7 @@ struct ShrinkArguments {
         false;                ///< the command that reproduces the run needs --no-config
     bool seed_given = false;  ///< on the command line; otherwise a repro has its own seed
     bool verbose = false;
+    std::uint64_t jobs = 0;  ///< ignored
 };
 ExitCode shrink(const ShrinkArguments& arguments);
 

@@ -26,6 +26,7 @@ void add_shrink(CommandLine& line) {
         ->type_name("FILE");
     command->add_flag("-v,--verbose", arguments.verbose,
                       "Prints all steps of an adversary scenario");
+    add_jobs(command, arguments.jobs, "Has no effect: shrinking uses one core");
     add_sets(command, arguments.sets);
     command->footer(
         "Removes faults, processes and settings as long as the run still fails in the same\n"

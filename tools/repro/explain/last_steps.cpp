@@ -198,7 +198,7 @@ Explanation last_steps(const Outcome& outcome, const scenario::Resolved& setting
         if (!out.cause.empty() && settings.shards == 1)
             out.cause += open_change(log, words, active);
     }
-    if (outcome.end_detail.starts_with("too many messages")) out.cause = flood_in(log, words);
+    if (outcome.is_flooded) out.cause = flood_in(log, words);
     return out;
 }
 
