@@ -158,6 +158,7 @@ TEST_CASE("gate: with too little random search, it is undecided") {
     INFO(little.out);
     CHECK(little.code == 3);
     CHECK(says(little, "too little random search"));
+    CHECK(says(folder.lockstep_says(gate + "--budget 1ms --min-random-runs 777"), "of 777 runs"));
     CHECK(folder.lockstep_says(gate + "--adversary-seeds 5").code == 0);
 }
 

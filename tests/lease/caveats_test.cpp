@@ -87,7 +87,10 @@ TEST_CASE("lease-caveats: a failure detector's pause has the unit that its line 
     CHECK(program::says(cases.lockstep_says("data scylla.log"), "21.4 s"));
     std::string cut = cases.read("scylla.log");
     cases.write("cut.log", cut.erase(cut.find(" (milli"), 15));
-    CHECK_FALSE(program::says(cases.lockstep_says("data cut.log"), "21.4 us"));
+    const auto without_unit = cases.lockstep_says("data cut.log");
+    CHECK(without_unit.code == 2);
+    CHECK(program::says(without_unit, "cut.log:2:"));
+    CHECK(program::says(without_unit, "without a readable length"));
 }
 
 TEST_CASE("lease-caveats: without inputs, there are rows and no advice") {

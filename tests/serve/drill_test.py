@@ -7,6 +7,8 @@ import tempfile
 import unittest
 from pathlib import Path
 
+from cluster import Cluster
+
 ROOT = Path(__file__).resolve().parents[2]
 BUILD = Path(os.environ.get("LOCKSTEP_BUILD", ROOT / "build/dev")).resolve()
 sys.path.insert(0, str(ROOT / "script/lib"))
@@ -105,6 +107,15 @@ exec {BUILD}/lockstepd "$@"
             options = ("--endpoints", f"127.0.0.1:{port}", "--faults", "none", "--run-for", "1s")
             self.assertIn("not empty (entries: 1)", self.live(*options, codes=(2,)))
             self.assertIn("none overwrote", self.live(*options, "--yes"))
+
+    def test_live_needs_each_of_its_tls_files(self):
+        cluster = Cluster(self, tls=True)
+        cert, key = cluster.authority.issue("admin")
+        files = [f"--cacert={cluster.authority.ca}", f"--cert={cert}", f"--key={key}"]
+        options = ("--endpoints", cluster[0].url, "--faults", "none", "--run-for", "1s")
+        for missing in files:
+            self.live(*options, *(file for file in files if file != missing), codes=(2,))
+        self.assertIn("none overwrote", self.live(*options, *files))
 
     def test_lockstepd_serves_a_wrapper(self):
         wrapper = f"{BUILD}/lockstepctl --server http://{{host}}:{{port}} lock --lease {{ttl}}s {{lock}} -- {{job}}"

@@ -161,6 +161,15 @@ class Services(Verifying):
         super().setUp()
         self.write("shop", SHOP)
 
+    def test_the_workers_wait_for_the_command_of_server_ready(self):
+        self.script("slow", '(sleep 3; redis-cli -h $1 -p $2 set loaded 1) &\n'
+                    'exec redis-server --bind $1 --port $2 --protected-mode no --save ""')
+        ask = "redis-cli -h $SERVER_HOST -p $SERVER_PORT"
+        command = ("--server-command", "./slow {host} {port}", "--worker", f"{ask} copy loaded seen",
+                   "--check", f"{ask} get seen | grep 1", "--faults", "kill", "--seeds", "0", "--no-shrink")
+        self.verify(1, *command)
+        self.verify(0, *command, "--server-ready", "redis-cli -h {host} -p {port} get loaded | grep 1")
+
     def test_a_server_with_requests_of_its_own_is_named(self):
         output = self.verify(0, *ONE_IN_STOCK, "--server-command", "PORT={port} ./shop wrong locks", "--faults", "kill",
                              "--seeds", "0", "--max-runs", "8", "--worker", "curl -fsS -X POST $SERVER_URL",

@@ -107,6 +107,12 @@ TEST_CASE("live: a service that runs already is asked before it is written to", 
     const Answer denied =
         shell(server + "redis-cli -p $port acl setuser default -exists; " + test + end);
     CHECK(denied.out.find("NOPERM") != std::string::npos);
+    for (const std::string password : {"right", "wrong"}) {
+        folder.write("password", password + "\n");
+        std::string commands = server + "redis-cli -p $port config set requirepass right; ";
+        commands += std::string(test).insert(test.find(" 2>&1"), " --password-file password");
+        CHECK(program::says(shell(commands + end), "is not empty") == (password == "right"));
+    }
     const Answer done =
         shell(server + std::string(test).replace(test.find(" 2>&1"), 0, " --yes") + end);
     INFO(done.out);
