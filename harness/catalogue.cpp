@@ -4,7 +4,7 @@
 #include "harness/bound_rafts.hpp"
 #include "harness/built_in.hpp"
 #include "harness/judge.hpp"
-#include "harness/marks.hpp"
+#include "harness/meters/marks.hpp"
 #include "harness/missing_setting.hpp"
 #include "harness/mixed_variants.hpp"
 #include "harness/own_worker.hpp"

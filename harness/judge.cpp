@@ -2,7 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
-#include "harness/marks.hpp"
+#include "harness/meters/marks.hpp"
 #include "harness/own_worker.hpp"
 #include "harness/services.hpp"
 #include "scenarios/scenario_fields.hpp"

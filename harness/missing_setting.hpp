@@ -1,6 +1,6 @@
 #pragma once
 
-#include "harness/marks.hpp"
+#include "harness/meters/marks.hpp"
 #include "properties/facts/property.hpp"
 #include "scenarios/scenario.hpp"
 

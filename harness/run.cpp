@@ -2,16 +2,16 @@
 
 #include "harness/crash_trap.hpp"
 #include "harness/debugger.hpp"
-#include "harness/downtime_meter.hpp"
-#include "harness/effect_meter.hpp"
-#include "harness/exercise_meter.hpp"
-#include "harness/figure_meter.hpp"
+#include "harness/meters/downtime_meter.hpp"
+#include "harness/meters/effect_meter.hpp"
+#include "harness/meters/exercise_meter.hpp"
+#include "harness/meters/figure_meter.hpp"
+#include "harness/meters/survival_check.hpp"
+#include "harness/meters/time_limits.hpp"
+#include "harness/meters/wait_meter.hpp"
 #include "harness/run_witness.hpp"
 #include "harness/services.hpp"
 #include "harness/simulation.hpp"
-#include "harness/survival_check.hpp"
-#include "harness/time_limits.hpp"
-#include "harness/wait_meter.hpp"
 
 #include <algorithm>
 #include <exception>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "harness/marks.hpp"
+#include "harness/meters/marks.hpp"
 #include "harness/run.hpp"
 #include "properties/suite.hpp"
 #include "scenarios/resolve.hpp"

@@ -4,7 +4,7 @@
 #include "harness/catalogue.hpp"
 #include "harness/effects.hpp"
 #include "harness/explore/idle_faults.hpp"
-#include "harness/marks.hpp"
+#include "harness/meters/marks.hpp"
 #include "harness/report/unfired_faults.hpp"
 #include "harness/services.hpp"
 #include "harness/unused_settings.hpp"

@@ -2,7 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "harness/effects.hpp"
-#include "harness/marks.hpp"
+#include "harness/meters/marks.hpp"
 #include "harness/verdict/harms.hpp"
 
 #include <algorithm>

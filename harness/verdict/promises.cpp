@@ -3,7 +3,7 @@
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/effects.hpp"
-#include "harness/marks.hpp"
+#include "harness/meters/marks.hpp"
 #include "harness/verdict/exercise.hpp"
 #include "properties/facts/named_promises.hpp"
 #include "support/text/text.hpp"

@@ -3,7 +3,7 @@
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/effects.hpp"
-#include "harness/marks.hpp"
+#include "harness/meters/marks.hpp"
 #include "harness/services.hpp"
 #include "harness/verdict/promise_lines.hpp"
 #include "harness/verdict/promises.hpp"

@@ -1,7 +1,7 @@
 // A demand that is met without its cause proves nothing. So each mark and each minimum of the gate
 // must be missing from the runs of every world that lacks its cause.
 #include "core/base/format.hpp"
-#include "harness/marks.hpp"
+#include "harness/meters/marks.hpp"
 #include "harness/report/batch.hpp"
 #include "tests/support/scenario_text.hpp"
 #include "tools/gate/minimums.hpp"

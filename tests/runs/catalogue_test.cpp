@@ -2,7 +2,7 @@
 
 #include "harness/explore/determinism.hpp"
 #include "harness/judge.hpp"
-#include "harness/marks.hpp"
+#include "harness/meters/marks.hpp"
 #include "harness/run.hpp"
 #include "harness/verdict/tally.hpp"
 #include "tests/support/catch.hpp"

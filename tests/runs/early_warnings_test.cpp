@@ -1,4 +1,4 @@
-#include "harness/findings.hpp"
+#include "harness/meters/findings.hpp"
 #include "scenarios/world/audited.hpp"
 #include "sim/fiber.hpp"
 #include "tests/support/catch.hpp"

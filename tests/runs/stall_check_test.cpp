@@ -1,4 +1,4 @@
-#include "harness/stall_check.hpp"
+#include "harness/meters/stall_check.hpp"
 
 #include "harness/catalogue.hpp"
 #include "harness/judge.hpp"

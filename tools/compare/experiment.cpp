@@ -2,8 +2,8 @@
 
 #include "core/base/assert.hpp"
 #include "harness/catalogue.hpp"
+#include "harness/meters/strength_meter.hpp"
 #include "harness/services.hpp"
-#include "harness/strength_meter.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "scenarios/scenario_values.hpp"
 #include "tools/compare/costs.hpp"

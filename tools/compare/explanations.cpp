@@ -2,7 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
-#include "harness/marks.hpp"
+#include "harness/meters/marks.hpp"
 #include "harness/services.hpp"
 #include "tools/compare/verdict.hpp"
 #include "tools/repro/explain/explanation.hpp"

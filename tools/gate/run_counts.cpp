@@ -1,8 +1,8 @@
 #include "tools/gate/run_counts.hpp"
 
 #include "harness/built_in.hpp"
+#include "harness/meters/strength_meter.hpp"
 #include "harness/services.hpp"
-#include "harness/strength_meter.hpp"
 #include "harness/verdict/promises.hpp"
 #include "harness/verdict/result_lines.hpp"
 #include "properties/facts/property_traits.hpp"

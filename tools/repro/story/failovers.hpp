@@ -1,6 +1,6 @@
 #pragma once
 
-#include "harness/leader_changes.hpp"
+#include "harness/meters/leader_changes.hpp"
 #include "harness/run.hpp"
 #include "harness/verdict/describe.hpp"
 

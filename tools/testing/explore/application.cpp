@@ -2,7 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "harness/effects.hpp"
-#include "harness/marks.hpp"
+#include "harness/meters/marks.hpp"
 #include "harness/worker_run.hpp"
 #include "properties/facts/named_promises.hpp"
 #include "scenarios/world/fingerprint_words.hpp"

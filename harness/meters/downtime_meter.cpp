@@ -1,4 +1,4 @@
-#include "harness/downtime_meter.hpp"
+#include "harness/meters/downtime_meter.hpp"
 
 #include <algorithm>
 #include <variant>

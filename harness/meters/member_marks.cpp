@@ -1,5 +1,5 @@
 // Counts the marks about members, transfers and groups.
-#include "harness/marks.hpp"
+#include "harness/meters/marks.hpp"
 #include "properties/facts/members.hpp"
 
 #include <algorithm>

@@ -1,10 +1,10 @@
-#include "harness/stall_check.hpp"
+#include "harness/meters/stall_check.hpp"
 
 #include "core/base/format.hpp"
 #include "harness/built_in.hpp"
-#include "harness/group_properties.hpp"
+#include "harness/meters/group_properties.hpp"
+#include "harness/meters/time_limits.hpp"
 #include "harness/services.hpp"
-#include "harness/time_limits.hpp"
 #include "properties/facts/context.hpp"
 #include "scenarios/world/hindrances_of.hpp"
 

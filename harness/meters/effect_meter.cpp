@@ -1,6 +1,6 @@
-#include "harness/effect_meter.hpp"
+#include "harness/meters/effect_meter.hpp"
 
-#include "harness/marks.hpp"
+#include "harness/meters/marks.hpp"
 #include "harness/services.hpp"
 #include "sim/fault_parts.hpp"
 

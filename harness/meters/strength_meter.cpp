@@ -1,4 +1,4 @@
-#include "harness/strength_meter.hpp"
+#include "harness/meters/strength_meter.hpp"
 
 #include "sim/fault_traits.hpp"
 

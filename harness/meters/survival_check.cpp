@@ -1,9 +1,9 @@
-#include "harness/survival_check.hpp"
+#include "harness/meters/survival_check.hpp"
 
 #include "core/base/format.hpp"
 #include "harness/effects.hpp"
-#include "harness/group_properties.hpp"
-#include "harness/marks.hpp"
+#include "harness/meters/group_properties.hpp"
+#include "harness/meters/marks.hpp"
 #include "harness/services.hpp"
 #include "properties/facts/context.hpp"
 #include "scenarios/run_length.hpp"

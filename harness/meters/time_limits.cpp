@@ -1,4 +1,4 @@
-#include "harness/time_limits.hpp"
+#include "harness/meters/time_limits.hpp"
 
 #include "harness/built_in.hpp"
 #include "harness/effects.hpp"

@@ -1,4 +1,4 @@
-#include "harness/figure_meter.hpp"
+#include "harness/meters/figure_meter.hpp"
 
 #include "sim/network.hpp"
 

@@ -1,9 +1,9 @@
 #pragma once
 
 #include "core/base/flat_map.hpp"
+#include "harness/meters/stall_check.hpp"
+#include "harness/meters/strength_meter.hpp"
 #include "harness/run.hpp"
-#include "harness/stall_check.hpp"
-#include "harness/strength_meter.hpp"
 #include "scenarios/resolve.hpp"
 #include "scenarios/world/recorder.hpp"
 

@@ -1,4 +1,4 @@
-#include "harness/marks.hpp"
+#include "harness/meters/marks.hpp"
 
 #include "harness/run.hpp"
 

@@ -1,4 +1,4 @@
-#include "harness/wait_meter.hpp"
+#include "harness/meters/wait_meter.hpp"
 
 #include "harness/effects.hpp"
 

@@ -1,4 +1,4 @@
-#include "harness/node_properties.hpp"
+#include "harness/meters/node_properties.hpp"
 
 #include "core/base/format.hpp"
 #include "properties/facts/margins.hpp"

@@ -1,4 +1,4 @@
-#include "harness/findings.hpp"
+#include "harness/meters/findings.hpp"
 
 #include "scenarios/world/early_warnings.hpp"
 

@@ -1,4 +1,4 @@
-#include "harness/exercise_meter.hpp"
+#include "harness/meters/exercise_meter.hpp"
 
 #include "scenarios/run_length.hpp"
 #include "scenarios/world/hindrances_of.hpp"
