@@ -8,6 +8,7 @@
 #include <algorithm>
 
 namespace lockstep::services {
+namespace chubby_model {
 namespace {
 
 constexpr world::Setting<Duration> grace{
@@ -42,13 +43,16 @@ public:
 };
 
 }  // namespace
+}  // namespace chubby_model
 
 std::unique_ptr<world::Service> make_chubby(const scenario::Resolved& settings,
                                             world::Recorder& recorder) {
+    using namespace chubby_model;
     return std::make_unique<Chubby>(settings, recorder);
 }
 
 world::ServiceFace chubby_face() {
+    using namespace chubby_model;
     world::ServiceFace face;
     face.about = "Google's Chubby: sessions with a grace period, and sequencers";
     face.settings = {grace, lock_delay, kv::renewal_thread, kv::real_errors};

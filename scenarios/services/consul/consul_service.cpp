@@ -7,6 +7,7 @@
 #include "scenarios/world/guest_settings.hpp"
 
 namespace lockstep::services {
+namespace consul_model {
 namespace {
 
 constexpr world::Setting<Duration> lock_delay{
@@ -54,13 +55,16 @@ public:
 };
 
 }  // namespace
+}  // namespace consul_model
 
 std::unique_ptr<world::Service> make_consul(const scenario::Resolved& settings,
                                             world::Recorder& recorder) {
+    using namespace consul_model;
     return std::make_unique<Consul>(settings, recorder);
 }
 
 world::ServiceFace consul_face() {
+    using namespace consul_model;
     world::ServiceFace face;
     face.about = "Consul's lock: a key that belongs to a session, with a lock-delay";
     face.settings = {lock_delay,

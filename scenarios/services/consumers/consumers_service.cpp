@@ -6,6 +6,7 @@
 #include "scenarios/world/guest_settings.hpp"
 
 namespace lockstep::services {
+namespace consumers_model {
 namespace {
 
 constexpr world::Setting<bool> stops_in_time{
@@ -61,13 +62,16 @@ public:
 };
 
 }  // namespace
+}  // namespace consumers_model
 
 std::unique_ptr<world::Service> make_consumers(const scenario::Resolved& settings,
                                                world::Recorder& recorder) {
+    using namespace consumers_model;
     return std::make_unique<Consumers>(settings, recorder);
 }
 
 world::ServiceFace consumers_face() {
+    using namespace consumers_model;
     world::ServiceFace face;
     face.about = "one consumer for each partition, as in Kafka, in place of a lock";
     face.settings = {stops_in_time, kv::renewal_thread, max_poll_interval};

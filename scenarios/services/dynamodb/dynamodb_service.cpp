@@ -13,6 +13,7 @@
 #include <vector>
 
 namespace lockstep::services {
+namespace dynamodb_model {
 namespace {
 
 using Written = kv::WatchedLease::Written;
@@ -188,13 +189,16 @@ public:
 };
 
 }  // namespace
+}  // namespace dynamodb_model
 
 std::unique_ptr<world::Service> make_dynamodb(const scenario::Resolved& settings,
                                               world::Recorder& recorder) {
+    using namespace dynamodb_model;
     return std::make_unique<DynamoDb>(settings, recorder, server_options(settings));
 }
 
 world::ServiceFace dynamodb_face() {
+    using namespace dynamodb_model;
     world::ServiceFace face;
     face.about = "the lock client of AWS for DynamoDB: conditional writes, versions and leases";
     face.settings = {knows_own_writes,

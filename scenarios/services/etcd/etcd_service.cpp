@@ -10,6 +10,7 @@
 #include <string>
 
 namespace lockstep::services {
+namespace etcd_model {
 namespace {
 
 constexpr world::Setting<bool> checks_own_key{
@@ -117,13 +118,16 @@ public:
 };
 
 }  // namespace
+}  // namespace etcd_model
 
 std::unique_ptr<world::Service> make_etcd(const scenario::Resolved& settings,
                                           world::Recorder& recorder) {
+    using namespace etcd_model;
     return std::make_unique<Etcd>(settings, recorder);
 }
 
 world::ServiceFace etcd_face() {
+    using namespace etcd_model;
     world::ServiceFace face;
     face.about = "etcd's lock: a queue of keys that belong to leases";
     face.settings = {checks_own_key,       old_leader_revokes, release_compares,

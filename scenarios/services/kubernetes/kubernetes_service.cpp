@@ -13,6 +13,7 @@
 #include <vector>
 
 namespace lockstep::services {
+namespace kubernetes_model {
 namespace {
 
 constexpr world::Setting<bool> stops_by_clock{
@@ -183,13 +184,16 @@ public:
 };
 
 }  // namespace
+}  // namespace kubernetes_model
 
 std::unique_ptr<world::Service> make_kubernetes(const scenario::Resolved& settings,
                                                 world::Recorder& recorder) {
+    using namespace kubernetes_model;
     return std::make_unique<Kubernetes>(settings, recorder);
 }
 
 world::ServiceFace kubernetes_face() {
+    using namespace kubernetes_model;
     world::ServiceFace face;
     face.about = "leader election of Kubernetes: a Lease object that the leader renews";
     face.settings = {stops_by_clock,     release_on_cancel,   length_of_record, other_length,

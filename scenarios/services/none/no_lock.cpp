@@ -4,6 +4,7 @@
 #include "scenarios/world/guest_service.hpp"
 
 namespace lockstep::services {
+namespace no_lock_model {
 namespace {
 
 class Client final : public world::GuestClient {
@@ -37,13 +38,16 @@ public:
 };
 
 }  // namespace
+}  // namespace no_lock_model
 
 std::unique_ptr<world::Service> make_no_lock(const scenario::Resolved& settings,
                                              world::Recorder& recorder) {
+    using namespace no_lock_model;
     return std::make_unique<NoLock>(settings, recorder);
 }
 
 world::ServiceFace no_lock_face() {
+    using namespace no_lock_model;
     world::ServiceFace face;
     face.about = "no lock: everybody works at the same time, and the resource must sort it out";
     face.gives_tokens = false;

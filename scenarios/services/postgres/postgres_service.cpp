@@ -10,6 +10,7 @@
 #include <optional>
 
 namespace lockstep::services {
+namespace postgres_model {
 namespace {
 
 using postgres::Statement;
@@ -152,13 +153,16 @@ private:
 };
 
 }  // namespace
+}  // namespace postgres_model
 
 std::unique_ptr<world::Service> make_postgres(const scenario::Resolved& settings,
                                               world::Recorder& recorder) {
+    using namespace postgres_model;
     return std::make_unique<Postgres>(settings, recorder, 0);
 }
 
 world::ServiceFace postgres_face() {
+    using namespace postgres_model;
     world::ServiceFace face;
     face.about = "an advisory lock in PostgreSQL, which lasts as long as its connection";
     face.messages = {world::request<postgres::Query>(), world::answer<postgres::Row>()};
@@ -178,11 +182,13 @@ world::ServiceFace postgres_face() {
 
 std::unique_ptr<world::Service> make_postgres_pooled(const scenario::Resolved& settings,
                                                      world::Recorder& recorder) {
+    using namespace postgres_model;
     const bool shares = scope.in(settings) == Scope::Session;
     return std::make_unique<Postgres>(settings, recorder, shares ? pool_size.in(settings) : 0);
 }
 
 world::ServiceFace postgres_pooled_face() {
+    using namespace postgres_model;
     world::ServiceFace face = postgres_face();
     face.about = "an advisory lock in PostgreSQL, through a transaction pooler such as PgBouncer";
     face.settings.insert(face.settings.end(), {scope, pool_size});

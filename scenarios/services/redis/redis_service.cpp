@@ -10,6 +10,7 @@
 #include <map>
 
 namespace lockstep::services {
+namespace redis_model {
 namespace {
 
 constexpr world::Setting<Duration> down_after{
@@ -119,13 +120,16 @@ world::ServiceFace face(std::string about, std::vector<world::SettingFace> setti
 }
 
 }  // namespace
+}  // namespace redis_model
 
 std::unique_ptr<world::Service> make_redis(const scenario::Resolved& settings,
                                            world::Recorder& recorder) {
+    using namespace redis_model;
     return std::make_unique<Redis>(settings, recorder);
 }
 
 world::ServiceFace redis_face() {
+    using namespace redis_model;
     world::ServiceFace one = face("a lock in one Redis server: SET NX PX, and scripts that compare",
                                   {kv::appendonly, kv::appendfsync}, false);
     one.reports_grants = true;
@@ -135,10 +139,12 @@ world::ServiceFace redis_face() {
 
 std::unique_ptr<world::Service> make_redis_failover(const scenario::Resolved& settings,
                                                     world::Recorder& recorder) {
+    using namespace redis_model;
     return std::make_unique<RedisFailover>(settings, recorder);
 }
 
 world::ServiceFace redis_failover_face() {
+    using namespace redis_model;
     world::ServiceFace with_failover =
         face("a lock in Redis with replicas, one of which replaces a primary that is down",
              {kv::appendonly, kv::appendfsync, down_after, promote, least_replicas}, true);

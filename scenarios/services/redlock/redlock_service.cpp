@@ -15,6 +15,7 @@
 #include <vector>
 
 namespace lockstep::services {
+namespace redlock_model {
 namespace {
 
 constexpr world::Setting<bool> second_look{
@@ -236,13 +237,16 @@ private:
 };
 
 }  // namespace
+}  // namespace redlock_model
 
 std::unique_ptr<world::Service> make_redlock(const scenario::Resolved& settings,
                                              world::Recorder& recorder) {
+    using namespace redlock_model;
     return std::make_unique<Redlock>(settings, recorder);
 }
 
 world::ServiceFace redlock_face() {
+    using namespace redlock_model;
     world::ServiceFace face;
     face.about = "Redlock: a majority of several independent Redis servers";
     face.messages = {world::request<kv::Request>(), world::answer<kv::Reply>()};
@@ -258,6 +262,7 @@ world::ServiceFace redlock_face() {
 }
 
 world::ServiceFace redlock_with_tokens_face() {
+    using namespace redlock_model;
     world::ServiceFace face = redlock_face();
     face.about = "Redlock if its servers also counted, so that a client has a fencing token";
     face.gives_tokens = true;

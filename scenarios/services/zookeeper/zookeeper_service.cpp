@@ -13,6 +13,7 @@
 #include <utility>
 
 namespace lockstep::services {
+namespace zookeeper_model {
 namespace {
 
 enum class Watches : std::uint8_t { Previous, Lock };
@@ -173,13 +174,16 @@ public:
 };
 
 }  // namespace
+}  // namespace zookeeper_model
 
 std::unique_ptr<world::Service> make_zookeeper(const scenario::Resolved& settings,
                                                world::Recorder& recorder) {
+    using namespace zookeeper_model;
     return std::make_unique<ZooKeeper>(settings, recorder);
 }
 
 world::ServiceFace zookeeper_face() {
+    using namespace zookeeper_model;
     world::ServiceFace face;
     face.about = "ZooKeeper's lock recipe: a queue of ephemeral nodes";
     face.settings = {watches,

@@ -14,35 +14,35 @@ namespace lockstep::lease {
 namespace {
 
 /// A value and its standard error.
-struct Estimate {
+struct ValueWithError {
     double value = 0;
     double error = 0;
 };
 
-Estimate share(double hits, double all) {
+ValueWithError share(double hits, double all) {
     const double p = hits / all;
     // For a share of 0 or 1, use the error of a share with one more event that differs.
     const double q = std::clamp(p, 1 / (all + 1), all / (all + 1));
     return {p, std::sqrt(q * (1 - q) / all)};
 }
 
-Estimate mean_of(const std::vector<double>& values) {
+ValueWithError mean_of(const std::vector<double>& values) {
     const Interval interval = mean_interval(values);
     const double m = mean(values);
     return {m, (interval.high - m) / 1.96};
 }
 
-Compared row(std::string what, Estimate full, Estimate ours) {
+Compared row(std::string what, ValueWithError full, ValueWithError ours) {
     const double half = z999 * std::hypot(full.error, ours.error);
     return {std::move(what), full.value, ours.value, {ours.value - half, ours.value + half}};
 }
 
 struct Summary {
-    Estimate losses;
-    Estimate taken_over;
-    Estimate takeover;
-    Estimate double_belief;
-    Estimate without_holder;
+    ValueWithError losses;
+    ValueWithError taken_over;
+    ValueWithError takeover;
+    ValueWithError double_belief;
+    ValueWithError without_holder;
 };
 
 Summary summary(const RawResult& raw) {
@@ -86,7 +86,7 @@ Comparison compare_fidelities(std::uint64_t seed, Duration span) {
         stops.pauses = apart({seconds(10)}, seconds(60), seconds(180), span, seed);
         const Summary full = summary(simulate_full(setting, stops, seed, span, go_on));
         const Summary ours = summary(simulate(setting, stops, seed, span, hour));
-        const auto add = [&](const char* what, Estimate Summary::* figure) {
+        const auto add = [&](const char* what, ValueWithError Summary::* figure) {
             made.rows.push_back(
                 row(fmt::format("lease {} s: {}", s, what), full.*figure, ours.*figure));
         };

@@ -16,12 +16,12 @@ namespace {
 /// A library may be slow to pass its lock on, but not in nearly all seeds.
 constexpr std::size_t most_idle_for_each_useful = 10;
 
-bool has_moved(const SeedRow& row) {
+bool has_moved_in_seed(const SeedRow& row) {
     return row.grants >= 2;
 }
 
 bool is_useful(const SeedRow& row) {
-    return has_moved(row) && row.faults > 0 && row.result != name_of(Outcome::DidNotHit);
+    return has_moved_in_seed(row) && row.faults > 0 && row.result != name_of(Outcome::DidNotHit);
 }
 
 }  // namespace
@@ -58,7 +58,7 @@ std::vector<std::string> SeedsReport::doubts() const {
     if (std::ranges::none_of(rows, [](const SeedRow& row) { return row.digest.has_value(); }))
         return all;
     const auto useful = static_cast<std::size_t>(std::ranges::count_if(rows, is_useful));
-    if (std::ranges::none_of(rows, has_moved))
+    if (std::ranges::none_of(rows, has_moved_in_seed))
         all.emplace_back("the lock never moved from one holder to the next");
     else if (std::ranges::none_of(rows, [](const SeedRow& row) { return row.faults > 0; }))
         all.emplace_back("no fault hit its target");

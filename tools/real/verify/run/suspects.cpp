@@ -43,7 +43,7 @@ bool is_write(const Request& request) {
     return request.is_stored && request.call != "fcntl" && request.call != "flock";
 }
 
-std::set<std::string_view> words_in(std::string_view text) {
+std::set<std::string_view> distinct_words(std::string_view text) {
     std::set<std::string_view> words;
     for (std::size_t begin = 0, end = 0; end <= text.size(); ++end) {
         if (end < text.size() && (std::isalnum(static_cast<unsigned char>(text[end])) != 0 ||
@@ -75,7 +75,7 @@ public:
     }
 
     void find_clues(const std::string& complaint) {
-        const std::set<std::string_view> printed = words_in(complaint);
+        const std::set<std::string_view> printed = distinct_words(complaint);
         std::map<std::string_view, std::vector<SuspectWrite*>> by_word;
         std::map<std::string_view, std::vector<SuspectWrite*>> by_text;
         for (auto& [place, write] : writes_) {
@@ -83,7 +83,7 @@ public:
             const std::string& text = request.changes.empty() ? request.text : request.changes;
             by_text[text].push_back(&write);
             write.is_double = request.repeats == 1;
-            for (const std::string_view word : words_in(text))
+            for (const std::string_view word : distinct_words(text))
                 if (printed.contains(word)) by_word[word].push_back(&write);
         }
         for (const auto& [word, all] : by_word)
