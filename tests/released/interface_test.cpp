@@ -168,6 +168,27 @@ TEST_CASE("released: each header of a release has its line in cmake/headers.txt"
         }
 }
 
+TEST_CASE("released: an installed header includes only headers that cmake/headers.txt names") {
+    const std::string root = std::string(places::source_dir) + "/";
+    std::set<std::string> named;
+    std::ifstream list(root + "cmake/headers.txt");
+    for (std::string word; list >> word;)
+        if (word.ends_with(".hpp")) named.insert(word);
+    constexpr std::string_view directive = "#include \"";
+    std::size_t includes = 0;
+    for (const std::string& header : named) {
+        std::ifstream source(root + header);  // a forwarding header has no source
+        for (std::string line; std::getline(source, line);) {
+            if (!line.starts_with(directive)) continue;
+            INFO(header << ": " << line);
+            line.erase(0, directive.size());
+            CHECK(named.contains(line.substr(0, line.find('"'))));
+            ++includes;
+        }
+    }
+    CHECK(includes > 100);
+}
+
 TEST_CASE("released: rewording a message changes no fingerprint") {
     harness::Outcome outcome = harness::run(harness::load_scenario("fencing-none", {}).value(), 1);
     for (auto& report : outcome.reports)

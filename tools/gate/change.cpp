@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
+#include "harness/verdict/result_lines.hpp"
 
 #include <utility>
 

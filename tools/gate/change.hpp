@@ -1,7 +1,5 @@
 #pragma once
 
-#include "harness/verdict/result_lines.hpp"
-
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -9,6 +7,8 @@
 
 /// What a gate has learned about a change, by comparing it with its base.
 namespace lockstep::harness {
+
+struct ResultLine;  // harness/verdict/result_lines.hpp, which is not installed
 
 /// The runs in which servers of both versions met.
 struct Upgrades {

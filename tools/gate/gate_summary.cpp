@@ -3,6 +3,7 @@
 #include "harness/report/review.hpp"
 #include "harness/report/unfired_faults.hpp"
 #include "harness/services.hpp"
+#include "harness/verdict/result_lines.hpp"
 #include "support/text/html.hpp"
 #include "support/text/markdown.hpp"
 #include "support/text/paths.hpp"
