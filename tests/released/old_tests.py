@@ -19,7 +19,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import NamedTuple
 
-RELEASES = {"0.6.0": "a51ab00", "0.7.0": "f9dc364"}
+RELEASES = {"0.7.0": "f9dc364", "0.8.0": "5c372e7"}
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 WORK = ROOT / "build/old-tests"
