@@ -34,12 +34,12 @@ std::string of_kind(const Fault& fault) {
     return fault.message.empty() ? "" : " of " + fault.message;
 }
 
-std::string what_of_disk_or_crash(const Fault& fault, const std::string& aim) {
+std::string what_of_disk_or_crash(const Fault& fault, const std::string& aim, SpanWords words) {
     switch (fault.kind) {
         case FaultKind::Swizzle:
             return fmt::format("{} cut off one by one", aim);
         case FaultKind::DiskSlow:
-            return fmt::format("disk of {} slower by {}", aim, to_string(fault.amount));
+            return fmt::format("disk of {} slower by {}", aim, words(fault.amount));
         case FaultKind::DiskError:
             return fmt::format("disk of {} failing", aim);
         case FaultKind::DiskFull:
@@ -51,8 +51,8 @@ std::string what_of_disk_or_crash(const Fault& fault, const std::string& aim) {
         case FaultKind::CrashAtSync:
             return fmt::format("power loss of {} at sync {}", aim, fault.count);
         case FaultKind::CrashLoop:
-            return fmt::format("kill of {} every {}, down {} each time", aim,
-                               to_string(fault.period), to_string(fault.amount));
+            return fmt::format("kill of {} every {}, down {} each time", aim, words(fault.period),
+                               words(fault.amount));
         case FaultKind::RestartAll:
             return fmt::format("power loss of all {}", aim);
         case FaultKind::ZoneLoss:
@@ -62,7 +62,7 @@ std::string what_of_disk_or_crash(const Fault& fault, const std::string& aim) {
     }
 }
 
-std::string what(const Fault& fault) {
+std::string what(const Fault& fault, SpanWords words) {
     const std::string aim = to_string(fault.aim);
     const std::string on_links = link_of(fault);
     switch (fault.kind) {
@@ -77,8 +77,7 @@ std::string what(const Fault& fault) {
         case FaultKind::Loss:
             return fmt::format("{} loss{} {}", percent(fault.ppm), of_kind(fault), on_links);
         case FaultKind::Delay:
-            return fmt::format("{} more delay{} {}", to_string(fault.amount), of_kind(fault),
-                               on_links);
+            return fmt::format("{} more delay{} {}", words(fault.amount), of_kind(fault), on_links);
         case FaultKind::Duplicate:
             return fmt::format("{} duplicates{} {}", percent(fault.ppm), of_kind(fault), on_links);
         case FaultKind::Reorder:
@@ -86,7 +85,7 @@ std::string what(const Fault& fault) {
         case FaultKind::ClockDrift:
             return fmt::format("clock of {} off by {} ppm", aim, fault.ppm);
         case FaultKind::ClockStep:
-            return fmt::format("wall clock of {} moved by {}", aim, to_string(fault.amount));
+            return fmt::format("wall clock of {} moved by {}", aim, words(fault.amount));
         case FaultKind::ClockFreeze:
             return fmt::format("clock of {} frozen", aim);
         case FaultKind::CrashKill:
@@ -106,9 +105,9 @@ std::string what(const Fault& fault) {
                                fault.peers.empty() ? "others" : joined(fault.peers));
         case FaultKind::ClockStrobe:
             return fmt::format("wall clock of {} moved by {} and back every {}", aim,
-                               to_string(fault.amount), to_string(fault.period));
+                               words(fault.amount), words(fault.period));
         default:
-            return what_of_disk_or_crash(fault, aim);
+            return what_of_disk_or_crash(fault, aim, words);
     }
 }
 
@@ -119,13 +118,18 @@ std::string to_string(const Aim& aim) {
 }
 
 std::string Fault::label() const {
-    std::string text = what(*this);
-    if (fields_of(kind).lasts) text += " for " + to_string(duration);
+    return label_with(*this, to_string);
+}
+
+std::string label_with(const Fault& fault, SpanWords words) {
+    std::string text = what(fault, words);
+    if (fields_of(fault.kind).lasts) text += " for " + words(fault.duration);
+    const auto& trigger = fault.trigger;
     if (!trigger) return text;
     text += fmt::format(", when {}", trigger->what);
     if (trigger->nth != 1) text += fmt::format(" (number {})", trigger->nth);
     if (trigger->where) text += " at " + to_string(*trigger->where);
-    if (trigger->within > Duration{}) text += ", or else after " + to_string(trigger->within);
+    if (trigger->within > Duration{}) text += ", or else after " + words(trigger->within);
     return text;
 }
 

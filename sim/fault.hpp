@@ -136,6 +136,10 @@ struct Fault {
 
 using FaultPlan = std::vector<Fault>;
 
+using SpanWords = std::string (*)(Duration);
+/// Like Fault::label(), but `words` writes each duration.
+std::string label_with(const Fault& fault, SpanWords words);
+
 /// The fields that a kind of fault reads. Used to check a plan and to write it down.
 struct FaultFields {
     bool peers = false;

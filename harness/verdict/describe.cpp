@@ -43,7 +43,7 @@ std::string label_in_words(sim::Fault fault) {
         fault.peers = {fmt::format("{} (except {})", included.empty() ? "others" : joined(included),
                                    joined(excluded))};
     if (fault.aim.name == sim::zone_of_leader) fault.aim.name = "the leader's zone";
-    std::string label = fault.label();
+    std::string label = sim::label_with(fault, span_in_seconds);
     if (fault.kind != sim::FaultKind::ClockDrift) return label;
     // Replaces the part about the rate, which label() gives in parts per million.
     const std::string rate = fmt::format("off by {} ppm", fault.ppm);

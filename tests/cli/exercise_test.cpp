@@ -206,7 +206,7 @@ TEST_CASE("exercise: only drawn faults are made longer for Consul") {
         CHECK(says(with_file(swarm + one_fault,
                              "run s.toml --set service=consul --set 'fault[1].aim=clients' --set "
                              "'fault[1].for=20s'"),
-                   "pause of worker-b for 20s"));
+                   "pause of worker-b for 20 s"));
 }
 
 TEST_CASE("exercise: a long time without work is named if the service is healthy") {

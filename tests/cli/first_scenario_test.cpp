@@ -79,7 +79,7 @@ workload = { kind = "election", hold = "10m" }
 fault = [{ kind = "pause", aim = "worker-a", at = "10s", for = "30s" }]
 )",
                                      "run FILE");
-    CHECK(has_match(answer, "12\\.000  FAULT +pause of worker-a for 30s, while it waits"));
+    CHECK(has_match(answer, "12\\.000  FAULT +pause of worker-a for 30 s, while it waits"));
 }
 
 TEST_CASE("first-scenario: a long fault lengthens the run, unless its length is set") {
@@ -104,7 +104,7 @@ TEST_CASE("first-scenario: the cause names a slow clock, and no harmless fault")
     const Answer answer = about_file(slow_clock, "run FILE");
     INFO(answer.out);
     CHECK(says(answer, "FAULT: clock of worker-b 5% slow"));
-    CHECK(cause_in(answer).find("It needs 2 faults: clock of worker-b 5% slow for 50s; cut") !=
+    CHECK(cause_in(answer).find("It needs 2 faults: clock of worker-b 5% slow for 50 s; cut") !=
           std::string::npos);
     CHECK_FALSE(says(answer, "ppm"));
     CHECK(says(about_file(slow_clock, "shrink FILE --seed 1"), "(client-clock)"));
@@ -139,7 +139,7 @@ TEST_CASE("first-scenario: a green story shows how the promise was kept") {
     const std::string wakes = few_or_all("wakes 1 of 39 waiters", "wakes 1 of 499 waiters");
     CHECK(has_match(lockstep_says(herd), ("releases job.*\n.*" + wakes).c_str()));
     const Answer zone = lockstep_says("run zone-loss");
-    CHECK(has_match(zone, "loss of zone-1 for 10s: n1 and n4 lose power\n.*is elected leader"));
+    CHECK(has_match(zone, "loss of zone-1 for 10 s: n1 and n4 lose power\n.*is elected leader"));
     CHECK(has_match(zone, "downtime +up to 1\\.\\d+ s"));
     CHECK(says(zone, "3 lost zones"));
     CHECK(says(lockstep_says("run one-shard-stops"), "(group 1), while group 0 has no leader"));

@@ -33,12 +33,12 @@ TEST_CASE("screen: a failing run begins with its explanation") {
 
 TEST_CASE("screen: a story ends at its point, and names no trigger or role") {
     const Answer answer = lockstep_says("run pause-past-lease");
-    CHECK(says(answer, "pause of worker-a for 15s, between its check and its write\n"));
+    CHECK(says(answer, "pause of worker-a for 15 s, between its check and its write\n"));
     CHECK(says(answer, "late write: token 6 is below 14\n\n"));
     CHECK_FALSE(says(answer, "before-write"));
     CHECK(says(lockstep_says("run pause-past-lease --story"), "the quiet period begins"));
     const std::string cut = std::string(places::source_dir) + "/examples/cut-off-holder.toml";
-    CHECK(says(lockstep_says("run " + cut), "cut between worker-b and servers for 20s\n"));
+    CHECK(says(lockstep_says("run " + cut), "cut between worker-b and servers for 20 s\n"));
 }
 
 TEST_CASE("screen: a green gate says what it tested, and what weakens that") {

@@ -181,7 +181,7 @@ TEST_CASE("promises: a partition is one fault with one line, which names both si
     INFO(run.out);
     CHECK(every_match(run.out, "FAULT").size() == 1);
     CHECK_FALSE(first_match(run.out, R"(FAULT +cut between \{n., n., worker-.\} and )"
-                                     R"(\{n., n., n., worker-., worker-., store\} for 30s)")
+                                     R"(\{n., n., n., worker-., worker-., store\} for 30 s)")
                     .empty());
 }
 

@@ -140,7 +140,7 @@ TEST_CASE("installed: the violated run of the example is told as clearly as our 
     CHECK(run.code == 0);  // it is there to see it
     for (const char* line : {
              "A write to the lease file arrives late, so two workers hold the lock.",
-             "FAULT       1s more delay of write-file from worker-a to n1 for 10s",
+             "FAULT       1 s more delay of write-file from worker-a to n1 for 10 s",
              "worker-b    writes its name into the lease file of job",
              "worker-b    learns that it holds job, token ",
              "worker-a    reads its own name in the lease file of job",

@@ -53,9 +53,9 @@ TEST_CASE("reports: a client that was cut off kept its lock, lost it, or got non
 TEST_CASE("reports: the lost update of a cut-off holder, from its repro to its repair") {
     const Examples in;
     in.expect("shrink cut-off-holder.toml --set resource.fencing=none --out r.toml --verbose", 0,
-              {"reaches its deadline, and learns that it lost job", "!deadline for its lease",
-               "renewal was due, it was cut off from n1", "!workload.writes", "!workload.drain",
-               "!\nkeep ", "smaller variants"});
+              {"reaches its deadline, and learns that it no longer holds job",
+               "!deadline for its lease", "renewal was due, it was cut off from n1",
+               "!workload.writes", "!workload.drain", "!\nkeep ", "smaller variants"});
     in.expect("replay r.toml --set resource.fencing=fenced", 0,
               {"explore cut-off-holder.toml --set resource.fencing=fenced\n"});
     in.expect("replay r.toml --set run.slack=2s", 1, {"the original scenario fails with it, too"});

@@ -224,7 +224,7 @@ private:
             "does not know when a lease was last renewed, so it must give each session the full "
             "time again.{}",
             t_.name(leader->server), Phrases::span(led), when(proposal_->at), client(),
-            span_text(session_.ttl), renewed_before(*leader));
+            span_in_seconds(session_.ttl), renewed_before(*leader));
         t_.step(leader->from, Rank::Needed);
         t_.about(leader->server);
         return true;
@@ -254,7 +254,7 @@ private:
             anchor_ != nullptr ? fmt::format(", which {} had answered at {}",
                                              t_.name(anchor_->server), when(anchor_->answered))
                                : "",
-            Phrases::span(promised() - passed), span_text(session_.ttl));
+            Phrases::span(promised() - passed), span_in_seconds(session_.ttl));
         if (show_checkpoint(t_, session_.id) != nowhere)
             account_.pivot += " The leader had taken the remaining time from a checkpoint.";
         return true;

@@ -78,11 +78,11 @@ bool blame_long_job(Telling& t, const HoldTale& hold, Place ran_out) {
     if (was_disturbed || call > hold.told || hold.belief_end < ran_out) return false;
     std::string length = "longer";
     if (t.log.event<events::ReleaseCalled>(hold.belief_end) != nullptr)
-        length = span_text(t.log.time(hold.belief_end) - t.log.time(hold.told));
+        length = span_in_seconds(t.log.time(hold.belief_end) - t.log.time(hold.told));
     if (const auto& job = t.settings.workload.hold; job.min == job.max && job.min >= t.settings.ttl)
-        length = span_text(job.min);
+        length = span_in_seconds(job.min);
     add_fact(t, fmt::format("{} never renewed its lease of {}, and its job takes {}.",
-                            t.name(hold.client), span_text(t.settings.ttl), length));
+                            t.name(hold.client), span_in_seconds(t.settings.ttl), length));
     if (properties::traits_of(t.violation.id).topic != properties::Topic::Resource)
         t.looks_like = "a job that outlasts a lease which is never renewed";
     return true;

@@ -89,7 +89,7 @@ public:
     }
     std::string operator()(const events::SessionOpened& e) const {
         return fmt::format("opens a session for {}, lease {}", words_.who(e.client),
-                           span_text(e.ttl));
+                           span_in_seconds(e.ttl));
     }
     std::string operator()(const events::Granted& e) const {
         return fmt::format("grants {} to {}{}", words_.lock(e.lock), words_.client(e.session),
@@ -181,7 +181,7 @@ public:
                            e.yes ? "yes" : "NO");
     }
     std::string operator()(const events::LossTold& e) const {
-        return fmt::format("learns that it lost {}", words_.lock(e.lock));
+        return fmt::format("learns that it no longer holds {}", words_.lock(e.lock));
     }
     std::string operator()(const events::CancelSent& e) const {
         return fmt::format("stops waiting for {}", words_.lock(e.lock));
@@ -433,7 +433,7 @@ std::string Phrases::when(Place place) const {
 }
 
 std::string Phrases::span(Duration d) {
-    if (d.ns >= 0 && d.ns < 1'000'000) return span_text(d);
+    if (d.ns >= 0 && d.ns < 1'000'000) return span_in_seconds(d);
     return seconds_text(d.ns) + " s";
 }
 

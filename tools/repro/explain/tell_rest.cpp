@@ -44,7 +44,7 @@ bool blame_timers(Telling& t, const HoldTale& hold) {
     t.pivot = fmt::format(
         "{} last renewed its session at {}, with a lease of {}. Until {}, no leader proposed to "
         "end the session.{}",
-        t.name(hold.client), t.words.when(wanted), span_text(session->ttl),
+        t.name(hold.client), t.words.when(wanted), span_in_seconds(session->ttl),
         t.words.when(t.violation.at),
         changed ? fmt::format(" {} was elected at {}, after that renewal.", t.name(leader->server),
                               t.words.when(leader->from))
@@ -77,7 +77,7 @@ void mention_slow_votes(Telling& t) {
     add_fact(t,
              fmt::format("A vote can take {}, but election timeouts differ by only {}. Votes are "
                          "then often split: try a higher raft.election_timeout_max.",
-                         span_text(vote), span_text(spread)));
+                         span_in_seconds(vote), span_in_seconds(spread)));
 }
 
 }  // namespace

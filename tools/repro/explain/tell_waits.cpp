@@ -92,9 +92,9 @@ std::string reserve_text(const Telling& t, const Reserve& reserve) {
                                    reserve.leases == 1   ? "the TTL"
                                    : reserve.leases == 2 ? "two TTLs"
                                                          : "several TTLs",
-                                   span_text(t.settings.ttl));
+                                   span_in_seconds(t.settings.ttl));
     if (reserve.lock_delay > Duration{})
-        text += ", and then for the lock delay of " + span_text(reserve.lock_delay);
+        text += ", and then for the lock delay of " + span_in_seconds(reserve.lock_delay);
     return text + ".";
 }
 

@@ -70,7 +70,7 @@ bool blame_clock_jump(Telling& t, const HoldTale& hold, Place by) {
     t.pivot = fmt::format(
         "The wall clock of a server jumped forward at {}. {} lost {} only {} into a lease of {}.",
         t.words.when(jump), t.name(hold.client), t.words.lock(hold.lock),
-        t.words.between(renewed, lost), span_text(t.settings.ttl));
+        t.words.between(renewed, lost), span_in_seconds(t.settings.ttl));
     t.looks_like = "a lease that a clock jump ended too early";
     t.step(hold.freed, Rank::Needed);
     t.decide(jump);
@@ -266,7 +266,7 @@ bool blame_early_expiry(Telling& t, const HoldTale& hold, const SessionTale& ses
     t.pivot = fmt::format(
         "The service ended {}'s session at {} as expired, at most {} into a lease of {}.",
         t.name(hold.client), t.words.when(session.ended), t.words.between(began, session.ended),
-        span_text(t.settings.ttl));
+        span_in_seconds(t.settings.ttl));
     t.looks_like = "a lease that the service ended too early";
     t.step(began, Rank::Needed);
     t.decide(session.ended);

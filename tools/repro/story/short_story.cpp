@@ -114,7 +114,14 @@ std::vector<bool> last_lines_with_faults(const std::vector<StoryLine>& lines, st
     return keep;
 }
 
-/// Adds all faults and elections if they are few, as in a scenario that lists its faults. Otherwise
+/// True for the end of a fault that an election has waited for, and for a grant that survived it.
+bool explains_failover(const std::vector<StoryLine>& lines, std::size_t i) {
+    return lines[i].point == StoryPoint::SurvivedFailover ||
+           (lines[i].topic == LineTopic::FaultEnd && i + 1 < lines.size() &&
+            is_election(lines[i + 1]));
+}
+
+/// Adds all faults and failovers if they are few, as in a scenario that lists its faults. Otherwise
 /// adds the elections that chosen lines refer to.
 void keep_elections(const std::vector<StoryLine>& lines, std::vector<bool>& keep) {
     constexpr std::ptrdiff_t few = 8;
@@ -123,7 +130,7 @@ void keep_elections(const std::vector<StoryLine>& lines, std::vector<bool>& keep
     for (std::size_t i = lines.size(); i-- > 0;) {
         const StoryLine& line = lines[i];
         if (keep[i] && line.election) referred_to.insert(*line.election);
-        if (keeps_all ? is_fault_or_election(line)
+        if (keeps_all ? is_fault_or_election(line) || explains_failover(lines, i)
                       : is_election(line) && referred_to.contains(line.at))
             keep[i] = true;
     }

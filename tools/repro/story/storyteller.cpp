@@ -116,11 +116,11 @@ std::string Storyteller::after_what(SessionId session) {
     std::string text;
     if (const auto client = sessions_.find(session); client != sessions_.end())
         if (const auto stopped = stopped_at_.find(client->second); stopped != stopped_at_.end())
-            text = fmt::format(" {} after its crash", span_text(at_ - stopped->second));
+            text = fmt::format(" {} after its crash", span_in_seconds(at_ - stopped->second));
     const auto election = election_since_renewal(session);
     if (!election) return text;
     return fmt::format("{} {} after the election", text.empty() ? "" : text + ", and",
-                       span_text(at_ - *election));
+                       span_in_seconds(at_ - *election));
 }
 
 std::optional<sim::SimTime> Storyteller::election_since_renewal(SessionId session) {
@@ -198,7 +198,7 @@ void Storyteller::tell(const events::ServersLearned& e) {
 void Storyteller::tell(const events::SessionOpened& e) {
     sessions_[e.session] = e.client;
     ordinary("sessions opened", fmt::format("opens a session for {}, lease {}",
-                                            names_.process(e.client), span_text(e.ttl)));
+                                            names_.process(e.client), span_in_seconds(e.ttl)));
 }
 void Storyteller::tell(const events::Granted& e) {
     const auto client = sessions_.find(e.session);
@@ -318,11 +318,21 @@ void Storyteller::tell(const events::MayActAsked& e) {
 void Storyteller::tell(const events::LossTold& e) {
     beliefs_.erase({process_, e.token});
     const char* why = "a server says that its session is over";
-    if (e.reason == events::LossReason::DeadlinePassed) why = "its deadline has passed";
+    if (e.reason == events::LossReason::DeadlinePassed) why = "by its clock, the lease expired";
     if (e.reason == events::LossReason::HoldEnded) why = "it has held the lock for too long";
-    important(
-        fmt::format("learns that it lost {}{}: {}", names_.lock(e.lock), with_token(e.token), why));
+    important(fmt::format("learns that it no longer holds {}{}: {}", names_.lock(e.lock),
+                          with_token(e.token), why));
     lines_.back().topic = LineTopic::Loss;
+}
+/// After a pause, the client library notices the expiry in the same instant in which the worker
+/// sends its request. The worker has made its check already, and sees that news only afterwards.
+void Storyteller::tell_unaware_request(const char* what) {
+    if (!turns_.is_between_check_and_write(process_)) return;
+    for (std::size_t i = lines_.size(); i-- > 0 && lines_[i].at == at_;) {
+        if (lines_[i].process != process_ || lines_[i].topic != LineTopic::Loss) continue;
+        important(fmt::format("sends its {}, relying on its earlier check", what));
+        return std::swap(lines_[i], lines_.back());
+    }
 }
 void Storyteller::tell(const events::ReleaseCalled& e) {
     beliefs_.erase({process_, e.token});
@@ -510,6 +520,10 @@ void Storyteller::tell(const sim::FaultEnded& e) {
     if (sim::parts_of(plan_, e.fault).size() > 1 && has_just_said(text)) return;
     say("fault over", std::move(text), Tone::Faint,
         few_faults_ ? Weight::Important : Weight::Ordinary, "ends of faults");
+    lines_.back().topic = LineTopic::FaultEnd;
+    // Nobody waits for the end of a drift, so it explains no later step.
+    lines_.back().is_routine =
+        e.fault < plan_.size() && plan_[e.fault].kind == sim::FaultKind::ClockDrift;
 }
 void Storyteller::tell(const sim::FaultMissed& e) {
     std::string text =

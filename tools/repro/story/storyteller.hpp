@@ -44,6 +44,7 @@ enum class LineTopic : std::uint8_t {
     Comeback,  ///< a process runs or starts again
     World,
     Election,
+    FaultEnd,
 };
 
 /// A line that shows how a promise is kept, although nothing goes wrong in it. A short story has
@@ -166,6 +167,9 @@ private:
     void tell(const events::ReadAccepted& e);
     void tell(const events::ReadRejected& e);
     void tell(const events::WriteTold& e);
+    void tell(const events::WriteSent&) { tell_unaware_request("write"); }
+    void tell(const events::CallSent&) { tell_unaware_request("call"); }
+    void tell_unaware_request(const char* what);
     void tell(const sim::ProcessStarted& e);
     void tell(const sim::ProcessStopped& e);
     void tell(const sim::Paused& e);

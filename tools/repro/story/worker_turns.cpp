@@ -54,6 +54,11 @@ void WorkerTurns::hear(const LoggedEvent& logged) {
     }
 }
 
+bool WorkerTurns::is_between_check_and_write(sim::ProcessId process) const {
+    const auto turn = turns_.find(process);
+    return one_worker_each_ && turn != turns_.end() && turn->second.stage == Stage::AboutToWrite;
+}
+
 std::string WorkerTurns::where(sim::ProcessId process, sim::SimTime now) const {
     const auto turn = turns_.find(process);
     if (turn == turns_.end()) return "";

@@ -22,6 +22,8 @@ public:
     /// Returns text such as ", between its check and its write". Returns "" if the process is no
     /// worker, or if events do not show the place.
     std::string where(sim::ProcessId process, sim::SimTime now) const;
+    /// True if the worker has checked that it holds its lock, and has not sent its write yet.
+    bool is_between_check_and_write(sim::ProcessId process) const;
 
 private:
     enum class Stage : std::uint8_t {

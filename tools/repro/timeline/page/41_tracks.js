@@ -4,6 +4,7 @@ function drawFaults(parent, row) {
   for (let i = 0; i < row.lanes; ++i) {
     const items = faultLanes[i].items;
     const y = row.top + i * 19;
+    let taken = x(view.from);  // earlier bars and labels of this lane end here
     items.forEach((fault, position) => {
       if (!visible(fault.from, fault.to)) return;
       const tip = fault.label + "\n" + range(fault.from, fault.to);
@@ -12,10 +13,17 @@ function drawFaults(parent, row) {
       const limit = next ? Math.min(view.width, x(next.from)) : view.width;
       svg(parent, "rect", { x: left, y, width, height: 16, rx: 2,
                             class: fault.kind.startsWith("pause") ? "fault fault-pause" : "fault" }, null, tip);
-      const text = fit(fault.label, limit - left - 10);
-      if (!text || text.length < 6) return;
-      const inside = textWidth(text) + 10 < width;
-      svg(parent, "text", { x: inside ? left + 5 : left + Math.max(5, width + 4 - (width > 12 ? width : 0)), y: y + 12, class: inside ? "fault-text inside" : "fault-text" }, text, tip);
+      // The label stands in the bar, after it or before it. If it fits nowhere, it takes the widest gap.
+      // A label before its bar keeps clear of the previous bar, or it would seem to belong to that.
+      const gaps = [width, limit - left - width, left - taken - 40].map((gap) => gap - 10);
+      const needed = Math.min(textWidth(fault.label), Math.max(...gaps));
+      const place = gaps.findIndex((gap) => gap >= needed);
+      const text = fit(fault.label, gaps[place]);
+      taken = left + width;
+      if (text.length < 6) return;
+      const start = [left + 5, left + width + 4, left - 2 - textWidth(text)][place];
+      taken = Math.max(taken, start + textWidth(text));
+      svg(parent, "text", { x: start, y: y + 12, class: place === 0 ? "fault-text inside" : "fault-text" }, text, tip);
     });
   }
 }
