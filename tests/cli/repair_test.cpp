@@ -34,7 +34,7 @@ TEST_CASE("repair: the power loss of Redis is the decisive step, and the server 
                  "a server that forgot a lock when it restarted"});
     answers(folder.lockstep_says("replay " + power_loss()), 1, {"the same as in the repro"});
     answers(folder.lockstep_says("shrink --out r.toml " + power_loss()), 0,
-            {"seed 33  BELIEF-1", "loses power", "(the failure needs each of them)"});
+            {"seed 33  BELIEF-1", "loses power", "(the failure needs each fault and process)"});
     const std::string text = folder.read("r.toml");
     CHECK(text.find("forgot a lock") < text.find("name = "));
     CHECK(lines_in(text) < 70);

@@ -36,7 +36,8 @@ struct Told {
     explicit Told(const std::string& text) {
         std::istringstream lines(text.substr(text.find("FAIL s")));
         for (std::string line; std::getline(lines, line) && reproduce.empty();) {
-            if (line.starts_with(story_of.empty() ? "reproduce  " : "this story "))
+            if (line.starts_with(story_of.empty() ? "reproduce  " : "this story ") ||
+                line.starts_with("timeline  "))
                 reproduce = line.substr(line.find(' ', 11));
             if (line.starts_with("story  ")) story_of = line;
             if (line.starts_with("  ") && line.find('.') == 6) steps.push_back(line.substr(0, 10));

@@ -77,7 +77,10 @@ TEST_CASE("gate: a failure of several stages and scenarios is told once") {
     CHECK(json["summary"]["failures"][0]["runs"] == 4);
     CHECK(lines_with(gate.out, "FAIL ") == 1);
     CHECK(lines_with(gate.out, "AVAIL-1/") == 1);
-    CHECK(says(gate, "found with a fixed seed: blocks\n"));
+    for (const char* line : {"\ncause  ", "\nreproduce  ", "\ntimeline  ", "\nfingerprint "})
+        CHECK(says(gate, line));
+    for (const char* line : {"found with a", "\nthis story ", "\nkeep  "})
+        CHECK_FALSE(says(gate, line));
     CHECK(says(gate, "also in b\n"));
     CHECK(lines_with(folder.read("g.md"), "| blocks |") == 1);
     CHECK(last_line(gate.out).starts_with("gate: FAILED after "));

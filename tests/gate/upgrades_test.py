@@ -77,7 +77,7 @@ class RealBreak(unittest.TestCase):
         self.assertEqual(failure["fails_with"], "both")
         self.assertRegex(said, r"versions The old version is commit [0-9a-f]{12}\. n1: old")
         self.assertGreater(report["changed"]["statements"], 0)
-        replay = re.search(r"^this story +(.*)", text, re.MULTILINE)[1]
+        replay = re.search(r"^timeline +(.*) --html", text, re.MULTILINE)[1]
         self.assertIn("refuses a peer's frame", run(*shlex.split(replay), code=1))
         self.assertIn(f"script/gate {report['upgrades']['base']} --exec",
                       run("build/dev/lockstep", "replay", failure["repro"], code=2))

@@ -235,7 +235,7 @@ TEST_CASE("written: shrinking says that it removed nothing, and why") {
     CHECK(shrinking_remark(shrunk) ==
           "not minimal: the time limit was reached before anything was removed");
     shrunk.minimal = true;
-    CHECK(shrinking_remark(shrunk) == "the failure needs each of them");
+    CHECK(shrinking_remark(shrunk) == "the failure needs each fault and process");
     shrunk.after.clients = 2;
     CHECK(shrinking_remark(shrunk) == "no fault was removed: the failure needs each one");
     shrunk.after.faults = 2;

@@ -141,30 +141,30 @@ std::string standing_line(const GateFailure& failure) {
     return line;
 }
 
+std::string lines_without_story(const GateReport& report, const GateFailure& failure,
+                                const Printing& how) {
+    const std::string headline = fmt::format(
+        "FAIL  {} seed {}", report.all.tallies[failure.subject].scenario(), failure.seed);
+    std::string out = how.paint(tone_of(failure.standing), headline) + "\n";
+    const std::string when =
+        failure.why.property ? fmt::format("at {}: ", seconds_text(failure.at_ns)) : "";
+    if (!failure.evidence.empty())
+        out += fmt::format("      {}\n", wrapped(when + failure.evidence, 6, how.width));
+    return out + fmt::format("      reproduce: {}\n", failure.again);
+}
+
 std::string failure_lines(const GateReport& report, const DistinctFailure& distinct,
-                          const Paint& paint, std::size_t width, bool with_story) {
+                          const Printing& how, bool with_story) {
     const GateFailure& failure = report.failures[distinct.shown];
-    std::string out;
-    if (failure.report.empty() || !with_story) {
-        out = paint(tone_of(failure.standing),
-                    fmt::format("FAIL  {} seed {}", report.all.tallies[failure.subject].scenario(),
-                                failure.seed)) +
-              "\n";
-        if (!failure.evidence.empty())
-            out += fmt::format(
-                "      {}\n",
-                wrapped((failure.why.property ? fmt::format("at {}: ", seconds_text(failure.at_ns))
-                                              : std::string()) +
-                            failure.evidence,
-                        6, width));
-        out += fmt::format("      reproduce: {}\n", failure.again);
-    } else {
-        out = failure.report;
-    }
-    const std::string also = failure.also.empty() ? "" : "; also " + also_text(failure);
-    out +=
-        fmt::format("      {}{}\n      found with a {} seed: {}\n", to_string(failure.why), also,
-                    failure.stage == GateStage::Corpus ? "fixed" : "new", standing_line(failure));
+    const bool has_story = with_story && !failure.report.empty();
+    std::string out = has_story ? failure.report : lines_without_story(report, failure, how);
+    out += fmt::format("{}fingerprint {}{}\n", has_story ? "" : "      ", to_string(failure.why),
+                       how.verbose && !failure.also.empty() ? "; also " + also_text(failure) : "");
+    if (how.verbose || failure.standing != Standing::Blocks || !failure.known.empty() ||
+        !baseline_words(failure).empty())
+        out += fmt::format("      found with a {} seed: {}\n",
+                           failure.stage == GateStage::Corpus ? "fixed" : "new",
+                           standing_line(failure));
     if (distinct.scenarios.size() > 1)
         out += fmt::format("      also in {}{}\n", distinct.scenarios[1],
                            distinct.scenarios.size() > 2
@@ -179,7 +179,8 @@ std::string failure_lines(const GateReport& report, const DistinctFailure& disti
     if (!failure.unmatched_known.empty())
         out += fmt::format("      a known failure has another kind or fault class: {}\n",
                            failure.unmatched_known);
-    if (!failure.repro.empty()) out += fmt::format("      repro: {}\n", failure.repro);
+    if (!failure.repro.empty() && (how.verbose || !has_story))
+        out += fmt::format("      repro: {}\n", failure.repro);
     if (!failure.trouble.empty()) out += fmt::format("      no repro: {}\n", failure.trouble);
     return out;
 }
@@ -210,8 +211,8 @@ std::string gate_result_text(const GateReport& report, const Printing& how) {
     std::string failures = regression_lines(report, paint, width);
     bool is_first = true;
     for (const DistinctFailure& distinct : distinct_failures(report))
-        failures += failure_lines(report, distinct, paint, width,
-                                  std::exchange(is_first, false) || how.verbose);
+        failures +=
+            failure_lines(report, distinct, how, std::exchange(is_first, false) || how.verbose);
     if (!failures.empty()) out += "\n" + failures + "\n";
     if (how.verbose)
         out += unchecked_text(report, width) + bookkeeping_lines(report, width) +

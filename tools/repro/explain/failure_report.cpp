@@ -11,6 +11,8 @@ namespace {
 
 constexpr std::size_t when_width = 10;
 constexpr std::size_t label_width = 11;
+/// Paragraphs are wrapped even in a file, because logs of CI show them as they are.
+constexpr std::size_t paragraph_width = 100;
 constexpr std::string_view mark = "  <- decisive";
 
 std::string name_of(const std::vector<std::string>& names, sim::ProcessId process) {
@@ -79,6 +81,21 @@ std::string changes_text(const FailureFacts& facts) {
     return settings_text(changes, facts.lists_all_changes);
 }
 
+std::string commands_text(const FailureFacts& facts, const Paint& paint, std::size_t width) {
+    // The first command needs no file that this program has written, so it works on any machine.
+    std::string out = command("reproduce", facts.again, paint);
+    const bool lists_all = facts.lists_all_commands || facts.look.empty();
+    if (lists_all && !facts.story_of.empty())
+        out += command("this story", facts.story_again, paint);
+    if (!facts.doubt.empty())
+        return out + labelled("warning",
+                              facts.doubt + ". Keep the seed instead, and check with `digest " +
+                                  "--twice` that the service is deterministic.",
+                              paint, width, Tone::Warn);
+    out += command("timeline", facts.look, paint);
+    return lists_all && facts.never_passes.empty() ? out + command("keep", facts.keep, paint) : out;
+}
+
 }  // namespace
 
 void tell_whole_story(Explanation& explanation) {
@@ -88,7 +105,7 @@ void tell_whole_story(Explanation& explanation) {
 void tell_whole_story(FailureFacts& facts) {
     tell_whole_story(facts.explanation);
     tell_whole_story(facts.before_end);
-    facts.lists_all_changes = true;
+    facts.lists_all_changes = facts.lists_all_commands = true;
 }
 
 std::string baseline_text(Baseline baseline, const std::string& name) {
@@ -113,6 +130,7 @@ std::string explanation_text(const Explanation& explanation, const std::vector<s
     std::string out = wrapped(printable(explanation.harm), 0, width, paint, Tone::Strong) + "\n";
     out += story_text(explanation, names, paint, width);
     out += labelled("versions", explanation.versions, paint, width);
+    if (width == 0) width = paragraph_width;
     out += labelled("cause", explanation.cause, paint, width);
     out += labelled("fencing", explanation.fencing, paint, width);
     return out;
@@ -141,16 +159,8 @@ std::string failure_report(const FailureFacts& facts, const Paint& paint, std::s
     out += labelled("dropped", facts.dropped, paint, width, Tone::Warn);
     out += labelled("baseline", baseline_text(facts.baseline, facts.baseline_name), paint, width,
                     facts.baseline == Baseline::Held ? Tone::Bad : Tone::Plain);
-    // The first command needs no file that this program has written, so it works on any machine.
-    out += command("reproduce", facts.again, paint);
-    if (!facts.story_of.empty()) out += command("this story", facts.story_again, paint);
-    if (!facts.doubt.empty())
-        return out + labelled("warning",
-                              facts.doubt + ". Keep the seed instead, and check with `digest " +
-                                  "--twice` that the service is deterministic.",
-                              paint, width, Tone::Warn);
-    out += command("timeline", facts.look, paint);
-    return facts.never_passes.empty() ? out + command("keep", facts.keep, paint) : out;
+    out += commands_text(facts, paint, width);
+    return out + command("fingerprint ", facts.fingerprint, paint);
 }
 
 }  // namespace lockstep::harness

@@ -26,7 +26,7 @@ struct FailureFacts {
     std::string ended;
     Explanation explanation;
     std::vector<std::string> process_names;  ///< of the outcome that was explained
-    /// What shrinking removed: "38 faults to 2, 45 s to 9 s".
+    /// What shrinking removed: "38 faults to 2; 45 s to 9 s".
     std::string reduction;
     Baseline baseline = Baseline::NotAsked;
     std::string baseline_name;  ///< "main@1c0ffee", or the path of a program
@@ -53,14 +53,17 @@ struct FailureFacts {
     /// Changes of defaults, of drawn values and of tuning. Shown only with `lists_all_changes`.
     std::vector<std::string> minor_changes = {};
     std::vector<std::string> needed_settings = {};  ///< see Shrunk::needed_settings
+    std::string fingerprint = {};
+    /// Otherwise a report with `look` leaves out `story_again` and `keep`.
+    bool lists_all_commands = false;
 };
 
 /// Replaces a shortened story by the whole one, for --verbose.
 void tell_whole_story(Explanation& explanation);
 void tell_whole_story(FailureFacts& facts);
 
-/// Returns the report for a terminal. Wraps lines at `width` columns; 0 means no wrapping. The text
-/// ends with a line feed.
+/// Returns the report for a terminal. Wraps lines at `width` columns; with 0, it wraps only the
+/// cause and what fencing did. The text ends with a line feed.
 std::string failure_report(const FailureFacts& facts, const Paint& paint = {},
                            std::size_t width = 0);
 

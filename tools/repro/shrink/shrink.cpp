@@ -436,7 +436,7 @@ std::string shrinking_remark(const Shrunk& shrunk) {
     const bool nothing = same_faults && before.servers == after.servers &&
                          before.clients == after.clients && before.locks == after.locks;
     if (shrunk.minimal) {
-        if (nothing) return "the failure needs each of them";
+        if (nothing) return "the failure needs each fault and process";
         return same_faults && after.faults > 1 ? "no fault was removed: the failure needs each one"
                                                : "";
     }

@@ -1,7 +1,6 @@
 #include "tools/repro/shrink/shrunk_failure.hpp"
 
 #include "core/base/format.hpp"
-#include "core/base/joined.hpp"
 #include "harness/explore/crash_log.hpp"
 #include "harness/explore/isolated.hpp"
 #include "harness/explore/stop_signals.hpp"
@@ -102,8 +101,6 @@ std::string reduction_text(const Shrunk& shrunk) {
         if (before != after)
             parts.push_back(
                 fmt::format("{} {}{} to {}", before, what, before == 1 ? "" : "s", after));
-        else
-            parts.push_back(fmt::format("{} {}{}", before, what, before == 1 ? "" : "s"));
     };
     if (shrunk.before.moves > 0)
         count(shrunk.before.moves, shrunk.after.moves, "move");
@@ -111,11 +108,15 @@ std::string reduction_text(const Shrunk& shrunk) {
         count(shrunk.before.faults, shrunk.after.faults, "fault");
     count(shrunk.before.servers, shrunk.after.servers, "server");
     count(shrunk.before.clients, shrunk.after.clients, "client");
-    if (shrunk.before.locks != 1) count(shrunk.before.locks, shrunk.after.locks, "lock");
-    parts.push_back(
-        fmt::format("{} to {}", span_text(shrunk.before.horizon), span_text(shrunk.after.horizon)));
+    count(shrunk.before.locks, shrunk.after.locks, "lock");
+    const std::string before = span_in_seconds(shrunk.before.horizon);
+    const std::string after = span_in_seconds(shrunk.after.horizon);
+    if (before != after) parts.push_back(fmt::format("{} to {}", before, after));
+    std::string text;
+    for (const std::string& part : parts) text += (text.empty() ? "" : "; ") + part;
+    if (text.empty()) text = "not at all";
     const std::string remark = shrinking_remark(shrunk);
-    return joined(parts) + (remark.empty() ? "" : " (" + remark + ")");
+    return remark.empty() ? text : fmt::format("{} ({})", text, remark);
 }
 
 std::optional<Fingerprint> failure_in(const Outcome& outcome,
@@ -135,6 +136,7 @@ ShrunkFailure shrink_and_explain(const FailureToTell& failure, const ShrinkOptio
     facts.scenario = failure.scenario->name;
     facts.seed = failure.seed;
     if (failure.why.cause) facts.note = to_string(*failure.why.cause);
+    facts.fingerprint = to_string(failure.why);
     facts.runs = failure.runs;
     facts.failed = failure.failed;
     facts.reduction = reduction_text(told.shrunk);

@@ -30,8 +30,7 @@ struct ShrunkFailure {
 };
 ShrunkFailure shrink_and_explain(const FailureToTell& failure, const ShrinkOptions& options);
 
-/// Returns "38 faults to 2, 5 servers to 3, 45 s to 9 s". Mentions unchanged counts once: "1
-/// fault".
+/// Returns what shrinking has changed: "38 faults to 2; 5 servers to 3; 45 s to 9 s".
 std::string reduction_text(const Shrunk& shrunk);
 
 /// Returns the earliest failure of the run, or std::nullopt. If a property is given, returns only a

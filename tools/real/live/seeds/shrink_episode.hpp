@@ -15,7 +15,7 @@ struct FailedEpisode {
 
 struct ShrunkEpisode {
     FailedEpisode failure;
-    std::string reduction;  ///< "14 faults to 2, 3 servers, 4 clients to 2, 45 s to 9 s"
+    std::string reduction;  ///< "14 faults to 2; 4 clients to 2; 45 s to 9 s"
 };
 
 /// Finds a smaller episode with a failure of the same kind. The result does not depend on the
