@@ -33,14 +33,15 @@ std::string standstill_text(const ExerciseTally& tally, bool violated) {
         return "no worker ever finished its work" + in_runs(tally.no_work, tally) +
                ", so no update could be lost. Check that the lock lasts longer than workload.hold";
     if (tally.idle == 0) return "";
-    return fmt::format("no work was done for {}{} beside a healthy service{} ({}from {}){}",
-                       tally.idle == 1 ? "" : "up to ", long_span_text(tally.extremes.idle),
-                       in_runs(tally.idle, tally),
-                       tally.runs == 1 ? "" : fmt::format("seed {}, ", tally.idle_seed),
-                       seconds_text(tally.extremes.idle_from.ns),
-                       violated ? ""
-                                : ". An idle holder is a failure with workload.must_survive = "
-                                  "true, and a long wait with workload.served_within");
+    return fmt::format(
+        "no work was done for {}{}{}, although enough servers were up ({}from {} s){}",
+        tally.idle == 1 ? "" : "up to ", long_span_text(tally.extremes.idle),
+        in_runs(tally.idle, tally),
+        tally.runs == 1 ? "" : fmt::format("seed {}, ", tally.idle_seed),
+        seconds_text(tally.extremes.idle_from.ns),
+        violated ? ""
+                 : ". An idle holder is a failure with workload.must_survive = "
+                   "true, and a long wait with workload.served_within");
 }
 
 std::string too_short_text(Duration longest, const std::string& needed) {

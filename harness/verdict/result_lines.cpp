@@ -310,7 +310,7 @@ std::vector<scenario::Scenario> those_that_ran(std::span<const scenario::Scenari
 std::string client_text(const scenario::Scenario& scenario) {
     const ServiceEntry* service = find_service(scenario.service);
     if (service == nullptr) return "";
-    if (service->built_in_as == "raft") return "the embedded client";
+    if (service->built_in_as == "raft") return "the default client";
     if (service->built_in_as != "lockstepd") return "";
     constexpr const char* key = "service_settings.client";
     if (std::ranges::count(scenario.draws, key, &scenario::Choice::key) > 0)
@@ -357,9 +357,9 @@ ResultLine faults_line(std::span<const Tally> tallies) {
 ResultLine price_line(std::span<const Tally> tallies) {
     const Effects effects = effects_of(tallies);
     if (effects[Effect::Grants] == 0) return {};
-    return {"price",
-            count_of(effects[Effect::LeasesLost], "lease was lost while its holder was alive",
-                     "leases were lost while their holders were alive")};
+    return {"cost",
+            count_of(effects[Effect::LeasesLost], "lease expired while its holder was alive",
+                     "leases expired while their holders were alive")};
 }
 
 std::vector<ResultLine> held_lines(std::span<const Tally> tallies) {

@@ -244,7 +244,7 @@ TEST_CASE("first-scenario: explain knows a word as the output prints it") {
         return "\n" + answer.out;
     };
     const std::pair<const char*, const char*> terms[] = {
-        {"minimums", "minimum"},   {"stories", "story"},          {"unseen losses", "unseen"},
+        {"minimums", "minimum"},   {"stories", "story"},          {"unseen expiries", "unseen"},
         {"allowance", "unseen"},   {"not exercised", "property"}, {"not judged", "judge"},
         {"pinned", "pin"},         {"decisive", "decisive"},      {"idle lock", "idle lock"},
         {"contrasts", "contrast"}, {"situations", "situation"},   {"turns", "turn"},

@@ -242,7 +242,7 @@ TEST_CASE("incidents: models keep the locks that their real clients keep, and no
           "'fault[1].for=60s'",
           "dynamodb-slow-answers.toml --set service=chubby --set 'fault[1].extra=5s' --set "
           "'fault[1].for=90s'"})
-        in.expect(explore + kept, 0, {" 0 leases were lost", "!not tested, because"});
+        in.expect(explore + kept, 0, {" 0 leases expired", "!not tested, because"});
     for (const char* lost :
          {"kubernetes-refused.toml --set 'fault[1].for=80s'", "dynamodb-heartbeat-hangs.toml",
           "chubby-grace.toml --set 'fault[1].for=60s'",

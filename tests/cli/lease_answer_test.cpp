@@ -53,7 +53,7 @@ TEST_CASE("lease-answer: a daily pause of 14 s needs more than 15 s, unless loss
     for (const char* words :
          {"15/11.85/4.85 s 6.9 s 5 s 12.6 s 30.0", "Better, outside your list: 25/19.75/2 s",
           "the holder crashes once a week (--crashes), and deploys do not count (--deploys)",
-          "a loss costs 10 min (--loss-cost)", "pauses 1/day x 14s"})
+          "an expiry costs 10 min (--loss-cost)", "pauses 1/day x 14s"})
         CHECK(tells(answer, words));
     CHECK_FALSE(tells(answer, "lease: "));
     CHECK_FALSE(tells(answer, "double"));
@@ -164,8 +164,8 @@ TEST_CASE("lease-answer: no option is ignored in silence", "[long]") {
              {"--lease 30s --lock-delay 5s --now 9s/8s/3s", "does not apply to --now"},
              {"--lease 30s --failovers 3s", "--failovers has no rate"},
              {"--lease 30s --plots plots", "--plots has no effect"},
-             {"--lease 30s --loss-cost 2h --want 'losses < 99/day'", "a loss costs 2 h"},
-             {"--lease 30s --loss-cost 2h --csv b.csv", "a loss costs 2 h"},
+             {"--lease 30s --loss-cost 2h --want 'losses < 99/day'", "an expiry costs 2 h"},
+             {"--lease 30s --loss-cost 2h --csv b.csv", "an expiry costs 2 h"},
              {"--lease 30s,60s --shard 1/2 --loss-cost 2h --want 'losses < 9/day' --html p.html",
               "--loss-cost has no effect"},
              {"--lease 30s,60s --shard 1/2 --emit etcd", "--emit prints no settings for a part"},
@@ -178,7 +178,7 @@ TEST_CASE("lease-answer: no option is ignored in silence", "[long]") {
     expect_words(folder, "lease --pauses gc.log --lease 30s --span 1d --column x",
                  "--column has no effect");
     CHECK(tells(folder.lockstep_says("lease --from a.json --loss-cost 2h --csv - >/dev/null"),
-                "a loss costs 2 h"));
+                "an expiry costs 2 h"));
     CHECK(tells(folder.lockstep_says("lease --from a.json --verbose --json - >/dev/null"),
                 "--verbose has no effect"));
     program::refuses("lease --pauses 14s", "does not say how often");

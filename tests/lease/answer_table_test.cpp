@@ -39,13 +39,13 @@ TEST_CASE("answer-table: a row that is ruled out has its own reason") {
               .says("<- now (too little margin)"));
 }
 
-TEST_CASE("answer-table: a jump of the unseen losses is explained") {
+TEST_CASE("answer-table: a jump of the unseen expiries is explained") {
     const Cases cases;
     const Advice advice =
         cases.lease("--pauses '1/day x 14s' --lease 15s,20s,25s --renew 2s --html page.html");
     CHECK(advice.says("unseen time lost/mo"));
-    CHECK(advice.says("Unseen losses jump at 20 s"));
-    CHECK_THAT(cases.read("page.html"), Catch::Contains("Unseen losses jump at 20 s"));
+    CHECK(advice.says("Unseen expiries jump at 20 s"));
+    CHECK_THAT(cases.read("page.html"), Catch::Contains("Unseen expiries jump at 20 s"));
     CHECK_FALSE(cases.lease("--pauses '1/day x 14s' --lease 15s,25s --renew 2s").says("jump"));
 }
 

@@ -27,7 +27,7 @@ TEST_CASE("lease-choice: ten minutes of log give the usual lease", "[long]") {
     CHECK(later.says("For Kubernetes or Patroni, add --preset"));
     CHECK(cases.lease(log + "--preset kubernetes").lease_s() == 15);
     CHECK(cases.lease(log + "--want 'crash p99 < 1m'").lease_s() == 15);
-    CHECK(cases.lease(log + "--want 'losses < 1/month'").says("The closest is 15/"));
+    CHECK(cases.lease(log + "--want 'expiries < 1/month'").says("The closest is 15/"));
 }
 
 TEST_CASE("lease-choice: a log of less than a day may be one incident, and gives no rate",
@@ -75,7 +75,7 @@ TEST_CASE("lease-choice: the first screen shows the costs that the choice rests 
     const Advice advice = cases.lease(outages);
     CHECK(advice.says("Lost time: 6.04 min a month (5.88 min after crashes, "));
     CHECK(advice.says("6.04 min <- chosen"));
-    CHECK(advice.says("if a loss costs more than 4.56 min (otherwise 10 s)"));
+    CHECK(advice.says("if an expiry costs more than 4.56 min (otherwise 10 s)"));
     CHECK(advice.screen.find("15/10/2 s") == advice.screen.rfind("15/10/2 s"));
     if (wants_all_cases()) {
         CHECK(cases.lease(outages + " --deploys 2/day").says("after crashes and deploys, "));
@@ -171,7 +171,7 @@ TEST_CASE("lease-choice: the search reaches as far as the inputs need") {
     if (wants_all_cases()) {
         const Advice coarse = cases.lease(outages + "--now 15s/10s/2s --points 10");
         CHECK(coarse.lease_s() == 194);
-        // Two losses a month against 4.29 crashes that wait about 180 s longer.
+        // Two expiries a month against 4.29 crashes that wait about 180 s longer.
         CHECK(coarse.report.at("break_even").at("from").at("loss_cost_s") ==
               Approx(385).margin(25));
         CHECK(cases.lease("--outages '2/month x 150s' --preset etcd").lease_s() ==
@@ -332,12 +332,12 @@ TEST_CASE("lease-choice: stalls of the disk cost leases, and leave the other syn
         const std::string open =
             "--disk fsync-open-bucket.txt --failovers 1/week --preset kubernetes --lease 15s,60s ";
         const Advice unknown = cases.lease(open + brief_span());
-        CHECK(unknown.says("The losses are unknown: 50 of the syncs took over 8.19 s"));
+        CHECK(unknown.says("The expiries are unknown: 50 of the syncs took over 8.19 s"));
         CHECK_FALSE(unknown.is_supported());
-        for (const char* claim : {" 0 losses", "whatever"}) CHECK_FALSE(unknown.says(claim));
+        for (const char* claim : {" 0 expiries", "whatever"}) CHECK_FALSE(unknown.says(claim));
         const Advice emitted = cases.lease("--disk fsync-open-bucket.txt --emit kubernetes");
         CHECK(emitted.code == 3);
-        for (const char* claim : {" 0 losses", "leaseDuration"}) CHECK_FALSE(emitted.says(claim));
+        for (const char* claim : {" 0 expiries", "leaseDuration"}) CHECK_FALSE(emitted.says(claim));
         CHECK(cases.lease(open + "--want 'losses < 5/month'" + brief_span()).code == 3);
     }
 }

@@ -101,7 +101,7 @@ TEST_CASE("lease-price: the choice uses the figures and the price that the answe
         question.deploys_a_month.reset();
         const Advice advice = ask(cases, question.options(cases));
         const PatternMatch price =
-            first_match(advice.screen, R"(assumed a loss costs ([\d.]+) (\w+))");
+            first_match(advice.screen, R"(assumed an expiry costs ([\d.]+) (\w+))");
         RC_ASSERT(!price.empty());
         const double loss_s = in_seconds(price[1], price[2]);
         RC_ASSERT(question.crashes_a_month || advice.says("the holder crashes once a week"));
@@ -131,7 +131,7 @@ TEST_CASE("lease-price: the choice uses the figures and the price that the answe
         if (question.loss_cost_s) return;
 
         const char* condition =
-            R"(^[^.]*(?:\.\d[^.]*)* if a loss costs (less|more) than ([\d.]+) (\w+) \(otherwise ([\d.]+))";
+            R"(^[^.]*(?:\.\d[^.]*)* if an expiry costs (less|more) than ([\d.]+) (\w+) \(otherwise ([\d.]+))";
         if (const PatternMatch limit = first_match(advice.screen, condition); !limit.empty()) {
             RC_TAG("hangs on the price");
             stated.loss_cost_s =

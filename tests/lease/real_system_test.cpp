@@ -20,11 +20,11 @@ TEST_CASE("lease-cases: the printed price chooses, and the first line says if it
         "--preset kubernetes --now 15s/10s/2s --outages '1/month x 10m' --emit kubernetes";
     const Advice guessed = cases.lease(question);
     CHECK(guessed.screen.starts_with(
-        "Keep a lease of 15 s if a loss costs less than 52 min (otherwise 765 s)"));
+        "Keep a lease of 15 s if an expiry costs less than 52 min (otherwise 765 s)"));
     CHECK(guessed.says("leaseDuration: 15s"));
     const Advice stated = cases.lease(question + " --loss-cost 10min");
     CHECK(times_of(stated) == times_of(guessed));
-    CHECK_FALSE(stated.says("if a loss costs"));
+    CHECK_FALSE(stated.says("if an expiry costs"));
     CHECK(cases.lease(question + " --loss-cost 53min").lease_s() == 765);
 }
 
@@ -84,7 +84,7 @@ TEST_CASE("lease-cases: more frequent renewals survive an outage within a target
         "--preset patroni --now 20s/5s/5s --outages '1/month x 8s' --want 'crash takeover p99 < "
         "21s'");
     CHECK(times_of(advice) == "20/9/2");
-    CHECK(advice.says("Expect 0 losses"));
+    CHECK(advice.says("Expect 0 expiries"));
 }
 
 TEST_CASE("lease-cases: a summary of Prometheus is named, with what to give instead") {

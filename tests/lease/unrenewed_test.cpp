@@ -213,7 +213,7 @@ TEST_CASE("unrenewed: short jobs get a margin for unseen pauses, which grows wit
     CHECK(advised_s(brief + " --without-allowance") < 0.3);
 }
 
-TEST_CASE("unrenewed: a lock has the unseen losses of a renewed lease that survives as much") {
+TEST_CASE("unrenewed: a lock has the unseen expiries of a renewed lease that survives as much") {
     const lease_program::Cases cases;
     cases.write_gc_log("gc.log", 3, 9);
     const double renewed = cases.lease("--pauses gc.log --lease 20s --deadline 15s --renew 1s")

@@ -183,7 +183,7 @@ TEST_CASE("wants: what the data cannot show, and what no setting meets, is said"
     CHECK(!doubt.answer.chosen);
     const std::string said = answer_text(sweep, doubt);
     CHECK(has(said, "not certain from 24.0 h"));
-    CHECK(has(said, "a log of about 90 days without a further loss would be enough"));
+    CHECK(has(said, "a log of about 90 days without a further expiry would be enough"));
     const Conclusions none = told_of(sweep, {"losses < 10/month", "crash takeover p99 < 2s"});
     CHECK(!none.answer.chosen);
     CHECK(has(answer_text(sweep, none), "No setting meets all targets"));
@@ -223,7 +223,7 @@ TEST_CASE("wants: without any, the least lost time wins, between two break-evens
     // Four crashes a month cost 16 s, 48 s, 96 s and 192 s; the losses are 30, 2, 0 and 0.
     CHECK(has(said(1), "wins if --loss-cost is less than 1.14 s. Just above that, 15/"));
     CHECK(said(10).starts_with("Use a lease of 15 s"));
-    CHECK(has(said(10), "68 s a month (48 s after crashes, 20 s by losses)"));
+    CHECK(has(said(10), "68 s a month (48 s after crashes, 20 s by expiries)"));
     CHECK(has(said(10), "is 1.14 s to 24 s. Just below, 5/4.949/1.667 s wins; just above, 30/"));
     CHECK(has(said(25), "30/29.94/10 s wins if --loss-cost is more than 24 s"));
     // A program that names no cost does not get the advice for losses that are free.

@@ -55,7 +55,7 @@ public:
             // In the built-in catalogue, most faults are meant to cost a lock.
             if (const std::string healthy = losses_line(tallies_).text;
                 !healthy.empty() && !report_.all.whole_catalogue)
-                lines_.push_back({"price", "without a pause of its own, " + healthy});
+                lines_.push_back({"cost", "without a pause of its own, " + healthy});
             lines_.push_back(intended_line(tallies_));
         }
         add_assumptions(has_passed);

@@ -53,9 +53,9 @@ std::string rates_text(const Prices& prices) {
 }
 
 std::string loss_cost_text(const Prices& prices) {
-    if (prices.loss_cost_stated) return "a loss costs " + cost_text(prices.loss_cost_s);
-    if (prices.loss_cost_s == 0) return "losses within your target cost nothing (--loss-cost)";
-    return fmt::format("a loss costs {} (--loss-cost)", cost_text(prices.loss_cost_s));
+    if (prices.loss_cost_stated) return "an expiry costs " + cost_text(prices.loss_cost_s);
+    if (prices.loss_cost_s == 0) return "expiries within your target cost nothing (--loss-cost)";
+    return fmt::format("an expiry costs {} (--loss-cost)", cost_text(prices.loss_cost_s));
 }
 
 /// Lists the inputs that do not come from files. The line with the prices has the other two.
@@ -137,10 +137,11 @@ std::vector<AnswerLine> basis_lines(const Sweep& sweep, const Conclusions& concl
     if (std::string text = assumed_inputs_text(sweep, priced); !text.empty())
         lines.push_back(basis_line("assumed", std::move(text), Rank::Basis));
     if (priced && conclusions.answer.prices.allowance)
-        lines.push_back(basis_line("assumed",
-                                   "unseen losses: half of the pauses and outages are 25% longer, "
-                                   "and rare ones far longer",
-                                   Rank::Comparison));
+        lines.push_back(
+            basis_line("assumed",
+                       "unseen expiries: half of the pauses and outages are 25% longer, "
+                       "and rare ones far longer",
+                       Rank::Comparison));
     // Reports up to release 0.4.0 took such a log for a rate.
     const bool is_spread = std::ranges::any_of(
         sweep.results, [](const SettingResult& one) { return one.expected.has_value(); });

@@ -153,8 +153,8 @@ std::string comparison_table(const std::vector<const SettingResult*>& rows,
                              const TableLayout& layout) {
     using Table = harness::Table;
     const bool has_renewals = sweep.is_list && layout.has_renewals;
-    std::vector<Table::Cell> head{{layout.first_head}, {"pause"},     {"outage"},
-                                  {"takeover"},        {"losses/mo"}, {"unseen"}};
+    std::vector<Table::Cell> head{{layout.first_head}, {"pause"},      {"outage"},
+                                  {"takeover"},        {"expired/mo"}, {"unseen"}};
     if (has_renewals) head.insert(head.end(), {{"time lost/mo"}, {"renewals"}});
     std::vector<Table::Align> columns(has_renewals ? 9 : 8, Table::Align::Right);
     columns.front() = columns.back() = Table::Align::Left;
@@ -195,7 +195,7 @@ std::string comparison_table(const std::vector<const SettingResult*>& rows,
     return text;
 }
 
-/// Unseen losses usually shrink as the lease grows. Explains the row in which they do not.
+/// Unseen expiries usually shrink as the lease grows. Explains the row in which they do not.
 std::string unseen_jump_text(const std::vector<const SettingResult*>& rows,
                              const Chooser& chooser) {
     for (const SettingResult* row : rows) {
@@ -203,7 +203,7 @@ std::string unseen_jump_text(const std::vector<const SettingResult*>& rows,
         const double by_margin = unseen_by_margin(one.losses, one.losses_with_margin);
         if (one.unseen >= 1 && by_margin > one.unseen / 2 && by_margin > one.losses)
             return fmt::format(
-                "Unseen losses jump at {} s, because your pauses or outages are close to "
+                "Unseen expiries jump at {} s, because your pauses or outages are close to "
                 "what it survives.",
                 length_text(row->setting.lease));
     }
@@ -241,7 +241,7 @@ std::string cost_text(double seconds) {
 
 std::string monthly_losses_text(const Figures& figures) {
     const std::string count = number_text(figures.losses.value);
-    return count == "1" || count == "1.00" ? "1 loss a month" : count + " losses a month";
+    return count == "1" || count == "1.00" ? "1 expiry a month" : count + " expiries a month";
 }
 
 std::string setting_label(const Setting& setting, const Sweep& sweep) {
@@ -259,8 +259,8 @@ std::string lost_time_text(const Candidate& one, const Prices& prices) {
     if (losses_s + unseen_s == 0)
         return fmt::format("Lost time: {} a month, all in waits after {}.", waits, events);
     std::vector<std::string> parts{fmt::format("{} after {}", waits, events)};
-    if (losses_s > 0) parts.push_back(cost_text(losses_s) + " by losses");
-    if (unseen_s > 0) parts.push_back(cost_text(unseen_s) + " by unseen losses");
+    if (losses_s > 0) parts.push_back(cost_text(losses_s) + " by expiries");
+    if (unseen_s > 0) parts.push_back(cost_text(unseen_s) + " by unseen expiries");
     return fmt::format("Lost time: {} a month ({}).", cost_text(lost_s), joined(parts));
 }
 
@@ -276,7 +276,7 @@ std::vector<AnswerLine> unlisted_lines(const Sweep& sweep, const Conclusions& co
         const Prices& prices = conclusions.answer.prices;
         const char* why = conclusions.wants.empty() ? "Possible" : "Meets all targets";
         text = fmt::format(
-            "{}, {}: {} (a month: {} losses, {} lost).", listed != nullptr ? "Better" : why,
+            "{}, {}: {} (a month: {} expiries, {} lost).", listed != nullptr ? "Better" : why,
             only_renews_more(better->setting, sweep) ? "if it renews more often"
                                                      : "outside your list",
             setting_label(better->setting, sweep), number_text(better->figures.losses.value),
@@ -293,7 +293,7 @@ std::vector<AnswerLine> unlisted_lines(const Sweep& sweep, const Conclusions& co
         if (is_longest && conclusions.answer.prices.crashes_a_month == 0)
             text = "Without crashes, no lease is too long. This is the longest that was simulated.";
         else if (is_longest && listed->figures.losses.value > 0)
-            text = "No longer lease was simulated. It may have fewer losses.";
+            text = "No longer lease was simulated. It may have fewer expiries.";
     }
     if (text.empty()) return {};
     return {{AnswerLine::Kind::Unlisted, text, harness::Tone::Warn}};

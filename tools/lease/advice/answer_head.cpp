@@ -60,13 +60,13 @@ std::string condition_text(const SettingResult& of, const Support& support, cons
     return text;
 }
 
-/// " if a loss costs less than 55 min (otherwise 765 s)"
+/// " if an expiry costs less than 55 min (otherwise 765 s)"
 std::string price_condition(const SettingResult& of, const Sweep& sweep,
                             const Conclusions& conclusions) {
     const std::optional<BreakEven> even = deciding_price(of, sweep, conclusions);
     if (!even) return "";
     const Setting& rival = even->rival->setting;
-    return fmt::format(" if a loss costs {} than {} (otherwise {})",
+    return fmt::format(" if an expiry costs {} than {} (otherwise {})",
                        even->loss_cost_s >= conclusions.answer.prices.loss_cost_s ? "less" : "more",
                        cost_text(even->loss_cost_s),
                        rival.lease == of.setting.lease

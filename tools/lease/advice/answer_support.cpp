@@ -19,7 +19,7 @@ namespace {
 std::string open_ended_text(const Input& input) {
     const std::uint64_t count = open_ended(input);
     return fmt::format(
-        "The losses are unknown: {} of the {} took over {}, and the histogram does not say how "
+        "The expiries are unknown: {} of the {} took over {}, and the histogram does not say how "
         "long. Give a log with their lengths.",
         harness::grouped(count), input.kind() == Input::Kind::Disk ? "syncs" : input.name,
         seconds_text(in_seconds(input.longest)));

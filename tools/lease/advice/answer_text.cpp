@@ -118,7 +118,8 @@ private:
         if (conclusions_.answer.ended_too_early)
             return refuse(
                 "No recommendation: --budget ended the simulation before it could show how often "
-                "the cheapest setting loses its lease. Raise --budget, or try fewer settings.");
+                "the cheapest setting lets its lease expire. Raise --budget, or try fewer "
+                "settings.");
         if (recommended != nullptr)
             tell_recommended(*recommended);
         else
@@ -143,7 +144,7 @@ private:
         return sweep_.observed.ns > 0 ? fmt::format(", from {} of data", days_text(observed_days()))
                                       : "";
     }
-    /// "0 losses a month (at most 0.75, from 120 days of data)"
+    /// "0 expiries a month (at most 0.75, from 120 days of data)"
     std::string losses_text(const Figures& f) const {
         const double most = std::max(f.losses.data.high, f.losses.simulation.high);
         return fmt::format(
@@ -155,15 +156,15 @@ private:
     std::string observed_text() const {
         const Checked& checked = *conclusions_.checked;
         const Duration in = conclusions_.observed->in;
-        return fmt::format("Now {}: the model says {} losses in {} ({:.0f} to {:.0f}), you saw {}",
-                           setting_text(sweep_.now->setting), number_text(checked.expected),
-                           rough_span(in), checked.least, checked.most,
-                           conclusions_.observed->losses);
+        return fmt::format(
+            "Now {}: the model says {} expiries in {} ({:.0f} to {:.0f}), you saw {}",
+            setting_text(sweep_.now->setting), number_text(checked.expected), rough_span(in),
+            checked.least, checked.most, conclusions_.observed->losses);
     }
 
     void tell_disagreement() {
         const Checked& checked = *conclusions_.checked;
-        line("The model disagrees with the losses that you saw, so there is no recommendation.",
+        line("The model disagrees with the expiries that you saw, so there is no recommendation.",
              Kind::Headline, Tone::Bad);
         line(observed_text() + ".");
         if (static_cast<double>(conclusions_.observed->losses) > checked.most)
@@ -197,7 +198,7 @@ private:
                          given(Pauses) ? "this log does" : "your data do"),
              Kind::Item);
         if (sweep_.now->setting.deadline.ns > 0)
-            line("a holder that released the lock for other reasons, and was counted as a loss",
+            line("a holder that released the lock for other reasons, and was counted as an expiry",
                  Kind::Item);
     }
 
@@ -361,7 +362,7 @@ private:
             sweep_.observed.ns > 0 ? " from " + days_text(observed_days()) : "",
             std::isinf(judged.most) ? "more" : "up to " + amount_text(want, judged.most));
         if (judged.days > 0)
-            text += fmt::format("; a log of about {} without a further loss would be enough",
+            text += fmt::format("; a log of about {} without a further expiry would be enough",
                                 days_text(judged.days));
         return text;
     }

@@ -76,7 +76,7 @@ public:
         if (rival.lost_s < chosen.lost_s * (1 - least_saving) && !is_too_short(rival))
             lines.push_back(
                 {Kind::Plain, fmt::format("{} is not worth a change: it saves too little if unseen "
-                                          "losses come twice as often.",
+                                          "expiries come twice as often.",
                                           ttl_text(rival.ttl_s))});
         if (std::string hint = renewal_hint(std::min(best.lost_s, chosen.lost_s)); !hint.empty())
             lines.push_back({Kind::Plain, std::move(hint), harness::Tone::Warn});
@@ -156,7 +156,7 @@ private:
         if (now.ttl_s < std::min(least_ttl_s(), cheapest(rivals).ttl_s)) return false;
         return std::ranges::none_of(rivals, [&](const TtlPrice& rival) {
             // The allowance is a guess, and a job is not told when its lock expires. So a shorter
-            // TTL has to pay even if the unseen losses come twice as often.
+            // TTL has to pay even if the unseen expiries come twice as often.
             const double again_s = rival.ttl_s < now.ttl_s ? question_.prices.loss_cost_s : 0;
             return !is_too_short(rival) &&
                    rival.lost_s + rival.unseen * again_s <
@@ -221,7 +221,7 @@ private:
                 {Kind::Plain,
                  fmt::format("After a crash, the takeover takes {} on average (at most {}).",
                              cost_text(chosen.crash_wait), ttl_text(chosen.ttl_s))},
-                {Kind::Plain, fmt::format("Expect {} losses a month from your inputs.",
+                {Kind::Plain, fmt::format("Expect {} expiries a month from your inputs.",
                                           number_text(chosen.losses))},
                 {Kind::Plain, lost_time_text(chosen, question_.prices)}};
     }
@@ -234,7 +234,7 @@ private:
         table.row({{"TTL"},
                    {"takeover"},
                    {"jobs lost"},
-                   {"losses/mo"},
+                   {"expired/mo"},
                    {"unseen"},
                    {"time lost/mo"},
                    {""}});
@@ -269,13 +269,13 @@ private:
                             ? ""
                             : ", one after the other (--job '24/day x 2m..10m' gives a rate)"),
             fmt::format(
-                "the holder crashes {} during a job, and a loss costs {}{}",
+                "the holder crashes {} during a job, and an expiry costs {}{}",
                 prices.crashes_stated ? number_text(prices.crashes_a_month) + " times a month"
                                       : "once a week (--crashes)",
                 cost_text(prices.loss_cost_s), prices.loss_cost_stated ? "" : " (--loss-cost)")};
         if (prices.allowance)
             all.emplace_back(
-                "unseen losses: half of the jobs and pauses are 25% longer, and rare pauses far "
+                "unseen expiries: half of the jobs and pauses are 25% longer, and rare pauses far "
                 "longer");
         if (question_.pauses.said.empty())
             all.emplace_back(prices.allowance

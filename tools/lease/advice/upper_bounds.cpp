@@ -89,10 +89,10 @@ std::string upper_bound_text(const Sweep& sweep) {
     if (sweep.now && overstates(*sweep.now)) result = &*sweep.now;
     if (result == nullptr) return "";
     if (outlives_outages(result->setting))
-        return "Losses by outages are an upper bound: the real client repeats a failed renewal "
+        return "Expiries by outages are an upper bound: the real client repeats a failed renewal "
                "four times, and survives longer outages if Redis keeps its keys.";
     return fmt::format(
-        "Losses by pauses are an upper bound: the real client survives a pause until {}.",
+        "Expiries by pauses are an upper bound: the real client survives a pause until {}.",
         result->setting.expires_late.ns > 0 ? "twice its TTL is over"
                                             : "another can take its lease");
 }

@@ -179,6 +179,7 @@ namespace {
 
 /// Expands the short names that tables use because they have less room.
 std::string full_name(std::string name) {
+    if (name == "expiries" || name == "expired") return "losses";
     for (const ShortName& known : short_names) {
         const bool already = name.starts_with(known.name);
         if (!already && name.starts_with(known.in_tables))
@@ -418,7 +419,7 @@ Result<Observed> parse_observed(std::string_view text) {
     const auto number = take_decimal(rest);
     rest = data::trimmed(rest);
     if (!number || *number != std::floor(*number) || *number > 1e9) return no;
-    for (const std::string_view word : {"losses", "loss"})
+    for (const std::string_view word : {"losses", "loss", "expiries", "expiry"})
         if (rest.starts_with(word)) {
             rest = data::trimmed(rest.substr(word.size()));
             break;

@@ -67,7 +67,7 @@ Judged judge(const Want& want, const Figures& figures, Duration observed);
 std::string amount_text(const Want& want, double value);
 
 /// What crashes and losses cost, in seconds per month without progress. A crash costs the time
-/// until the next holder. A loss costs what the team says.
+/// until the next holder. An expiry costs what the team says.
 struct Prices {
     double crashes_a_month = 0;
     double loss_cost_s = 0;
@@ -101,7 +101,7 @@ struct Answer {
     Prices prices = {};  ///< those that the choice rests on
     /// Nothing is chosen, because the cheapest setting ran so briefly that it may only seem cheap.
     bool ended_too_early = false;
-    std::vector<double> unseen = {};  ///< by setting: the allowance, in losses a month
+    std::vector<double> unseen = {};  ///< by setting: the allowance, in expiries a month
 };
 Answer answer(const Sweep& sweep, const std::vector<Want>& wants, const Prices& prices);
 

@@ -52,7 +52,7 @@ const char* noun(data::Measure measure) {
         case data::Measure::Outage:
             return "outages";
         case data::Measure::LeadershipLost:
-            return "lost leases";
+            return "expired leases";
     }
     return "";
 }

@@ -232,8 +232,9 @@ void complete_account(lease::Sweep& sweep, const LeaseArguments& arguments, Aske
 std::optional<Error> answer(lease::Sweep& sweep, Asked& asked) {
     lease::Conclusions& conclusions = asked.conclusions;
     if (conclusions.observed && !sweep.now)
-        return Error{"--observed: add --now with the setting under which you counted these losses",
-                     "", 0, 0};
+        return Error{
+            "--observed: add --now with the setting under which you counted these expiries", "", 0,
+            0};
     if (conclusions.observed) {
         lease::Checked checked = lease::check_observed(*conclusions.observed, sweep.now->figures);
         if (const auto seen = static_cast<double>(conclusions.observed->losses);
@@ -265,8 +266,8 @@ ExitCode advise(const LeaseArguments& arguments) {
         plan = std::move(made).value();
         if (conclusions.observed && !plan.now)
             return bad_input(
-                {"--observed: add --now with the setting under which you counted these losses", "",
-                 0, 0});
+                {"--observed: add --now with the setting under which you counted these expiries",
+                 "", 0, 0});
     }
     if (const auto error = check_lease_files(arguments, files_read(arguments, plan)))
         return bad_input(*error);
@@ -317,7 +318,7 @@ ExitCode lease(const LeaseArguments& arguments) {
     } catch (const std::bad_alloc&) {
         std::fputs(
             "lease: out of memory. It keeps each event of your logs, and each thread keeps the "
-            "losses of its simulation.\nGive shorter logs, a shorter --span, or --jobs 1.\n",
+            "expiries of its simulation.\nGive shorter logs, a shorter --span, or --jobs 1.\n",
             stderr);
         return ExitCode::Undecided;
     }

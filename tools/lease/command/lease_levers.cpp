@@ -187,7 +187,7 @@ std::vector<std::string> levers_for(const LeaseArguments& arguments, const lease
         levers_of_settings(arguments, conclusions.wants, closest, sweep.round_trips.slowest);
     search.try_each(of_settings, asked);
     if (!arguments.lease.empty())
-        of_settings.push_back({"without --lease", "another lease changes losses and takeovers",
+        of_settings.push_back({"without --lease", "another lease changes expiries and takeovers",
                                [](Question& q) { q.arguments.lease.clear(); }});
     if (search.found.empty() && of_settings.size() > 1)
         search.try_each({all_together(of_settings)}, asked);

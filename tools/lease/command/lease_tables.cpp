@@ -77,7 +77,7 @@ std::string deciding_table(const lease::Sweep& sweep, const std::vector<Row>& ro
     Table table({Align::Right, Align::Right, Align::Right, Align::Right, Align::Left, Align::Right,
                  Align::Right, Align::Right, Align::Left, Align::Right, Align::Right, Align::Left});
     table.row({column_head("lease"), column_head("deadline"), column_head("renew"),
-               column_head("losses"), column_head(""), column_head("simulation"),
+               column_head("expired"), column_head(""), column_head("simulation"),
                column_head("data"), column_head("crash p99"), column_head(""),
                column_head(delays ? "lock delay" : "graceful"), column_head("outage"),
                column_head("")});

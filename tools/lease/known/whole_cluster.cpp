@@ -90,7 +90,7 @@ Comparison compare_fidelities(std::uint64_t seed, Duration span) {
             made.rows.push_back(
                 row(fmt::format("lease {} s: {}", s, what), full.*figure, ours.*figure));
         };
-        add("losses by a stop of 10 s", &Summary::losses);
+        add("expiries by a stop of 10 s", &Summary::losses);
         add("takeovers by a stop of 10 s", &Summary::taken_over);
         add("share of time of double belief", &Summary::double_belief);
         add("share of time without a holder", &Summary::without_holder);

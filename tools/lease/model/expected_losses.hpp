@@ -8,7 +8,7 @@ namespace lockstep::lease {
 /// Replaces the losses that the simulation counted by their expected number, so that the seed does
 /// not decide. Each event counts at its rate, and at every phase of the renewals (tolerance.hpp).
 /// Takeovers, refused writes and double belief follow from these losses (loss_effects.hpp).
-/// Losses by slow answers stay as counted. Call it after fill_in().
+/// Expiries by slow answers stay as counted. Call it after fill_in().
 ///
 /// Changes nothing if the count of the simulation disagrees by more than chance. It is higher when
 /// many short outages hit one attempt after the other, and lower when long stops overlap.

@@ -60,7 +60,7 @@ std::string words_of(const Want& want, const Judged& judged, Duration observed) 
     std::string text = fmt::format("uncertain: {} in the simulation, but {} of data allow up to {}",
                                    value, long_span(observed), most);
     if (judged.days > 0)
-        text += fmt::format("; a log of about {:.3g} days without a further loss would be enough",
+        text += fmt::format("; a log of about {:.3g} days without a further expiry would be enough",
                             judged.days);
     return text;
 }

@@ -127,7 +127,7 @@ std::string deciding_table(const Sweep& sweep, const Conclusions& conclusions) {
                 cell(short_interval(f.crash_p99.data)) + cell(number_text(f.release_p99.value)) +
                 cell(length_text(f.outage_borne)) + "</tr>\n";
     }
-    return table(setting_heads(with_delay) + head("losses", "a month") + head("", "log") +
+    return table(setting_heads(with_delay) + head("expired", "a month") + head("", "log") +
                      head("simulation", "95%") + head("data", "95%") + head("crash p99", "s") +
                      head("", "linear") + head("simulation", "95%") + head("data", "95%") +
                      head("graceful p99", "s") + head("outage survived", "s"),
@@ -158,7 +158,7 @@ std::string other_table(const Sweep& sweep, const Conclusions& conclusions) {
                      head("graceful worst", "s") + head("no holder", "of time") +
                      head("renewals", "/s of 1,000") + head("failover adds", "s") +
                      head("skew survived", "ratio") + head("skew survived", "s") +
-                     head("losses", "simulated") + head("span", "simulated"),
+                     head("expired", "simulated") + head("span", "simulated"),
                  body);
 }
 

@@ -33,7 +33,7 @@ void draw_front(Drawing& out, const Sweep& sweep, std::vector<Spot> marked) {
         return frame.at(result.figures.losses.value, result.figures.crash_p99.value);
     };
     Canvas& canvas = out.canvas;
-    draw_axes(canvas, frame, "losses a month", "crash takeover p99, s");
+    draw_axes(canvas, frame, "expiries a month", "crash takeover p99, s");
     Legend legend(canvas);
     legend.add(Legend::Sign::Dot, "a setting");
     legend.add(Legend::Sign::Line, "no setting is better in both");
@@ -63,10 +63,10 @@ void draw_front(Drawing& out, const Sweep& sweep, std::vector<Spot> marked) {
 }  // namespace
 
 Drawing front_drawing(const Sweep& sweep, const Conclusions& conclusions) {
-    Drawing out{"front", "Losses against takeover time", "", plot_width, plot_height, {}};
+    Drawing out{"front", "Expiries against takeover time", "", plot_width, plot_height, {}};
     draw_front(out, sweep, own_spots(sweep, conclusions));
     out.caption =
-        "Lower and further left is better. Along the line, fewer losses cost a longer takeover. "
+        "Lower and further left is better. Along the line, fewer expiries cost a longer takeover. "
         "For each dot off the line, a dot on the line is at least as good in both.";
     return out;
 }

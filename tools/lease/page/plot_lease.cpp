@@ -155,7 +155,7 @@ void take_figure(Extent& extent, const Figure& figure) {
 }  // namespace
 
 Drawing losses_drawing(const Sweep& sweep, const Conclusions& conclusions) {
-    Drawing out{"losses", "Losses a month", "", plot_width, plot_height, {}};
+    Drawing out{"losses", "Expiries a month", "", plot_width, plot_height, {}};
     AgainstParameter plot(sweep, conclusions, &Figures::losses);
     Extent y;
     for (const SettingResult& result : sweep.results) take_figure(y, result.figures.losses);
@@ -168,7 +168,7 @@ Drawing losses_drawing(const Sweep& sweep, const Conclusions& conclusions) {
     plot.scale(y);
     Canvas& canvas = out.canvas;
     draw_axes(canvas, plot.frame_, axis_title(plot.axis_),
-              "lost leases a month, while the holder is alive");
+              "expired leases a month, while the holder is alive");
     Legend legend(canvas);
     legend.add(Legend::Sign::Bar, "simulation 95%");
     legend.add(Legend::Sign::Whisker, "data 95%");

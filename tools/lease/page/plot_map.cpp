@@ -138,12 +138,13 @@ private:
 Drawing map_drawing(const Sweep& sweep, const Conclusions& conclusions, const std::string& metric) {
     const auto found = std::ranges::find(metrics(), metric, &Metric::name);
     const bool losses = metric == "losses";
-    Drawing out{losses ? "map-losses" : "map-takeover",
-                losses ? "Losses a month for each setting" : "Crash takeover p99 for each setting",
-                "",
-                0,
-                0,
-                {}};
+    Drawing out{
+        losses ? "map-losses" : "map-takeover",
+        losses ? "Expiries a month for each setting" : "Crash takeover p99 for each setting",
+        "",
+        0,
+        0,
+        {}};
     Map(sweep, conclusions, *found, out).draw();
     out.caption =
         "Each cell is a setting. A stronger colour means a higher value. Empty cells are "

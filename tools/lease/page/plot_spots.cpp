@@ -90,7 +90,7 @@ std::string other_axis(const Sweep& sweep) {
 std::string spot_title(const SettingResult& result) {
     const Figures& f = result.figures;
     return fmt::format(
-        "{}: {} losses a month (simulation {}, data {}), crash takeover p99 {} (simulation {}, "
+        "{}: {} expiries a month (simulation {}, data {}), crash takeover p99 {} (simulation {}, "
         "data {})",
         setting_text(result.setting), number_text(f.losses.value),
         interval_text(f.losses.simulation), interval_text(f.losses.data),

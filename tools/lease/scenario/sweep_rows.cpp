@@ -67,7 +67,7 @@ public:
     std::optional<Error> objection() const {
         if (harness::is_adversary(service_.name))
             return Error{
-                "the adversary has no workers that could lose a lease; try the scenario "
+                "the adversary has no workers whose lease could expire; try the scenario "
                 "four-faults",
                 {}};
         if (!harness::has_lease(service_))

@@ -42,9 +42,9 @@ struct ContrastColumn {
 };
 
 constexpr std::array contrast_columns{
-    ContrastColumn{"takeover", "blocked after a crash",
+    ContrastColumn{"takeover", "takeover",
                    [](const Outcome& o, const ContrastCounts&) { return longest_takeover(o); }},
-    ContrastColumn{"losses", "locks lost",
+    ContrastColumn{"losses", "leases expired",
                    [](const Outcome& o, const ContrastCounts&) {
                        return grouped(o.effects[Effect::LeasesLost]);
                    }},
