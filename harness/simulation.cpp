@@ -392,7 +392,8 @@ bool Simulation::recover() {
 /// Waits until the run has healed. If hiccups leave the service too little time for that, the run
 /// never heals, and its recovery is not exercised. Returns false if the run is over.
 bool Simulation::settle() {
-    const sim::SimTime from = world_.now();
+    // A fault may hold back a message or a sync for any time.
+    const sim::SimTime from = std::max(world_.now(), settles_);
     const Duration limit = longest_settling();
     while (!healed_) {
         if (world_.now() >= from + limit) {
@@ -497,7 +498,7 @@ bool Simulation::operator_works() const {
 
 void Simulation::heal() {
     injector_->heal();
-    settles_ = world_.network().latest_arrival();
+    settles_ = std::max(world_.network().latest_arrival(), injector_->disks_clear_at());
     declare_healed();
 }
 

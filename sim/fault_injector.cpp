@@ -380,8 +380,13 @@ void FaultInjector::miss(std::size_t fault) {
 }
 
 bool FaultInjector::quiet() const {
-    return active_ == 0 && dead_.empty() && world_.restarts_pending() == 0 &&
-           std::ranges::none_of(loads_, &Load::disk_troubled);
+    return active_ == 0 && dead_.empty() && world_.restarts_pending() == 0;
+}
+
+SimTime FaultInjector::disks_clear_at() const {
+    SimTime latest;
+    for (const Load& load : loads_) latest = std::max(latest, load.disk_clears);
+    return latest;
 }
 
 void FaultInjector::heal() {

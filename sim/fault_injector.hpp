@@ -110,9 +110,11 @@ public:
     /// Ends all active faults and counts all faults that have not started as missed. Call this from
     /// the main stack, in a step of its own.
     void heal();
-    /// True if no fault is active, no connection is dead, no sync is still slowed down, and no
-    /// failed process still waits for its restart.
+    /// True if no fault is active, no connection is dead, and no failed process still waits for its
+    /// restart.
     bool quiet() const;
+    /// Returns when the syncs that past faults have slowed down will all have completed.
+    SimTime disks_clear_at() const;
 
     const FaultPlan& plan() const { return plan_; }
     const std::array<FaultTally, fault_kinds>& tally() const { return tally_; }

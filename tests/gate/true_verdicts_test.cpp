@@ -4,6 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
 #include <initializer_list>
 #include <string>
 
@@ -139,17 +140,18 @@ TEST_CASE("verdicts: drawn files that once failed without a bug of the service")
     cases.expect("run s.toml", 4, {"Raise service_settings.name_bytes"});
 }
 
-TEST_CASE("verdicts: recovery is due only after the syncs that a fault has slowed down") {
+TEST_CASE("verdicts: recovery is due only after the syncs and messages that a fault holds back") {
     const Cases cases;
-    cases.write("s.toml", R"(workload.wait_max = "1ms"
-        [[fault]]
-        kind = "disk-slow"
-        aim = "servers"
-        extra = "39s"
-        for = "3100ms"
-        when = { message = "close", within = "47s" })");
-    cases.expect("run s.toml --seed 5107", 0, {});
-    cases.expect("run s.toml --seed 5107 --set 'fault[1].extra=10m'", 0, {});
+    cases.write("s.toml", R"(cluster.servers = 3
+        fault = [{ kind = "disk-slow", aim = "servers", extra = "39s", at = "47s", for = "3s" }])");
+    for (const std::string sets : {"", "--set 'fault[1].extra=4m'",
+                                   "--set 'fault[1].extra=4m' --set 'fault[1].kind=delay'"}) {
+        cases.expect("run s.toml --json r.json " + sets, 0, {});
+        const auto properties = nlohmann::json::parse(cases.read("r.json")).at("properties");
+        CHECK(std::ranges::any_of(properties, [](const auto& one) {
+            return one.at("id") == "LIVE-1" && one.at("verdict") == "held";
+        }));
+    }
 }
 
 TEST_CASE("verdicts: a refusal of a default names the key that does not fit it") {
