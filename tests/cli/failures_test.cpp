@@ -26,7 +26,9 @@ TEST_CASE("failures: shrinking leaves a repro that replays to the same digest") 
     CHECK(says(shrunk, "FENCE-2 NoLostUpdate"));
     CHECK(says(shrunk, "<- decisive"));
     CHECK(says(shrunk, "3 servers to 1"));
-    CHECK(says(shrunk, "accept ./r.toml"));
+    CHECK(says(shrunk, "run ./r.toml --seed 1 --html why.html\nfingerprint FENCE-2/lost-update/"));
+    CHECK_FALSE(says(shrunk, "accept ./r.toml"));
+    CHECK(says(folder.lockstep_says("shrink r.toml --verbose --out v.toml"), "accept ./v.toml"));
     const Answer replayed = folder.lockstep_says("replay r.toml");
     CHECK(replayed.code == 1);
     CHECK(says(replayed, "FAILS AGAIN  FENCE-2/"));

@@ -2,6 +2,7 @@
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/effort.hpp"
+#include "tests/support/patterns.hpp"
 
 #include <regex>
 #include <string>
@@ -36,9 +37,10 @@ bool has_match(const Answer& answer, const char* pattern) {
 }
 
 std::string cause_in(const Answer& answer) {
-    const std::size_t begin = answer.out.find("\ncause ");
+    const std::string out = unwrapped(answer.out);
+    const std::size_t begin = out.find("\ncause ");
     REQUIRE(begin != std::string::npos);
-    return answer.out.substr(begin, answer.out.find('\n', begin + 1) - begin);
+    return out.substr(begin, out.find('\n', begin + 1) - begin);
 }
 
 }  // namespace
@@ -248,7 +250,7 @@ TEST_CASE("first-scenario: explain knows a word as the output prints it") {
         {"allowance", "unseen"},   {"not exercised", "property"}, {"not judged", "judge"},
         {"pinned", "pin"},         {"decisive", "decisive"},      {"idle lock", "idle lock"},
         {"contrasts", "contrast"}, {"situations", "situation"},   {"turns", "turn"},
-        {"delay", "delay"},        {"delay", "fault class"},      {"losses", "losses"},
+        {"delay", "delay"},        {"delay", "fault class"},      {"losses", "expiries"},
         {"rude", "rude client"}};
     for (const auto& [word, term] : terms) {
         INFO(word);

@@ -3,6 +3,7 @@
 #include "tests/cli/program.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/effort.hpp"
+#include "tests/support/patterns.hpp"
 #include "tests/support/places.hpp"
 
 #include <array>
@@ -28,8 +29,8 @@ struct Incidents : Folder {
         for (const char* pattern : patterns) {
             INFO(pattern);
             const bool is_wanted = *pattern != '!';
-            CHECK(std::regex_search(answer.out, std::regex(is_wanted ? pattern : pattern + 1)) ==
-                  is_wanted);
+            CHECK(std::regex_search(unwrapped(answer.out),
+                                    std::regex(is_wanted ? pattern : pattern + 1)) == is_wanted);
         }
     }
 };

@@ -124,7 +124,7 @@ TEST_CASE("unrenewed: the printed losses and takeover agree with a simulation") 
         INFO(out);
         const Played played = play(world, jobs);
         const double error = std::sqrt(played.share_lost * (1 - played.share_lost) / jobs);
-        const double printed = std::stod(found_in(out, "Expect ([0-9.]+) losses")) / 100;
+        const double printed = std::stod(found_in(out, "Expect ([0-9.]+) expiries")) / 100;
         CHECK(played.share_lost > 0.002);
         CHECK(printed ==
               Approx(played.share_lost).margin(3 * error).epsilon(0.005));  // three digits
@@ -233,7 +233,7 @@ TEST_CASE("unrenewed: the answer names renewals only if they save most of the lo
 
 TEST_CASE("unrenewed: a rare long pause does not blur the frequent short ones") {
     CHECK(program::says(ask("--job 1s --lease 11s --pauses '10/hour x 1s' --pauses '2/month x 1h'"),
-                        "Expect 2.00 losses"));
+                        "Expect 2.00 expiries"));
 }
 
 TEST_CASE("unrenewed: each other way to ask says what to type") {

@@ -31,7 +31,7 @@ events::MembersChanged voters(std::initializer_list<sim::ProcessId> servers) {
 
 void tells(const harness::Explanation& why, std::initializer_list<const char*> parts) {
     const std::string text =
-        harness::explanation_text(why, FailureLog().outcome().process_names, {}, 0);
+        harness::explanation_text(why, FailureLog().outcome().process_names, {}, 10'000);
     for (const char* part : parts) {
         INFO(text << "expected: " << part);
         CHECK(contains(text, part));

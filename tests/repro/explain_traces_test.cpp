@@ -15,7 +15,7 @@ events::Appended entry_of(std::uint64_t term) {
 
 void says(const harness::Explanation& why, std::initializer_list<const char*> parts) {
     const std::string text =
-        harness::explanation_text(why, FailureLog().outcome().process_names, {}, 0);
+        harness::explanation_text(why, FailureLog().outcome().process_names, {}, 10'000);
     for (const char* part : parts) {
         INFO(text << "expected: " << part);
         CHECK(contains(text, part));

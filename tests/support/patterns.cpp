@@ -18,4 +18,8 @@ PatternMatch first_match(const std::string& text, const std::string& pattern) {
     return {match.begin(), match.end()};
 }
 
+std::string unwrapped(const std::string& report) {
+    return std::regex_replace(report, std::regex("\n {11}(?! )"), " ");
+}
+
 }  // namespace lockstep::test

@@ -1,6 +1,8 @@
 // Starts the program of tests/planted/own_worker.cpp.
 #include "tests/cli/program.hpp"
 
+#include "tests/support/patterns.hpp"
+
 #include <string>
 
 namespace lockstep::test::program {
@@ -15,7 +17,7 @@ public:
                                     "/tests/own_worker " + arguments);
         INFO(before << " own_worker " << arguments << "\n" << answer.out);
         CHECK(answer.code == code);
-        CHECK(says(answer, phrase));
+        CHECK((says(answer, phrase) || says({0, unwrapped(answer.out)}, phrase)));
         return answer.out;
     }
 };

@@ -42,12 +42,14 @@ Claim Application::draw_claim(Choices& choices) {
 Claim& Application::request(Claim drawn) {
     const holder::Wish& wish = drawn.wish;
     if (stage.tells())
-        stage.tell(
-            id(), "asks for {}, {}{}", wish.lock,
-            wish.wait ? fmt::format("and waits {} ms", wish.wait->ns / million) : "without a limit",
-            wish.at_least.ns > 0
-                ? fmt::format(", with a minimum time of {} ms", wish.at_least.ns / million)
-                : "");
+        stage.tell(id(), "asks for {}, {}{}", wish.lock,
+                   wish.wait ? fmt::format("and waits {}.{:03} s", wish.wait->ns / million / 1'000,
+                                           wish.wait->ns / million % 1'000)
+                             : "without a limit",
+                   wish.at_least.ns > 0 ? fmt::format(", with a minimum time of {}.{:03} s",
+                                                      wish.at_least.ns / million / 1'000,
+                                                      wish.at_least.ns / million % 1'000)
+                                        : "");
     return judge.on_request(process, drawn.lock, std::move(drawn.wish));
 }
 

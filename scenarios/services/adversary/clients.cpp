@@ -195,8 +195,8 @@ void Clients::overload(Choices& choices) {
         std::min(stage.settings.ttl, longest_backoff) / std::int64_t(1 + choices.below(8));
     overloaded_until_ = stage.now.time + lasts;
     end_calm();
-    stage.tell(NoteKind::Fault, {}, "FAULT: no server finishes a TLS handshake for {} ms",
-               lasts.ns / million);
+    stage.tell(NoteKind::Fault, {}, "FAULT: no server finishes a TLS handshake for {}.{:03} s",
+               lasts.ns / million / 1'000, lasts.ns / million % 1'000);
     for (Seat& seat : seats_) seat.idle.clear();
 }
 
@@ -208,8 +208,8 @@ void Clients::slow_down(Choices& choices) {
     const Duration time = std::min(stage.settings.ttl * percent / 100, slowest_answer);
     client_judge().set_answer_time(time);
     stage.tell(NoteKind::Fault, {},
-               "FAULT: from now on, each answer takes {} ms to reach its client",
-               time.ns / million);
+               "FAULT: from now on, each answer takes {}.{:03} s to reach its client",
+               time.ns / million / 1'000, time.ns / million % 1'000);
 }
 
 /// The servers still reach each other, so a client that knows another one must be served.

@@ -153,8 +153,8 @@ std::string comparison_table(const std::vector<const SettingResult*>& rows,
                              const TableLayout& layout) {
     using Table = harness::Table;
     const bool has_renewals = sweep.is_list && layout.has_renewals;
-    std::vector<Table::Cell> head{{layout.first_head}, {"pause"},      {"outage"},
-                                  {"takeover"},        {"expired/mo"}, {"unseen"}};
+    std::vector<Table::Cell> head{{layout.first_head}, {"pause"},     {"outage"},
+                                  {"takeover"},        {"expiry/mo"}, {"unseen"}};
     if (has_renewals) head.insert(head.end(), {{"time lost/mo"}, {"renewals"}});
     std::vector<Table::Align> columns(has_renewals ? 9 : 8, Table::Align::Right);
     columns.front() = columns.back() = Table::Align::Left;

@@ -234,7 +234,7 @@ private:
         table.row({{"TTL"},
                    {"takeover"},
                    {"jobs lost"},
-                   {"expired/mo"},
+                   {"expiry/mo"},
                    {"unseen"},
                    {"time lost/mo"},
                    {""}});
