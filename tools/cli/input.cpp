@@ -51,8 +51,8 @@ ExitCode bad_input(const Error& error) {
 
 namespace {
 
-/// If `name` is a folder with scenario files, returns these files, sorted. Otherwise, or if a
-/// built-in scenario has this name, returns only `name`.
+/// Expands a folder to the sorted list of its scenario files. Returns {name} if `name` is a
+/// built-in scenario, or is not a folder with scenario files.
 std::vector<std::string> files_or_name(const std::string& name) {
     namespace fs = std::filesystem;
     std::vector<std::string> files;

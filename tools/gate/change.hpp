@@ -5,12 +5,12 @@
 #include <string>
 #include <vector>
 
-/// What a gate has learned about a change, by comparing it with its base.
+/// The results of comparing a change with its base commit.
 namespace lockstep::harness {
 
 struct ResultLine;  // harness/verdict/result_lines.hpp, which is not installed
 
-/// The runs in which servers of both versions met.
+/// Statistics of the mixed runs, in which old and new servers share a cluster.
 struct Upgrades {
     std::string base;  ///< the commit of the old version
     std::uint64_t planned = 0;
@@ -23,7 +23,7 @@ struct Upgrades {
     std::uint64_t rolled_back = 0;
     std::uint64_t left_mixed = 0;
     bool out_of_time = false;
-    std::string impossible = {};  ///< why no such run could be made
+    std::string impossible = {};  ///< the reason, if mixed runs are impossible
 
     std::uint64_t with_both() const { return upgraded + rolled_back + left_mixed; }
 };
@@ -43,7 +43,7 @@ struct ChangedCode {
     std::vector<std::string> not_measured = {};  ///< each names a place and the reason
 };
 
-/// A figure whose mean differs clearly between the two programs.
+/// A measurement whose mean differs clearly between the baseline program and this one.
 struct Shift {
     std::string scenario;
     std::string figure;
@@ -57,10 +57,11 @@ struct Comparison {
     std::uint64_t differing = 0;  ///< seeds for which the two programs gave different digests
     std::vector<std::string> scenarios = {};
     std::vector<Shift> shifts = {};
-    std::vector<std::string> not_compared = {};  ///< each names a scenario or figure, and why
+    /// Skipped scenarios and figures, with the reasons.
+    std::vector<std::string> not_compared = {};
 };
 
-/// A part is absent if the gate had no base to compare it with.
+/// Each optional member is empty if the gate did not make that comparison.
 struct ChangeReport {
     std::optional<Upgrades> upgrades;
     std::optional<ChangedCode> changed;
@@ -69,9 +70,9 @@ struct ChangeReport {
 
 /// Lists the aspects of an upgrade that the mixed runs do not test.
 std::vector<std::string> left_out_of_upgrades();
-/// "core/server/handover.cpp:48-55"
+/// Formats the lines as in "core/server/handover.cpp:48-55".
 std::string place_of(const UnrunLines& lines);
-/// Returns the lines of the verdict. Unless `is_whole`, long lists are cut short.
+/// Formats `change` for the gate's verdict. Shortens long lists unless `is_whole` is set.
 std::vector<ResultLine> change_lines(const ChangeReport& change, bool is_whole);
 
 }  // namespace lockstep::harness

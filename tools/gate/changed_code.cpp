@@ -9,7 +9,8 @@
 
 namespace {
 
-/// Shared with the workers, so that a run counts even if its worker is killed.
+/// One flag for each changed statement, set when it runs. The flags are in shared memory, so they
+/// survive if a worker process is killed.
 // NOLINTNEXTLINE(cppcoreguidelines-avoid-non-const-global-variables): the core passes no context
 std::span<unsigned char> statement_flags;
 

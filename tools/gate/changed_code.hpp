@@ -6,13 +6,15 @@
 #include <span>
 #include <string_view>
 
-/// Finds the changed statements that no run executes. script/gate compiles a call of
-/// lockstep_statement_ran() into each of them, and links their list into the program.
+/// Finds the changed statements that no run executes. script/gate adds a call of
+/// lockstep_statement_ran() to each changed statement, and links a list of these statements into
+/// the program.
 namespace lockstep::harness {
 
-/// Call this before the first worker process starts. Does nothing in a program without the list.
+/// Starts to record which changed statements run. Call this before the first worker process starts.
+/// Does nothing unless script/gate has built this program.
 void watch_changed_code();
-/// Returns std::nullopt unless the statements were watched.
+/// Returns the coverage of the changed statements, or std::nullopt if it was not recorded.
 std::optional<ChangedCode> changed_code();
 
 /// For tests. `list` has the changed statements, as JSON from script/lib/changed_statements.py.

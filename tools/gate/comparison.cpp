@@ -23,7 +23,8 @@
 namespace lockstep::harness {
 namespace {
 
-/// A signed-rank test needs at least 16 pairs to reach `clear_z`.
+/// Keep this at 16 or more, so that the signed-rank test can reach `clear_z`. Without ties, 16
+/// pairs give at most z = (1 + ... + 16) / sqrt(1^2 + ... + 16^2) = 3.52.
 constexpr std::uint64_t compared_seeds = 20;
 constexpr double clear_z = 3.5;
 constexpr std::size_t most_compared = 6;
@@ -66,8 +67,10 @@ std::int64_t figure_in(const nlohmann::json& run, const char* path) {
     return count > 0 ? sum / count : has_no_value;
 }
 
-/// Runs a seed with both programs. The result comes from a worker process, so it travels in
-/// Outcome::measured: {1 if the digests differ, their first figure, our first figure, ...}.
+/// Runs one seed with the baseline program and with this one. Worker processes can return only an
+/// Outcome, so the results are packed into Outcome::measured:
+/// - first 1 if the digests differ, or else 0;
+/// - then, for each figure, the baseline's value and ours.
 /// If the baseline gave no result, `measured` is empty, and Outcome::end_detail has the reason.
 Outcome run_pair(const scenario::Scenario& scenario, std::uint64_t seed, const Repeat& file,
                  const std::string& baseline, std::chrono::milliseconds patience) {
@@ -124,8 +127,8 @@ public:
 
     void add(const scenario::Scenario& scenario, Repeat repeat) {
         std::string why = compare(scenario, {write_scenario(scenario, directory_), {}});
-        // An older program refuses the keys that have been added since. Both programs can still
-        // run the user's file, or the baseline's own text of the scenario.
+        // An older baseline rejects our copy of the scenario if that has newer keys. Retry with the
+        // user's original file, or with the baseline's version of a built-in scenario.
         if (why == unreadable) {
             if (!is_scenario_path(repeat.scenario))
                 repeat.scenario = write_baselines_own(repeat.scenario, scenario);
@@ -177,8 +180,8 @@ private:
         return file;
     }
 
-    /// Adds the scenario to the result, and returns "". If that is not possible, returns the
-    /// reason.
+    /// Runs the scenario with both programs, and records the differences. Returns "" on success, or
+    /// else the reason why they could not be compared.
     std::string compare(const scenario::Scenario& scenario, const Repeat& file) {
         if (file.scenario.empty()) return "cannot write the scenario into " + directory_;
         std::vector<std::vector<std::int64_t>> pairs;
@@ -224,7 +227,7 @@ private:
     const std::chrono::steady_clock::time_point begin_ = std::chrono::steady_clock::now();
     Comparison result_;
     std::set<std::string> lacking_;                            ///< the names of missing figures
-    std::map<std::string, std::vector<std::string>> skipped_;  ///< scenarios, by the reason
+    std::map<std::string, std::vector<std::string>> skipped_;  ///< reason -> skipped scenarios
 };
 
 /// Wilcoxon's signed-rank test, in its normal approximation. Ties share their ranks.

@@ -12,16 +12,16 @@
 /// Compares the figures of this program with those of another build.
 namespace lockstep::harness {
 
-/// Runs the same seeds of a few of the plan's scenarios with both programs, within 40% of the
-/// plan's budget. Writes the scenarios below `directory`, for the baseline. `are_named` is true if
-/// the user has chosen the scenarios.
+/// Compares this program with the program `baseline`, by running a few scenarios with the same
+/// seeds in both. Uses at most 40% of the plan's budget. Writes scenario files for the baseline
+/// into `directory`. `are_named` is true if the user has chosen the scenarios.
 Comparison compare_with_baseline(const GatePlan& plan, bool are_named, const std::string& baseline,
                                  const std::string& directory, const GateProgress& on_progress);
 
-/// One figure of one seed: that of the baseline, and that of this program.
+/// One measurement for one seed: {the baseline's value, this program's value}.
 using FigurePair = std::pair<std::int64_t, std::int64_t>;
-/// Returns the two means if they differ by at least 10% and by at least `least`, and if the
-/// difference is statistically significant.
+/// Returns {the baseline's mean, our mean} if they clearly differ. The difference must be
+/// statistically significant, at least 10%, and at least `least`.
 std::optional<FigurePair> clear_shift(std::span<const FigurePair> pairs, std::int64_t least);
 
 }  // namespace lockstep::harness

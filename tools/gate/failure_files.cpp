@@ -207,7 +207,7 @@ void write_failure(const scenario::Scenario& scenario, const std::string& name,
     const FailureToTell original{&scenario, {name, {}}, failure.seed, failure.why};
     auto told = shrink_and_explain(original, shrinking);
     told.facts.scenario = name;
-    told.facts.fingerprint.clear();  // the gate prints it for each failure, with or without a story
+    told.facts.fingerprint.clear();  // the gate prints the fingerprint separately
     if (!options.shrink) {
         told.facts.reduction.clear();
         told.facts.story_of =

@@ -51,7 +51,7 @@ std::string unfired_text(const GateReport& report, const UnfiredKind& fault) {
                        fault.kind, grouped(tally.faults().at(fault.kind).planned));
 }
 
-/// Returns what the budget has left undone, in one sentence. Returns "" if nothing is missing.
+/// Returns a sentence that names the required runs that did not fit into the budget, or "".
 std::string missing_runs(const GateReport& report) {
     std::vector<std::string> parts;
     if (const auto runs = fewest_runs(report.corpus); runs < report.corpus_seeds)
@@ -82,9 +82,9 @@ std::string missing_runs(const GateReport& report) {
         budget % 60 == 0 ? fmt::format("{}m", budget / 60) : fmt::format("{}s", budget));
 }
 
-/// Returns a warning if most of the required mixed runs did not test an upgrade, and "" otherwise.
-/// A run does not test one if no server changed its version, or if it also fails with only old
-/// servers.
+/// Returns a warning if too few mixed runs really tested an upgrade, or else "". At least half of
+/// the required number must do so. A run does not count if no server changed its version, or if it
+/// also fails with only old servers.
 std::string doubt_about_upgrades(const GateReport& report) {
     const std::optional<Upgrades>& mixed = report.change.upgrades;
     if (!mixed || mixed->runs < std::max(mixed->least, enough_to_see) || report.stopped_at_failure)

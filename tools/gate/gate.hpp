@@ -40,7 +40,7 @@ struct BaselineAnswer {
 };
 std::string baseline_words(const BaselineAnswer& answer);
 struct GateFailure;
-/// Says what the control runs and the baseline have shown. May be empty.
+/// Describes whether the old version has this failure too. Returns "" if that was not tested.
 std::string baseline_words(const GateFailure& failure);
 /// "LIN-1, LOCK-2"
 std::string also_text(const GateFailure& failure);
@@ -189,7 +189,7 @@ struct GateReport {
     std::uint64_t further_fixed_runs = 0;  ///< planned for such faults, in `corpus`
     ChangeReport change = {};  ///< mixed runs count in `all`, but not in `corpus` or `fresh`
 
-    /// The number of scenarios without the mixed variants, which come last in `all`.
+    /// Returns the number of ordinary scenarios. In `all`, the scenarios of mixed runs follow them.
     std::size_t own_scenarios() const { return (change.upgrades ? corpus : all).tallies.size(); }
 };
 

@@ -82,7 +82,7 @@ JunitSuite regressions(const GateReport& report) {
     return suite;
 }
 
-/// True if only known or pre-existing failures have broken the promise with this name.
+/// True if the promise `name` was broken, but only by known or pre-existing failures.
 bool is_tolerated(const GateReport& report, const RunCounts& counts, const std::string& name) {
     const auto parts =
         std::ranges::find(properties::named_promises(), name, &properties::NamedPromise::words)

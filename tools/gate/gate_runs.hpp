@@ -39,7 +39,7 @@ struct GatePlan {
     /// The gate passes only after so many fresh runs of all swarms together, and of each scenario
     /// of the adversary, or after all planned ones. Zero: the corpus and `min_seeds` run first.
     std::uint64_t min_random_runs = 0;
-    bool has_failed = false;  ///< a mixed run already blocks the change, so no seed needs to run
+    bool has_failed = false;  ///< an upgrade test has already failed the gate, so skip all seeds
 };
 
 /// Returns GatePlan::swarm_seeds for a gate that names none: 5,000. The swarms of the whole

@@ -66,7 +66,8 @@ std::string verdict_block(const GateReport& report, const Printing& how) {
     return out;
 }
 
-/// Returns all warnings about unfired faults, all warnings of the reviews, and two of the others.
+/// Formats the gate's warnings. Always shows unfired_warnings() and review_warnings(). Shows only
+/// the first two of the other warnings, unless --verbose is set.
 std::string warning_lines(const GateReport& report, const Printing& how) {
     const std::vector<std::string> all = gate_warnings(report);
     const std::size_t first =

@@ -20,15 +20,15 @@ std::vector<ResultLine> verdict_lines(const GateReport& report);
 /// The headline and its lines as plain text. Empty unless the gate has passed or failed.
 std::vector<std::string> verdict_sentences(const GateReport& report);
 
-/// True if this code gets its own lines in the verdict. The models of other locks get them only if
-/// they come first in the report.
+/// True if the verdict has separate lines for `counts.code`. That is always so, except for models
+/// of other lock services: they must be the first entry of `report.run_counts`.
 bool has_own_verdict(const GateReport& report, const RunCounts& counts);
 
 /// Returns the tallies of the scenarios that have tested this code.
 std::vector<Tally> tallies_of(const GateReport& report, const RunCounts& counts);
 
-/// Lists the other main promises that held, such as "no lost update, no herd", or returns "". Looks
-/// only at the first tested code in the report, and at runs within its assumptions.
+/// Lists further promises that held, such as "no lost update, no herd", or returns "". Uses only
+/// the first entry of `report.run_counts`, and ignores runs that broke an assumption.
 std::string also_held_text(const GateReport& report);
 
 /// Returns the warnings about scenarios that have tested less than they seem to.

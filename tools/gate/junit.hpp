@@ -20,7 +20,7 @@ std::string junit_case_of(const std::optional<properties::PropertyId>& property)
 /// their evidence and the commands that reproduce them. Doubts are errors. A group that no run
 /// exercised is skipped.
 std::vector<JunitSuite> junit_suites(const Batch& batch);
-/// Returns a case for each promise, named in words. `repeats` has one entry for each tally.
+/// Returns a JUnit suite with one test case for each promise. `repeats[i]` belongs to `tallies[i]`.
 JunitSuite promise_suite(std::span<const Tally> tallies, std::span<const Repeat> repeats,
                          bool of_worker);
 std::string batch_junit(const Batch& batch);

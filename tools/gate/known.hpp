@@ -21,8 +21,8 @@ struct KnownFailure {
     std::string owner;  ///< who works on the failure
     Day expires = 0;    ///< the last day on which the failure passes
     int line = 0;
-    /// Commits from which this version differs on purpose. If the list is not empty, the entry
-    /// applies only to runs whose old servers are built from one of these commits.
+    /// Limits the entry to upgrades from these commits, to allow an intended incompatibility with
+    /// them. Empty for an ordinary known failure.
     std::vector<std::string> bases = {};
 };
 

@@ -10,9 +10,13 @@
 
 namespace lockstep::harness {
 
-/// Something that a run may achieve: reach a required mark, fire a kind of fault, violate a
-/// property as expected, or give a property something to check. `Risk` is a late write or a grant
-/// at risk, and is not stored in files of rates.
+/// Something that a run may achieve:
+/// - Mark: it reaches a required mark.
+/// - Fault: it fires a kind of fault.
+/// - Violation: it violates a property as expected.
+/// - Judged: it gives a property something to check.
+/// - Risk: a former holder writes late, or a lock is held across a leader change or a restart.
+/// The .rates files store all of these except Risk.
 enum class Feat : std::uint8_t { Mark, Fault, Violation, Judged, Risk };
 /// "mark", "fault", "violation", "judged", "risk"
 std::string_view to_string(Feat feat);

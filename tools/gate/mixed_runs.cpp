@@ -31,14 +31,15 @@ scenario::Scenario with_versions(scenario::Scenario scenario, Versions versions)
     if (versions != Versions::Old && versions != Versions::New) return scenario;
     (void)scenario::set_value(scenario, "service_settings.versions",
                               versions == Versions::Old ? "old" : "new");
-    // This failure also occurs with only new servers, so its repro does not need the base commit.
+    // A run with only new servers does not need the base commit, so remove that setting.
     if (versions == Versions::New)
         std::erase_if(scenario.service_settings,
                       [](const auto& setting) { return setting.first == "base"; });
     return scenario;
 }
 
-/// Sees which versions really ran. A planned restart may not happen, or the run may end before it.
+/// Records which versions the servers really ran. That can differ from the plan, because the
+/// restart that upgrades a server may never happen.
 class VersionMeter final : public world::Observer {
 public:
     enum Course : std::uint8_t { OneVersion, Upgraded, RolledBack, LeftMixed };
@@ -82,7 +83,8 @@ public:
     void go(const GateProgress& on_progress) {
         const auto own_begin = std::chrono::steady_clock::now();
         Upgrades& upgrades = result_.upgrades;
-        // The swarms that fill the table get twice as many seeds.
+        // Scenarios that vary limits.waiters can fill the lock table. Give them twice as many
+        // seeds.
         SeedOrder order{{}, seed_of(plan_.base), upgrades.planned};
         for (std::size_t i = 0; i < result_.scenarios.size(); ++i) {
             const bool fills = std::ranges::count(result_.scenarios[i].draws, "limits.waiters",
@@ -155,7 +157,8 @@ private:
         if (outcome.measured[0] == VersionMeter::LeftMixed) ++upgrades.left_mixed;
     }
 
-    /// Runs the seed with one version. Returns std::nullopt if that run passes.
+    /// Repeats the seed with all servers on the same version. Returns the outcome if that run
+    /// fails, and std::nullopt if it passes.
     std::optional<Outcome> control_run(std::size_t subject, Versions versions,
                                        std::uint64_t seed) const {
         const scenario::Scenario scenario = with_versions(result_.scenarios[subject], versions);
@@ -244,8 +247,8 @@ private:
     }
 
     const GatePlan& plan_;
-    const std::vector<KnownFailure> known_;     ///< the entries without a base
-    const std::vector<KnownFailure> intended_;  ///< the entries that name this base
+    const std::vector<KnownFailure> known_;     ///< ordinary known failures
+    const std::vector<KnownFailure> intended_;  ///< intended incompatibilities with the base commit
     const std::chrono::steady_clock::time_point begin_;
     MixedRuns& result_;
 };

@@ -5,28 +5,30 @@
 #include <cstdint>
 #include <vector>
 
-/// The runs in which some servers have the core of the base. They need a program that script/gate
-/// has linked.
+/// Mixed runs test upgrades: some servers run the code of the base commit, and the others run the
+/// changed code. Only a program that script/gate has built contains both versions.
 namespace lockstep::harness {
 
 struct MixedRuns {
     Upgrades upgrades;
     std::vector<scenario::Scenario> scenarios = {};
-    std::vector<Tally> tallies = {};  ///< by scenario, like GateFailure::subject
+    std::vector<Tally> tallies = {};  ///< one for each entry of `scenarios`
     std::vector<RunCounts> run_counts = {};
     std::vector<GateFailure> failures = {};
     Exploration exploration = {};
     bool blocks = false;  ///< the verdict is certain, so the gate needs no further runs
 };
 
-/// Removes the violations that came after two replicas diverged. The checkers follow only one
-/// replica, so these may be false positives. If `known` excuses the divergence, this keeps crashes
-/// and harm to clients and stores, whose checkers do not depend on a replica.
+/// Removes the violations that came after two replicas diverged. They may be false positives,
+/// because the checkers follow only one replica.
+///
+/// If the divergence is listed in `known`, crashes and violations at clients and stores are kept.
+/// Their checkers do not depend on a replica.
 void drop_echoes(Outcome& outcome, const std::vector<KnownFailure>& known);
 
-/// Runs up to `runs` new seeds of the swarms of lockstepd, and stops at a blocking failure. Also
-/// stops after a quarter of the plan's budget, if the required runs are done. `known` must not
-/// contain expired entries.
+/// Makes up to `runs` mixed runs, using the lockstepd scenarios with random faults. Stops early at
+/// a failure that blocks the change. Once the required runs are done, it also stops when it has
+/// used 1/4 of the plan's budget. `known` must not contain expired entries.
 Result<MixedRuns> run_mixed(const GatePlan& plan, std::uint64_t runs,
                             const std::vector<KnownFailure>& known,
                             std::chrono::steady_clock::time_point begin,

@@ -5,14 +5,17 @@
 #include <string>
 #include <vector>
 
-/// Warnings and minimums for a gate in which too few runs had a late write or a grant at risk.
+/// Checks that enough runs reach the two risky situations that test the main promises:
+/// - a late write, which reaches the store after a later holder's request;
+/// - a grant at risk, which is held across a leader change or a server restart.
 namespace lockstep::harness {
 
-/// Warns if fencing never had to act, and names a fault that would make it act.
+/// Warns if no run had a late write for fencing to reject. Suggests a fault that causes late
+/// writes.
 std::vector<std::string> fencing_warnings(const GateReport& report);
 
-/// Requires that some runs of the core have a late write, and that some have a grant at risk.
-/// Applies only to a gate of the whole catalogue that has not failed and is not undecided.
+/// Adds two minimums to the report: for runs with a late write, and for runs with a grant at risk.
+/// Does nothing if the gate has failed, is undecided, or ran only part of the catalogue.
 void add_minimums_of_promises(GateReport& report);
 
 }  // namespace lockstep::harness

@@ -1,5 +1,6 @@
-// One server of the base. script/gate compiles this file against the headers of the base, joins it
-// with the base's libraries, and hides all names except the three functions at the end.
+// Lets the simulator run a server of the base, the commit that a change is compared with.
+// script/gate compiles and links this file against the base's headers and libraries. It then hides
+// all symbols except the three functions at the end of this file.
 #include "core/lock/order.hpp"
 #include "core/node/node.hpp"
 #include "core/raft/log_file.hpp"
@@ -74,7 +75,8 @@ private:
     std::uint32_t group_;
 };
 
-/// A template, so that it compiles with a base that lacks a setting.
+/// Sets the field of `config` that is called `name`. This is a template so that it also compiles if
+/// the base commit lacks one of the fields.
 void set(auto& config, std::string_view name, std::uint64_t value) {
     // NOLINTBEGIN(bugprone-macro-parentheses): the argument is a member's name
 #define SET(field)                            \
@@ -133,7 +135,8 @@ public:
 private:
     node::Node& node() { return *node_; }
 
-    /// The base writes its own first state, because its encoding may differ from today's.
+    /// Opens the log of the next Raft group. If `in` has an initial state, the base's own code
+    /// encodes it, because the file format may have changed since the base commit.
     void open_log(calls::Reading& in) {
         Log& log = logs_.emplace_back(simulator_,
                                       config_.identity(static_cast<std::uint32_t>(logs_.size())));
@@ -148,7 +151,8 @@ private:
                                               : node::restored_state(members, first, quiet));
     }
 
-    /// Returns why a frame was refused, or an empty text.
+    /// Passes one input from the simulator to the server. Returns "", or the reason if the server
+    /// has refused a frame.
     std::string step(calls::ToServer what, calls::Reading& in) {
         const node::Now now{LocalTime{in.signed_word()}, in.signed_word()};
         const std::uint64_t number = in.word();
@@ -176,7 +180,7 @@ private:
         return node().on_frame(std::as_bytes(std::span(frame)), now, effects_);
     }
 
-    /// BaseNode::step reads this.
+    /// Serializes the effects of the last step. BaseNode::step() parses the result.
     std::string results(const std::string& refusal) {
         calls::Words out;
         out.put(refusal, node().wake_at().ns, node().has_left(), node().open_calls());
@@ -204,7 +208,8 @@ private:
         return std::move(out.bytes);
     }
 
-    /// The checkers must know which call a log entry belongs to. The base decodes its own entries.
+    /// Appends the log entries of `write` to `out`, so that the checkers can match entries to
+    /// client calls. The entries are decoded here, because they are in the base's format.
     static void put_orders(const node::Effects::Write& write, calls::Words& out) {
         out.put(write.group, write.persist.entries.size());
         for (const raft::Entry& entry : write.persist.entries) {
@@ -221,7 +226,7 @@ private:
     std::deque<Log> logs_;
     std::unique_ptr<node::Node> node_;
     node::Effects effects_;
-    std::deque<node::Effects::Write> writes_;  ///< each waits for a call WriteNext
+    std::deque<node::Effects::Write> writes_;  ///< pending; each WriteNext call takes one
 };
 
 std::string serve(void* self, std::string_view request) {

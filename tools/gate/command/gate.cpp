@@ -340,7 +340,8 @@ void write_repros(const GateArguments& arguments, const Inputs& in, GateTime beg
     }
 }
 
-/// Returns std::nullopt if this program has no core of a base.
+/// Tests upgrades by running old and new servers together. Returns std::nullopt if no old version
+/// is linked into this program.
 Result<std::optional<harness::MixedRuns>> run_upgrades(
     const GateArguments& arguments, const harness::GatePlan& plan,
     const std::vector<harness::KnownFailure>& known, GateTime begin,
@@ -382,8 +383,8 @@ ExitCode gate(const GateArguments& arguments) {
         progress.enter(has_own_count ? stage : "running " + stage + "; in total");
         progress.show(p);
     };
-    // Remove expired entries. Otherwise an expired failure could be hidden behind a known one in
-    // the same run.
+    // Drop the expired entries of known.toml. Their failures must block the change again, even in a
+    // run that also has a failure that is still tolerated.
     auto known_still = in.known;
     std::erase_if(known_still,
                   [](const harness::KnownFailure& known) { return known.expires < today(); });

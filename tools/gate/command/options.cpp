@@ -58,7 +58,7 @@ void add_explore(CommandLine& line) {
     command->add_flag("--fail-fast", arguments.fail_fast, "Ends at the first failure");
     command
         ->add_option("--budget", arguments.budget,
-                     "Starts no new runs after this time: 90s, 5m, 2h")
+                     "Starts no new runs after this time, such as 90s or 2h")
         ->type_name("SPAN")
         ->check(wall_time());
     command
@@ -163,7 +163,7 @@ void add_gate(CommandLine& line) {
     number("--adversary-seeds", arguments.adversary_seeds,
            "Extra runs in which an adversary orders events (default 10000, or 0 with --seeds)");
     number("--corpus", arguments.corpus,
-           "Fixed seeds for each scenario (default 20, or 2 for the catalogue without --seeds)")
+           "Fixed seeds per scenario (default 20; 2 if you give neither scenarios nor --seeds)")
         ->each([&arguments](const std::string&) { arguments.corpus_given = true; });
     number("--min-seeds", arguments.min_seeds,
            "New seeds that each scenario must finish (default: a tenth of --seeds)");

@@ -18,7 +18,7 @@ void add_check(CommandLine& line) {
         ->add_option("--clock-error", arguments.clock_error,
                      "Largest error of the recording clocks, such as 5ms")
         ->type_name("SPAN");
-    command->add_option("--ttl", arguments.ttl, "TTL of leases, if the history gives none: 10s")
+    command->add_option("--ttl", arguments.ttl, "Lease TTL if the history gives none, such as 10s")
         ->type_name("SPAN");
     command
         ->add_option("--drift-bound", arguments.drift_bound,

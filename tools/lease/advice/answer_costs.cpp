@@ -195,7 +195,8 @@ std::string comparison_table(const std::vector<const SettingResult*>& rows,
     return text;
 }
 
-/// Unseen expiries usually shrink as the lease grows. Explains the row in which they do not.
+/// Returns a note on the first row whose estimate of unseen expiries jumps up, or "". A jump needs
+/// explaining, because the estimate usually falls as the lease grows.
 std::string unseen_jump_text(const std::vector<const SettingResult*>& rows,
                              const Chooser& chooser) {
     for (const SettingResult* row : rows) {

@@ -20,7 +20,7 @@ inline constexpr double whole_month_s = 30 * 86'400.0;
 /// Returns the seconds that the setting loses in a month, by lost leases and by waits.
 double lost_time(const SettingResult& result, const Sweep& sweep, const Prices& prices);
 
-/// False if the setting has too little room for the round trips or the drift of the inputs.
+/// True if the setting leaves enough time for the user's round trips and clock drift.
 bool fits_inputs(const Setting& setting, const Sweep& sweep);
 /// True if the setting works, fits the inputs, and provably meets all targets.
 bool qualifies(const SettingResult& result, const Sweep& sweep, const std::vector<Want>& wants);

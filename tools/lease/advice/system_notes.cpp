@@ -60,8 +60,8 @@ void add_notes_of_own_clients(const Sweep& sweep, std::vector<AnswerLine>& notes
             "renewals hold for a client that retries as they do."));
 }
 
-/// Adds notes on settings that leave too little time for the round trips: the user's current
-/// setting, and the first such setting of the sweep.
+/// Warns about settings that leave too little time for the round trips. Adds at most one warning
+/// for the user's current setting, and one for the other settings of the sweep.
 void add_notes_on_round_trips(const Sweep& sweep, std::vector<AnswerLine>& notes) {
     const auto add = [&](const char* words, const Setting& setting) {
         const std::string why = why_unfit(setting, sweep.round_trips);

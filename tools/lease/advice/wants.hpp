@@ -66,8 +66,8 @@ Judged judge(const Want& want, const Figures& figures, Duration observed);
 /// Formats a value in the unit of the target: "3.5 s", "0.02%", "6 a year".
 std::string amount_text(const Want& want, double value);
 
-/// What crashes and losses cost, in seconds per month without progress. A crash costs the time
-/// until the next holder. An expiry costs what the team says.
+/// What crashes and expiries cost, in seconds per month without progress. A crash costs the time
+/// until the next holder starts. The user gives the cost of an expiry with --loss-cost.
 struct Prices {
     double crashes_a_month = 0;
     double loss_cost_s = 0;
@@ -101,7 +101,8 @@ struct Answer {
     Prices prices = {};  ///< those that the choice rests on
     /// Nothing is chosen, because the cheapest setting ran so briefly that it may only seem cheap.
     bool ended_too_early = false;
-    std::vector<double> unseen = {};  ///< by setting: the allowance, in expiries a month
+    /// For each setting: estimated expiries a month that the data does not show.
+    std::vector<double> unseen = {};
 };
 Answer answer(const Sweep& sweep, const std::vector<Want>& wants, const Prices& prices);
 

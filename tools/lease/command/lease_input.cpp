@@ -151,7 +151,8 @@ void complete_choices(const LeaseArguments& arguments, lease::Choices& choices) 
     choices.emit = arguments.emit;
 }
 
-/// If today's setting is safer than its preset, the advice has to stay that safe.
+/// Restricts `choices`, so that the advice keeps any safeguard that the user's current setting
+/// (`now`) has and the preset lacks.
 void keep_safety_of_now(lease::Setting& now, lease::Choices& choices) {
     lease::Setting with_room = now;
     with_room.accepts_slow_release = false;
@@ -160,7 +161,8 @@ void keep_safety_of_now(lease::Setting& now, lease::Choices& choices) {
         choices.base.accepts_slow_release = false;
         choices.base.name.clear();
     }
-    // The user's program enforces a deadline that its library lacks. Keep one in the advice.
+    // The user's program enforces its own deadline, because its library has none. So the advised
+    // setting gets a deadline too.
     if (choices.deadline.kind == lease::Choice::Kind::Unset && lease::has_own_deadline(now) &&
         lease::overlaps_after_cut(*lease::system_named(now.system)))
         choices.deadline = scaled(std::max(now.deadline, now.lease * 2 / 3), now);

@@ -26,7 +26,7 @@ struct Lever {
     std::function<void(Question&)> pull;
 };
 
-/// Returns the changes that need nothing but another configuration.
+/// Returns suggestions that the user can apply by changing only the configuration.
 std::vector<Lever> levers_of_settings(const LeaseArguments& arguments,
                                       const std::vector<lease::Want>& wants,
                                       const lease::Setting& closest, Duration round_trip) {
@@ -72,7 +72,7 @@ Lever all_together(const std::vector<Lever>& levers) {
             }};
 }
 
-/// Returns the changes that cost more than a new configuration.
+/// Returns suggestions that need a change of the system itself, such as a faster network.
 std::vector<Lever> levers_of_system(const lease::RoundTrips& round_trips,
                                     const lease::Setting& closest) {
     std::vector<Lever> levers;
@@ -114,7 +114,7 @@ public:
             Question question = asked;
             question.arguments.without_defaults = true;
             lever.pull(question);
-            // The extra points would serve only the plots.
+            // Skip the extra lease values of --points. Only plots need them.
             if (question.arguments.lease.empty()) question.arguments.points = 0;
             if (const auto setting = setting_for(question))
                 found.push_back(fmt::format("{}, {} meets all targets. The risk: {}.", lever.change,
@@ -159,7 +159,8 @@ private:
     const lease::Answer& answer_;
 };
 
-/// False if the answer has already said what to do, such as to collect a longer log.
+/// True if the answer should suggest other changes, because no setting meets the targets. False if
+/// it already has advice, such as to collect a longer log.
 bool needs_lever(const lease::Sweep& sweep, const lease::Conclusions& conclusions) {
     const lease::Answer& answer = conclusions.answer;
     if (answer.chosen || answer.keep_now || !lease::has_trouble(sweep, conclusions.wants))

@@ -8,9 +8,9 @@
 
 namespace lockstep::cli {
 
-/// If no setting meets the targets, returns other changes that would help, each with its risk.
-/// Repeats the search with each change, and keeps those that succeed. `world` has the inputs. It is
-/// null for a stored report, whose search cannot be repeated.
+/// Suggests other changes, such as "--lock-delay 0s", if no setting meets the targets. Tests each
+/// change by repeating the search with the inputs in `world`. Pass null as `world` for a stored
+/// report, whose search cannot be repeated.
 std::vector<std::string> levers_for(const LeaseArguments& arguments, const lease::Conditions* world,
                                     const lease::Sweep& sweep,
                                     const lease::Conclusions& conclusions);

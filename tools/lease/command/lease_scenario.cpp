@@ -115,8 +115,8 @@ Result<scenario::Scenario> scenario_of_sweep(const LeaseArguments& arguments,
     return loaded;
 }
 
-/// Returns a command that reproduces the row's failing run. If --set cannot give the same faults
-/// and times, writes the run to a file for that command.
+/// Returns a command that reproduces the row's failing run. If --set options cannot express that
+/// run, writes it to a file, and returns a command that runs the file.
 std::string command_for_failure(const LeaseArguments& arguments, const scenario::Scenario& original,
                                 const lease::LeaseRow& row, const harness::Outcome& failure) {
     const auto written_out = [&](const scenario::Scenario& scenario) {
@@ -138,7 +138,7 @@ std::string command_for_failure(const LeaseArguments& arguments, const scenario:
     std::filesystem::create_directories(folder_of_sweep_repros, code);
     auto file = OutputFile::open("the repro", path);
     if (!file) return "none, because " + harness::error_text(file.error());
-    // A run that lacks an expected violation has no fingerprint.
+    // `prints` is empty if the run failed only because an expected violation did not occur.
     const auto prints = harness::fingerprints(failure);
     file.value().write(prints.empty() ? scenario::to_toml(ran)
                                       : to_toml(harness::make_repro(ran, failure, prints.front())));

@@ -178,13 +178,13 @@ private:
 
     void add_world() {
         group_ = "Inputs (DATA is one or more log files, or estimates such as '1/day x 2s..20s')";
-        list("--pauses", arguments_.pauses, "Pauses of the lock holder: gc.log, or 1/day x 2s..20s",
-             "DATA");
-        list("--rtt", arguments_.rtt, "Round trips to the lock service: ping.txt, or 1ms..5ms",
-             "DATA");
+        list("--pauses", arguments_.pauses,
+             "Pauses of the lock holder, such as gc.log or 1/day x 2s..20s", "DATA");
+        list("--rtt", arguments_.rtt,
+             "Round trips to the lock service, such as ping.txt or 1ms..5ms", "DATA");
         list("--disk", arguments_.disk, "Sync times of the lock service's disks", "DATA");
         list("--outages", arguments_.outages,
-             "Times when nobody reaches the service: 2/month x 5s..90s", "DATA");
+             "Times when nobody reaches the service, such as 2/month x 5s..90s", "DATA");
         list("--partitions", arguments_.partitions,
              "Times when only the holder cannot reach the service", "DATA");
         list("--failovers", arguments_.failovers,
@@ -193,8 +193,8 @@ private:
              "RATE");
         list("--deploys", arguments_.deploys,
              "How often the holder restarts cleanly (default: not counted)", "RATE");
-        text("--drift", arguments_.drift, "How slow the holder's clock may run: 200ppm, 1%",
-             "SHARE");
+        text("--drift", arguments_.drift,
+             "How slow the holder's clock may run, such as 200ppm or 1%", "SHARE");
     }
 
     void add_reading() {
@@ -208,9 +208,9 @@ private:
 
     void add_settings() {
         group_ = "Settings to try (at most two ranges)";
-        text("--lease", arguments_.lease, "Length of the lease: 15s, 15s,20s,26s or 2s..120s",
-             "SPAN");
-        text("--renew", arguments_.renew, "Renewal interval: 5s, a range, lease/3, or never",
+        text("--lease", arguments_.lease,
+             "Lease length, such as 15s, the list 15s,20s,26s or the range 2s..120s", "SPAN");
+        text("--renew", arguments_.renew, "Renewal interval, such as 5s, 1s..10s, lease/3 or never",
              "SPAN");
         text("--job", arguments_.job,
              "Job length for --renew never, such as 2m..10m or '24/day x 10m'", "SPAN");
@@ -277,7 +277,8 @@ private:
              "SYSTEM")
             ->check(CLI::IsMember(lease::emit_names()).description(""));
         list("--observed", arguments_.observed,
-             "Checks the model against real expired leases: a log, or '3 losses in 90d'", "COUNT");
+             "Checks the model against real expiries: a log, or a count such as '3 losses in 90d'",
+             "COUNT");
     }
 
     void add_results() {

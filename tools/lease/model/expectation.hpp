@@ -11,8 +11,8 @@ inline constexpr double stop_margin = 1.25;
 
 /// Returns the mean round trip.
 Duration usual_answer(const Conditions& world);
-/// Returns the time that a renewal may need in addition to a pause: three slow round trips. If the
-/// pause makes a write time out, client-go reads the record, and then writes again.
+/// Returns the time that a holder may need to renew after a pause. That is three slow round trips
+/// in client-go: the write that times out, a read of the record, and a second write.
 Duration recovery_from_pause(const Conditions& world);
 /// Returns how often an assumed stop begins in a month. Stops that fill the month overlap.
 double assumed_stops_a_month(const Source& source);

@@ -18,7 +18,7 @@ struct LoggedLosses {
     double sum = 0;
     double squares = 0;  ///< of the losses of independent groups of events
     double largest = 1;  ///< of one group; an event that was not seen costs one lease
-    double open = 0;     ///< further expiryes that events of unknown length may cause
+    double open = 0;     ///< further expiries that events of unknown length may cause
 
     void add(double losses, double times = 1) {
         sum += losses * times;
@@ -87,7 +87,8 @@ struct MonthlyEffects {
     LossEffects logged;
 };
 
-/// Returns the expiries a month by all kinds of stops. Its simulation interval is not set.
+/// Returns the expiries a month that all kinds of stops cause together. Does not set
+/// Figure::simulation.
 Figure losses_by_stops(const Setting& setting, const Conditions& world, MonthlyEffects& effects) {
     const Duration answer = usual_answer(world);
     double assumed = 0;

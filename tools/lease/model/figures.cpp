@@ -300,7 +300,8 @@ Duration outage_borne(const Setting& setting, Duration round_trip) {
     const std::int64_t room = (tries_for - setting.renew_every - round_trip * 3).ns;
     const std::int64_t retry = waiting_for_answers(setting, round_trip).retry_every.ns;
     if (room <= 0) return {};
-    // Slow attempts do not start at fixed times. Assume that one fails just before the outage ends.
+    // With slow round trips, the times of the retries are unpredictable. Assume the worst case: an
+    // attempt fails just before the outage ends, which wastes one retry interval.
     if (round_trip > milliseconds(20)) return {std::max<std::int64_t>(room - retry, 0)};
     // Without grace, an attempt at the deadline itself is too late, because its answer takes time.
     constexpr Duration answer = milliseconds(20);

@@ -69,7 +69,7 @@ private:
 
 /// Returns the longest length that an event of the source can have.
 Duration longest_of(const Source& source);
-/// Returns the length that at most one event in a thousand exceeds.
+/// Returns the 99.9th percentile of the lengths of the source's events.
 Duration seldom_exceeded(const Source& source);
 
 /// Returns a length for any time, such as a round trip. It depends only on the seed, the source and

@@ -325,7 +325,8 @@ Setting typed_setting(const Choices& choices, Duration lease, Duration deadline,
         Setting cut = setting;
         cut.deadline =
             typed_down(longest_safe_deadline(setting, choices.slowest_answer), seconds(3));
-        // If no deadline fits, the setting is simulated as it is, and why_unfit() rules it out.
+        // Use the shorter deadline if it is valid. Otherwise keep the setting unchanged, and
+        // why_unfit() rejects it later.
         if (cut.deadline < setting.deadline && cut.deadline.ns > 0 && why_not(cut).empty())
             setting = cut;
     }

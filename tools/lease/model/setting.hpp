@@ -60,7 +60,7 @@ struct Setting {
 
 /// The round trips that a setting must leave room for. Both are zero if the user gave none.
 struct RoundTrips {
-    Duration slow;  ///< at most one in a thousand takes longer
+    Duration slow;  ///< the 99.9th percentile
     Duration slowest;
 };
 

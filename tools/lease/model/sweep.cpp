@@ -329,8 +329,8 @@ private:
     /// Deploys disturb the other figures, so the additional ones get a simulation of their own.
     void time_releases(SettingResult& result) const {
         const Setting setting = waiting_for_answers(result.setting, slow_answer_);
-        // Without fast-forwarding, simulated time is expensive. So put the deploys as close
-        // together as their releases allow.
+        // Simulated time is expensive if it cannot be fast-forwarded. In that case, leave only
+        // enough time between deploys for the holder to release the lock.
         const bool hurries = releases_at_exit(setting) &&
                              !FastForward(setting, plan_.world, plan_.seed, bin_).possible();
         const Duration handover =

@@ -166,7 +166,8 @@ Duration longest_safe_deadline(const Setting& setting, Duration round_trip) {
     const Duration room = shrink(safe, own.drift_bound) - own.margin - setting.deadline_grace;
     // client-go tries to release for another renewDeadline, before it stops the leader's work.
     const std::int64_t deadlines = needs_room_for_release(setting) ? 2 : 1;
-    // Cap the round trip at the deadline, because the client never waits longer for an answer.
+    // Solve room = deadlines * deadline + wait, where `wait` is the round trip. The client waits
+    // for at most one deadline, so `wait` is at most room / (deadlines + 1).
     return (room - std::min(round_trip, std::max(room, Duration{}) / (deadlines + 1))) / deadlines;
 }
 
@@ -184,8 +185,8 @@ std::string why_unfit(const Setting& setting, const RoundTrips& round_trips) {
                       (needs_room_for_release(setting) ? setting.deadline : Duration{})),
             span_text(std::max(protected_for(setting), Duration{})));
     }
-    // client-go's request timeout is set in resourcelock.NewFromKubeconfig. Patroni's is
-    // retry_timeout.
+    // The client's request timeout. Patroni uses retry_timeout, which is our `deadline`. client-go
+    // uses half of the deadline, but at least 1 s (see resourcelock.NewFromKubeconfig).
     const Duration timeout =
         system == &patroni ? setting.deadline : std::max(setting.deadline / 2, seconds(1));
     if (timeout > round_trips.slow + round_trips.slow / 10) return "";

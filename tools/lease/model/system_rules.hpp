@@ -40,8 +40,9 @@ const systems::System* system_named(std::string_view name);
 std::string server_change_for(const Setting& setting);
 /// False if the next holder has to wait for the lease after a deploy.
 bool releases_at_exit(const Setting& setting);
-/// If round trips are slower than this, the advice is not to release the lease. A Kubernetes leader
-/// works until its release is answered, but the next leader may start once the release is stored.
+/// With round trips slower than this, we advise against releasing the lease, because two Kubernetes
+/// leaders could overlap. The new leader may start as soon as the release is stored, while the old
+/// leader works until it gets the answer.
 inline constexpr Duration slowest_harmless_release = milliseconds(100);
 /// True if the lease must also cover the time for which a cut-off leader tries to release.
 bool needs_room_for_release(const Setting& setting);
@@ -51,9 +52,9 @@ Setting defaults_of(const systems::System& system, Duration lease);
 /// Returns `base` with these three times, and with all values that follow from them.
 Setting with_times(const Setting& base, Duration lease, Duration deadline, Duration renew_every);
 
-/// The libraries of other systems wait for the answer to a renewal before they retry, but the
-/// simulated holder retries on a timer. So for those systems, this makes the retry interval longer
-/// than `answer`. Otherwise slow answers would make the holder renew without a break.
+/// Returns the setting with a retry interval longer than `answer`, if it is for a system other than
+/// Lockstep. The clients of those systems wait for an answer before they retry. The simulated
+/// holder retries on a timer, so it needs the longer interval to behave like them.
 Setting waiting_for_answers(Setting setting, Duration answer);
 
 /// Returns the reason why the system does not accept the setting, or an empty text.
@@ -73,7 +74,8 @@ Duration longest_safe_deadline(const Setting& setting, Duration round_trip = {})
 /// on a slow one. Returns "" if the setting fits. An unfit setting is never recommended.
 std::string why_unfit(const Setting& setting, const RoundTrips& round_trips);
 
-/// True if a cut-off holder can still be working when the next one starts, with any setting.
+/// True if no setting of this system prevents two holders: a holder that is cut off from the
+/// service may still be working when the next holder starts.
 bool overlaps_after_cut(const systems::System& system);
 /// True if the setting has a deadline that the library lacks, so that the program has to keep it.
 bool has_own_deadline(const Setting& setting);

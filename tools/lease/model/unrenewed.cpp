@@ -136,8 +136,8 @@ double JobTimes::chance_beyond(double ttl_s) const {
 
 double JobTimes::longest_s() const {
     const Sums& all = sums_.back();
-    // Take the longest job with its mean time in pauses, plus six standard deviations of that time.
-    // Rare long pauses are not normally distributed, so also add the longest pause four times.
+    // Upper bound = longest job + its mean pause time + 6 standard deviations of that pause time +
+    // 4 * longest pause. The last term covers rare long pauses, which are not normally distributed.
     return longest_s_ * (1 + all.lengths) + 6 * std::sqrt(all.squares * longest_s_) +
            4 * all.length_s;
 }

@@ -54,8 +54,7 @@ std::string about_deadline(const char* key, const LeaseRow& row) {
 
 std::string about_idle_workers(const harness::Effects& effects) {
     using enum harness::Effect;
-    // Say nothing if at most 1% of the takeovers are affected, because that does not change the
-    // p99.
+    // Ignore up to 1% of the takeovers: so few do not change the p99.
     if (effects[UnwantedTakeovers] * 100 <= effects[HolderCrashes]) return "";
     return fmt::format(
         "{} of the takeovers include time in which nobody asked for the lock. Raise "

@@ -24,18 +24,20 @@ std::optional<Duration> renewal_of(const Scenario& scenario, std::uint64_t seed)
     return scenario::choose(scenario, seed, notes).lease.renew_every;
 }
 
-/// Returns by how many renewal cycles to delay the faults: 0 to 2, in a triangular distribution.
+/// Returns the delay of the faults, in renewal cycles. Over all seeds, it has a triangular
+/// distribution from 0 to 2.
 ///
-/// Faults should hit each phase of the cycle equally often, but jitter and round trips make its
-/// length uncertain. With a uniform delay of up to one cycle, an error of 5% would favour 5% of the
-/// phases. The triangular distribution favours no phase by more than 1%.
+/// Faults should hit each phase of the cycle equally often. A uniform delay from 0 to 1 would need
+/// the exact cycle length: if the real cycle is 5% shorter, the first 5% of it are hit twice as
+/// often. With the triangular distribution, that bias stays below 1%.
 double cycles_to_wait(std::uint64_t seed) {
     // Multiples of the golden ratio cover 0..1 evenly, even with few seeds.
     const double even = std::ldexp(static_cast<double>(seed * 0x9e3779b97f4a7c15ULL >> 11), -53);
     return even < 0.5 ? std::sqrt(2 * even) : 2 - std::sqrt(2 - 2 * even);
 }
 
-/// Also delays the loss of a whole `lockstepd` cluster, which is a setting and not a listed fault.
+/// Delays the loss of a whole `lockstepd` cluster by `shift`. This fault needs its own code,
+/// because it is a service setting and not an entry of Scenario::faults.
 void shift_cluster_loss(Scenario& pinned, Duration shift) {
     constexpr const char* key = "service_settings.lost_at";
     if (harness::find_service(pinned.service)->built_in_as != "lockstepd") return;
@@ -68,8 +70,8 @@ bool shifts_faults(const Scenario& scenario) {
 }
 
 void shift_faults(Scenario& pinned, std::uint64_t seed, Duration cycle) {
-    // Move the faults behind the first grant. An earlier fault would wait for that grant, and so
-    // always hit a fresh lease.
+    // Delay the faults until after the first grant. An earlier fault would wait for that grant, and
+    // so would always hit the very start of a lease.
     const Duration first_grant = pinned.raft.election_max.max * 2;
     Duration first_fault = first_grant;
     for (const sim::Fault& fault : pinned.faults) first_fault = std::min(first_fault, fault.start);

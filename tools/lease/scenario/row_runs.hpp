@@ -21,9 +21,9 @@ struct RowSetting {
     std::vector<std::string> sets() const;
 };
 
-/// Returns the scenario with the random choices of this seed fixed, and then with the row's setting
-/// applied. This order gives all rows the same faults. With `--set lease.ttl`, random faults would
-/// grow with the lease.
+/// Returns the scenario for one seed of a row. Draws the seed's random values first, and applies
+/// `setting` afterwards, so that all rows get the same faults. In the opposite order, a longer
+/// lease would get longer random faults.
 scenario::Scenario with_setting(const scenario::Scenario& scenario, std::uint64_t seed,
                                 const RowSetting& setting);
 

@@ -31,7 +31,7 @@ RowFigures figures_of(const ScenarioSweep& sweep, const LeaseRow& row);
 /// Returns the interval at which the row's client renewed. If the row was refused and did not run,
 /// returns the value of --renew.
 std::optional<Duration> renewal_shown(const LeaseRow& row);
-/// "in 400 runs"
+/// Says how many runs the counts come from, as in "in 400 runs".
 std::string base_of_counts(const ScenarioSweep& sweep);
 
 /// Says what is missing from the table, and what to change for it.

@@ -47,8 +47,8 @@ std::string json_of(std::vector<std::string> texts) {
 
 std::string row_json(const ScenarioSweep& sweep, const LeaseRow& row) {
     const RowFigures figures = figures_of(sweep, row);
-    // Earlier releases always wrote a p99 beside a median. Keep its keys for programs that read
-    // them.
+    // Readers of this JSON expect a p99 wherever there is a median. If there are too few takeovers
+    // for a p99, write it as unbounded.
     std::optional<Estimate> p99 = figures.takeover_p99;
     if (!p99 && figures.takeover_median) p99 = Estimate{unbounded, {unbounded, unbounded}};
     return JsonObject()

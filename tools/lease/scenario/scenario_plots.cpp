@@ -15,9 +15,10 @@
 namespace lockstep::lease {
 namespace {
 
-/// One figure for each value on the x axis. Times are in seconds.
+/// The points of a curve, as pairs of x and y. Times are in seconds.
 using Curve = std::vector<std::pair<double, Estimate>>;
-/// Maps each value of the second swept setting to its curve. If only one is swept, the key is zero.
+/// The curves of a plot. If x is the lease, the key is the renewal interval, and vice versa. If
+/// only one setting is swept, there is one curve, with the key 0.
 using Curves = std::map<double, Curve>;
 
 /// True if the sweep has more renewal intervals than leases. The x axis then shows the intervals.
@@ -62,7 +63,7 @@ public:
             }
     }
 
-    /// Pass `may_be_logarithmic` only if the plotted value is never zero.
+    /// Chooses the scales and draws the axes. Set `may_be_logarithmic` only if y is never zero.
     void draw_frame(const std::string& y_title, bool may_be_logarithmic) {
         x_.widen(2, 1.12);
         frame_.x = Scale::of(x_.low, x_.high, plot_area.left, plot_area.right);
@@ -76,7 +77,8 @@ public:
                   is_logarithmic ? y_title + " (log scale)" : y_title);
     }
 
-    /// Draws the curves. Returns true if it has written their names where the legend would be.
+    /// Draws the curves. Returns true if it has also drawn their names, which take the legend's
+    /// place.
     bool draw_lines(const Curves& curves) {
         constexpr std::array styles{"series", "limit", "graceful", "want", "second", "limit-soft"};
         const bool has_names = curves.begin()->first > 0;
@@ -99,7 +101,8 @@ public:
         return has_names;
     }
 
-    /// Draws dots, or else short horizontal bars. A bar stays visible right above a dot.
+    /// Draws each point with its interval. The point is a dot if `as_dots` is set, and otherwise a
+    /// short horizontal bar, which stays visible next to a dot.
     void draw_marks(const Curves& curves, bool as_dots) {
         for (const auto& [other, curve] : curves)
             for (const auto& point : curve) {
@@ -131,7 +134,8 @@ private:
     void draw_interval(Place at, const Interval& interval) {
         if (std::isfinite(interval.high)) return draw_whisker(canvas_, frame_, at.x, interval);
         has_arrows_ = true;
-        // A short arrow, because one to the top of the plot would hide the curve.
+        // The interval has no upper end, so draw an arrow. Keep it short, so that it hides no
+        // curve.
         canvas_.line({at.x, frame_.y.at(interval.low)}, {at.x, at.y - 10}, "whisker");
         canvas_.polygon({{at.x, at.y - 16}, {at.x + 3, at.y - 9}, {at.x - 3, at.y - 9}}, "arrow");
     }

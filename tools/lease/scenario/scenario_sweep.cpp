@@ -28,7 +28,7 @@ void count_run(LeaseRow& row, const harness::Outcome& outcome) {
 Scenario run_of(const Scenario& scenario, const LeaseRow& row, std::uint64_t seed) {
     Scenario run = with_setting(scenario, seed, row.setting);
     if (!shifts_faults(scenario)) return run;
-    // The client's times were measured with seed 1. Other seeds may draw another interval.
+    // If the renewal interval is random, use this seed's value. `row.client` has that of seed 1.
     const bool is_drawn =
         std::ranges::count(scenario.draws, "lease.renew_every", &scenario::Choice::key) > 0;
     const auto renewal =
@@ -39,7 +39,7 @@ Scenario run_of(const Scenario& scenario, const LeaseRow& row, std::uint64_t see
 
 const properties::Report* broken_promise(const harness::Outcome& outcome) {
     using enum properties::PromiseId;
-    // As in the gate's verdict, plain mutual exclusion stands in where nothing is fenced.
+    // If the run has no fencing, check plain mutual exclusion instead. The gate does the same.
     const bool is_fenced =
         harness::result_of(ExclusionUnderFencing, outcome) != harness::PromiseResult::NoFencing;
     for (const auto id : {NoLostGrant, is_fenced ? ExclusionUnderFencing : Exclusion}) {

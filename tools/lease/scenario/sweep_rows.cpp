@@ -183,8 +183,8 @@ private:
         return rows;
     }
 
-    /// Returns the values to try. For a range, they cover only the part that `refusal` accepts.
-    /// `rounded` returns the nearest value that the system can express.
+    /// Returns the values of `choice` to try. A range is narrowed to the valid values, for which
+    /// `refusal` returns "". `rounded` returns the nearest value that the system supports.
     std::vector<Duration> values_of(Choice choice, const std::function<Duration(Duration)>& rounded,
                                     const std::function<std::string(Duration)>& refusal) {
         if (!is_open_range(choice)) return choice.values({}, 1);
@@ -249,7 +249,7 @@ private:
     const harness::ServiceEntry& service_;
     const systems::System* system_;
     const std::uint64_t seeds_to_check_;
-    std::vector<Duration> renewals_;  ///< of a range or a list
+    std::vector<Duration> renewals_;  ///< the values of --renew, if it is a range or a list
     std::string left_out_;
 };
 

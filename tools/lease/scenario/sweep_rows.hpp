@@ -26,7 +26,8 @@ struct SweepAxes {
 
 struct PlannedRow {
     RowSetting setting;
-    /// The interval, if --renew has several. Rows with the same value form a curve.
+    /// This row's renewal interval. Set only if --renew gives several values. Rows with the same
+    /// interval form one curve in the plots.
     std::optional<Duration> listed_renewal;
     std::string refusal;  ///< why this row has no runs
 };
@@ -36,8 +37,9 @@ struct PlannedRows {
     std::string left_out;          ///< a sentence about the refused part of a range, or empty
 };
 
-/// A value that the user has listed gets its row, even if it is refused. A range has only accepted
-/// values. Returns an error if the service has no lease, or if no row can run.
+/// Returns the rows of the sweep. Invalid values within a range are left out. An invalid value that
+/// the user has listed gets a row with a `refusal`. Returns an error if the service has no lease,
+/// or if no row can run.
 Result<PlannedRows> plan_rows(const scenario::Scenario& scenario, const SweepAxes& axes,
                               std::uint64_t seeds);
 

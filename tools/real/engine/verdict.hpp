@@ -100,7 +100,8 @@ struct Verdict {
     /// True if the outcome is DidNotHit only because the lock never changed hands during the
     /// faults.
     bool lacks_hand_over = false;
-    /// True if `details` has only the last output of a running client. That rarely explains a hang.
+    /// True if `details` is only the latest output of a client that still runs. Such output is
+    /// unlikely to show why the client hangs.
     bool has_idle_details = false;
 
     /// Keeps the worse one, or this one if they are equally bad.

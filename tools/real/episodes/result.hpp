@@ -57,7 +57,7 @@ struct EpisodeFiles {
     std::string stem;
     bool has_timeline = false;          ///< also writes STEM.html
     std::filesystem::path trace = {};   ///< see sandbox::Options
-    std::filesystem::path notice = {};  ///< a run may write one line here; see Workers::on_notice
+    std::filesystem::path notice = {};  ///< file for the run's status; see Workers::on_notice
 };
 
 /// `RunResult` is an EpisodeResult, or derived from it.

@@ -217,7 +217,7 @@ std::optional<std::string> binary_text(std::string_view bytes, std::uint32_t typ
     return std::nullopt;
 }
 
-/// True for the types whose binary form is their text.
+/// True for the string types, which PostgreSQL sends as plain text even in the binary format.
 bool is_text(std::uint32_t code) {
     using enum PostgresType;
     const auto type = static_cast<PostgresType>(code);

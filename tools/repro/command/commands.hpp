@@ -54,7 +54,7 @@ struct ShrinkArguments {
         false;                ///< the command that reproduces the run needs --no-config
     bool seed_given = false;  ///< on the command line; otherwise a repro has its own seed
     bool verbose = false;
-    std::uint64_t jobs = 0;  ///< ignored
+    std::uint64_t jobs = 0;  ///< --jobs is accepted but ignored: shrinking uses one core
 };
 ExitCode shrink(const ShrinkArguments& arguments);
 

@@ -50,7 +50,8 @@ void add_replay(CommandLine& line) {
                      "Repro file from `gate`, `explore`, `shrink`, `verify` or `live`")
         ->required();
     command
-        ->add_option("--against", arguments.against, "Compares the run with a file from --events")
+        ->add_option("--against", arguments.against,
+                     "Compares this run's events with those saved earlier by --events")
         ->type_name("FILE");
     command
         ->add_option("--events", arguments.events, "Writes the events as JSON lines; - for stdout")

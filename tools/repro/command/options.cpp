@@ -37,7 +37,9 @@ void add_run(CommandLine& line) {
     command->add_flag("--story", arguments.story, "Prints the main events of the whole run");
     command->add_flag("-v,--verbose", arguments.verbose,
                       "Prints every event, message, mark and property");
-    command->add_option("--until", arguments.until, "Ends the run at this simulated time: 12.5s")
+    command
+        ->add_option("--until", arguments.until,
+                     "Ends the run at this simulated time, such as 12.5s")
         ->type_name("TIME");
     command
         ->add_option("--break", arguments.break_at,

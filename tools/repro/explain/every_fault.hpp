@@ -11,8 +11,8 @@ namespace lockstep::harness {
 /// Like explain(), for a repro. Shrinking has left only the faults that its failure needs.
 Explanation explain_repro(const Outcome& outcome, const scenario::Resolved& settings,
                           const properties::Violation& violation);
-/// Set `is_minimal` if trial runs have shown that the failure needs every fault. The cause then
-/// says "It needs 2 faults", and otherwise "It came after 2 faults".
+/// Like the overload above. Set `is_minimal` if trial runs have shown that the failure needs every
+/// fault. The explanation then says "It needs 2 faults" instead of "It came after 2 faults".
 Explanation explain_repro(const Outcome& outcome, const scenario::Resolved& settings,
                           const properties::Violation& violation, bool is_minimal);
 /// Like explain(), for a run of any scenario. Finds the needed faults by running it again.

@@ -182,7 +182,8 @@ void merge_twins(Telling& t, std::vector<Place>& shown) {
     }
 }
 
-/// Shows each partition once. Its parts have separate events, which all have the same text.
+/// Keeps only one start event of each network partition in `shown`. A partition can consist of
+/// several faults, whose events would all print the same line.
 void merge_parts_of_partitions(Telling& t, std::vector<Place>& shown) {
     std::set<std::size_t> told;
     for (const Place place : shown)

@@ -40,7 +40,7 @@ struct Explanation {
     std::vector<LockId> locks;
     /// For a run of the adversary, all steps in their full length. `story` has the main ones.
     std::vector<ExplainedStep> whole_story = {};
-    std::string versions = {};  ///< who ran which version; empty without an upgrade
+    std::string versions = {};  ///< which server ran which version; empty without an upgrade
 };
 
 /// The outcome must have a log with messages. `violation` must be the first violation of one of its

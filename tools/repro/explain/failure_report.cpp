@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::size_t when_width = 10;
 constexpr std::size_t label_width = 11;
-/// Paragraphs are wrapped even in a file, because logs of CI show them as they are.
+/// Paragraphs are wrapped at this width even without a terminal, because CI logs do not wrap lines.
 constexpr std::size_t paragraph_width = 100;
 constexpr std::string_view mark = "  <- decisive";
 
@@ -82,7 +82,7 @@ std::string changes_text(const FailureFacts& facts) {
 }
 
 std::string commands_text(const FailureFacts& facts, const Paint& paint, std::size_t width) {
-    // The first command needs no file that this program has written, so it works on any machine.
+    // Print `reproduce` first. It needs no generated file, so it works on any machine.
     std::string out = command("reproduce", facts.again, paint);
     const bool lists_all = facts.lists_all_commands || facts.look.empty();
     if (lists_all && !facts.story_of.empty())

@@ -54,7 +54,8 @@ struct FailureFacts {
     std::vector<std::string> minor_changes = {};
     std::vector<std::string> needed_settings = {};  ///< see Shrunk::needed_settings
     std::string fingerprint = {};
-    /// Otherwise a report with `look` leaves out `story_again` and `keep`.
+    /// If true, the report also prints the commands `story_again` and `keep`. If false, it prints
+    /// them only when `look` is empty.
     bool lists_all_commands = false;
 };
 
@@ -62,8 +63,8 @@ struct FailureFacts {
 void tell_whole_story(Explanation& explanation);
 void tell_whole_story(FailureFacts& facts);
 
-/// Returns the report for a terminal. Wraps lines at `width` columns; with 0, it wraps only the
-/// cause and what fencing did. The text ends with a line feed.
+/// Returns the report for a terminal, ending with a line feed. Wraps lines at `width` columns. If
+/// `width` is 0, only the paragraphs about the cause and about fencing are wrapped.
 std::string failure_report(const FailureFacts& facts, const Paint& paint = {},
                            std::size_t width = 0);
 

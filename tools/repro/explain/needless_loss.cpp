@@ -10,10 +10,11 @@
 namespace lockstep::harness {
 namespace {
 
-/// Appends the holder's last note since `renewed` to the cause. Its library may have noted why it
-/// stopped renewing.
+/// Adds to the explanation the last note that the holder logged after `renewed`. The note may say
+/// why its client library stopped renewing.
 void add_reason_of_expiry(Telling& t, const HoldTale& lost, Place renewed) {
-    // Start at the first entry of that instant, because a note can be logged just before the grant.
+    // Include all log entries with the same timestamp as `renewed`, because the note can come just
+    // before the grant.
     const Place from = t.log.last_by(t.log.time(renewed) - Duration{1}) + 1;
     t.pivot += last_note(t, lost.client, from, t.at + 1);
     for (Place place = from; place <= t.at; ++place)

@@ -58,11 +58,11 @@ void blame_hung_work(Telling& t, const HoldTale& hold) {
     t.decide(stall->from);
 }
 
-/// How long a service keeps a lock taken on purpose, if its holder has not released it.
+/// How long a service waits before it frees a lock that its holder has not released.
 struct Reserve {
     std::int64_t leases = 1;
     Duration lock_delay;
-    Duration retry;  ///< waiters ask again only this often during the lock delay
+    Duration retry;  ///< the waiters' retry interval during the lock delay
 };
 
 Reserve reserve_of(const Telling& t) {
@@ -85,7 +85,8 @@ Reserve reserve_of(const Telling& t) {
     return reserve;
 }
 
-/// Returns a sentence with a leading space, or "" if the service waits only for one lease.
+/// Describes the service's wait in a sentence with a leading space. Returns "" for the usual wait
+/// of one TTL without a lock delay.
 std::string reserve_text(const Telling& t, const Reserve& reserve) {
     if (reserve.leases == 1 && reserve.lock_delay == Duration{}) return "";
     std::string text = fmt::format(" Without a release, the service waits for {} of {}",
@@ -110,7 +111,7 @@ void blame_free_lock(Telling& t, const HoldTale& hold, Place freed, sim::Process
                              session->reason == events::EndReason::Expired;
     const Reserve reserve = reserve_of(t);
     const Place asked = last_call_to_server(t, waiter, t.at);
-    // Without a queue, it is the waiter that must ask again.
+    // If the service has no queue, a waiter gets a free lock only by asking again.
     const bool has_queue =
         t.last<events::Queued>(t.at, [](const auto&, Place) { return true; }) != nowhere;
     if (has_expired && reserve.lock_delay > Duration{} &&

@@ -7,8 +7,8 @@
 
 namespace lockstep::harness {
 
-/// Returns "old, new from 3.204 s" for a server of an upgrade, and "" for all other processes. The
-/// outcome must have a log.
+/// Describes which versions the server ran, as in "old, new from 3.204 s". Returns "" if the run
+/// has no upgrade, or the process is not a server. `outcome` must have a log.
 std::string versions_of(const Outcome& outcome, const scenario::Resolved& settings,
                         sim::ProcessId server);
 /// Says which commit the old version is, and who ran which version. Empty without an upgrade.

@@ -20,8 +20,8 @@ using sim::FaultKind;
 
 constexpr std::int64_t shortest = milliseconds(1).ns;
 
-/// Offers variants of one fault of a scenario. The parts of a partition change together, so that
-/// it stays one fault.
+/// Proposes weaker versions of one fault to the shrinker. If the fault is a partition with several
+/// parts, all parts change together.
 class Weaker {
 public:
     Weaker(Candidates& to, std::size_t position)

@@ -103,8 +103,8 @@ std::optional<sim::SimTime> two_holders_at(const Outcome& outcome) {
     return std::nullopt;
 }
 
-/// True if this violation can lead to two holders. Shrinking then keeps both holders, because a run
-/// with one client would show no harm. False for a lost update, which shows its harm by itself.
+/// True if violating this property can give a lock two holders. The shrunk run must then keep both
+/// holders, so that it still shows the harm. False for a lost update, whose harm is visible anyway.
 bool can_lead_to_two_holders(properties::PropertyId id) {
     const properties::Traits& traits = properties::traits_of(id);
     return traits.concern == properties::Concern::Timing ||
@@ -165,8 +165,9 @@ private:
     std::uint64_t taken_ = 0;
 };
 
-/// Returns the time at which the run has shown the failure, and two holders if those are required.
-/// Returns std::nullopt if it never does.
+/// Returns the time of the failure, or std::nullopt if the run does not fail. With
+/// `keeps_two_holders_`, the run must also have two holders, and the later of the two times is
+/// returned.
 std::optional<sim::SimTime> Shrinker::failure_time(const Outcome& outcome) const {
     const auto failed =
         (before_bad_end_ ? violated_at : failed_at)(outcome, why_, options_.with_excused);
@@ -413,7 +414,7 @@ Shrunk Shrinker::shrink(const Scenario& scenario, std::uint64_t seed) {
     result.seed = seed_;
     result.outcome = std::move(outcome);
     result.after = size_of(current_, failed_);
-    keeps_two_holders_ = false;  // from here on, test only for the failure itself
+    keeps_two_holders_ = false;  // needed_settings() tests only for the failure itself
     if (failed) result.needed_settings = needed_settings(result, seed);
     result.tried = tried_;
     result.elapsed = elapsed();

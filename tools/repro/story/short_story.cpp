@@ -114,15 +114,16 @@ std::vector<bool> last_lines_with_faults(const std::vector<StoryLine>& lines, st
     return keep;
 }
 
-/// True for the end of a fault that an election has waited for, and for a grant that survived it.
+/// True if line `i` helps to explain a failover. Either it ends a fault right before an election,
+/// or it says that a grant survived the failover.
 bool explains_failover(const std::vector<StoryLine>& lines, std::size_t i) {
     return lines[i].point == StoryPoint::SurvivedFailover ||
            (lines[i].topic == LineTopic::FaultEnd && i + 1 < lines.size() &&
             is_election(lines[i + 1]));
 }
 
-/// Adds all faults and failovers if they are few, as in a scenario that lists its faults. Otherwise
-/// adds the elections that chosen lines refer to.
+/// Marks more lines in `keep`. If the story has few faults and elections, marks all of them.
+/// Otherwise marks only the elections that kept lines refer to.
 void keep_elections(const std::vector<StoryLine>& lines, std::vector<bool>& keep) {
     constexpr std::ptrdiff_t few = 8;
     const bool keeps_all = std::ranges::count_if(lines, is_fault_or_election) <= few;

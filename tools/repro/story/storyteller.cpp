@@ -324,8 +324,9 @@ void Storyteller::tell(const events::LossTold& e) {
                           with_token(e.token), why));
     lines_.back().topic = LineTopic::Loss;
 }
-/// After a pause, the client library notices the expiry in the same instant in which the worker
-/// sends its request. The worker has made its check already, and sees that news only afterwards.
+/// Adds a line for a request that a worker sends without knowing that it has lost its lock. After a
+/// pause, the request and the news of the loss have the same timestamp. The request's line goes
+/// first, because the worker sees the news only after sending.
 void Storyteller::tell_unaware_request(const char* what) {
     if (!turns_.is_between_check_and_write(process_)) return;
     for (std::size_t i = lines_.size(); i-- > 0 && lines_[i].at == at_;) {
@@ -521,7 +522,7 @@ void Storyteller::tell(const sim::FaultEnded& e) {
     say("fault over", std::move(text), Tone::Faint,
         few_faults_ ? Weight::Important : Weight::Ordinary, "ends of faults");
     lines_.back().topic = LineTopic::FaultEnd;
-    // Nobody waits for the end of a drift, so it explains no later step.
+    // The end of a clock drift is routine, because it never triggers a later event.
     lines_.back().is_routine =
         e.fault < plan_.size() && plan_[e.fault].kind == sim::FaultKind::ClockDrift;
 }

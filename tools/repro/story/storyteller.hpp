@@ -176,8 +176,8 @@ private:
     void tell(const sim::Resumed& e);
     void tell(const sim::DeadlinePassed& e);
     void tell(const sim::FaultStarted& e);
-    /// True if the story already has this text at this instant. Avoids a line for each part of a
-    /// partition.
+    /// True if the story already has this text at the current time. Used to print a partition only
+    /// once, even if it consists of several faults.
     bool has_just_said(const std::string& text) const;
     void tell(const sim::FaultEnded& e);
     void tell(const sim::FaultMissed& e);

@@ -104,8 +104,8 @@ bool is_other_word(const std::string& word) {
                       "rolling min weighted hourly daily weekly");
 }
 
-/// True if the word at this position stands between a word such as "max" and the event, as in
-/// "max_node_avg_pause". "Max" may then pick the worst of several averages.
+/// True for "avg" in "max_node_avg_pause": `all[at]` comes after a word like "max", and before the
+/// event ("pause"). This column may hold the largest average, and not the longest pause.
 bool follows_longest(const std::vector<std::string>& all, std::size_t at) {
     const auto word = all.begin() + static_cast<std::ptrdiff_t>(at);
     const std::vector<std::string> before(all.begin(), word);
@@ -113,9 +113,9 @@ bool follows_longest(const std::vector<std::string>& all, std::size_t at) {
            has_any({word, all.end()}, words_for_events);
 }
 
-/// Removes from the identifier the words of a service's name, such as "rate" in
+/// Masks words that look like a statistic but belong to a service's name, such as "rate" in
 /// "exchange-rate-api". `all` has the words of the whole header, and the identifier starts at
-/// `all[first]`. With `only_if_sure`, a word stays if it could also name a statistic.
+/// `all[first]`. With `only_if_sure`, ambiguous words are not masked.
 std::string without_name_words(const std::string& identifier, const std::vector<std::string>& all,
                                std::size_t first, bool only_if_sure) {
     const auto words = words_of_name(identifier);

@@ -100,7 +100,8 @@ void add_simulation_options(CLI::App& command, LiveArguments& arguments) {
     add_jobs(&command, exploring.jobs);
     command.get_option("--jobs")->group(group);
     flag("--fail-fast", exploring.fail_fast, "Ends at the first failure");
-    add("--budget", exploring.budget, "SPAN", "Starts no new runs after this time: 90s, 5m, 2h")
+    add("--budget", exploring.budget, "SPAN",
+        "Starts no new runs after this time, such as 90s or 2h")
         ->check(wall_time());
     add("--watchdog", exploring.watchdog, "SPAN", "Time limit for a single run (default 10m)")
         ->check(wall_time());

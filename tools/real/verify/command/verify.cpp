@@ -28,8 +28,8 @@ namespace {
 constexpr std::size_t most_stories = 5;
 /// A search that needs less processor time gets no advice on how to shorten it.
 constexpr Duration long_search = seconds(300);
-/// The least time between two notices. A program that always recovers late would print one in each
-/// run.
+/// The minimum time between two "Waiting for a late recovery" notices. Without this limit, every
+/// run could print the notice.
 constexpr std::chrono::seconds between_notices{60};
 
 /// Returns the same command with a higher limit. It repeats the runs so far, and then goes on.

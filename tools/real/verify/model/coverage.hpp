@@ -8,7 +8,8 @@
 
 namespace lockstep::verify {
 
-/// The parts of the search, the most promising first. The manual calls the last three "the rest".
+/// The parts of the search, the most promising first. The manual calls LookAlikes, FurtherFaults
+/// and Interleavings "the rest".
 enum class Part : std::uint8_t {
     Likeliest,
     Infrastructure,

@@ -54,7 +54,8 @@ struct OwnResult {
     adapter::Verdict excused{};
 };
 
-/// Add new members to OwnResult and not here, so that they are sent between processes.
+/// The whole result of a run. Add new members to OwnResult, because members declared here would not
+/// be sent between processes.
 struct RunResult : adapter::EpisodeResult, OwnResult {
     std::uint64_t requests() const {
         return std::accumulate(observed.requests.begin(), observed.requests.end(),
@@ -63,7 +64,7 @@ struct RunResult : adapter::EpisodeResult, OwnResult {
 };
 using Played = adapter::PlayedAs<RunResult>;
 
-/// See live::packed().
+/// Lists the members for live::packed(), which serializes them.
 inline auto members_of(OwnResult& one) {
     auto& [observed, excused] = one;
     return std::tie(observed, excused);

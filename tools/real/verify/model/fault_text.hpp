@@ -10,8 +10,9 @@
 /// How repros keep the choices of the search. `programs` are the names of program_names().
 namespace lockstep::verify {
 
-/// "pause at receive 3 of worker-a for 2s", or "outage at send 1 of worker-a for 9s delayed 1s
-/// everywhere"
+/// Formats the fault. Examples:
+/// "pause at receive 3 of worker-a for 2s"
+/// "outage at send 1 of worker-a for 9s delayed 1s everywhere"
 std::string text_of(const RequestFault& fault, const std::vector<std::string>& programs);
 /// Also returns nothing for a fault that cannot strike at its moment.
 std::optional<RequestFault> fault_in(const std::string& text,

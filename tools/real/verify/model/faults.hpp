@@ -139,8 +139,8 @@ enum class Moment : std::uint8_t {
     Receive,  ///< each time that a server sends bytes to it, or that such a call has ended
     Request,  ///< this and the next one count decoded requests. Only repros of format 3 do so
     Reply,
-    Start,    ///< the start of the run, where a wrong clock begins; the number is unused
-    Connect,  ///< each time that the program opens a connection. Only outages begin there
+    Start,    ///< the start of the run, for wrong clocks; RequestFault::number is unused
+    Connect,  ///< the program opens a connection; only for outages
 };
 
 /// A fault that begins at a given send, receive or other Moment of one program.
@@ -149,9 +149,12 @@ struct RequestFault {
     std::size_t program = 0;
     Moment moment = Moment::Send;
     std::uint32_t number = 1;
-    /// The length of the fault. A kill lasts until the restart, and a deploy until SIGTERM. A
-    /// failover lasts from the cut to the leader's death, and a planned failover until the old
-    /// primary closes its connections. For a wrong clock, this is the clock's error.
+    /// The length of the fault. For some kinds, it has a special meaning:
+    /// - kill: the time until the restart
+    /// - deploy: the time until SIGTERM
+    /// - failover: the time from cutting the leader off to killing it
+    /// - planned failover: the time until the old primary closes its connections
+    /// - wrong clock: the clock's error
     Duration lasts{};
     bool strikes_all = false;  ///< an outage of all programs, and not only of this one
     /// Delays the start of an Outage or Vanish, so that the fault hits during a blocking read.
@@ -163,8 +166,8 @@ struct RequestFault {
     bool operator==(const RequestFault&) const = default;
 };
 
-/// True if the fault holds back the program's send. A failover does so only until the leader has
-/// been cut off or hands over.
+/// True if the fault delays the program's send. A failover delays the send only until the leader is
+/// cut off, or begins to hand over its role.
 inline bool holds_send(const RequestFault& fault) {
     return fault.is_at_send() && (is_wait(fault.kind) || is_failover(fault.kind));
 }

@@ -28,7 +28,7 @@ std::string programs_text(const Application& application) {
     return joined(all, "; ");
 }
 
-/// Returns why these servers or options rule that kind out, or "".
+/// Returns why this kind of fault cannot be injected with the user's servers and options, or "".
 std::string why_ruled_out(FaultKind kind, const Subject& subject) {
     const Application& application = subject.application;
     const bool needs_server = traits_of(kind).needs_network || is_only_drawn(kind);

@@ -39,7 +39,8 @@ struct Report : adapter::Tally {
     std::vector<std::string> lowered{};    ///< see Controls::lowered()
     /// The kinds of faults that even a complete search would not try, each with the reason.
     std::map<std::string, std::string> missing_kinds{};
-    /// False if this report merges shards of a release without `missing_kinds`.
+    /// False if the merged shards come from an older Lockstep, which did not record
+    /// `missing_kinds`.
     bool has_reasons = true;
     std::set<std::string> warnings{};
     std::string doubt{};  ///< why no search can prove anything: a line, and then details

@@ -18,8 +18,10 @@ using adapter::truth_json;
 using harness::printable;
 using history::JsonObject;
 
-/// The JSON of 0.6.0 had no key `format`, and no `cases`. Format 2 had no `set_aside`, and none of
-/// the keys after it. Format 3 had no `lowered` and no `missing_kinds`.
+/// The version of a shard's JSON. Lockstep 0.6.0 wrote no version.
+/// - Format 2 added `format` and `cases`.
+/// - Format 3 added `set_aside` and several other keys.
+/// - Format 4 added `lowered` and `missing_kinds`.
 constexpr std::uint64_t format_of_shards = 4;
 /// Format 2 had the first five.
 constexpr std::array stored_parts{Part::Likeliest,     Part::Groups,        Part::LookAlikes,

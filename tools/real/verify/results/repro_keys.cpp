@@ -17,7 +17,8 @@ using Texts = std::vector<std::string>;
 
 /// Format 3 was the first. It had no Choices, and kept the faults at requests as tables.
 /// Format 4 had no faults of the infrastructure, and no failures that are set aside.
-/// Format 5 had only outages of one program at a send, no planned failover and no vanished server.
+/// Format 5 had no planned failovers and no vanished servers. Its outages always hit one program,
+/// and began at a send.
 constexpr std::uint64_t newest_format = 6;
 constexpr std::uint64_t format_with_infrastructure = 5;
 

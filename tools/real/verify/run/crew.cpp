@@ -296,8 +296,8 @@ void Crew::on_exit(std::size_t number, int status) {
         site_.tell({Life, {}, site_.name_of(number), "fails with " + program.last_failure});
 }
 
-/// Returns a hit for each program that the outage affects. The other programs are treated as if
-/// they were about to send.
+/// Expands the outage to one Hit for each program that it affects. The Hits of programs that did
+/// not trigger the outage get Moment::Send.
 std::vector<Traffic::Hit> Crew::hit_for_each_program(const Traffic::Hit& outage) const {
     std::vector<Traffic::Hit> all{outage};
     for (std::size_t number = 0; outage.fault.strikes_all && number < programs_.size(); ++number) {

@@ -9,9 +9,11 @@
 /// Makes one line of many requests. Requests are in the order in which they were sent.
 namespace lockstep::verify {
 
-/// Collapses loops: keeps the first request of each, and counts the repetitions in its
-/// Request::repeats and Request::similar. Never merges two different writes to the `checked` data.
-/// If no request names that data, it never merges any two different writes.
+/// Shortens a list of requests by keeping only the first request of each loop. Request::repeats and
+/// Request::similar count the dropped repetitions.
+///
+/// Different writes to the `checked` data stay separate. If no request names the `checked` data,
+/// all different writes stay separate.
 std::vector<Request> with_loops_folded(const std::vector<Request>& requests, const Names& checked);
 
 /// Replaces a program's consecutive calls on a database of SQLite and on its journal by one

@@ -41,8 +41,9 @@ inline Touch touch_of(const Request& request) {
 inline constexpr Duration longest_unskipped = seconds(3'600);
 inline constexpr std::uint64_t most_unskipped_requests = 10'000;
 
-/// True if the run `passed` would have hung without its time skips. The caller repeats the run
-/// without skips up to the time `until`, and passes the requests that still repeat as `loops`.
+/// True if the run `passed` would have hung without its time skips. To find out, first repeat the
+/// run without skips. `until` is the time at which that second run ended, and `loops` are the
+/// requests that it was still repeating.
 bool is_cured_by_skip(const Observed& passed, const std::vector<Touch>& loops, Duration until);
 /// True if the time skip may have let a lease expire: a program kept writing some data before the
 /// skip, and a request on that data got a new reply after it. A request that could not be decoded

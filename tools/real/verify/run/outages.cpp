@@ -65,7 +65,8 @@ void Outages::announce(const Traffic::Hit& hit) {
 }
 
 void Outages::begin(const Traffic::Hit& hit, const Traffic& traffic) {
-    // The connection that is being opened must be refused, and not reset.
+    // Reset the existing connections, unless the outage is silent. Skip the peer that the program
+    // is just connecting to: the program must see "refused" there, and not "reset".
     for (const sandbox::NodeId target : targets_of(hit))
         if (!is_silent(hit.fault.kind) &&
             (hit.fault.moment != Moment::Connect || target != hit.peer))

@@ -18,9 +18,10 @@ bool is_a_pass(const RunResult& result) {
     return result.error.empty() && result.verdict.outcome == adapter::Outcome::Passed;
 }
 
-/// Returns a run that shows a real recovery, or std::nullopt. `patient` is a run that passed after
-/// its workers got the extra time `longest`. That proves nothing if the check also passes with idle
-/// workers, because the wrong data may simply have expired.
+/// Checks that the workers really repaired the data, and that the wrong data did not just expire.
+/// `patient` is a run that passed with the extra time `longest`. A recovery is real if the check
+/// still fails when the workers are idle for the extra time. Returns a run with a real recovery, or
+/// std::nullopt.
 std::optional<Observed> true_recovery(Duration longest, Observed patient, const Subject& subject,
                                       const Episode& episode, const adapter::EpisodeFiles& files,
                                       adapter::Outcome failure) {
@@ -49,9 +50,11 @@ void announce_wait(const RunResult& failure, Duration longest, const adapter::Ep
         complaint.empty() ? "" : " with `" + shortened(complaint, 80) + "`", length_text(longest));
 }
 
-/// If the longer run `later` fails in another way, copies its story into `failure` and returns
-/// true. That story is better, because at the end of --for, late work looks like lost work. Keeps
-/// the verdict and the digest, because control runs and repros are compared with them.
+/// Replaces the story of `failure` with that of the longer run `later`, if `later` fails
+/// differently. Returns true if it did so.
+///
+/// The longer run explains more, because a short run cannot tell late work from lost work. The
+/// verdict and the digest stay unchanged, because control runs and repros are compared with them.
 bool take_later_story(RunResult& failure, RunResult later, Duration recovery) {
     if (!later.error.empty() || !is_failure(later.verdict.outcome)) return false;
     if (later.verdict.outcome == failure.verdict.outcome &&
@@ -69,9 +72,9 @@ bool take_later_story(RunResult& failure, RunResult later, Duration recovery) {
     return true;
 }
 
-/// Repeats the failed run with more and more time for the workers. If they recover, `result`
-/// becomes a pass. Returns false if the written log and timeline belong to another run than the
-/// story.
+/// Repeats the failed run with each extra time in `recoveries`. If the workers recover, `result`
+/// becomes a pass. These runs overwrite the log and timeline files. Returns true if the files still
+/// match the story in `result`.
 bool await_recovery(RunResult& result, const std::vector<Duration>& recoveries,
                     const Subject& subject, const Episode& episode,
                     const adapter::EpisodeFiles& files) {
@@ -93,9 +96,10 @@ bool await_recovery(RunResult& result, const std::vector<Duration>& recoveries,
     return recoveries.empty();
 }
 
-/// Returns the kinds of requests that first appeared after --for ended, and how long after.
+/// Finds the requests that first appeared after the time of --for was over. Maps the shape of each
+/// request to how late it appeared.
 std::map<std::uint64_t, Duration> late_news(const Observed& of) {
-    std::map<std::uint64_t, Duration> all;  // by their shapes
+    std::map<std::uint64_t, Duration> all;
     for (const Hint& hint : of.hints)
         if (const auto place = hint.first_receive ? hint.first_receive : hint.first_send;
             place && hint.is_new && of.places[*place].at > of.overtime_from)
@@ -122,7 +126,7 @@ std::optional<Episode> recovering_without_skips(Episode episode, const Observed&
         return std::nullopt;
     episode.unskipped_from = recovered.skip->from;
     episode.is_hasty = true;
-    // Leave a quarter of the time limit for the normal work during --for.
+    // Recovery gets at most 3/4 of the time limit. The rest is for normal work (option --for).
     episode.recoveries = {std::min(recovered.recovery->given, longest_unskipped * 3 / 4)};
     return episode;
 }

@@ -85,9 +85,10 @@ private:
         std::string last_words;
         std::optional<Duration> received;
     };
-    /// The state for detecting loops, kept for each request signature. A request repeats a loop if
-    /// no new signature has appeared since its last occurrence. In A B A B, the second B repeats a
-    /// loop. The second A does not, because B was new.
+    /// The state for detecting loops, kept for each request signature. A request counts as a
+    /// repetition if no new signature has appeared since it last occurred.
+    /// Example: in A B A B, the second B is a repetition. The second A is not, because B first
+    /// appeared between the two As.
     struct Round {
         std::size_t signatures_then = 0;  ///< how many were known at the latest such request
         std::size_t place = 0;            ///< in `kept_`: the latest such request that was kept

@@ -86,8 +86,8 @@ ServerFaults::Step ServerFaults::cut_off_leader(Active& one) {
     return Step::CutOff;
 }
 
-/// The command FAILOVER of Redis 6.2 holds writes back until the replica has them all. Then the two
-/// change roles.
+/// Starts a planned failover with the FAILOVER command of Redis 6.2. The primary blocks writes
+/// until its replica has caught up, and then they swap roles.
 ServerFaults::Step ServerFaults::hand_over(const Active& one) {
     adapter::ServerGroup& group = site_.engine.servers_of(one.part);
     const bool has_begun =
@@ -101,8 +101,8 @@ ServerFaults::Step ServerFaults::hand_over(const Active& one) {
     return Step::Electing;
 }
 
-/// Announces the new primary to the sentinels. They accept it from a hello message with a higher
-/// epoch.
+/// Announces the new primary to the Redis sentinels, by publishing a hello message. They accept the
+/// message because its epoch is higher than theirs.
 ServerFaults::Step ServerFaults::tell_sentinels(Active& one) {
     constexpr std::uint64_t epochs_per_failover = 1'000;
     adapter::ServerGroup& group = site_.engine.servers_of(one.part);
@@ -122,7 +122,8 @@ ServerFaults::Step ServerFaults::tell_sentinels(Active& one) {
     return Step::Announcing;
 }
 
-/// Sentinels disconnect the clients of a server whose role has changed, and clients rely on that.
+/// Disconnects the clients of the old primary when the fault ends. Real sentinels do the same, and
+/// clients rely on it to find the new primary.
 ServerFaults::Step ServerFaults::close_connections(const Active& one) {
     const Duration waited = site_.now() - one.since;
     if (waited < one.hit.fault.lasts) return one.step;

@@ -72,7 +72,8 @@ struct OtherRoute {
 
 struct RandomSeed {
     std::uint64_t seed = 0;
-    /// A kind of fault that this seed is sure to inject, and that only random seeds try.
+    /// The kind of this seed's first fault. Set only for the kinds that no other type of case
+    /// injects (see is_only_drawn()).
     std::optional<FaultKind> kind{};
 };
 

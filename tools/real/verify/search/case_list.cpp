@@ -31,8 +31,8 @@ constexpr Duration short_pause = seconds(60) * 14;
 constexpr std::size_t likeliest_ends = 5;
 
 std::uint64_t key_of(const RequestFault& fault) {
-    // For other kinds, leave the length out of the key. It depends on limits that control runs may
-    // lower.
+    // The fault's length is part of the key only for these kinds. The lengths of other kinds can
+    // change during the search, when a control run lowers a limit.
     const bool has_lengths = fault.kind == Deploy || fault.kind == Failover || is_skew(fault.kind);
     return hash_words(hash_words(static_cast<std::uint64_t>(fault.kind), fault.program,
                                  static_cast<std::uint64_t>(fault.moment), fault.number),

@@ -15,7 +15,8 @@
 
 namespace lockstep::verify {
 
-/// The number of runs that infrastructure faults, if enabled, take from the likeliest cases.
+/// The number of runs reserved for infrastructure faults, if they are enabled. Lane::Likeliest gets
+/// that many fewer.
 inline constexpr std::size_t runs_of_infrastructure = 30;
 
 /// Says which cases there are, and which come first.
@@ -118,7 +119,7 @@ inline std::optional<std::size_t> end_of(const Hint& hint) {
 /// In random_seeds.cpp. The faults come at the places of that run, or during its work.
 Episode drawn_episode(const Application& application, std::size_t servers, const Observed& first,
                       std::uint64_t seed);
-/// See RandomSeed::kind.
+/// Returns the value of RandomSeed::kind for this seed.
 std::optional<FaultKind> kind_of_seed(const Application& application, std::uint64_t seed);
 
 }  // namespace lockstep::verify

@@ -16,7 +16,8 @@ namespace {
 
 using adapter::Outcome;
 
-/// Returns a key for grouping similar cases. Each group is repeated only once without time skips.
+/// Returns a key that is equal for cases with similar time skips. To save runs, only one case for
+/// each key is repeated without skips.
 std::uint64_t key_of_skip(const Case& one, const Skip& skip) {
     const auto* const fault = std::get_if<FaultAt>(&one.what);
     std::uint64_t key = fault == nullptr || fault->hint == nullptr ? 0 : fault->hint->shape;
@@ -53,8 +54,8 @@ void FollowUp::add_result(const Case& one, const Episode& episode, Played played
     const Observed& run = played.result.observed;
     if (played.has_verdict()) parts_.remarks.add(played.result);
     if (played.has_verdict() && fault != nullptr && !run.struck_at.back()) {
-        // A missed fault proves nondeterminism only if the case comes from the first run. Other
-        // runs can change when the search shortens its waits.
+        // The fault never fired. If this case replays the first run, the programs must be
+        // nondeterministic. Other cases may miss because the search has shortened their waits.
         const bool repeats_first_run = !fault->from->episode.has_faults() &&
                                        fault->from->episode.starts.empty() &&
                                        !episode.choices.is_serial;
@@ -68,7 +69,8 @@ void FollowUp::add_result(const Case& one, const Episode& episode, Played played
     parts_.ledger.add_case(one, episode, played, run.recovery.has_value());
 }
 
-/// True if a run of working_longer() is still needed to compute Recovery::last_news.
+/// True if `run` has recovered, and we still need an equally long fault-free run to compare it
+/// with. The comparison gives Recovery::last_news.
 bool FollowUp::needs_longer_run(const Observed& run) const {
     return run.recovery && !longer_runs_.contains(run.recovery->given) &&
            !does_usual_work_late(run, parts_.first);
@@ -86,8 +88,8 @@ bool FollowUp::settle_recovery(const Case& one, const Episode& episode, Played p
     const Observed none;
     const Observed& longer = longer_runs_.contains(given) ? longer_runs_[given] : none;
     set_last_news(run, longer);
-    // Repeat the run without time skips. That run is too short to prove a failure, so it can change
-    // only the reason why the case is set aside.
+    // Test whether the workers also recover without time skips. The case is set aside either way,
+    // because this run is too short to prove a failure. Only the reported reason can change.
     const std::optional<Episode> unskipped = recovering_without_skips(episode, run);
     if (run.recovery && run.recovery->last_news > Duration() && unskipped) {
         const std::uint64_t key = key_of_skip(one, run.skip.value_or(Skip()));
@@ -121,8 +123,8 @@ bool FollowUp::settle_skip(Case& one, const Episode& episode, Played played) {
     return true;
 }
 
-/// Returns the run without time skips that all cases with this key_of_skip() share. Returns null if
-/// no time is left to make it.
+/// Repeats the run without time skips, and caches the result by key_of_skip(). Returns null if no
+/// time is left for the run.
 const FollowUp::Unskipped* FollowUp::unskipped_run(const Case& one, Episode episode,
                                                    const Observed& run) {
     const Skip skip = run.skip.value_or(Skip());

@@ -12,8 +12,8 @@
 
 namespace lockstep::verify {
 
-/// Decides whether a case has passed, has failed, or is set aside, and enters it into the ledger.
-/// A failure, a late recovery or a skip of time may need further runs for that.
+/// Decides whether a case has passed, has failed, or is set aside, and records that in the Ledger.
+/// It may start further runs to examine a failure, a late recovery or a time skip.
 class FollowUp {
 public:
     /// The parts of the search that FollowUp reads and updates.
@@ -26,7 +26,8 @@ public:
         CaseList& list;
         Controls& controls;
     };
-    /// Returns nothing after Ctrl-C, or if the budget is used up. `stage` is for the progress line.
+    /// Runs one episode. Returns std::nullopt after Ctrl-C, or if the budget is used up. The
+    /// progress line shows `stage`.
     using Play = std::function<std::optional<Played>(const Episode&, const char* stage)>;
 
     FollowUp(const Parts& parts, Play play) : parts_(parts), play_(std::move(play)) {}

@@ -15,15 +15,16 @@ namespace {
 constexpr std::size_t most_attempts_listed = 20;
 /// A wait for the server counts as a blocking read if it lasts at least this long.
 constexpr Duration shortest_blocking_read = milliseconds(100);
-/// The clock errors to try, in thousandths of the limit. Most are not round, because a multiple of
-/// a program's period may have no effect. A limit of 45 s gives 41.3, 45, 7.3, 2.1 and 0.3 s.
+/// The clock errors to try, in thousandths of the limit. With a limit of 45 s, 917 means 0.917 * 45
+/// s = 41.3 s. Most values are not round, because an error that is a multiple of a program's timer
+/// period may have no effect.
 constexpr std::array<std::int64_t, 5> clock_errors{917, 1'000, 163, 47, 7};
 
 constexpr std::array kinds_of_outage{FaultKind::TotalOutage, FaultKind::Outage,
                                      FaultKind::SilentTotalOutage, FaultKind::SilentOutage};
 
-/// Ranks outages that refuse connections before silent ones, because a program notices them at
-/// once.
+/// Returns the starting rank for this kind of fault. Silent outages are tried later than outages
+/// that refuse connections, because a program needs longer to notice them.
 std::uint32_t rank_of_variant(FaultKind kind) {
     return is_silent(kind) ? second_choice : 0;
 }
@@ -83,8 +84,8 @@ void CaseList::add_in_turns(const Source& source, Kinds kinds, Duration until) {
     }
 }
 
-/// Adds an outage at each first connection. Failing to connect runs other code than losing a
-/// connection.
+/// Adds an outage at each program's first connection to each server. Programs handle a failed
+/// connect and a lost connection in different code, so both need a test.
 void CaseList::add_outages_at_connects(const Source& source) {
     std::uint32_t rank = second_choice;
     for (const Place& place : source.run.first_connections) {
@@ -103,7 +104,8 @@ void CaseList::add_outages_at_connects(const Source& source) {
     }
 }
 
-/// Gives a high priority to faults during the first blocking read of each request shape.
+/// Adds high-priority faults during blocking reads. Of the reads with the same Hint::shape, only
+/// the first gets these faults.
 void CaseList::add_blocking_reads(const Source& source) {
     std::set<std::uint64_t> shapes;
     std::uint32_t rank = second_choice;

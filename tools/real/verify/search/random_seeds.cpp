@@ -14,8 +14,8 @@ bool is_timed(FaultKind kind) {
     return is_only_drawn(kind) || kind == FaultKind::Restart;
 }
 
-/// Returns the kind of the seed's first fault. Consecutive seeds cycle through the timed kinds,
-/// because no other part of the search tries those.
+/// Returns the kind of the seed's first fault. Consecutive seeds cycle through the kinds of
+/// is_timed(), because only random seeds inject faults at random times.
 std::optional<FaultKind> first_kind_of(const Application& application, std::uint64_t seed) {
     std::vector<FaultKind> timed = application.kinds;
     std::erase_if(timed, [](FaultKind kind) { return !is_timed(kind); });

@@ -15,14 +15,14 @@ inline constexpr std::uint32_t behind_all_occurrences = 1'000'000;
 inline constexpr std::uint32_t second_choice = 2;
 /// A further fault at a request that the first run has, too.
 inline constexpr std::uint32_t usual_request = 5;
-/// Ranks infrastructure faults last once their reserved runs are used up. They are slow, and mostly
-/// find the same bugs as a lost request.
+/// A large rank penalty for infrastructure faults beyond their reserved runs. These faults are slow
+/// to run, and mostly find the same bugs as a lost request.
 inline constexpr std::uint32_t of_infrastructure = 100 * per_occurrence;
-/// Lane::Infrastructure tries this many long outages with refused connections for each variant. The
-/// variants are a silent outage, a restart, and a shorter outage.
+/// Lane::Infrastructure tries this many ordinary outages for each silent outage, restart or short
+/// outage. An ordinary outage is long, and refuses connections.
 inline constexpr std::uint32_t outages_per_variant = 3;
-/// Ranks a wrong clock later for each further copy of a program, because it mostly finds the same
-/// bugs.
+/// The rank penalty for a wrong clock in a copy of a program: 0 for the first copy, 4 for the
+/// second, 8 for the third. Further copies mostly show the same bugs.
 inline constexpr std::uint32_t per_further_copy = 4;
 
 // Of interleavings.

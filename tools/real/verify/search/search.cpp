@@ -169,8 +169,8 @@ private:
         application_.calm.endless = first->result.observed.endless;
         application_.calm.requests = first->result.requests();
         if (!first->failed()) application_.calm.quiet = first->result.observed.longest_quiet;
-        // Run again: the pace that was just measured changes the time skips, and so the sends and
-        // receives.
+        // Repeat the run with the values just stored in `application_.calm`. They change when time
+        // is skipped, so the sends and receives may differ from those of the first try.
         if (!first->failed() && first->result.observed.has_unasked_pause) first = play_together();
         if (!first) return false;
         first_ = first->result.observed;
@@ -184,8 +184,8 @@ private:
             if (has_failed) first->repeats = true;
             ledger_.add_case({FaultFree(), {Lane::Likeliest}}, together(application_), *first);
         }
-        // Do not search on if the workers hang without a fault: each run would take a simulated
-        // day.
+        // Stop if the fault-free run has failed, unless `keeps_going` is set. Always stop if it
+        // hung, because each further run would then take a simulated day.
         if (!has_failed ||
             (options_.keeps_going && is_users_objection(first->result.verdict.outcome)))
             return true;
@@ -238,9 +238,10 @@ private:
         follow_up_ = nullptr;
     }
 
-    /// Runs the cases in the order that Turns chooses. The search is undecided if a limit stops it
-    /// while likeliest cases are left. After `last_of_likeliest` runs, the remaining ones count as
-    /// cases of the second part, and no longer make it undecided.
+    /// Runs the cases in the order that Turns chooses.
+    ///
+    /// Untried cases in Lane::Likeliest make the search undecided. If the search has made at least
+    /// `last_of_likeliest` runs, they are moved to Lane::Groups, so that it can still pass.
     void play_in_turns(std::uint64_t last_of_likeliest, const Tools& tools) {
         Turns turns(frontier_, std::ranges::all_of(application_.kinds, is_of_infrastructure));
         batch_ = turns.opening();

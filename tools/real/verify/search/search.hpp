@@ -14,11 +14,12 @@
 /// The search of `lockstep verify`. docs/test-your-program.md describes its order.
 namespace lockstep::verify {
 
-/// After this many runs, including control runs, reaching a limit no longer makes a search
-/// undecided.
+/// A search that a limit stops early can be undecided only if it has made fewer runs than this.
+/// Control runs count too.
 inline constexpr std::uint64_t most_runs_of_first_part = 150;
-/// The default numbers of runs, if the user sets no limit. The first is for faults at one request
-/// of each group of similar requests. The second is for all remaining cases.
+/// The default limits on the number of runs. `usual_runs_of_groups` is for the cases that inject a
+/// fault at one request of each group of similar requests. `usual_runs_of_rest` is for the
+/// remaining cases.
 inline constexpr std::uint64_t usual_runs_of_groups = 3'000;
 inline constexpr std::uint64_t usual_runs_of_rest = 200;
 

@@ -42,7 +42,8 @@ std::optional<FaultKind> kind_of(const Case& one) {
         one.what);
 }
 
-/// Ranks writes before reads, unlike Lane::Groups, because a fault mostly does its harm at a write.
+/// Returns the rank of a case among those with the same kind of fault; lower runs first. Reads in
+/// Lane::Groups get a penalty, because faults do most harm at writes.
 std::uint64_t rank_in_its_kind(const Case& one) {
     const auto* const at = std::get_if<FaultAt>(&one.what);
     const bool is_read = at != nullptr && at->hint != nullptr && !at->hint->changes;
@@ -67,8 +68,8 @@ std::vector<Case> Turns::opening() {
     for (const FaultKind kind : kinds_of_opening)
         if (std::optional<Case> one = best_of(kind, Lane::LookAlikes))
             taken.push_back(*std::move(one));
-    // Also take the run in which one worker is ahead. It reveals good places for infrastructure
-    // faults.
+    // Also take the fault-free run in which one worker has a head start (kind_of() files it under
+    // Overlap). It reveals good places for infrastructure faults.
     if (std::optional<Case> ahead = best_of(FaultKind::Overlap, Lane::Infrastructure))
         taken.push_back(*std::move(ahead));
     return taken;
@@ -97,8 +98,8 @@ std::optional<Case> Turns::for_depth(const Room& room) {
 
 std::vector<Case> Turns::next(std::size_t most, Room room) {
     std::vector<Case> taken;
-    // Run infrastructure cases in small batches of their own, because their results add better
-    // cases.
+    // Run infrastructure cases in small, separate batches. Their results add more promising cases,
+    // which should run soon.
     if (is_only_infrastructure_ && frontier_.has(Lane::Infrastructure) && room.of_groups > 0) {
         most = std::min<std::size_t>(most, batch_of_infrastructure);
         room.of_groups = std::min(room.of_groups, frontier_.left(Part::Infrastructure));

@@ -9,9 +9,10 @@
 
 namespace lockstep::verify {
 
-/// Says which case of the frontier comes next. Users often stop a search after a few minutes, so
-/// each kind of fault gets its best case first. After that, the search alternates between breadth
-/// and depth: one run goes to the next kind in turn, and one to the best case of the best lane.
+/// Chooses which cases to run next. Users often stop a search after a few minutes, so it begins
+/// with the best case of each kind of fault. After that, it alternates between:
+/// - breadth: the best case of the next kind of fault, in round-robin order;
+/// - depth: the best case of the most promising lane.
 class Turns {
 public:
     /// How many more cases the search may try.
@@ -20,7 +21,8 @@ public:
         std::uint64_t of_rest = 0;
     };
 
-    /// If the user has asked only for faults of the infrastructure, those get all turns first.
+    /// Set `is_only_infrastructure` if the user has enabled only infrastructure faults.
+    /// Lane::Infrastructure then runs first.
     Turns(Frontier& frontier, bool is_only_infrastructure)
         : frontier_(frontier), is_only_infrastructure_(is_only_infrastructure) {}
 

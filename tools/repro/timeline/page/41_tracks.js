@@ -13,8 +13,9 @@ function drawFaults(parent, row) {
       const limit = next ? Math.min(view.width, x(next.from)) : view.width;
       svg(parent, "rect", { x: left, y, width, height: 16, rx: 2,
                             class: fault.kind.startsWith("pause") ? "fault fault-pause" : "fault" }, null, tip);
-      // The label stands in the bar, after it or before it. If it fits nowhere, it takes the widest gap.
-      // A label before its bar keeps clear of the previous bar, or it would seem to belong to that.
+      // Put the label in the first gap that fits: inside the bar, after it, or before it. If none
+      // fits, use the widest. Stay 40 px away from the previous bar, so that it is clear which bar
+      // is meant.
       const gaps = [width, limit - left - width, left - taken - 40].map((gap) => gap - 10);
       const needed = Math.min(textWidth(fault.label), Math.max(...gaps));
       const place = gaps.findIndex((gap) => gap >= needed);
