@@ -21,10 +21,10 @@ void on_unknown_service(void (*call)());
 
 /// True if this program has the service, and it is the one of scenarios/services/adversary.
 bool is_adversary(const std::string& service);
-/// True if this program has the service, and it is the simulated `lockstepd`.
+/// True if `service` names the simulated `lockstepd`, and this program includes it.
 bool is_lockstepd(const std::string& service);
-/// True for the two services that run the core in the simulated world. Unlike models and users'
-/// services, they promise progress within known times.
+/// True for `raft` and `lockstepd`, the two services that run Lockstep's core in the simulated
+/// world. Only these two promise to make progress within known times.
 bool is_raft_or_lockstepd(const std::string& service);
 
 }  // namespace lockstep::harness

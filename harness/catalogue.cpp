@@ -291,7 +291,8 @@ void keep_former_defaults(scenario::Scenario& scenario) {
     if (service->built_in_as == "dynamodb") keep("timeout", "1s");
 }
 
-/// Returns the swarm of which `name` is the mixed variant, or std::nullopt.
+/// If `name` is a mixed variant (see mixed_variants.hpp), returns the scenario that it is based on.
+/// Otherwise returns std::nullopt.
 std::optional<scenario::Scenario> swarm_for_mixed(const std::string& name) {
     const std::string source(source_of_mixed(name));
     if (source.empty() || is_path(name) || find_file(name) != nullptr ||

@@ -36,13 +36,14 @@ enum class Effect : std::uint8_t {
     // Why workload.must_survive could not fail.
     HoldsUnopposed,  ///< no healthy holder had to keep its lock through a fault
     HoldsWithoutLock,
-    // These count the runs that could have broken fencing or lost a grant. A run adds 0 or 1.
-    RunsWithRiskCounts,  ///< runs that measured the next two counts, which 0.8.0 did not have
-    /// Fencing had to act: a former holder's write reached the store after a later holder's
-    /// request. The write counts even if the store accepted it, or if it was only a retry.
+    // The next three effects tell how many runs put fencing or a grant at risk. A run adds 0 or 1.
+    RunsWithRiskCounts,  ///< runs that measured the next two effects; 0 in results of 0.8.0
+    /// Runs in which a former holder's write reached the store after a newer holder had used the
+    /// store. The write counts even if the store accepted it, or if it was only a retry.
     RunsWithLateWrite,
-    RunsWithGrantAtRisk,  ///< see Mark::GrantAtRisk
-    // The settings kept the service from working (excuse_unworkable_settings). Each is 0 or 1.
+    RunsWithGrantAtRisk,  ///< runs in which a grant outlived the leader that made it
+    // Each effect below is a reason why a run's settings kept the service from working. A run adds
+    // 0 or 1. See excuse_unworkable_settings().
     RunsWithTiedTimeouts,
     RunsWithLateHeartbeats,
     RunsWithShortConnections,

@@ -18,7 +18,8 @@ using properties::Verdict;
 
 constexpr std::string_view call_applied_twice = "call-applied-twice";
 
-/// Returns the Violation::kind that the property had in this run, or would have had.
+/// Returns the Violation::kind of the property's first violation in this run. If there was no
+/// violation, returns the kind to expect for the run's resource, or "".
 std::string_view kind_of_failure(PropertyId id, const Outcome& outcome) {
     for (const properties::Report& report : outcome.reports)
         if (report.id == id && report.first) return report.first->kind;

@@ -10,16 +10,17 @@
 namespace lockstep::harness {
 namespace {
 
-/// Returns random values for limits that clients cannot notice. Any scenario can use them.
+/// Returns random choices for the server's internal limits. Clients cannot notice these limits, so
+/// the choices are safe in any scenario.
 std::vector<scenario::Choice> unseen_limits() {
     return {{"limits.ended_nonces", {"32", "1", "1..4"}},
             {"limits.idle_clients", {"1000", "0..2"}},
             {"raft.large_table", {"4096", "0..8"}}};
 }
 
-/// Returns settings under which the clients ask for more than the lock table allows. Each limit is
-/// high in half of the seeds, because a request that one limit refuses never tests the next. Some
-/// workers never get all their locks, so the run does not demand that the service recovers.
+/// Returns settings under which the clients exceed the limits of the lock table. Each limit is low
+/// in only half of the seeds, so that requests also get past it and reach the other limits. The run
+/// does not check recovery, because some workers never get all their locks.
 std::vector<scenario::Choice> full_table() {
     return {{"service_settings.client", {"session", "session", "drawn", "library"}},
             {"service_settings.name_bytes", {"67108864"}},

@@ -4,12 +4,13 @@
 
 #include <string_view>
 
-/// Each swarm of `lockstepd` has a variant whose servers change between two versions
-/// (scenarios/world/upgrade_plan.hpp). The variant has no file of its own.
+/// A mixed variant of a scenario switches its servers between an old version and the current one
+/// (scenarios/world/upgrade_plan.hpp). Every scenario with random faults for `lockstepd` has such a
+/// variant. Variants are generated, so they have no scenario files.
 namespace lockstep::harness {
 
 inline constexpr std::string_view mixed_suffix = "-mixed";
-/// One more variant, in which the lock table refuses requests all the time.
+/// The name of an extra variant, whose low limits make the lock table refuse many requests.
 inline constexpr std::string_view full_table_variant = "lockstepd-limits-mixed";
 
 /// True if the scenario draws random faults for `lockstepd`.

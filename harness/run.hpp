@@ -192,7 +192,8 @@ struct Outcome {
     std::vector<Duration> takeovers = {};
     /// One count for each `[[fault]]` of the scenario, in the order of its file.
     std::vector<FaultCount> written_faults = {};
-    /// The run got stuck because too many messages were in flight. Results do not store this.
+    /// True if the run got stuck because too many messages were in flight. This field is not saved
+    /// in results files.
     bool is_flooded = false;
 };
 

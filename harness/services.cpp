@@ -251,7 +251,8 @@ std::optional<scenario::Objection> check_drawn_settings(const ServiceEntry& serv
     return std::nullopt;
 }
 
-/// Checks each service and worker that [draw] lists. scenario::check cannot know their names.
+/// Validates the services and workers that the scenario lists under [draw]. scenario::check cannot
+/// do this, because it does not know which services and workers the program has.
 std::optional<scenario::Objection> check_drawn_names(const scenario::Scenario& scenario) {
     for (const scenario::Choice& choice : scenario.draws) {
         if (choice.key != "service" && choice.key != "workload.worker") continue;

@@ -68,7 +68,8 @@ std::uint16_t message_kind(const ServiceEntry& service, std::string_view name);
 /// Returns the names that randomly drawn plans can use: the service's messages, then those of
 /// resources, and the service's roles.
 scenario::Vocabulary message_names(const ServiceEntry& service);
-/// False for a lock that lasts as long as a connection, and for a service without any lock.
+/// True if the service's locks have a lease. False if a lock lasts as long as its connection, or if
+/// the service has no locks.
 bool has_lease(const ServiceEntry& service);
 
 /// Returns true if the service's reports are evidence for the property. Without evidence, the

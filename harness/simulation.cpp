@@ -392,7 +392,8 @@ bool Simulation::recover() {
 /// Waits until the run has healed. If hiccups leave the service too little time for that, the run
 /// never heals, and its recovery is not exercised. Returns false if the run is over.
 bool Simulation::settle() {
-    // A fault may hold back a message or a sync for any time.
+    // A fault can delay a message or a disk sync for arbitrarily long. So start the time limit only
+    // when the last of them has completed.
     const sim::SimTime from = std::max(world_.now(), settles_);
     const Duration limit = longest_settling();
     while (!healed_) {
@@ -487,7 +488,7 @@ Duration Simulation::longest_settling() const {
            settings_.live1_bound() * changes;
 }
 
-/// True if the operator has an unfinished operation that must still complete. It need not complete
+/// True if the run must still wait for the operator to finish an operation. The run does not wait
 /// if disks have lost data, or if the cluster is restored from a backup.
 bool Simulation::operator_works() const {
     if (restores(settings_) && world_.now().ns >= services::lockstepd::lost_at.in(settings_).ns)

@@ -93,8 +93,8 @@ std::optional<Scenario> repaired_combination(const Scenario& scenario, std::uint
             invalid->key = "raft.election_timeout_min";
         if (conflict)
             in_vain = std::ranges::any_of(scenario.draws, is_in_conflict) ? 0 : in_vain + 1;
-        // If redrawing never resolves a conflict, the scenario's fixed settings cause it. Accept
-        // those.
+        // Draw again if the values are invalid or in conflict. But accept a conflict that persists
+        // without involving a drawn key, because the scenario's fixed settings cause it.
         if (invalid || (conflict && in_vain < tries_without_own_key)) continue;
         for (const auto& lines : drawn) notes.insert(notes.end(), lines.begin(), lines.end());
         return chosen;

@@ -3,12 +3,13 @@
 #include <string>
 #include <vector>
 
-/// The keys that the reader knows, from the tables by which it reads them.
+/// Lists the valid keys of a scenario file. The lists come from the parser's own tables.
 namespace lockstep::scenario {
 
-/// Returns the keys outside of lists and of [repro], such as `lease.ttl` and `swarm.kinds`.
+/// Returns the keys of plain settings, such as `lease.ttl` and `swarm.kinds`. Leaves out [repro]
+/// and repeated tables such as [[fault]].
 std::vector<std::string> setting_keys();
-/// Returns the keys of a [[fault]] of any kind, such as `for` and `when.nth`.
+/// Returns all keys that a [[fault]] can have, such as `for` and `when.nth`.
 std::vector<std::string> fault_keys();
 std::vector<std::string> operation_keys();
 

@@ -24,13 +24,14 @@ public:
           patience_(run.workload.request_timeout.value_or(run.ttl)) {}
 
     void draw() {
-        // Stall a holder in 3 of 4 runs with a store, because only a store checks tokens. Otherwise
-        // do so in 1 of 4 runs, because each stall takes a whole lease away from other faults.
+        // If the resource is a store, which checks tokens, stall a holder in 3 of 4 runs. For other
+        // resources, 1 of 4 is enough: a stall lasts longer than a lease, and leaves less time to
+        // test other faults.
         const std::uint64_t quarters = run_.resource == ResourceKind::Store ? 3 : 1;
         if (draws_.below(4) >= quarters) return;
         const std::size_t before = run_.plan.size();
         const Duration latest = std::max(Duration(), run_.faults_for - takeover_ * 2);
-        // The first stall comes early, so that even a long lease can expire while the faults last.
+        // Start the first stall early, so that even a long lease expires within `faults_for`.
         stall(Duration(), latest / 4);
         // Another fault may kill the stalled holder or delay the takeover, so try a second time.
         if (run_.faults_for > takeover_ * 4) stall(takeover_ * 2, latest);
@@ -41,7 +42,7 @@ public:
 private:
     using enum sim::FaultKind;
 
-    /// A run waits only a minute for delayed messages after its faults have ended.
+    /// Caps the delay of a write. A run cannot end until all delayed messages have arrived.
     static constexpr Duration longest_delay = seconds(50);
 
     Duration between(Duration least, Duration most) {
@@ -70,7 +71,8 @@ private:
         const auto kind = one_of(std::move(kinds));
         if (!kind) return;
         const Duration start = between(earliest, latest);
-        // A new leader starts each lease anew, so a takeover can take several leases.
+        // Stall for up to four times the normal takeover time, because each change of leader
+        // restarts the holder's lease.
         const Duration length = between(takeover_ * 3 / 2, takeover_ * 4);
         sim::Fault fault;
         fault.kind = *kind;
@@ -82,7 +84,8 @@ private:
         if (*kind == Delay) delay_write(fault, start, length);
         if (*kind == Cut) cut_off(fault, start);
         const std::uint64_t company = draws_.below(4);
-        // A failover would renew the lease, which would then outlast the short cut.
+        // Do not combine a cut with a failover. The new leader would restart the lease, so the
+        // lease would not expire during the cut.
         if (company == 0 && *kind != Cut) fail_over(start);
         if (company == 1) crash_store(start, *kind == Cut ? patience_ : length);
     }
@@ -95,8 +98,8 @@ private:
         add(std::move(fault), start, patience_);
     }
 
-    /// A cut drops the write, so only a retry can arrive late. The cut must therefore outlast the
-    /// rest of the lease, but end before the holder stops retrying.
+    /// Cuts the holder off from all other processes. The cut ends shortly before the holder stops
+    /// retrying its write. If the lease has expired by then, the next retry is a late write.
     void cut_off(sim::Fault fault, Duration start) {
         fault.peers = {"others"};
         add(std::move(fault), start, between(patience_ * 3 / 4, patience_ * 19 / 20));
@@ -132,9 +135,9 @@ private:
     const Swarm& swarm_;
     const bool has_leader_;
     Prng draws_;
-    /// The time until a silent holder's lock passes on, without other faults.
+    /// How long it takes until another worker gets a stalled holder's lock, if no other fault hits.
     const Duration takeover_;
-    const Duration patience_;  ///< how long a worker repeats a write that has no answer
+    const Duration patience_;  ///< how long a worker retries an unanswered write
 };
 
 }  // namespace

@@ -8,13 +8,14 @@
 /// until another worker has taken the lock and used the store. Ordinary random faults hardly ever
 /// do that, because check and write happen in the same simulated instant.
 ///
-/// These faults come last in the plan, and change none of the others. resolve() calls both
-/// functions below. Call them yourself if you need to set `Resolved::recovery` in between.
+/// These faults are appended to the plan, and do not change the other faults. Most callers use
+/// resolve(), which calls both functions below. Call them separately only if you need to set
+/// `Resolved::recovery` between the two calls.
 namespace lockstep::scenario {
 
 Resolved resolve_without_late_writes(const Scenario& scenario, std::uint64_t seed,
                                      const Vocabulary& words);
-/// Does nothing if the scenario has no swarm, or is a repro.
+/// Appends the faults to `run.plan`. Does nothing for a repro, or a scenario without [swarm].
 void draw_late_writes(const Scenario& scenario, const Vocabulary& words, Resolved& run);
 
 }  // namespace lockstep::scenario

@@ -130,8 +130,8 @@ sim::FaultPlan single_faults(sim::Fault fault, std::size_t position, Drawer& dra
 void plan_listed_faults(const Scenario& s, Drawer& draw, Resolved& r) {
     for (std::size_t i = 0; i < s.faults.size(); ++i) {
         sim::FaultPlan faults = single_faults(s.faults[i], i, draw, r);
-        // Keep old repros valid: up to 0.8.0, this fault dropped only messages that its target
-        // sent.
+        // Up to version 0.8.0, a DropMessage fault without peers dropped only outgoing messages.
+        // Keep that behaviour for repros of those versions.
         for (sim::Fault& fault : faults)
             if (fault.kind == sim::FaultKind::DropMessage && fault.peers.empty() &&
                 fault.direction == sim::Direction::Both && is_repro_up_to(s, "0.8.0"))
@@ -217,8 +217,8 @@ Duration Resolved::longest_turn() const {
 }
 
 Duration Resolved::longest_queue() const {
-    // A worker has a request and a renewal under way. For each, a leader exchanges two messages
-    // with the worker, and two with each other server.
+    // Each worker can have two requests in flight, one of them a renewal. For each request, the
+    // leader handles two messages with the worker, and two with every other server.
     const std::size_t requests = 2 * (clients.size() * sessions + rude_clients.size() * 4 + 1);
     return message_cost * static_cast<std::int64_t>(requests * 2 * servers.size());
 }

@@ -95,8 +95,9 @@ struct Resolved {
     };
     std::vector<ChosenStrike> chosen_strikes{};
     Duration message_cost{};
-    /// `plan` begins with the listed faults, but a fault that is aimed at three processes has three
-    /// entries there. This has the position in Scenario::faults for each of these first entries.
+    /// `plan[i]` comes from `Scenario::faults[listed_positions[i]]`. The two indexes can differ,
+    /// because a fault has one entry in `plan` for each target. Random faults come later in `plan`,
+    /// and have no entry here.
     std::vector<std::size_t> listed_positions{};
 
     /// How long a message may wait at a server behind the messages of all other processes.

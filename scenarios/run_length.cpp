@@ -16,7 +16,7 @@ Duration within_limits(Duration span) {
     return std::clamp(span, Duration{}, limits::longest);
 }
 
-/// The longest time from the start of one turn of a worker to the start of its next.
+/// One iteration of a worker's loop, such as thinking and then holding the lock, at its longest.
 struct Turn {
     Duration length;
     const char* longest_key = "";  ///< the setting for the longest part of the turn
@@ -27,8 +27,9 @@ struct Turn {
     }
 };
 
-/// True if the run need not last until the elected worker's `hold` ends, because a fault is meant
-/// to end its term. False for mistakes that show only at an orderly handover.
+/// True if the elected worker is meant to lead until a fault removes it. The run then need not
+/// cover `workload.hold`. False for ReleasesEarly and ReusesState, because these mistakes show only
+/// when the worker hands over voluntarily.
 bool has_lasting_leader(const Scenario& scenario) {
     const Mistake mistake = scenario.workload.mistake;
     return scenario.workload.kind == WorkloadKind::Election &&
@@ -36,8 +37,8 @@ bool has_lasting_leader(const Scenario& scenario) {
            mistake != Mistake::ReleasesEarly && mistake != Mistake::ReusesState;
 }
 
-/// Returns the longest turn of a built-in worker, or an empty turn if there is no such worker. A
-/// user's own worker chooses its times itself.
+/// Returns the longest possible turn of a built-in worker. The turn is empty if the scenario has no
+/// clients, or runs a user's own worker, whose timing is unknown.
 Turn turn_of(const Scenario& scenario) {
     using enum WorkloadKind;
     const Workload& workload = scenario.workload;
@@ -67,14 +68,14 @@ Duration longest_affordable(const Scenario& scenario) {
                     scenario.swarm ? seconds(21'600) : limits::longest);
 }
 
-/// Returns enough time for three turns of a worker, for three leases, and for one turn after the
-/// last fault.
+/// Returns the `run.faults_for` that the workload needs. The run should last at least three turns
+/// and at least three leases, and should go on for one turn after the last fault.
 Duration time_for_workload(const Scenario& scenario, Duration end_of_faults) {
     const Duration turn = turn_of(scenario).length;
     if (turn == Duration{}) return {};
     const Duration lease = within_limits(scenario.lease.ttl.max);
-    // Two later phases add at least a lease each: the quiet period, and the workers' time to
-    // finish.
+    // A recoverable run has two more phases after its faults: a quiet period, and time for the
+    // workers to finish. Each lasts at least one lease, so `faults_for` can be shorter.
     const Duration later = scenario.run.budget == Budget::Recoverable ? lease : Duration{};
     return std::min(std::max({turn * 3, lease * 3 - later * 2, end_of_faults + turn - later}),
                     longest_affordable(scenario));

@@ -20,7 +20,7 @@ void make_room(Scenario& scenario);
 std::optional<Error> apply_sets_with_room(Scenario& scenario,
                                           const std::vector<std::string>& settings);
 
-/// Returns the least `run.faults_for` that cuts neither a fault nor the workload short.
+/// Returns the smallest `run.faults_for` that gives all faults and the workload enough time.
 Duration time_for_faults(const Scenario& scenario);
 
 /// Returns a warning with advice if the run is too short for a worker's second turn, or for a lease
@@ -37,7 +37,8 @@ Duration longest_work(const Workload& workload);
 
 /// True for a repro that version 0.7.0 or an earlier one wrote.
 bool is_repro_up_to_0_7(const Scenario& scenario);
-/// True for a repro that `release` or an earlier version wrote. `release` must be at most 0.9.9.
+/// True if the scenario is a repro written by version `release` or earlier. Versions are compared
+/// as text, so `release` must be at most 0.9.9.
 bool is_repro_up_to(const Scenario& scenario, std::string_view release);
 
 }  // namespace lockstep::scenario

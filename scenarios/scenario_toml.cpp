@@ -403,7 +403,7 @@ Result<Flattener> flattened(std::string_view text, const std::string& file) {
     return flat;
 }
 
-/// Builds a scenario from the keys of a file. Returns an error if one key is invalid by itself.
+/// Builds a scenario from the keys of a file. Validates each key alone, but not their combination.
 Result<Scenario> scenario_of(Flattener& file, const Surroundings& around) {
     Scenario scenario;
     scenario.service = around.service;
@@ -418,8 +418,9 @@ std::optional<Objection> objection_to(const Scenario& scenario, const Surroundin
                                                         : around.check_service(scenario);
 }
 
-/// An objection may name a key that is not in the file, because its default conflicts with a key
-/// that is. Returns the first entry of the file whose removal changes the objection, or null.
+/// Finds the entry to blame when a validation error names a key that the file does not set. This
+/// happens if an entry conflicts with that key's default. Returns the first entry whose removal
+/// changes the error, or null.
 const Entry* cause_of(const Objection& objection, const Flattener& file,
                       const Surroundings& around) {
     if (file.lines.contains(objection.key)) return nullptr;

@@ -137,7 +137,7 @@ struct Fault {
 using FaultPlan = std::vector<Fault>;
 
 using SpanWords = std::string (*)(Duration);
-/// Like Fault::label(), but `words` writes each duration.
+/// Like Fault::label(), but formats each duration with the function `words`.
 std::string label_with(const Fault& fault, SpanWords words);
 
 /// The fields that a kind of fault reads. Used to check a plan and to write it down.

@@ -113,7 +113,7 @@ public:
     /// True if no fault is active, no connection is dead, and no failed process still waits for its
     /// restart.
     bool quiet() const;
-    /// Returns when the syncs that past faults have slowed down will all have completed.
+    /// Returns the time by which all disk syncs that were delayed by faults will have completed.
     SimTime disks_clear_at() const;
 
     const FaultPlan& plan() const { return plan_; }

@@ -142,7 +142,9 @@ void FaultInjector::await_new_connection(ProcessId a, ProcessId b) {
 void FaultInjector::swizzle(std::size_t fault) {
     State& state = states_[fault];
     Prng luck(world_.luck(purpose("fault/swizzle"), state.order, 0, 0));
-    state.acts = 0;  // reset, because waiting for the trigger has counted as an act
+    // swizzle_one() uses `acts` as its step number, so it must start at 0. Waiting for a trigger
+    // may already have incremented it.
+    state.acts = 0;
     mix(state.peers, luck);
     state.back = state.peers;
     do {

@@ -4,12 +4,12 @@
 
 #include <cstddef>
 
-/// A link fault has only one target. So a partition with three processes on one side becomes three
-/// consecutive faults in the plan, and each excludes the other two targets from its peers. The user
-/// wrote one fault, so reports count and describe these parts as one.
+/// Groups the entries of a plan that make up one partition, so that reports show them as one fault.
+/// An entry has only one target. So a partition with three processes on one side takes three
+/// consecutive entries, called its parts. Each part excludes the other two targets from its peers.
 namespace lockstep::sim {
 
-/// Positions in a plan, from `begin` to before `end`.
+/// The range [begin, end) of indexes into a FaultPlan.
 struct FaultParts {
     std::size_t begin = 0;
     std::size_t end = 0;
@@ -20,7 +20,7 @@ struct FaultParts {
 
 /// Returns all parts of the fault at this position. Most faults have only one.
 FaultParts parts_of(const FaultPlan& plan, std::size_t position);
-/// Counts each partition once.
+/// Returns the number of faults in the plan. All parts of a partition count as one fault.
 std::size_t count_whole_faults(const FaultPlan& plan);
 
 }  // namespace lockstep::sim

@@ -139,9 +139,9 @@ public:
     /// end.
     void point(std::uint32_t point);
 
-    /// Sets the processor time for each message that the process receives or sends. A received
-    /// message reaches the program after that time. A sent message leaves at once, but delays the
-    /// next received one. Other work waits behind the messages that came before it.
+    /// Sets the processor time that each received or sent message costs. The program gets an
+    /// incoming message only after this time. An outgoing message leaves at once, and its cost
+    /// delays the next incoming message. Other work queues behind messages that arrived earlier.
     void set_message_cost(Duration cost) { message_cost_ = cost; }
 
     /// Null while the process is down.
@@ -272,8 +272,8 @@ private:
     std::uint64_t going_on_sequence_ = 0;
 
     Duration message_cost_;
-    SimTime busy_until_;  ///< when the processor has finished the messages so far
-    /// The cost of the next message in the backlog is already in `busy_until_`.
+    SimTime busy_until_;  ///< the processor is busy with messages until this time
+    /// True if `busy_until_` already includes the cost of the next message in the backlog.
     bool has_paid_message_ = false;
 };
 

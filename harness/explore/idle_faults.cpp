@@ -14,13 +14,15 @@
 namespace lockstep::harness {
 namespace {
 
-/// Beyond the first few runs, the comparisons of one scenario may take this many steps.
+/// The budget of simulated steps for all comparisons of one scenario. compare_sample() adds the
+/// steps of four average runs to it.
 constexpr std::uint64_t steps_to_compare = 5'000'000;
 /// Timeout for the comparisons, in case the tested code hangs when a fault is left out.
 constexpr std::chrono::minutes longest_comparison(5);
 
-/// Hashes the events of a run, except for the simulator's own, such as the start of a fault. Keeps
-/// the running hash of each simulated second, so that a second run can stop at a difference.
+/// Hashes the events of a run, so that two runs can be compared. Skips the simulator's own events,
+/// such as the start of a fault. Saves the hash after each simulated second, so that the second run
+/// can stop as soon as it differs.
 class EventTrail final : public world::Observer {
 public:
     explicit EventTrail(const EventTrail* other = nullptr) : other_(other) {}
@@ -53,7 +55,7 @@ private:
     const EventTrail* other_;
     std::uint64_t hash_ = 0;
     std::vector<std::uint64_t> by_second_;
-    /// Whether each fault of the plan fired; ends at the last one that did.
+    /// `fired_[i]` is true if fault i of the plan fired. Faults past the vector's end did not fire.
     std::vector<bool> fired_;
     bool has_differed_ = false;
 };
@@ -92,9 +94,9 @@ public:
 
     const Outcome& original() const { return original_; }
 
-    /// Repeats the run without the suspect fault, and returns the number of simulated steps. A
-    /// fault without effect also stays out of later comparisons. Otherwise, two equal faults would
-    /// cover for each other, and both would seem to have no effect.
+    /// Repeats the run without the suspect fault, and returns the number of simulated steps. If the
+    /// run is unchanged, later comparisons leave this fault out too. Otherwise two identical faults
+    /// would both be reported, because removing either one alone changes nothing.
     std::uint64_t compare(Suspect& suspect) {
         std::vector<bool> is_left_out = is_left_out_;
         bool has_fired = false;
@@ -157,8 +159,8 @@ std::vector<std::int64_t> compare_sample(const scenario::Scenario& scenario, con
     return numbers;
 }
 
-/// Estimates how often the fault fired in all runs. A fault with three targets can count three
-/// times in each run.
+/// Estimates how often the fault fired in all runs together. The result can exceed the number of
+/// runs, because a fault can fire once for each of its targets.
 std::uint64_t fired_in_all_runs(const IdleFault& fault, const Tally& tally) {
     if (!fault.listed) return tally.faults().at(std::string(sim::to_string(fault.kind))).started;
     return fault.fired * tally.written_faults()[*fault.listed].started / fault.compared_runs;

@@ -10,12 +10,13 @@
 
 namespace lockstep::harness {
 
-/// A `[[fault]]`, or a kind in `swarm.kinds`, that fired but changed no event of any compared run.
+/// A fault that fired but had no effect: the compared runs had the same events without it. It is
+/// either one `[[fault]]` of the scenario, or one kind of random fault from `swarm.kinds`.
 struct IdleFault {
     sim::FaultKind kind = {};
-    std::optional<std::size_t> listed;  ///< position in Scenario::faults; absent for a swarm's kind
+    std::optional<std::size_t> listed;  ///< index in Scenario::faults; empty for a random fault
     std::uint64_t compared_runs = 0;
-    std::uint64_t fired = 0;  ///< in all runs of the tally, as Tally::faults counts them
+    std::uint64_t fired = 0;  ///< how often the fault fired in all runs, compared or not
 };
 
 /// Returns the faults that fired but had no effect. To find them, a child process repeats some runs

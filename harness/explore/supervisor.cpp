@@ -30,9 +30,9 @@ void pass_signal_on(int signal) {
     ::kill(supervised_child, signal);
 }
 
-/// Waits until the child has ended, without reaping it. A run checks for signals only once in each
-/// simulated second, so code in an endless loop never sees them. If the child is still in a run
-/// some time after a signal, this function kills the child and ends this process.
+/// Waits until the child has ended, without reaping it. If the child is still in a run about 1.5 s
+/// after a signal, kills the child and ends this process. The kill is needed for tested code that
+/// loops forever, because a run checks for signals only once per simulated second.
 void await_end(pid_t child, const CrashRecord& record) {
     constexpr int looks_before_kill = 150;
     constexpr useconds_t between_looks = 10'000;

@@ -88,7 +88,8 @@ void EffectMeter::begin_hold(LockId lock, const Hold& hold) {
     holds_[lock] = hold;
 }
 
-/// Detects a late write by its token. Ignores the store's answer, because the store may be broken.
+/// Counts a write as late if the store has already seen a higher token. Whether the store accepted
+/// the write does not matter, because a broken store may accept late writes.
 void EffectMeter::on_write(sim::ProcessId store, FencingToken token) {
     if (token < highest_tokens_[store]) count_once(effects_, Effect::RunsWithLateWrite);
     on_token(store, token);
@@ -168,7 +169,8 @@ void EffectMeter::on_event(const world::Stamp& stamp, const events::Event& event
     } else if (const auto* refusal = std::get_if<events::WriteRejected>(&event)) {
         if (refusal->token < refusal->held_token) refused_.emplace_back(stamp.process, refusal->op);
         on_write(stamp.process, refusal->token);
-        // If a lock repeats a token, a store refuses the write of the holder that comes second.
+        // If a broken lock gives two holders the same token, on_write() cannot detect the late
+        // write. So also count each write that the store refuses and has not accepted before.
         if (settings_.resource == scenario::ResourceKind::Store &&
             std::ranges::count(accepted_, Write(stamp.process, refusal->op)) == 0)
             count_once(effects_, Effect::RunsWithLateWrite);
@@ -195,7 +197,8 @@ void EffectMeter::on_rare_event(const world::Stamp& stamp, const events::Event& 
         if (leaders_.failover_from(stamp.group, stamp.process, elected->term))
             effects_.add(Effect::Failovers);
     } else if (const auto* mark = std::get_if<events::MarkRecovered>(&event)) {
-        // The store may have stored a token, and crashed before it reported the request.
+        // Record the token that the store recovered from disk. It may be new to this meter, if the
+        // store crashed after saving the token but before reporting the request.
         on_token(stamp.process, mark->token);
     }
     leaders_.hear(stamp.group, stamp.process, event);

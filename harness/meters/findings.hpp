@@ -12,8 +12,9 @@ namespace lockstep::harness {
 /// has one report for each property, in their order.
 void add_findings(const world::Recorder& recorder, std::vector<properties::Report>& reports);
 
-/// Removes the audits' early warnings from a run that fails anyway. A run fails anyway if it is
-/// stuck, or violates a property that is not in `intended`. Call this when all verdicts are final.
+/// Removes the audits' early warnings from `reports` if the run also fails for another reason: it
+/// is stuck, or it violates a property that is not in `intended`. Call this function when all
+/// verdicts are final.
 void drop_needless_warnings(const world::Recorder& recorder,
                             const std::vector<std::string>& intended, bool is_stuck,
                             std::vector<properties::Report>& reports);

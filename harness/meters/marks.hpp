@@ -163,8 +163,9 @@ private:
         Term granted_in;       ///< the highest term with a leader at the time of the grant
         bool expired = false;  ///< the session expired while it held the lock
         LogIndex delay_ended;
-        sim::ProcessId granted_by = {};         ///< zero once the session has ended
-        std::uint32_t group = world::no_group;  ///< each Raft group numbers its own sessions
+        sim::ProcessId granted_by = {};  ///< zero once the session has ended
+        /// The session's Raft group. Session ids are unique only within a group.
+        std::uint32_t group = world::no_group;
 
         bool is_held() const { return session && granted_by; }
     };

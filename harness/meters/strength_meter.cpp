@@ -175,7 +175,8 @@ void StrengthMeter::client_falls_silent(const world::Stamp& stamp, std::uint32_t
     // A waiter can lose its session, and with it its place in the queue.
     for (const auto& [client, waits] : waiting_)
         if (begun.affects(client) && fault.duration >= settings_.ttl) other_test_ = true;
-    // A fault aimed at `holder` can hit a client that has not yet learned of its grant.
+    // Check the aim as well as `holders_`, because a fault aimed at `holder` can hit a client that
+    // has not yet learned of its grant.
     begun.of_holder = fault.aim.name == "holder" ||
                       std::any_of(holders_.begin(), holders_.end(), [&](const auto& lock) {
                           return begun.affects(lock.second.client);

@@ -59,9 +59,9 @@ std::optional<Effect> obstacle_of(const scenario::Resolved& settings, bool may_h
     return std::nullopt;
 }
 
-/// True if a service that makes no progress can cause this violation. That includes limits of
-/// effort, because unserved clients keep retrying. It excludes LIVE-5, which checks the user's own
-/// limits.
+/// True if a lack of progress by the service can explain this violation. For example, clients that
+/// get no answer keep retrying, and so exceed the limits on effort. Always false for LIVE-5,
+/// because the user sets that property's limits.
 bool needs_progress(const properties::Violation& violation) {
     if (violation.id == properties::PropertyId::Lock5)
         return violation.kind == "release-not-applied";
@@ -74,9 +74,9 @@ bool needs_progress(const properties::Violation& violation) {
 
 }  // namespace
 
-/// A request may wait for a rewrite of the log, and for the appends of all other workers. Returns
-/// zero if bytes or messages cost time, because the size of a snapshot and the load are not known,
-/// and for services that make no such promise.
+/// The result includes waiting for one rewrite of the log, and for the appends of all other
+/// workers. If bytes or messages cost time, the result is zero (no known limit), because the limit
+/// would depend on the snapshot size and the load.
 Duration longest_request(const scenario::Resolved& settings) {
     if (!is_raft_or_lockstepd(settings.service)) return {};
     if (settings.server_link.per_kib.ns > 0 || settings.disk.per_kib.ns > 0) return {};
@@ -89,13 +89,13 @@ Duration longest_request(const scenario::Resolved& settings) {
         (settings.server_link.delay.max * 8 * reordered + settings.disk.sync_max * 6) * appends +
         settings.timer_resolution;
     if (!is_lockstepd(settings.service)) return at_leader;
-    // A caller connects to any server, which passes the call on to the leader.
+    // Add the time to connect to a server, and for that server to forward the call to the leader.
     return at_leader + settings.client_link.delay.max * 4 +
            settings.server_link.delay.max * 2 * reordered + settings.timer_resolution;
 }
 
-/// AVAIL-1 in docs/properties.md. Clients have timeouts of their own, so they need more than ten
-/// election timeouts if those are short. Returns zero for services that make no such promise.
+/// The limit is 20 s, clamped to between 10 and 20 election timeouts. Ten short election timeouts
+/// would not be enough, because clients also wait for their own timeouts.
 Duration longest_outage(const scenario::Resolved& settings) {
     if (!is_raft_or_lockstepd(settings.service)) return {};
     return std::clamp(seconds(20), settings.live1_bound(), settings.live1_bound() * 2);
@@ -103,8 +103,8 @@ Duration longest_outage(const scenario::Resolved& settings) {
 
 Duration slack_of(const scenario::Resolved& settings) {
     if (settings.slack < scenario::RunSettings().slack) return settings.slack;
-    // A call may wait behind another one. Its caller may hang up just before the answer, and ask
-    // again. An acquire of `lockstepd` may also open a session and renew it.
+    // Allow time for three calls: an earlier call in the queue, the call itself, and one retry.
+    // With `lockstepd`, allow two more, because an acquire may also open a session and renew it.
     const std::int64_t calls = is_lockstepd(settings.service) ? 5 : 3;
     return std::max(settings.slack, plain_call(settings) * calls);
 }
@@ -124,8 +124,8 @@ void excuse_unworkable_settings(const scenario::Resolved& settings, bool may_hav
     }
     if (!has_hindered) return;
     outcome.effects.add(*obstacle);
-    // Raft needs random timeouts to elect a leader. Do not report what such a run failed to
-    // exercise, because a warning already explains that.
+    // With nearly equal election timeouts, Raft may never elect a leader. The user gets a warning
+    // about the timeouts, so do not also list what the run failed to exercise.
     if (obstacle == Effect::RunsWithTiedTimeouts) outcome.exercise = {};
 }
 

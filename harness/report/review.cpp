@@ -31,7 +31,7 @@ bool any_is_worker(const scenario::Scenario& scenario, const std::vector<std::st
                                [&](const auto& name) { return names_worker(scenario, name); });
 }
 
-/// Returns the likely reason why the fault changed nothing, and its repair.
+/// Returns the likely reason why the fault had no effect, with advice on how to fix the scenario.
 std::string_view why_idle(const scenario::Scenario& scenario, const IdleFault& idle) {
     using enum sim::FaultEffect;
     const sim::FaultEffect effect = sim::effect_of(idle.kind);
@@ -120,8 +120,8 @@ std::string missing_failover(const scenario::Scenario& scenario, const Tally& ta
     return "";
 }
 
-/// True if the user wrote this fault as a `failover`. Loading replaces that word with the
-/// underlying fault, so this function reads the file again.
+/// True if the user wrote `kind = "failover"` for this fault. Reads the scenario file again,
+/// because the loader has replaced `failover` with the fault that it stands for.
 bool is_written_as_failover(const Repeat& repeat, std::size_t position) {
     const std::string key = fmt::format("fault[{}].kind", position + 1);
     const std::string name(scenario::failover.name);

@@ -50,7 +50,8 @@ std::string label_in_words(sim::Fault fault) {
     return label.replace(label.rfind(rate), rate.size(), rate_words(fault.ppm));
 }
 
-/// Returns the processes that a word of Fault::peers stands for. A role or a zone stays as it is.
+/// Expands an entry of Fault::peers, such as "servers" or "others", into process names. Returns a
+/// role or a zone unchanged.
 std::vector<std::string> peers_named(const std::string& word, const Outcome& outcome) {
     using enum sim::ProcessKind;
     std::vector<std::string> names;
@@ -64,9 +65,9 @@ std::vector<std::string> peers_named(const std::string& word, const Outcome& out
     return names.empty() ? std::vector{word} : names;
 }
 
-/// Rewrites the aim and the peers of `part` so that they list both sides of its partition. `side`
-/// has the names of the targets, or their roles if the processes are unknown. `part.peers` must not
-/// contain these targets.
+/// Prepares a partition for printing: sets `part.aim` to the names on one side, and `part.peers` to
+/// the names on the other side. `side` lists the first side, as process names or roles. On entry,
+/// `part.peers` must not contain any name from `side`.
 void name_both_sides(sim::Fault& part, std::vector<std::string> side, const Outcome& outcome) {
     constexpr std::size_t most_named = 12;
     std::vector<std::string> left_out = side;
@@ -92,8 +93,8 @@ void name_both_sides(sim::Fault& part, std::vector<std::string> side, const Outc
         return "{" + joined(names) + "}";
     };
     part.aim = {sim::Aim::By::Process, braced(side)};
-    // Do not list the other side if it is too long, or if it excludes a role such as `leader`. We
-    // do not know here which process had that role.
+    // Leave `part.peers` unchanged if the list would be too long, or if it depends on a role. For
+    // example, "all except `leader`" cannot be listed, because the leader is not known here.
     if (other_side.size() > most_named ||
         std::ranges::any_of(left_out, [&](const std::string& name) {
             return place_of(name) == std::ssize(outcome.process_names);

@@ -15,7 +15,8 @@ namespace {
 
 using properties::PropertyId;
 
-/// The harms that a user of the lock can notice. A cause is listed before its effects.
+/// The violations that a user of the lock can notice, each with its wording in reports. The order
+/// puts causes before their consequences.
 constexpr std::array<std::pair<PropertyId, std::string_view>, 8> harms_to_users{{
     {PropertyId::Grant1, "a grant was lost"},
     {PropertyId::Lock3, "a lease ended early"},

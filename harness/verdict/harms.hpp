@@ -6,13 +6,14 @@
 #include <string>
 #include <vector>
 
-/// Says in plain words what went wrong in failed runs, so that a verdict accounts for each of them.
+/// Describes in plain words what went wrong in each failed run, such as "a lease ended early".
 namespace lockstep::harness {
 
-/// Names the harm to locks and data. If there was none, names the first thing that went wrong.
+/// Describes how a failed run harmed locks or data. If it harmed neither, describes the run's first
+/// failure instead.
 Harm harm_of(const Outcome& outcome, std::span<const properties::PropertyId> unexpected);
 void add_harm(std::vector<Harm>& all, const Harm& harm);
-/// Sums up several scenarios. The commonest harm comes first.
+/// Adds up the harms of several scenarios, and returns them with the most frequent first.
 std::vector<Harm> harms_of(std::span<const Tally> tallies);
 
 }  // namespace lockstep::harness

@@ -31,7 +31,7 @@ enum class PromiseResult : std::uint8_t {
     NoRival,
     WouldBeExcused,
     NotExercised,
-    Spoilt,  ///< see NamedPromise::spoilt_by
+    Spoilt,  ///< inconclusive, because a related property failed; see NamedPromise::spoilt_by
 };
 PromiseResult result_of(properties::PromiseId id, const Outcome& outcome);
 
@@ -39,14 +39,14 @@ struct PromiseCounts {
     /// By PromiseResult.
     std::array<std::uint64_t, static_cast<std::size_t>(PromiseResult::Spoilt) + 1> runs{};
     Effects of_held;  ///< of the runs in which it held
-    /// The runs that broke the promise, except in scenarios that intend to break it.
+    /// The number of runs that broke the promise. Scenarios that intend to break it do not count.
     std::uint64_t failures = 0;
 
     std::uint64_t operator[](PromiseResult result) const {
         return runs.at(static_cast<std::size_t>(result));
     }
     void add(properties::PromiseId id, const Outcome& outcome);
-    /// The result of all these runs together. The verdict, JSON and JUnit all print this one.
+    /// Returns the overall result of the counted runs. The text, JSON and JUnit reports all use it.
     PromiseResult result() const;
 };
 
@@ -55,10 +55,10 @@ struct PromiseCounts {
 PromiseCounts promise_counts(std::span<const Tally> tallies, properties::PromiseId id);
 Effects effects_of(std::span<const Tally> tallies);
 
-/// Returns how many runs had `risk`, which is RunsWithLateWrite or RunsWithGrantAtRisk. Returns
-/// std::nullopt if no run measured it, as in results of 0.8.0 and of the adversary.
+/// Returns how many runs had the effect `risk`: RunsWithLateWrite or RunsWithGrantAtRisk. Returns
+/// std::nullopt if no run measured the effect. Version 0.8.0 and the adversary do not measure it.
 std::optional<std::uint64_t> runs_at_risk(const Effects& effects, Effect risk);
-/// True if the promise held, but no run that kept it had a late write for fencing to refuse.
+/// True if the promise held without testing fencing: none of the passing runs had a late write.
 bool fencing_never_acted(const PromiseCounts& of_exclusion_under_fencing);
 
 /// Gives the commonest reason why the runs have not tested the promise.

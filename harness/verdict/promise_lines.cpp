@@ -20,7 +20,7 @@ bool has_leaders(std::span<const Tally> tallies) {
     });
 }
 
-/// True for the stored results of 0.7.0 and before.
+/// True if the tallies have no counts of effects, because version 0.7.0 or earlier stored them.
 bool lack_counts(std::span<const Tally> tallies) {
     return effects_of(tallies)[Effect::Runs] == 0 &&
            std::ranges::none_of(tallies, &Tally::has_adversary);

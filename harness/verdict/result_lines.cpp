@@ -203,8 +203,9 @@ std::string risks_of_two_promises(std::span<const Tally> tallies) {
     std::vector<std::string> parts;
     for (const PromiseId id : {PromiseId::ExclusionUnderFencing, PromiseId::NoLostGrant}) {
         const PromiseCounts counts = promise_counts(tallies, id);
+        // If fencing never had to act, a separate note says so.
         if (counts.result() == PromiseResult::Held && counts[PromiseResult::Held] > 1 &&
-            (id == PromiseId::NoLostGrant || !fencing_never_acted(counts)))  // has its own note
+            (id == PromiseId::NoLostGrant || !fencing_never_acted(counts)))
             parts.push_back(risk_text(tallies, id));
     }
     return joined(parts, "; ");

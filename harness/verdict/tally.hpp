@@ -67,9 +67,9 @@ struct FailureKind {
     std::uint64_t kept = 0;  ///< those in Tally::failures
 };
 
-/// The failed runs in which the same things went wrong.
+/// A description of what went wrong, and the number of failed runs that it applies to.
 struct Harm {
-    /// "a lease ended early, two holders overlapped; the store came to no harm"
+    /// For example, "a lease ended early, two holders overlapped; the store came to no harm".
     std::string words;
     std::uint64_t runs = 0;
 };
@@ -98,7 +98,8 @@ struct ExerciseTally {
 /// What review_runs() has found out about the runs of a user's scenario.
 struct Review {
     std::vector<std::string> warnings;
-    /// The faults that fired but changed nothing, by kind. They do not count as injected.
+    /// For each kind of fault, how many fired without any effect. Reports do not count these faults
+    /// as injected.
     std::map<std::string, std::uint64_t> without_effect;
 };
 
@@ -146,7 +147,7 @@ public:
     const std::vector<Failure>& failures() const { return failures_; }
     /// In the order of their first seeds.
     const std::vector<FailureKind>& kinds() const { return kinds_; }
-    /// Each failed run counts in exactly one of these.
+    /// The failed runs, grouped by what went wrong. Each run is in exactly one group.
     const std::vector<Harm>& harms() const { return harms_; }
     const std::vector<StrayCrash>& stray_crashes() const { return stray_crashes_; }
     const ExerciseTally& exercise() const { return exercise_; }
@@ -160,7 +161,8 @@ public:
         return promises_.at(static_cast<std::size_t>(id));
     }
 
-    /// The seeds and digests of the first runs that finished after a fault had fired.
+    /// The (seed, digest) pairs of the first few finished runs in which a fault fired.
+    /// idle_faults() repeats these runs.
     const std::vector<std::pair<std::uint64_t, std::uint64_t>>& sample() const { return sample_; }
     const Review& review() const { return review_; }
     void set_review(Review review) { review_ = std::move(review); }

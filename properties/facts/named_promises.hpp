@@ -29,12 +29,13 @@ struct NamedPromise {
     std::span<const PropertyId> parts;  ///< a violation of any of these breaks the promise
     /// A run shows the promise only if it has exercised this property.
     PropertyId shown_by;
-    /// If one of these properties is violated, reports call the promise neither broken nor held.
-    /// The violation may be the only visible sign of a broken promise. For example, a release that
-    /// frees another holder's lock looks like a normal release, and violates only LIN-1.
+    /// Properties whose violation makes the promise inconclusive: neither held nor broken. Such a
+    /// violation may be the only sign that the promise broke. For example, if a release frees
+    /// another holder's lock, only LIN-1 notices.
     std::span<const PropertyId> spoilt_by = {};
-    /// Like `spoilt_by`, but only for runs that could not check all `parts`. For example, if a
-    /// service reports no grants, only LIN-1 can detect a repeated token.
+    /// More properties whose violation makes the promise inconclusive. They apply only if the run
+    /// could not check all `parts`. For example, if a service reports no grants, only LIN-1 can
+    /// detect a repeated token.
     std::span<const PropertyId> stand_ins = {};
 };
 

@@ -114,12 +114,13 @@ struct Setup {
     bool must_survive = false;  ///< a healthy holder may not lose its lock
     /// A passed deadline only stops the holder's work. A later renewal lets the hold go on.
     bool suspends_holds = false;
-    /// Each timer may end this much too late. `election_timeout_max` includes it already.
+    /// The timer resolution: a timer may fire up to this much late. `election_timeout_max` already
+    /// includes this delay.
     Duration timer_tick{};
 
-    /// How late a process may do something for which it has set a timer.
+    /// The longest allowed delay between a timer's due time and the process acting on it.
     Duration timer_delay() const { return prompt + timer_tick; }
-    /// The width of the range of election timeouts, less what rounding to timer ticks may remove.
+    /// How far apart two election timeouts can be. Subtracts two timer ticks to allow for rounding.
     Duration timeout_spread() const {
         return election_timeout_max - election_timeout_min - timer_tick * 2;
     }

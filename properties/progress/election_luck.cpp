@@ -52,7 +52,8 @@ void ElectionLuck::campaigns(const Stamp& stamp, sim::SimTime since, Term term) 
     const bool is_first = term > v.term;
     if (is_first) {
         const Duration gap = stamp.at - v.began;
-        // Coarse timers make equal gaps between elections normal, so those do not count as repeats.
+        // An election counts as a repeat if it follows after the same gap as the previous one. Skip
+        // this check with coarse timers, whose rounding often makes gaps equal.
         v.repeats = v.spoilt > 0 && setup.timer_tick <= setup.vote_time &&
                     std::abs((gap - v.gap).ns) <= setup.vote_time.ns;
         v.gap = gap;

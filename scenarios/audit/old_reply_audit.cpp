@@ -11,8 +11,8 @@
 namespace lockstep::audit {
 namespace {
 
-/// False for events that only report a sent request. These are harmless: a client may send at any
-/// time, for example because an old reply names another leader.
+/// True unless the event only reports that the client sent a request. The audit allows an old reply
+/// to trigger a request, for example if the reply names another leader.
 bool is_more_than_sending(const events::Event& event) {
     return !std::holds_alternative<events::OpenSent>(event) &&
            !std::holds_alternative<events::RenewalSent>(event) &&

@@ -114,7 +114,8 @@ PlannedLife life_from(const scenario::Resolved& settings, sim::ProcessId server,
         const auto number = static_cast<std::uint64_t>(round);
         const sim::SimTime opens =
             sim::SimTime{} + slot * (round * slots + place_in_round(settings, server, number) + 1);
-        // A server that a fault restarts during its slot changes its version then.
+        // If the server starts after its slot has begun, it has switched versions in this round.
+        // This also applies if a fault caused the restart.
         if (start >= opens) {
             life.is_old = !life.is_old;
             continue;

@@ -1,4 +1,4 @@
-"""Finds the statements of core/ that differ from those of a base, and puts a counter before each.
+"""Finds the statements in core/ that changed since a base commit, and inserts a counter before each.
 
 The compiler's own coverage cannot tell the two statements of `if (x) return;` apart, and it loses
 the counts of a worker that is killed.
@@ -21,7 +21,7 @@ PRELUDE = 'extern "C" void lockstep_statement_ran(unsigned);\n#line 1\n'
 
 @dataclass
 class Statement:
-    """`first` and `last` are indexes into Source.words, and include the inner statements."""
+    """A statement and all statements nested in it. `first` and `last` are indexes into Source.words."""
 
     function: str
     first: int
@@ -30,7 +30,7 @@ class Statement:
 
 
 class Statements:
-    """The statements in the functions of one file. An outer one comes before its inner ones."""
+    """Lists all statements in the functions of one file. Each comes before the statements nested in it."""
 
     def __init__(self, source: Source) -> None:
         self.source = source
@@ -115,7 +115,7 @@ class Statements:
         return end + 1
 
     def lambdas(self, at: int, end: int) -> None:
-        """Parses the bodies of lambdas in this range. Semicolons tell a body from an initializer list."""
+        """Parses the lambda bodies in this range. Braces that contain no semicolon count as an initializer list."""
         while at < end:
             is_body = (self.words[at] == "{" and self.words[self.after(at) - 2] in (";", "}")
                        and ";" in self.words[at:self.after(at)]
@@ -156,7 +156,7 @@ def lines_of(source: Source) -> dict[int, str]:
 
 
 def places(path: Path, lines: list[int]) -> str:
-    """Returns "core/a.cpp:3-5,9"."""
+    """Formats a path and its line numbers, for example as "core/a.cpp:3-5,9"."""
     spans: list[list[int]] = []
     for line in sorted(set(lines)):
         if spans and spans[-1][1] == line - 1:
@@ -167,7 +167,7 @@ def places(path: Path, lines: list[int]) -> str:
 
 
 class Changes:
-    """`statements` and `not_measured` are what tools/gate/changed_code.cpp reads."""
+    """The changes in core/ since the base. tools/gate/changed_code.cpp reads `statements` and `not_measured`."""
 
     def __init__(self, base: Path, tree: Path) -> None:
         self.statements: list[dict[str, object]] = []
@@ -232,7 +232,7 @@ class Changes:
         self.counted[source.path] = PRELUDE + text
 
     def give_up(self, path: Path, reason: str) -> None:
-        """Takes the file's statements out of the report. The others keep their numbers."""
+        """Marks the file's statements as not measured. They stay in the list, because counters use list indexes."""
         self.not_measured.append(f"{path} ({reason})")
         for statement in self.statements:
             if statement["file"] == str(path):

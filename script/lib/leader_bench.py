@@ -1,4 +1,4 @@
-"""The leader's processor time for an acquire and its release: real lockstepd beside the simulation."""
+"""Compares real lockstepd with the simulation: the leader's processor time for one acquire and release."""
 import subprocess
 import sys
 from contextlib import ExitStack
@@ -32,7 +32,7 @@ def measure(build: Path) -> None:
             stack.enter_context(cluster)
             while len(cluster.servers) < servers:
                 cluster.add()
-        # The clusters take turns, so that other work on the machine hits both.
+        # Alternate between the clusters, so that background load affects them equally.
         rounds = [[real_microseconds(build, cluster) for cluster in clusters] for _ in range(ROUNDS)]
     print("The leader's microseconds for one acquire and its release, with 64 clients:")
     print("servers  lockstepd  (least to most)  simulated  messages  a message of lockstepd")

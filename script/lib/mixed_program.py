@@ -1,7 +1,7 @@
 """usage: mixed_program.py FOLDER COMMIT USE
 
-Links FOLDER/USE/lockstep for script/gate: today's program, with the core of the base beside its own.
-FOLDER/source has the files of the base. For the USE `gate`, the changed statements get counters.
+Links the program FOLDER/USE/lockstep for script/gate. It contains the current core and the core of COMMIT, the base.
+FOLDER/source must hold the files of the base. If USE is `gate`, each changed statement gets a coverage counter.
 """
 
 import argparse
@@ -33,7 +33,10 @@ def tool(build: Path, name: str) -> str:
 
 
 def home_of_adapter(source: Path) -> Path:
-    """Returns the tree whose adapter to compile. Prefers the base, as the change may have renamed functions."""
+    """Returns the source tree from which to take adapter.cpp.
+
+    Prefers the base's tree, because the current adapter may use function names that the base does not have.
+    """
     def version(tree: Path) -> list[str]:
         return re.findall(r"calls_version = \d+", (tree / CALLS).read_text()) if (tree / CALLS).is_file() else []
     return source if version(source) == version(ROOT) else ROOT
@@ -98,7 +101,7 @@ def sealed_core(folder: Path, commit: str) -> Path:
 
 
 def other_changed_folders(commit: str) -> list[str]:
-    """Returns the folders beside core/ and tests/ in which C++ has changed."""
+    """Returns the top-level folders with changed C++ files, except core/ and tests/."""
     git = ["git", "--no-optional-locks", "-C", str(ROOT)]
     files = (output_of([*git, "diff", "--name-only", "--no-renames", commit, "--", "*.[ch]pp"])
              + output_of([*git, "ls-files", "--others", "--exclude-standard", "--", "*.[ch]pp"]))
@@ -106,7 +109,10 @@ def other_changed_folders(commit: str) -> list[str]:
 
 
 def counting_objects(checkout: Checkout, base: Path, commit: str) -> list[Path]:
-    """Compiles the changed files with counters. Returns their object files, and one that lists the statements."""
+    """Compiles the changed files with counters.
+
+    Returns their object files, plus an object file that contains the list of changed statements.
+    """
     changes = Changes(base, ROOT)
     if others := other_changed_folders(commit):
         changes.not_measured.append(f"the changes in {', '.join(others)} (outside of core/)")
@@ -121,7 +127,7 @@ def counting_objects(checkout: Checkout, base: Path, commit: str) -> list[Path]:
 
     def compile_unit(unit: str) -> bool:
         compiler, source = checkout.units[unit]
-        if source.is_relative_to(ROOT / "core"):  # the build compiles each file by itself
+        if source.is_relative_to(ROOT / "core"):  # a single source file, not a generated unity file
             source = overlay / source.relative_to(ROOT)
         relative = os.path.relpath(overlay, checkout.build)  # ccache gives the compiler relative paths
         return subprocess.run([*compiler, "-iquote", relative, f"-fmacro-prefix-map={relative}/=", "-w",

@@ -1,6 +1,6 @@
-// The processor time of the simulated leader for one acquire and its release, with 64 workers and
-// the settings of the claim servers-and-shards.
-//   bench_leader_cost SERVERS
+// Measures the simulated leader's processor time for one acquire and release. Uses 64 workers and
+// the settings of the claim `servers-and-shards`.
+// Usage: bench_leader_cost SERVERS
 #include "core/base/format.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/run.hpp"
@@ -14,10 +14,10 @@
 namespace lockstep {
 namespace {
 
-/// The claim's processors, links and disks are this many times slower than real ones.
+/// `servers-and-shards` makes processors, links and disks slower than real ones by this factor.
 constexpr double slowdown = 10;
 
-/// Counts from the first grant on.
+/// Counts the grants, and the messages that the leader sends or receives after the first grant.
 class LeaderMessages final : public world::Observer {
 public:
     void on_event(const world::Stamp& stamp, const events::Event& event) override {

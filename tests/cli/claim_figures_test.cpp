@@ -21,7 +21,7 @@ using nlohmann::json;
 using program::Folder;
 using Words = std::vector<std::string>;
 
-/// Returns the cells of the row with this label, after the label.
+/// Finds the table row that starts with `label`, and returns its remaining cells.
 Words cells_of(const std::string& output, const std::string& label) {
     const std::size_t begin = output.find("\n  " + label + "  ", output.find("\n  contrast "));
     REQUIRE(begin != std::string::npos);
@@ -47,7 +47,8 @@ void check_cell(const std::string& figure, std::string cell, const json& run) {
     }
 }
 
-/// Returns false if the claim has none of the three figures.
+/// Checks the claim's figures for losses, takeover and renewals. Returns false if it has none of
+/// them.
 bool check_claim(const Folder& folder, const std::string& name, std::string_view text) {
     Words figures;
     std::vector<std::pair<std::string, Words>> rows;

@@ -1,4 +1,5 @@
-// What a gate says about a change and its base. upgrades_test.py has the runs of two real versions.
+// Tests what the gate reports when it compares a change with its base commit. upgrades_test.py
+// tests the gate with real builds of two versions.
 #include "harness/catalogue.hpp"
 #include "harness/services.hpp"
 #include "scenarios/world/upgrade_plan.hpp"
@@ -122,7 +123,7 @@ TEST_CASE("change: an intended difference does not excuse two holders or a crash
     using enum properties::PropertyId;
     using Ids = std::vector<properties::PropertyId>;
     harness::Outcome run;
-    // The replicas differ at the second moment.
+    // Make up four violations at times 1 to 4. The second, RAFT-5, means that the replicas differ.
     for (const auto& [id, moment] : {std::pair(Raft1, 1), {Raft5, 2}, {Lock1, 3}, {Belief1, 4}})
         run.reports.push_back({id,
                                properties::Verdict::Violated,

@@ -1,4 +1,5 @@
-// What a gate says about the two promises, in text, JSON and JUnit.
+// Tests how the gate reports "mutual exclusion under fencing" and "no lost grant" in text, JSON and
+// JUnit.
 #include "core/base/joined.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/effects.hpp"
@@ -32,7 +33,7 @@ std::string file(const std::string& name) {
     return std::string(places::source_dir) + "/tests/gate/files/" + name + ".toml";
 }
 
-/// A gate of made-up runs of the scenario `calm`.
+/// Builds a gate report from made-up runs of the scenario `calm`.
 class Gate {
 public:
     Gate() {
@@ -235,7 +236,7 @@ TEST_CASE("promises: a gate that runs out of time says once which budget would d
     harness::GateReport& report = gate.run({}).report;
     report.corpus_seeds = 2;
     report.budget = report.elapsed = std::chrono::seconds(15);
-    // Two workers have used 30 s of processor time. The searches lack four fifths of their runs.
+    // Two workers have run for 15 s each. Each search has finished only 200 of its 1,000 runs.
     report.service_times = {{"raft", std::chrono::seconds(30)}};
     for (const char* name : {"the swarms", "adversary-raft", "adversary-node"})
         report.searches.push_back({name, 200, 1'000, std::chrono::seconds(10)});

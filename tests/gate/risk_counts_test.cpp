@@ -32,10 +32,11 @@ std::vector<json> events_in(const std::string& text) {
     return events;
 }
 
-/// Detects a late write from the order of the grants, without relying on the order of their tokens.
+/// True if a holder wrote to a resource that a later holder had already used. Orders holders by
+/// when they got their grants, not by the values of their tokens.
 bool has_late_write(const std::vector<json>& events) {
-    std::map<json, std::size_t> place_of_grant;  // by token
-    std::map<json, std::size_t> latest_user;     // by resource
+    std::map<json, std::size_t> place_of_grant;  // token -> sequence number of its grant
+    std::map<json, std::size_t> latest_user;     // resource -> newest grant that has used it
     for (const json& event : events) {
         const std::string kind = event.at("event");
         if (kind == "granted") place_of_grant.emplace(event.at("token"), place_of_grant.size() + 1);
@@ -50,9 +51,9 @@ bool has_late_write(const std::vector<json>& events) {
     return false;
 }
 
-/// True if the servers' events show a grant at risk. Ignores the power cuts at the end of the run.
+/// True if a grant outlived the leader that made it. Ignores the power cuts at the end of the run.
 bool has_grant_at_risk(const std::vector<json>& events) {
-    std::vector<json> held;  // the events that made the grants
+    std::vector<json> held;  // the "granted" events of the locks that are still held
     json leader;
     for (const json& event : events) {
         const std::string kind = event.at("event");

@@ -1,4 +1,4 @@
-// Scenarios that a user could write from the manual, and the verdicts that they deserve.
+// Tests that Lockstep gives the right verdict on scenarios that a user might write.
 #include "tests/cli/program.hpp"
 #include "tests/support/effort.hpp"
 
@@ -22,8 +22,8 @@ public:
                               path());
     }
 
-    /// Runs the command, and checks its exit code and output. A word that starts with "!" must not
-    /// appear.
+    /// Runs the command, and checks its exit code. The output must contain each of `words`. A
+    /// leading "!" inverts the check for that word.
     void expect(const std::string& arguments, int code,
                 std::initializer_list<std::string> words) const {
         const Answer answer = lockstep_says(arguments);
@@ -190,8 +190,8 @@ TEST_CASE("verdicts: time limits allow for coarse timers and distant servers") {
         workload.kind = "many_locks"
         raft = { heartbeat = "30ms", election_timeout_min = "300ms", election_timeout_max = "600ms" })");
     cases.expect("run late.toml", 0, {});
-    // A slack below the default is enforced. Progress is also checked once election timeouts can
-    // differ.
+    // Neither of the next two runs is excused. The first sets a slack below the default, which must
+    // be enforced. The second has a wide enough range of election timeouts.
     cases.expect("run distant-servers.toml --set run.slack=300ms", 1, {"AVAIL-1"});
     cases.expect("run coarse-timers-election.toml --set raft.election_timeout_max=600ms", 0,
                  {"!progress was not tested"});

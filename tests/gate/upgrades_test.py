@@ -1,4 +1,4 @@
-"""script/gate with real builds, in a clone that has the working tree as its last commit."""
+"""Tests script/gate with real builds. The tests run in a separate repository, with a copy of the working tree."""
 import json
 import re
 import shlex
@@ -20,7 +20,7 @@ def run(*command, code=0, **options):
 
 
 def setUpModule():
-    """Keeps the clone's builds from the last time."""
+    """Copies the working tree into the clone. Keeps the clone's build/ folder, so that builds are incremental."""
     (CLONE / "build/none").mkdir(parents=True, exist_ok=True)
     for old in CLONE.iterdir():
         if old.name != "build":

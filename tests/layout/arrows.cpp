@@ -331,7 +331,8 @@ std::optional<std::string> objection_to_guest(std::string_view path, std::string
 std::string room_of(std::string_view path) {
     const std::string_view folder = path.substr(0, std::min(path.rfind('/'), path.size()));
     if (folder.starts_with("tests") && !folder.starts_with("tests/bench")) return "tests";
-    // A run owns its meters, and they fill in its outcome.
+    // Treat harness/meters as part of harness, because the two include each other: a run owns its
+    // meters, and the meters fill in the run's outcome.
     if (folder == "harness/meters") return "harness";
     // A service of one file would share the room with all others.
     if (folder == "scenarios/services") return "";

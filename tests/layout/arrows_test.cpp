@@ -124,8 +124,8 @@ TEST_CASE("layout: a forbidden include is seen, a permitted one is not") {
 }
 
 TEST_CASE("layout: live and verify share an engine, and know nothing of each other") {
-    // `live` and `verify` must not include each other. Test their `command` folders, which may
-    // include the most.
+    // `live` and `verify` must not include each other. It is enough to test their `command`
+    // folders, because those have the most permissive include rules.
     for (const std::string room : {"model", "run", "results", "search", "command"})
         CHECK_FALSE(arrow_allowed("tools/real/live/command", "tools/real/verify/" + room));
     for (const std::string room :

@@ -1,13 +1,16 @@
-// The advised setting runs on the model of its preset, with the round trips of the question. No two
-// holders may overlap.
+// Tests that the settings which `lockstep lease` recommends are safe. Each setting runs on the
+// model of its lock service, with the round-trip times that the advice was given for. Two workers
+// must never hold the lock at once.
 //
-// Every preset gets the pause and the cut that the advice claims to survive. A cut of any length is
-// left out only where the answer itself warns of it:
-// * The libraries of etcd, Consul, ZooKeeper and Redisson stop a cut-off holder too late or never,
-//   whatever their setting is.
-// * OpenShift's times leave no room for a release that hangs, so that cut runs without the release.
-// With ReleaseOnCancel, no setting helps if a cut heals while the leader tries to release. The
-// answer must say so, and the shorter cut runs without the release.
+// Each setting is tested with three faults:
+// 1. The longest pause that the advice claims to survive.
+// 2. A network cut that the advice claims to survive. ReleaseOnCancel is turned off here, because
+//    no setting is safe if a cut heals while the leader tries to release.
+// 3. A network cut that lasts two leases. This is skipped for etcd, Consul, ZooKeeper and Redisson,
+//    whose libraries stop a cut-off holder too late or never. OpenShift runs without
+//    ReleaseOnCancel, because its settings leave no time for a release that hangs.
+//
+// The advice must warn of each of these exceptions.
 #include "core/base/format.hpp"
 #include "tests/lease/advised_model.hpp"
 #include "tests/lease/drawn_question.hpp"
@@ -36,8 +39,8 @@ struct Client {
     bool stops_in_time = false;
 };
 
-/// A case in which only the leader's links are slow. That is the worst case, because fast
-/// candidates take over earliest.
+/// A test case in which only the leader's links are slow. This is the worst case, because the other
+/// candidates can then take over earliest.
 struct SlowLeader {
     std::string preset;
     json setting;
@@ -49,8 +52,8 @@ struct SlowLeader {
         const double cycle_s = setting.at("renew_s").get<double>() + round_trip_s;
         const double from_s = 15 + 2 * cycle_s;
         const double end_s = from_s + 2 * cycle_s + length_s + 20;
-        // A write takes up to this long without a fault. The total must stay within the given round
-        // trip.
+        // The longest time that a write takes without a fault. The injected delay is shorter by
+        // this much, so that the total stays within `round_trip_s`.
         constexpr double usual_s = 0.03;
         in.write(
             "s.toml",
@@ -157,7 +160,7 @@ TEST_CASE("advice-safety: the deadline of a Kubernetes leader leaves room for th
     const json& setting = advice.advised().at("setting");
     const double deadline = setting.at("deadline_s");
     CHECK(4 + setting.at("renew_s").get<double>() + deadline < setting.at("lease_s"));
-    CHECK(deadline / 2 > 4);  // client-go's timeout of a request
+    CHECK(deadline / 2 > 4);  // client-go times out a request after half the deadline
     CHECK(advice.says(fmt::format("renewDeadline: {}s", deadline)));
     if (!wants_all_cases()) return;
     CHECK(in.lease("--release-on-cancel --rtt 1s --pauses '1/day x 9s' --emit kubernetes")
@@ -175,7 +178,7 @@ TEST_CASE("advice-safety: a listed or stored setting without that room is never 
         "--preset kubernetes --rtt 4s --lease 15s --deadline 12s --renew 2s --emit kubernetes");
     CHECK(fixed.code == 3);
     CHECK_FALSE(fixed.says("renewDeadline: 12s"));
-    // Release 0.8.0 stored the round trips only among the inputs.
+    // Imitate a report of version 0.8.0, which did not have the two keys erased here.
     json old = fixed.report;
     old.erase("slow_round_trip_s");
     old.erase("slowest_round_trip_s");
@@ -219,7 +222,7 @@ TEST_CASE("advice-safety: if no setting meets a target, the answer names the lev
     CHECK(delayed.code == 3);
     CHECK(delayed.says("lever with --lock-delay 0s, 10/10/5 s meets all targets. The risk:"));
     CHECK(in.lease(question + " --lock-delay 0s").code == 0);
-    // Without the delay, Consul still needs twice its shortest lease.
+    // Even without a lock delay, a takeover in Consul can take twice its minimum lease of 10 s.
     const Advice hopeless = in.lease("--preset consul --want 'crash takeover p99 < 9s'");
     CHECK_FALSE(hopeless.says("with --lock-delay"));
     CHECK(hopeless.says("grants no lease below 10 s"));
@@ -247,7 +250,7 @@ TEST_CASE("advice-safety: slow round trips need few steps, and no more renewals"
         const json report = json::parse(in.read("r.json"));
         for (const char* list : {"settings", "unlisted"})
             for (const json& one : report.at(list)) CHECK(one.at("steps") < 5'000'000);
-        // A thousand sessions renew a lease of 30 s every 10 s.
+        // 1,000 sessions that each renew every 10 s make 100 renewals per second.
         if (preset == "etcd")
             CHECK(report["settings"][0]["figures"]["renewals"]["value"].get<double>() ==
                   Approx(100).epsilon(0.05));

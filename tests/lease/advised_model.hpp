@@ -10,8 +10,9 @@
 
 namespace lockstep::test::advised_model {
 
-/// Returns a scenario without faults that runs the preset's model with `setting`, taken from a JSON
-/// report. It has no TOML table headers, so the caller can append any key.
+/// Returns the TOML text of a fault-free scenario for the preset's lock service. `setting` holds
+/// the lease times, as in a JSON report. The text has no table headers, so the caller can append
+/// any key.
 inline std::string scenario_of(std::string_view preset, const nlohmann::json& setting) {
     const auto time = [&](const char* key) {
         return static_cast<int>(setting.at(key).get<double>() * 1'000);

@@ -220,7 +220,8 @@ TEST_CASE("lease-recommendation: slow answers in an excerpt are one incident") {
         CHECK(advice.screen.starts_with("Too little data to choose."));
         CHECK(advice.says("answers slower than 1 s count as outages"));
         CHECK(advice.says("--want 'outage survived > 12s'"));
-        // This checks 20 s, because a shorter lease is also lost in the gap of ping.txt.
+        // A lease of 20 s is lost once with each log. A shorter lease would be lost a second time
+        // with ping.txt, where pings 2 to 6 are missing.
         CHECK(advice.figure(20, "losses") == Approx(1));
         CHECK(advice.figure(60, "crash takeover mean") == Approx(62.4).margin(0.5));
     }

@@ -33,8 +33,9 @@ std::vector<double> column(const Advice& swept, const char* key) {
     return values;
 }
 
-/// Returns the chance that the last renewal is older than this, at a random moment. The client
-/// renews up to 10% early, and a long gap is met more often than a short one.
+/// Returns the probability that, at a random moment, the last renewal is more than `age` old. The
+/// gaps between renewals range from 90% to 100% of `interval`. Each gap is weighted by its length,
+/// because a random moment is more likely to fall into a long gap.
 double older_than(double age, double interval) {
     constexpr int gaps = 100;
     double older = 0;
@@ -47,8 +48,7 @@ double older_than(double age, double interval) {
     return older / all;
 }
 
-/// The inverse of older_than(): returns the age that the last renewal exceeds with the chance
-/// `share`.
+/// Returns the age for which older_than(age, interval) equals `share`.
 double age_exceeded_by(double share, double interval) {
     double age = 0;
     while (older_than(age, interval) > share) age += interval / 1'000;
@@ -71,8 +71,8 @@ TEST_CASE("lease-axes: a pause and a crash at fixed times cost what arithmetic s
         "--set run.faults_for=20s --set run.budget=unlimited ",
         few_or_all(20, 400));
     constexpr double pause = 8.4;
-    // Every second pause begins at a write. Make writes frequent, so that the expected values below
-    // can ignore that wait.
+    // Half of the pauses start only at the holder's next write. A short `workload.period` keeps
+    // this delay so small that the expected values below can ignore it.
     const json paused =
         sweep(in, question + "--set 'fault[1].for=8400ms' --set workload.period=230ms")
             .report.at("rows");

@@ -149,7 +149,7 @@ TEST_CASE("leases: a broken promise gives exit code 1, and a command that breaks
             folder.lockstep_says(std::string("lease --lease 2s --json l.json ") + arguments);
         INFO(sweep.out);
         REQUIRE(sweep.code == 1);
-        // A lost update without fencing fails its run, but breaks neither of the two promises.
+        // Only the etcd case breaks a promise. Without fencing, a lost update merely fails the run.
         CHECK(says(sweep, says(sweep, "etcd") ? "BROKEN" : "a run FAILED"));
         const json row = json::parse(folder.read("l.json")).at("rows").at(0);
         const std::string again = row.at("again");

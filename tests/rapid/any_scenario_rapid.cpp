@@ -1,7 +1,7 @@
-// Demands a true verdict on any scenario file that the tables allow.
+// Runs randomly generated scenario files. Lockstep must not crash, hang or report a false failure.
 //
-// LOCKSTEP_PROPERTY_SEED chooses the files. LOCKSTEP_SCENARIOS=N sets their number, and
-// LOCKSTEP_KEEP_SCENARIOS=FOLDER keeps each file that the reader accepts.
+// LOCKSTEP_PROPERTY_SEED sets the random seed. LOCKSTEP_SCENARIOS=N sets the number of files.
+// LOCKSTEP_KEEP_SCENARIOS=FOLDER saves each valid file in that folder.
 #include "core/base/format.hpp"
 #include "core/base/hash.hpp"
 #include "core/base/joined.hpp"
@@ -31,8 +31,7 @@ using harness::Outcome;
 using rapid::ScenarioFile;
 using scenario::Scenario;
 
-/// The step limit of a run, enough for several ordinary runs. A longer run is checked only this
-/// far.
+/// The test stops a run after this many steps, which is several times what a typical run needs.
 constexpr std::uint64_t affordable_steps = 120'000;
 
 std::uint64_t from_environment(const char* name, std::uint64_t otherwise) {
@@ -66,7 +65,8 @@ bool may_be_overloaded(const scenario::Resolved& run) {
            std::min(run.heartbeat, run.renew_every) / 4;
 }
 
-/// True if the run keeps the stated assumptions, and asks for nothing that a correct core may miss.
+/// True if a correct core must pass this run. That excludes, for example, runs with damaged disks,
+/// overloaded servers, or time limits that the user chose.
 bool must_pass(const Scenario& scenario, const Outcome& outcome) {
     const scenario::Resolved run = harness::resolve(scenario, outcome.seed);
     const bool is_guarded = run.resource == scenario::ResourceKind::Store
@@ -105,8 +105,9 @@ std::vector<std::uint64_t> events_of(const Outcome& outcome) {
     return words;
 }
 
-/// Checks the warnings about faults without effect. If the run stays the same without the faults
-/// that fired, each needs a warning. Otherwise, at least one must count as injected.
+/// Checks the "fault had no effect" warnings by repeating the run without the faults that fired. If
+/// the events are the same, all those faults must have a warning. If they differ, at least one must
+/// have none. Returns "" if the warnings are right.
 std::string complaint_about_warnings(const Scenario& scenario, const std::string& path,
                                      const Outcome& outcome) {
     harness::Tally tally(scenario.name, {});
@@ -191,8 +192,8 @@ private:
     program::Folder folder_;
 };
 
-/// Checks random files until the reader has accepted `count` of them. If the reader refuses a key,
-/// retries with another value. Returns the entries of table_entries() that the accepted files use.
+/// Checks random scenario files until `count` of them were valid. If the parser rejects a value,
+/// draws a new value for that key. Returns the subset of table_entries() that the valid files use.
 std::set<std::string> check_files(std::uint64_t count) {
     constexpr int repairs = 4;
     const std::uint64_t first = from_environment("LOCKSTEP_PROPERTY_SEED", 1);
@@ -231,7 +232,7 @@ TEST_CASE("any-scenario: each key, kind, aim and trigger of the tables is drawn"
     for (const char* entry : {"cluster.message_cost", "fault[].kind=swizzle", "fault[].when.within",
                               "workload.kind=cron", "redis service_settings.renewal=none"})
         CHECK(missing.contains(entry));
-    // Some values come up once in thousands of scenarios, so only the full run demands them.
+    // Some values appear only once in thousands of scenarios, so the quick test does not need them.
     if (!wants_all_cases())
         std::erase_if(missing, [](const std::string& entry) {
             return has(entry, "=") &&
@@ -267,8 +268,8 @@ TEST_CASE("any-scenario: a drawn file is refused with advice, or gets a true ver
 TEST_CASE("any-scenario: thousands of drawn files get a true verdict", "[long]") {
     const std::set<std::string> used = check_files(5'000);
     std::set<std::string> never_run = rapid::table_entries();
-    // Some words, and the settings of a rare service, may be missing by chance. A worker must be
-    // built into the program.
+    // Ignore specific values ("key=word") and service settings, which a random sample may miss.
+    // Also ignore `workload.worker`, which needs a custom worker compiled into the program.
     std::erase_if(never_run, [&](const std::string& entry) {
         return used.contains(entry) || has(entry, "=") || has(entry, " ") ||
                entry == "workload.worker";

@@ -93,8 +93,8 @@ bool KeyValues::makes_trigger() const {
     return scenario.faults[0].trigger.value_or(sim::Trigger()).what == "?";
 }
 
-/// Returns valid names for a key such as `service`. The reader accepts any text for such a key at
-/// first, so it cannot list them.
+/// Returns the valid names for a free-text key such as `service`. The parser accepts any text for
+/// such a key, so there is no error message to take the names from.
 Words KeyValues::names_for_free_text() const {
     Words all;
     if (key_ == "service") {
@@ -210,7 +210,7 @@ std::string KeyValues::draw(Prng& luck) const {
         return in_quotes(one_of(shares, luck));
     }
     if (takes("1") || takes(usual_value())) return draw_count(luck);
-    return takes("abcdef0") ? in_quotes("abcdef0") : "";  // a commit
+    return takes("abcdef0") ? in_quotes("abcdef0") : "";  // the key may take a commit hash
 }
 
 }  // namespace lockstep::rapid

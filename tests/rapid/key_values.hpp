@@ -15,10 +15,10 @@ namespace lockstep::rapid {
 /// the scenario reader. It takes the allowed words from the reader's error message.
 class KeyValues {
 public:
-    /// The key is one such as `lease.ttl`, `fault[2].aim` or `service_settings.grace`.
+    /// Examples of `key`: `lease.ttl`, `fault[2].aim`, `service_settings.grace`.
     KeyValues(const harness::ServiceEntry& service, std::string key);
 
-    /// Returns the names that the key takes, such as the kinds of faults.
+    /// Returns the words that are valid values of the key, such as the names of the fault kinds.
     const std::vector<std::string>& words() const;
     /// Returns a value in TOML, or "" if none is known. Most values lie within a factor of 16 of
     /// the default. A few are extreme.
@@ -37,7 +37,7 @@ private:
     std::string draw_count(Prng& luck) const;
 
     const harness::ServiceEntry& service_;
-    std::string key_;  ///< a key of a fault or operation always has the index 1 here
+    std::string key_;  ///< with any index replaced by 1: `fault[2].aim` becomes `fault[1].aim`
     /// Null unless the key is a setting of the service.
     const world::SettingFace* setting_ = nullptr;
 };

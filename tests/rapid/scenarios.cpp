@@ -133,7 +133,7 @@ ScenarioFile FileDrawer::draw() {
     static const std::vector<std::string> keys = scenario::setting_keys();
     static const std::vector<std::string> times = keys_of_times();
     ScenarioFile file;
-    // Most demands are about Lockstep's own core, so two thirds of the files test that.
+    // Two thirds of the files use Lockstep's own core, because most checks apply only to it.
     const std::uint64_t whose = luck_.below(3);
     if (whose == 0) redraw(file, "service");
     if (whose == 1) file.values["service"] = "\"lockstepd\"";
@@ -141,7 +141,7 @@ ScenarioFile FileDrawer::draw() {
     for (std::uint64_t left = luck_.below(whose == 0 ? own.size() + 1 : 3);
          left > 0 && !own.empty(); --left)
         redraw(file, "service_settings." + own[luck_.below(own.size())].name);
-    // Time settings often conflict with each other, so half of the files change only those.
+    // Half of the files change only durations, because conflicts are most likely between those.
     const std::vector<std::string>& chosen = luck_.below(2) == 0 ? keys : times;
     for (std::uint64_t left = 1 + luck_.below(8); left > 0; --left) {
         const std::string& key = chosen[luck_.below(chosen.size())];

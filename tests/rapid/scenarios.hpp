@@ -23,15 +23,16 @@ struct ScenarioFile {
     std::string text() const;
 };
 
-/// Generates random scenario files from the program's tables of settings, services, faults, aims
-/// and triggers. It asks the scenario reader which values a key accepts, so only a new key with
-/// free text needs an edit here. Many of the files are invalid.
+/// Generates random scenario files, many of them invalid. It takes the keys from the program's own
+/// tables, and asks the parser which values each key accepts. So new keys are covered
+/// automatically, unless their values are free text.
 class FileDrawer {
 public:
     explicit FileDrawer(std::uint64_t seed) : luck_(seed) {}
 
     ScenarioFile draw();
-    /// Gives the key a new value, as a user would after a refusal. Does nothing if it is unknown.
+    /// Draws a new value for `key`, for example after the parser rejected the old value. Does
+    /// nothing if the key is unknown.
     void redraw(ScenarioFile& file, const std::string& key);
 
 private:
@@ -44,7 +45,7 @@ private:
 /// Returns every known key, and `key=word` for each word that a key allows. Keys of faults begin
 /// with `fault[]`, and settings of a service begin with the service's name.
 std::set<std::string> table_entries();
-/// Returns the entries that the file uses, in the same form.
+/// Returns the keys and words that the file uses, in the format of table_entries().
 std::set<std::string> entries_in(const ScenarioFile& file);
 
 }  // namespace lockstep::rapid

@@ -177,7 +177,8 @@ TEST_CASE("released: an installed header includes only headers that cmake/header
     constexpr std::string_view directive = "#include \"";
     std::size_t includes = 0;
     for (const std::string& header : named) {
-        std::ifstream source(root + header);  // a forwarding header has no source
+        // A forwarding header is not in the source tree, so this stream reads no lines for it.
+        std::ifstream source(root + header);
         for (std::string line; std::getline(source, line);) {
             if (!line.starts_with(directive)) continue;
             INFO(header << ": " << line);

@@ -1,4 +1,4 @@
-"""What script/gate refuses before it builds, and which statements it counts."""
+"""Tests how script/gate validates its input, and how it finds and counts changed statements."""
 import subprocess
 import sys
 import unittest

@@ -6,7 +6,7 @@
 namespace lockstep::sim::message_cost_tests {
 namespace {
 
-/// A server that needs 1 ms for a message, and a client. Their link takes no time.
+/// A client and a server on a link without delay. Each message costs the server 1 ms.
 struct BusyServer {
     explicit BusyServer(int answers) {
         LinkModel instant;

@@ -11,9 +11,11 @@
 
 namespace lockstep::test {
 
-/// Returns the scenario of this seed without its last random faults. The given lines of
-/// Resolved::drawn say how many to remove. Tests keep some seeds for a rare situation, and faults
-/// that were added to the swarm later would prevent that situation.
+/// Returns the scenario for this seed, with the last random faults removed from its plan. This lets
+/// a test keep using a seed that was chosen before those kinds of faults existed.
+///
+/// `lines` holds prefixes of lines in Resolved::drawn, such as "swarm late writes: ". The number
+/// after each prefix says how many faults to remove.
 inline scenario::Scenario without_last_faults(const scenario::Scenario& scenario,
                                               std::uint64_t seed,
                                               std::initializer_list<std::string_view> lines) {
@@ -30,7 +32,8 @@ inline scenario::Scenario without_late_writes(const scenario::Scenario& scenario
     return without_last_faults(scenario, seed, {"swarm late writes: "});
 }
 
-/// Also leaves out the late writes, which follow sim::Rhythm::message_patterns in a plan.
+/// Removes the faults of sim::Rhythm::message_patterns. Also removes the late writes, because they
+/// come later in the plan, and faults are removed from its end.
 inline scenario::Scenario without_message_patterns(const scenario::Scenario& scenario,
                                                    std::uint64_t seed) {
     return without_last_faults(

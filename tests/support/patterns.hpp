@@ -13,7 +13,7 @@ std::vector<PatternMatch> every_match(const std::string& text, const std::string
 /// The result is empty if nothing matches.
 PatternMatch first_match(const std::string& text, const std::string& pattern);
 
-/// Joins the lines of each wrapped paragraph in a failure's report, such as its cause.
+/// Undoes the line wrapping in a failure report, so that a test can search for a whole phrase.
 std::string unwrapped(const std::string& report);
 
 }  // namespace lockstep::test

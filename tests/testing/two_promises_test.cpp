@@ -15,12 +15,13 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Without workers of its own, a test runs the built-in ones, on the store of core/resource.
+/// Returns a test that runs the built-in workers, which use the store in core/resource.
 Test built_in_workers() {
     return Test("calm").set("cluster.clients", "3").set("workload.hold", "300ms");
 }
 
-/// A user-written worker. Unlike the built-in workers, it uses the store with many keys.
+/// A worker as a user would write it. It uses the key-value store, which the built-in workers do
+/// not.
 void add_to_balance(Worker& me) {
     auto lock = me.locks().acquire("account");
     if (!lock) return;
@@ -71,7 +72,7 @@ TEST_CASE("two promises: mutual exclusion under fencing, and no lost grant", "[r
     };
     check_property("two promises", property, at_most_cases(few_or_all(20, 100)));
 
-    // A pass means little unless enough cases have put each promise to the test.
+    // At least 10% of the cases must have put each promise at risk, or passing would prove little.
     CHECK(late_writes * 10 >= cases);
     CHECK(grants_at_risk * 10 >= cases);
 }

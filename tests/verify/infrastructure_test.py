@@ -66,7 +66,7 @@ time.sleep(20)''')
         self.says(self.replay(1, output), "each node of redis")
 
     def finds(self, *arguments):
-        """Returns the story of the failure, and its repro, which must fail again."""
+        """Checks that `verify` finds a failure that replays. Returns the output, followed by the repro's text."""
         output = self.verify(1, *arguments, "--seeds", "0", "--max-runs", "20", "--no-shrink")
         self.says(self.replay(1, output), "FAILS AGAIN", "the same as in the repro")
         return output + (self.folder / re.search(r"replay (\S+\.toml)", output)[1]).read_text()

@@ -1,12 +1,14 @@
-"""Compares the complete search with a brute-force model, on generated programs.
+"""Compares the exhaustive search of `lockstep verify` with a brute-force model, on generated programs.
 
-The model finds all final states of two workers on a store of two numbers. It tries each interleaving, without a fault
-and with each single kill, lost request, lost reply and outage. An outage loses any number of consecutive requests, of
-one worker or of both. The check of a correct program accepts all these states. The check of a wrong program refuses one
-state: one that only an outage of one worker reaches, or else the rarest.
+Each program has two workers that share a store of two numbers. The model computes all possible final states. It tries
+every interleaving with at most one fault: a kill, a lost request, a lost reply or an outage. An outage drops any number
+of consecutive requests of one or both workers.
 
-LOCKSTEP_MODEL_PROGRAMS=20 tries this many programs. LOCKSTEP_MODEL_MINUTES=45 tries further ones until they have taken
-this much processor time, and LOCKSTEP_MODEL_SEED chooses the first.
+For a correct program, --check accepts all these states. For a wrong program, --check rejects one state, which `verify`
+must find. The test prefers a state that only an outage of one worker can reach. Otherwise it takes the rarest state.
+
+LOCKSTEP_MODEL_PROGRAMS=20 tests 20 programs. LOCKSTEP_MODEL_MINUTES=45 keeps testing programs for 45 minutes of
+processor time. LOCKSTEP_MODEL_SEED sets the seed of the first program.
 """
 import itertools
 import os
@@ -81,7 +83,10 @@ def ends_of(workers, has_outages=True):
 
 
 def ends_with_server_down(workers):
-    """Returns the final states if both workers lose consecutive requests. Each one's first may still take effect."""
+    """Returns the possible final states after an outage that affects both workers.
+
+    Each worker sees consecutive requests fail. Its first failed request may still have taken effect on the server.
+    """
     @cache
     def ends(data, states):
         found = set()

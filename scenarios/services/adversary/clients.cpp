@@ -18,7 +18,7 @@ namespace {
 constexpr std::uint64_t most_calls_in_a_second = 600;
 /// docs/server/client.md: a shorter lease need not survive a connection that dies silently.
 constexpr Duration shortest_lease_for_dead_connections = milliseconds(1'500);
-/// docs/server/client.md: the pauses of a client that backs off grow to this length.
+/// The longest pause between a client's retries (docs/server/client.md).
 constexpr Duration longest_backoff = seconds(10);
 
 HttpCall meaning_of(const holder::Call& call, const Process& process, const Stage& stage) {
@@ -126,7 +126,7 @@ private:
     std::vector<std::size_t> places_;  ///< by the HttpJudge's number; from one, and zero for none
     std::optional<sim::SimTime> forgotten_;  ///< when the firewall last forgot the connections
     sim::SimTime overloaded_until_;
-    /// Another cluster answers at the addresses of the unreachable servers.
+    /// If true, the addresses of the servers in `unreachable_` lead to a different cluster.
     bool has_second_cluster_ = false;
     Servers unreachable_ = 0;  ///< the servers that no client can reach
 };

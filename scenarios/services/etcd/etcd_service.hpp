@@ -21,9 +21,10 @@
 /// ends the stream, and the client opens it at the next server. Unlike gRPC, the model does not
 /// wait longer and longer between its attempts to connect.
 ///
-/// A follower handles the renewals of a stream in turn, and waits up to 7 s for the leader to which
-/// it has passed one. So a leader that hangs can cost a short lease long after its successor was
-/// elected. The stream then ends, and the next one may go to that leader itself.
+/// A follower forwards a stream's renewals to the leader one at a time, and waits up to 7 s for
+/// each answer. If the leader hangs, the follower keeps waiting even after a new leader is elected,
+/// so a short lease can expire. After the wait, the client opens a new stream, which may connect to
+/// the hung leader.
 ///
 /// Sources: etcd 3.7.1, client/v3/lease.go (recvKeepAliveLoop, sendKeepAliveLoop, deadlineLoop),
 /// server/etcdserver/api/v3rpc/interceptor.go (monitorLeader), v3rpc/lease.go (leaseKeepAlive),

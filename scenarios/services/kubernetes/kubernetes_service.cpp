@@ -150,7 +150,7 @@ private:
                 const Duration longest =
                     release_compares.in(settings_) ? times_.request_timeout : times_.renew_deadline;
                 if (release_on_cancel.in(settings_)) lead.elector.release(session, after(longest));
-                api_.disconnect();  // the real process exits, and starts again
+                api_.disconnect();  // a real process would restart here, and lose its connection
                 if (leads()) lose(lock, events::LossReason::DeadlinePassed);
                 return false;
             }

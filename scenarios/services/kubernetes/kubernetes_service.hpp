@@ -24,8 +24,9 @@
 /// That release can also free the lease of the next leader (`release_compares`). Only a lock from
 /// NewFromKubeconfig has a request timeout; for other locks, set it to the renew deadline.
 ///
-/// All requests share one HTTP/2 connection, and a timeout ends only the request. So a leader whose
-/// API server is silent loses its lease, even if the other servers are healthy.
+/// A client sends all requests over one HTTP/2 connection, and keeps it even if a request times
+/// out. So the elected client loses its lease if its API server hangs, even if the other servers
+/// are healthy.
 ///
 /// If no server takes the connection, an attempt fails at once, and the next begins 2 s later.
 /// Unlike client-go, the model waits 2 s before its first renewal, and repeats a release after a

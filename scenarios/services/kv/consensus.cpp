@@ -60,7 +60,8 @@ void ConsensusMember::begin(raft::Stored stored) {
     pump();
 }
 
-/// Returns false if the request is a copy of a refresh for which this server still waits.
+/// Starts to track the request and its timeout. Returns false if the caller must drop the request,
+/// because an earlier refresh of the same key is still waiting for the leader.
 bool ConsensusMember::open_request(sim::ProcessId client, const Request& request) {
     const Transaction& transaction = request.transaction;
     OpenRequest open{process_.now() + options_.request_timeout,

@@ -86,8 +86,8 @@ std::optional<std::string> SessionClient::session(LocalTime until) {
     while (process().now() < until) {
         const LocalTime sent = process().now();
         if (!store_.call_once(opening(key))) {
-            // Sleep before the retry. On a network without delay, this loop would otherwise stop
-            // simulated time.
+            // If the call failed instantly, sleep before the retry. Otherwise this loop could spin
+            // forever without advancing simulated time.
             if (process().now() - sent < microseconds(10)) process().sleep(milliseconds(1));
             continue;
         }

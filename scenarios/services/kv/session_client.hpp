@@ -87,7 +87,8 @@ protected:
     void close_session();
     /// Called in the fiber that refreshes the session, each time after it has done so. May block.
     virtual void on_refreshed() {}
-    /// Lets Settings::longest_silence count from now.
+    /// Records that a server has just answered. This restarts the Settings::longest_silence
+    /// timeout.
     void end_silence() { answered_ = process().now(); }
     Duration usable() const { return settings_.usable; }
     Client& store() { return store_; }

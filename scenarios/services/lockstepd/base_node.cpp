@@ -26,7 +26,8 @@ std::uint32_t read_small(Reading& in) {
     return static_cast<std::uint32_t>(in.word());
 }
 
-/// world::base_misfit() has checked that both sides lay out each event in the same way.
+/// Reads an event of the old version from raw bytes. The memcpy is safe, because
+/// world::base_misfit() has checked that events have the same layout in both versions.
 template <class... Kinds>
 void read_event(Reading& in, std::variant<Kinds...>& event) {
     using Event = std::variant<Kinds...>;
@@ -47,8 +48,8 @@ void read_members(Reading& in, raft::Membership& members) {
     for (NodeId& id : members.retired) id = NodeId(read_small(in));
 }
 
-/// Reads the orders that the base has decoded, and encodes them in the current format. Keeps only
-/// the fields that Claims reads.
+/// Reads the log entries that the old version writes, and encodes each as a lock::Order of the
+/// current version. Keeps only an order's key and name, because the class Claims needs no more.
 node::Effects::Write read_orders(Reading& in) {
     node::Effects::Write write{read_small(in), {}};
     for (std::uint64_t left = in.word(); left > 0; --left) {
@@ -183,7 +184,8 @@ void BaseNode::tell_owner(base_calls::ToSimulator what, std::uint32_t group, Rea
     owner_.on_event(group, event);
 }
 
-/// Handles a call from a log file of the base, as world::RaftLog does for the current version.
+/// Handles a call from the old version's log file to the simulator, such as a disk read or sync.
+/// world::RaftLog does the same for the current version.
 std::string BaseNode::serve_log(Reading in) {
     const auto what = static_cast<base_calls::ToSimulator>(in.word());
     const std::uint32_t group = read_small(in);

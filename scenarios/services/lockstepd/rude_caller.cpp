@@ -106,8 +106,9 @@ void RudeCaller::change_nothing() {
         for (const ChangeKind kind : kinds) changes.push_back({kind, server});
     if (settings.operations.empty() && is.last_voter)
         changes.push_back({ChangeKind::Remove, server});
+    // Send only changes that must be refused. Skip spare servers, because adding one would succeed.
     if (settings.operations.empty() && !settings.mixed_settings && !scene_.hosts.used() &&
-        server.value <= settings.first_servers())  // adding a spare would succeed
+        server.value <= settings.first_servers())
         changes.push_back({ChangeKind::AddLearner, server, address_of(settings, server)});
     call({.verb = Verb::Change, .change = changes[prng.below(changes.size())], .idle = true});
 }

@@ -16,7 +16,7 @@ struct ClientDriver::Audits {
 
     audit::DeadlineAudit deadlines;
     std::optional<audit::CallAudit> calls{};  ///< only with run.audits
-    audit::OldReplyAudit old_replies{};       ///< only with run.audits, as it copies the client
+    audit::OldReplyAudit old_replies{};       ///< only with run.audits
     std::optional<wire::Reply> reply{};       ///< of this step
 };
 

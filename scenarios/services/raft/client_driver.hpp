@@ -24,9 +24,9 @@ public:
     LocalTime now() const { return process_.now(); }
     sim::TimerId timer() const { return timer_; }
     const Route& route() const { return route_; }
-    /// Makes this a client of one group. After a second without answers, it reads `directory`, as a
-    /// real client would ask DNS again. The driver passes on only rosters that are new to the
-    /// client. Repeating an old roster would hide a bug that makes the client forget it.
+    /// Attaches the client to one Raft group. After a second without answers, the driver looks up
+    /// the group's servers in `directory`, as a real client would query DNS. It never gives the
+    /// client a roster twice, because that would hide a bug in which the client forgets the roster.
     void join(Route route, const wire::Roster& directory);
     /// Passes the input to `client`.
     void step(client::Input&& input);
@@ -52,7 +52,7 @@ private:
     std::unique_ptr<Audits> audits_;    ///< null in a copy
     Route route_;
     const wire::Roster* directory_ = nullptr;
-    LogIndex newest_roster_;  ///< the newest roster that the client has ever learned
+    LogIndex newest_roster_;  ///< log index of the newest roster that the client has learned
     LocalTime unanswered_since_ = LocalTime::never();
 };
 

@@ -63,15 +63,16 @@ public:
           counts_late_answers_(kv::real_connections.in(settings)),
           stops_with_connection_(stops_with_connection(settings)) {}
 
-    /// The real client has no timeout for a single ping. So an answer ends the silence even if it
-    /// comes after the model has turned to the next server (SendThread::run in ClientCnxn.java).
+    /// A late answer still counts as a sign of life, even if the model has moved on to the next
+    /// server. This matches the real client, which has no timeout for a single ping
+    /// (SendThread::run in ClientCnxn.java).
     bool on_message(sim::Envelope& message) override {
         if (message.payload.holds<kv::Reply>()) {
             if (!message.payload.get<kv::Reply>().refused) {
                 if (counts_late_answers_) end_silence();
                 if (message.from == store().server()) connected_to_ = message.from;
             } else if (stops_with_connection_ && message.from == connected_to_) {
-                on_reset(message.from);  // a server without a leader serves nobody
+                on_reset(message.from);  // the server lost its leader, and drops its clients
             }
         }
         return QueueClient::on_message(message);

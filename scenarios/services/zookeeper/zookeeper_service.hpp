@@ -11,8 +11,8 @@
 /// the lowest number has the lock, and each of the others watches the node just before its own.
 ///
 /// A client reads from the server to which it is connected. This server may lag behind. The session
-/// timeout is the scenario's lease.ttl. The model grants any timeout; a server grants 2 to 20
-/// ticks.
+/// timeout is the scenario's lease.ttl. The model accepts any timeout, whereas a real server limits
+/// it to between 2 and 20 times its tickTime.
 ///
 /// A client is disconnected if its connection breaks, if its server loses the leader, or after two
 /// thirds of the session timeout without an answer. The scenario's election timeout stands for

@@ -1,4 +1,5 @@
-// The models lose a lock where the real client does, and the cause names the side that lost it.
+// Tests that each model loses its lock in the same situations as the real client. Also tests that
+// the reported cause blames the right side: the client library or the service.
 #include "harness/catalogue.hpp"
 #include "tests/scenarios/services/model_runs.hpp"
 #include "tests/support/effort.hpp"
@@ -15,7 +16,7 @@ using Sets = std::vector<std::string>;
 
 constexpr const char* as_before = "service_settings.real_connections=false";
 
-/// Returns the cause of each run in which a file of `cases` violates LIVE-5.
+/// Runs cases/<name>.toml, and returns the reported cause of each run that violates LIVE-5.
 std::vector<std::string> causes(const std::string& name, Sets sets, std::uint64_t seeds = 3) {
     sets.emplace_back("run.budget=unlimited");
     const auto scenario = harness::load_scenario(
@@ -68,7 +69,8 @@ TEST_CASE("connections: client-go stays with a silent API server, and with a hea
         lost += losses("kubernetes-silent-server", {peers}, seeds);
         CHECK(losses("kubernetes-silent-server", {peers, as_before}, 1) == 0);
     }
-    CHECK(lost == seeds);  // in each seed, the holder uses one of the three servers
+    // Each seed loses the lock exactly once: when the fault hits the server that the holder uses.
+    CHECK(lost == seeds);
     lost = 0;
     for (const char* aim : {"fault[1].aim=n1", "fault[1].aim=n2", "fault[1].aim=n3"}) {
         lost += losses("kubernetes-paused-server", {aim}, seeds);
@@ -87,7 +89,8 @@ TEST_CASE("connections: a holder that listens to ZooKeeper gives up when it is d
     std::size_t lost = 0;
     for (const char* aim : {"fault[1].aim=n1", "fault[1].aim=n2", "fault[1].aim=n3"})
         lost += losses(name, {brief, aim}, 1);
-    CHECK(lost < 3);  // one of them is neither the leader nor the holder's server
+    // At least one server is neither the leader nor the holder's server, so its fault is harmless.
+    CHECK(lost < 3);
 }
 
 TEST_CASE("connections: a cause does not blame the service for a library or a setting") {

@@ -179,8 +179,8 @@ TEST_CASE("keys: each key that a service does not declare gets a warning, and ch
         const scenario::Scenario drawing = world_of(service);
         scenario::Scenario fixed = scenario::pinned(drawing, harness::resolve(drawing, 1));
         fixed.lease.renew_every.reset();
-        // Stop when the faults end. After that, the length of a run depends on the lease for every
-        // service.
+        // Compare the runs only until the faults end. The length of the later phases depends on the
+        // lease settings, even if the service ignores those settings.
         const harness::RunOptions until{.until =
                                             sim::SimTime{harness::resolve(fixed, 1).faults_for.ns}};
         for (const auto& [key, value] : lease_values()) {

@@ -60,11 +60,11 @@ def real_losses(blow):
     """Counts for each TTL the holders that have lost their lock."""
     with ExitStack() as stack:
         servers = start_cluster(stack)
-        # etcdctl turns gRPC's pings on. The library and the model have none by default.
+        # Turn off etcdctl's gRPC pings, to match the defaults of the client library and of the model.
         etcdctl = ("etcdctl", "--endpoints=" + ",".join(servers), "--keepalive-time=0s")
         leader_of(etcdctl)
         holders = []
-        for number in range(HOLDERS):  # they renew at different moments
+        for number in range(HOLDERS):  # stagger the starts, so that the holders renew at different moments
             for ttl in TTLS:
                 holder = start(stack, *etcdctl, "lock", f"--ttl={ttl}", f"job-{ttl}-{number}", stdout=subprocess.PIPE)
                 if not holder.stdout.readline():

@@ -7,11 +7,12 @@
 namespace lockstep::verify {
 namespace {
 
-/// One case without a fault, whose further runs all give the result `again`.
+/// Runs FollowUp on one fault-free case. The first run has the result `played`. Every rerun that
+/// FollowUp requests has the result `again`.
 struct FollowedCase {
     Played played{{{}, {made_up::run_of({1})}}};
     std::optional<Played> again = played;
-    std::optional<Played> unskipped{};  ///< replaces `again` in a run without skips
+    std::optional<Played> unskipped{};  ///< if set, the result of a rerun without time skips
     std::vector<Episode> further_runs{};
     bool is_tried = false;
 
@@ -44,8 +45,8 @@ struct FollowedCase {
         played.result.observed.skip = Skip{seconds(1), {{1, {7}, true}}, {{2, {7}, true}}, 1};
     }
 
-    /// Pretends that the check fails at the end of --for, but passes after a request that comes
-    /// `after` later.
+    /// Pretends that the application recovers late: the check fails when --for ends, and passes
+    /// after one more request. `after` is the time from the end of --for to that request.
     static void recover(Played& one, Duration after) {
         Observed& run = one.result.observed;
         one.result.excused = {adapter::Outcome::CheckFailed};
