@@ -420,8 +420,8 @@ ResultLine losses_line(std::span<const Tally> tallies) {
         if (mark != tally.marks().end()) with_losses += mark->second.runs;
     }
     if (with_losses == 0) return {};
-    return {"losses",
-            fmt::format("a healthy holder lost its lock in {} of {}. That is safe, and a failure "
+    return {"cost",
+            fmt::format("a healthy holder's lock ended in {} of {}. That is safe, and a failure "
                         "only with workload.must_survive = true",
                         grouped(with_losses), count_of(runs, "run", "runs")),
             Tone::Warn};

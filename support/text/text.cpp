@@ -116,7 +116,7 @@ std::string span_text(Duration d) {
 std::string span_in_seconds(Duration d) {
     if (d.ns < 0) return "-" + span_in_seconds(-d);
     if (d.ns % 1'000'000'000 == 0) return fmt::format("{} s", d.ns / 1'000'000'000);
-    if (d.ns >= 1'000'000) return seconds_text(d.ns) + " s";
+    if (d.ns >= 100'000'000 || d.ns % 1'000'000 == 0) return seconds_text(d.ns) + " s";
     return d.ns >= 1'000 ? fmt::format("0.{:06} s", d.ns / 1'000) : fmt::format("0.{:09} s", d.ns);
 }
 

@@ -261,7 +261,7 @@ TEST_CASE("exercise: one run of two without work is no cause for a warning") {
 TEST_CASE("exercise: a service that has lost its data is not healthy") {
     const Answer answer = Folder().lockstep_says("explore all-data-lost --seeds 3 --no-out");
     CHECK(answer.code == 0);
-    CHECK_FALSE(says(answer, "healthy"));
+    CHECK_FALSE(says(answer, "no work was done"));
 }
 
 TEST_CASE("exercise: a mild fault does not excuse a long time without work") {

@@ -250,8 +250,8 @@ TEST_CASE("first-scenario: explain knows a word as the output prints it") {
         {"allowance", "unseen"},   {"not exercised", "property"}, {"not judged", "judge"},
         {"pinned", "pin"},         {"decisive", "decisive"},      {"idle lock", "idle lock"},
         {"contrasts", "contrast"}, {"situations", "situation"},   {"turns", "turn"},
-        {"delay", "delay"},        {"delay", "fault class"},      {"losses", "expiries"},
-        {"rude", "rude client"}};
+        {"delay", "delay"},        {"delay", "fault class"},      {"losses", "expiry"},
+        {"expiries", "expiry"},    {"rude", "rude client"}};
     for (const auto& [word, term] : terms) {
         INFO(word);
         CHECK(headings_for(word).find("\n" + std::string(term) + "\n") != std::string::npos);

@@ -93,7 +93,7 @@ TEST_CASE("incidents: a repair must also repair the scenario that was shrunk") {
     if (wants_all_cases()) {
         const std::string careful = " --set service_settings.careful_client=true";
         in.expect("shrink postgres-restart.toml --out p.toml", 0,
-                  {"changed +workload.mistake never-checks to none",
+                  {"simplified +workload.mistake never-checks to none",
                    "dropped .*FENCE-2 \\(lost update\\)", "!nothing was removed"});
         in.expect("replay p.toml" + careful, 1,
                   {"STILL FAILS.*lost update", "run postgres-restart.toml --set", "!prevents"});
@@ -103,7 +103,7 @@ TEST_CASE("incidents: a repair must also repair the scenario that was shrunk") {
     }
 
     in.expect("shrink long-lease-long-pause.toml -j1 --out l.toml", 0,
-              {"story .*its lease is 10 s, not 15 s", "changed +lease.ttl 15s to 10s"});
+              {"story .*its lease is 10 s, not 15 s", "simplified +lease.ttl 15s to 10s"});
     in.expect("replay l.toml --set lease.ttl=30s", 1, {"STILL FAILS", "!prevents"});
     in.expect("replay l.toml --set resource.fencing=fenced", 0,
               {"prevents it here and in 70 runs"});
@@ -130,8 +130,8 @@ TEST_CASE("incidents: a healthy holder that loses its lock is counted, and can b
     const std::string seeds = few_or_all(" --seeds 0 --corpus 1", " --seeds 5 --corpus 0");
     const std::string gate = "gate leader-gives-up.toml --no-shrink" + seeds;
     in.expect(gate, 0,
-              {few_or_all("a healthy holder lost its lock in 1 of 1 run",
-                          "a healthy holder lost its lock in \\d of 5 runs"),
+              {few_or_all("a healthy holder's lock ended in 1 of 1 run",
+                          "a healthy holder's lock ended in \\d of 5 runs"),
                "must_survive"});
     in.expect(gate + " --set workload.must_survive=true", 1, {"LIVE-5/healthy-holder-lost"});
     in.expect("shrink leader-gives-up.toml --set workload.must_survive=true --for 2s --out r.toml",
@@ -185,7 +185,7 @@ TEST_CASE("incidents: must_survive sees a loss that only the servers know of") {
     in.expect(
         "gate postgres-connection-reset.toml --seeds 0 --corpus 1 --set "
         "workload.must_survive=false",
-        0, {"a healthy holder lost its lock"});
+        0, {"a healthy holder's lock ended"});
     in.expect(run + "--set service=redis", 0, {"!must_survive"});
     const std::string restart =
         "run chubby-grace.toml --set cluster.clients=1 --set 'fault[1].for=10ms' --set service=";

@@ -100,7 +100,7 @@ TEST_CASE("lease-answer: a lease outside the list is named only if it is clearly
     CHECK_FALSE(tells(good, "your list"));
     // Hardly an outage falls into the simulated time, but a short lease would not survive one.
     const Answer lucky = on_one_screen(folder, lease + "--lease 120s --outages '2/year x 60s'");
-    CHECK(tells(lucky, "outside your list: 25/19.75/2 s (a month: 0.16 losses"));
+    CHECK(tells(lucky, "outside your list: 25/19.75/2 s (a month: 0.16 expiries"));
     CHECK(
         tells(on_one_screen(
                   folder, lease + "--lease 120s --outages '1/year x 60s' --want 'no holder < 1%'"),

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "tests/support/catch.hpp"
+#include "tests/support/patterns.hpp"
 #include "tests/support/places.hpp"
 
 #include <algorithm>
@@ -45,7 +46,8 @@ inline Answer lockstep_says(const std::string& arguments) {
 }
 
 inline bool says(const Answer& answer, const std::string& text) {
-    return answer.out.find(text) != std::string::npos;
+    return answer.out.find(text) != std::string::npos ||
+           unwrapped(answer.out).find(text) != std::string::npos;
 }
 
 inline std::size_t lines_in(const std::string& text) {

@@ -4,7 +4,8 @@
 expect() {
     local output code=0
     output=$("${@:3}" 2>&1) || code=$?
-    if [[ $code == "$1" && $output == *"$2"* ]]; then return; fi
+    # A report wraps its cause, and indents the further lines.
+    if [[ $code == "$1" && ${output//$'\n           '/ } == *"$2"* ]]; then return; fi
     echo "$output" >&2
     echo "FAILED: ${*:3}: exit code $code; expected $1 and the text '$2'" >&2
     exit 1

@@ -19,7 +19,16 @@ PatternMatch first_match(const std::string& text, const std::string& pattern) {
 }
 
 std::string unwrapped(const std::string& report) {
-    return std::regex_replace(report, std::regex("\n {11}(?! )"), " ");
+    const std::string line_break = "\n" + std::string(11, ' ');
+    std::string joined;
+    std::size_t from = 0;
+    for (auto at = report.find(line_break); at != std::string::npos;
+         at = report.find(line_break, at + 1)) {
+        if (report[at + line_break.size()] == ' ') continue;
+        joined += report.substr(from, at - from) + ' ';
+        from = at + line_break.size();
+    }
+    return joined + report.substr(from);
 }
 
 }  // namespace lockstep::test

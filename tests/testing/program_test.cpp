@@ -1,8 +1,6 @@
 // Starts the program of tests/planted/own_worker.cpp.
 #include "tests/cli/program.hpp"
 
-#include "tests/support/patterns.hpp"
-
 #include <string>
 
 namespace lockstep::test::program {
@@ -17,7 +15,7 @@ public:
                                     "/tests/own_worker " + arguments);
         INFO(before << " own_worker " << arguments << "\n" << answer.out);
         CHECK(answer.code == code);
-        CHECK((says(answer, phrase) || says({0, unwrapped(answer.out)}, phrase)));
+        CHECK(says(answer, phrase));
         return answer.out;
     }
 };

@@ -62,7 +62,7 @@ void add_compared(const Comparison& compared, std::vector<ResultLine>& lines) {
                                  : grouped(static_cast<std::uint64_t>(mean));
         };
         lines.push_back({"compared",
-                         fmt::format("{} {} -> {} ({})", shift.figure, text(shift.before),
+                         fmt::format("{} {} -> {} (mean in {})", shift.figure, text(shift.before),
                                      text(shift.after), shift.scenario),
                          Tone::Warn});
     }

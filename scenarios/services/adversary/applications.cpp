@@ -158,7 +158,7 @@ private:
             return judge.on_extension(claim, stops, simulated(news.schedule.end));
         stage.tell(id(), "{} {}",
                    news.kind == Kind::Granted ? "holds"
-                   : news.kind == Kind::Lost  ? "learns that it lost"
+                   : news.kind == Kind::Lost  ? "learns that it no longer holds"
                                               : "does not get",
                    claim.wish.lock);
         if (news.kind == Kind::Granted)
@@ -214,7 +214,7 @@ public:
             kills = kills || notice == holder::Notice::KillJob;
         }
         if (holder_.phase() == Phase::Stopping && !claim_.lost) {
-            stage.tell(id(), "learns that it lost {}", claim_.wish.lock);
+            stage.tell(id(), "learns that it no longer holds {}", claim_.wish.lock);
             judge.on_loss(claim_, holder_.setback());
         }
         if (kills) leave();

@@ -233,7 +233,7 @@ private:
         harness::Table table({Left, Right, Right, Right, Right, Right, Left});
         table.row({{"TTL"},
                    {"takeover"},
-                   {"jobs lost"},
+                   {"jobs overdue"},
                    {"expiry/mo"},
                    {"unseen"},
                    {"time lost/mo"},

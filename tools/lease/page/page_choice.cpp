@@ -125,9 +125,9 @@ std::string lost_time_figure(const Sweep& sweep, const Conclusions& conclusions)
     return fmt::format(
         R"(<figure id="lost-time" class="broad">
 <h2>Lost time a month</h2>
-<div class="scroll" tabindex="0"><table><thead><tr><th class="left">setting</th><th>pause<small>survived</small></th><th>outage<small>survived</small></th><th>takeover<small>mean</small></th><th>losses<small>a month</small></th><th>unseen expiries<small>a month</small></th><th>lost time<small>a month</small></th><th class="left">lost time<small>log scale</small></th><th></th></tr></thead><tbody>
+<div class="scroll" tabindex="0"><table><thead><tr><th class="left">setting</th><th>pause<small>survived</small></th><th>outage<small>survived</small></th><th>takeover<small>mean</small></th><th>expiries<small>a month</small></th><th>unseen expiries<small>a month</small></th><th>lost time<small>a month</small></th><th class="left">lost time<small>log scale</small></th><th></th></tr></thead><tbody>
 {}</tbody></table></div>
-<figcaption>Unseen expiries are the further expiryes if half of your stops are 25% longer, and rare ones far longer. They jump at a lease that survives your stops only narrowly, because a shorter lease is lost anyway. The shortest bar wins, unless a round lease or your current setting is nearly as good. A setting is ruled out if it survives your longest stop only just, or may not survive an election of the service{}.</figcaption>
+<figcaption>Unseen expiries are the further expiries if half of your stops are 25% longer, and rare ones far longer. They jump at a lease that survives your stops only narrowly, because a shorter lease expires anyway. The shortest bar wins, unless a round lease or your current setting is nearly as good. A setting is ruled out if it survives your longest stop only just, or may not survive an election of the service{}.</figcaption>
 </figure>
 )",
         body, conclusions.wants.empty() ? "" : ", or may miss a target");

@@ -33,7 +33,7 @@ std::array<Cells, 2> headings(const ScenarioSweep& sweep) {
 
 constexpr std::array legend{
     "A holder that cannot renew stops at its deadline. \"Expired\" counts only living holders.",
-    "A takeover lasts from a holder's crash to the next grant. All counts cover all runs.",
+    "A takeover lasts from a holder's crash to the next grant. A run without both counts none.",
     "Renewals are those of all workers, and include retries.",
     "The promises are mutual exclusion under fencing, and no lost grant."};
 
@@ -71,7 +71,7 @@ std::vector<std::string> introduction(const ScenarioSweep& sweep) {
                     sweep.seeds == 1 ? "" : "s")};
     if (shifts_faults(sweep.scenario))
         lines.emplace_back(
-            "Each seed shifts the faults, so that they meet all points between two renewals.");
+            "Each seed shifts the faults, so that they begin at different times after a renewal.");
     return lines;
 }
 

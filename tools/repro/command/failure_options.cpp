@@ -24,8 +24,7 @@ void add_shrink(CommandLine& line) {
         ->add_option("--out", arguments.out,
                      "File for the repro (default: one in .lockstep/repros)")
         ->type_name("FILE");
-    command->add_flag("-v,--verbose", arguments.verbose,
-                      "Prints all steps of an adversary scenario");
+    command->add_flag("-v,--verbose", arguments.verbose, "Prints all steps, settings and commands");
     add_jobs(command, arguments.jobs, "Has no effect: shrinking uses one core");
     add_sets(command, arguments.sets);
     command->footer(

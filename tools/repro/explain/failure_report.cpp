@@ -155,7 +155,7 @@ std::string failure_report(const FailureFacts& facts, const Paint& paint, std::s
     out += labelled("shrunk", facts.reduction, paint, width);
     out += labelled("needs", settings_text(facts.needed_settings, facts.lists_all_changes), paint,
                     width);
-    out += labelled("changed", changes_text(facts), paint, width);
+    out += labelled("simplified", changes_text(facts), paint, width);
     out += labelled("dropped", facts.dropped, paint, width, Tone::Warn);
     out += labelled("baseline", baseline_text(facts.baseline, facts.baseline_name), paint, width,
                     facts.baseline == Baseline::Held ? Tone::Bad : Tone::Plain);

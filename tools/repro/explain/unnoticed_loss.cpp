@@ -68,7 +68,8 @@ bool blame_clock_jump(Telling& t, const HoldTale& hold, Place by) {
     if (jump == nowhere || t.log.time(lost) - t.log.time(renewed) >= t.settings.usable_ttl())
         return false;
     t.pivot = fmt::format(
-        "The wall clock of a server jumped forward at {}. {} lost {} only {} into a lease of {}.",
+        "The wall clock of a server jumped forward at {}. {}'s lease for {} expired after only {} "
+        "of {}.",
         t.words.when(jump), t.name(hold.client), t.words.lock(hold.lock),
         t.words.between(renewed, lost), span_in_seconds(t.settings.ttl));
     t.looks_like = "a lease that a clock jump ended too early";

@@ -141,8 +141,9 @@ ShrunkFailure shrink_and_explain(const FailureToTell& failure, const ShrinkOptio
     facts.failed = failure.failed;
     facts.reduction = reduction_text(told.shrunk);
     facts.again = repeat_command(failure.repeat, failure.seed);
-    facts.story_of = fmt::format("of the shrunk run (seed {}), whose times and roles may differ",
-                                 told.shrunk.seed);
+    facts.story_of = fmt::format(
+        "of the shrunk run (seed {}), whose times and leader may differ from the original's",
+        told.shrunk.seed);
     if (const Duration was = told.shrunk.original.lease.ttl.max,
         is = told.shrunk.scenario.lease.ttl.max;
         was != is && has_lease(*find_service(told.shrunk.scenario.service)))

@@ -13,7 +13,7 @@ namespace {
 using harness::counted;
 
 std::vector<std::string> kinds_left_out(Faults kinds) {
-    constexpr std::array names{"crashes",  "pauses",       "lost leases",  "lost requests",
+    constexpr std::array names{"crashes",  "pauses",       "expired leases", "lost requests",
                                "refusals", "lost answers", "late requests"};
     static_assert(names.size() == all_faults.size());
     std::vector<std::string> left_out;

@@ -64,6 +64,7 @@ void Site::warn_of_unseen(const std::string& who, const std::string& which, cons
 }
 
 std::string length_text(Duration span) {
+    if (span < seconds(1)) return harness::span_in_seconds(span);
     const std::string text =
         span >= seconds(120) ? harness::long_span_text(span) : adapter::rough_text(span);
     return text.substr(0, text.find(" 00 "));
