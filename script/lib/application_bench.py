@@ -112,7 +112,8 @@ def main() -> int:
         met.append(row(f"{example}, wrong: runs until it fails", cost.runs, most_runs, cost.code == 1))
         met.append(row("  processor seconds, with shrinking", cost.seconds, 30))
     cost = cost_of(program, "overdraft", [*COMMANDS, "--worker", "./worker repaired", "--max-runs", "50"])
-    met.append(row("overdraft, repaired: processor seconds of one run", cost.seconds / cost.runs, 2, cost.code == 0))
+    met.append(row("overdraft, repaired: processor seconds of one run", cost.seconds / cost.runs, 2,
+                   cost.code in NO_FAILURE))
     met.append(row("  MiB of Lockstep's own processes", cost.own_kib / 1024, 256))
     cases = []
     for count in (3, 30):

@@ -43,9 +43,9 @@ TEST_CASE("repair: the power loss of Redis is the decisive step, and the server 
 TEST_CASE("repair: a deposed leader that restarts does not turn a power loss into a failover",
           "[long]") {
     const Folder folder;
-    const Answer answer = folder.lockstep_says(
-        "shrink redis-failover-trouble --seed 136 --property BELIEF-1 --set "
-        "service_settings.appendfsync=everysec");
+    const Answer answer =
+        folder.lockstep_says("shrink " + std::string(places::source_dir) +
+                             "/tests/repro/files/redis-deposed-leader-0.8.0.toml");
     answers(answer, 0, {"(server-restart)", "forgot a lock when it restarted"});
 }
 
