@@ -491,10 +491,8 @@ Duration Simulation::longest_settling() const {
 /// True if the run must still wait for the operator to finish an operation. The run does not wait
 /// if disks have lost data, or if the cluster is restored from a backup.
 bool Simulation::operator_works() const {
-    if (restores(settings_) && world_.now().ns >= services::lockstepd::lost_at.in(settings_).ns)
-        return false;
     return operator_ && operator_->unfinished() != nullptr && settings_.recoverable &&
-           marks_.count(Mark::DiskDishonest) == 0;
+           marks_.count(Mark::DiskDishonest) == 0 && !restores(settings_);
 }
 
 void Simulation::heal() {
