@@ -54,6 +54,9 @@ Turn turn_of(const Scenario& scenario) {
     const std::int64_t holds = workload.kind == Append ? std::min(workload.writes, 1'000U) : 1;
     if (!has_lasting_leader(scenario))
         turn.add("workload.hold", within_limits(workload.hold.max) * holds);
+    else if (const Duration limit = scenario.lease.hold_max.value_or(Duration{});
+             limit.ns > 0 && limit < workload.hold.max)
+        turn.add("lease.hold_max", limit);
     return turn;
 }
 
@@ -69,7 +72,7 @@ Duration longest_affordable(const Scenario& scenario) {
 }
 
 /// Returns the `run.faults_for` that the workload needs. The run should last at least three turns
-/// and at least three leases, and should go on for one turn after the last fault.
+/// and at least three leases, and should go on for one turn and one lease after the last fault.
 Duration time_for_workload(const Scenario& scenario, Duration end_of_faults) {
     const Duration turn = turn_of(scenario).length;
     if (turn == Duration{}) return {};
@@ -77,8 +80,9 @@ Duration time_for_workload(const Scenario& scenario, Duration end_of_faults) {
     // A recoverable run has two more phases after its faults: a quiet period, and time for the
     // workers to finish. Each lasts at least one lease, so `faults_for` can be shorter.
     const Duration later = scenario.run.budget == Budget::Recoverable ? lease : Duration{};
-    return std::min(std::max({turn * 3, lease * 3 - later * 2, end_of_faults + turn - later}),
-                    longest_affordable(scenario));
+    return std::min(
+        std::max({turn * 3, lease * 3 - later * 2, end_of_faults + turn + lease - later * 2}),
+        longest_affordable(scenario));
 }
 
 Duration time_for_listed_values(const Scenario& scenario) {
@@ -86,8 +90,10 @@ Duration time_for_listed_values(const Scenario& scenario) {
     Duration needed;
     for (const sim::Fault& fault : scenario.faults) {
         const Duration lasts = fault.duration > Duration{} ? fault.duration : for_an_instant;
-        needed = std::max(needed, within_limits(fault.start) + within_limits(lasts) +
-                                      longest_wait_for_point(scenario, fault));
+        const Duration waits =
+            std::max(longest_wait_for_point(scenario, fault),
+                     fault.trigger ? within_limits(fault.trigger->within) : Duration{});
+        needed = std::max(needed, within_limits(fault.start) + within_limits(lasts) + waits);
     }
     for (const Operation& operation : scenario.operations)
         needed = std::max(needed, within_limits(operation.at) + for_an_instant);

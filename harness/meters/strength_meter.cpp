@@ -63,6 +63,15 @@ bool silences(const sim::Fault& fault, const scenario::Resolved& settings) {
     });
 }
 
+/// Returns how long the holder's rivals may rest before they ask for the lock again. Returns zero
+/// if there are no rivals, or if they run a user's own code.
+Duration longest_rest(const scenario::Resolved& settings) {
+    using enum scenario::WorkloadKind;
+    const scenario::Workload& workload = settings.workload;
+    if (settings.clients.size() < 2 || !workload.worker.empty()) return {};
+    return workload.kind == Cron || workload.kind == Herd ? workload.period : workload.think.max;
+}
+
 }  // namespace
 
 Duration takeover_time(const scenario::Resolved& settings) {
@@ -216,11 +225,11 @@ bool StrengthMeter::is_silent(sim::ProcessId process) const {
 
 void StrengthMeter::report(Exercise& exercise) const {
     const Duration takeover = takeover_time(settings_);
-    const auto weak = [&](Weakness weakness, Duration found) {
-        if (found >= takeover) return;
+    const auto weak = [&](Weakness weakness, Duration found, Duration extra = {}) {
+        if (found >= takeover + extra) return;
         exercise.weakness = weakness;
         exercise.found = found;
-        exercise.needed = takeover;
+        exercise.needed = takeover + extra;
     };
     if (!fired_) return weak(Weakness::NeverFired, {});
     const bool is_unfenced = settings_.resource == scenario::ResourceKind::Store &&
@@ -238,6 +247,9 @@ void StrengthMeter::report(Exercise& exercise) const {
         return weak(Weakness::AllSilent, {});
     if (holder_silence_ >= takeover && finished_early_)
         return weak(Weakness::ShortWork, settings_.workload.hold.max);
+    // The lease has expired, but no other worker asked for the lock in time.
+    if (holder_silence_ >= takeover)
+        return weak(Weakness::TooShort, holder_silence_, longest_rest(settings_));
     if (holder_silence_ > Duration{}) return weak(Weakness::TooShort, holder_silence_);
     if (other_test_ || step_ >= settings_.ttl) return;
     if (first_return_) {

@@ -50,7 +50,8 @@ std::string_view why_idle(const scenario::Scenario& scenario, const IdleFault& i
                "the fault last longer";
     }
     if (effect == WallClock)
-        return "Its target timed nothing by its wall clock. To disturb timers, use kind = "
+        return "The step was too small, or its target times nothing by its wall clock. Make it "
+               "longer than the lease, or use kind = "
                "\"clock-drift\"";
     if (effect == Disorder && any_links_are(scenario::LinkChoice::Ordered))
         return "Ordered links neither repeat nor reorder messages. Set network.client_links and "

@@ -26,7 +26,8 @@ std::vector<std::string> unfired_warnings(const Batch& batch) {
             if (faults[k].started == 0)
                 warnings.push_back(fmt::format(
                     "{}: fault[{}] ({}) never fired in {} run{}. Check its aim, its time and its "
-                    "`when`",
+                    "`when`. An aim such as \"holder\" misses if nobody has that role during the "
+                    "fault",
                     batch.tallies[i].scenario(), k + 1, faults[k].kind, grouped(faults[k].planned),
                     faults[k].planned == 1 ? "" : "s"));
     }

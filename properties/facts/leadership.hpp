@@ -4,8 +4,10 @@
 #include "core/events/raft_events.hpp"
 #include "properties/facts/property.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
+#include <vector>
 
 namespace lockstep::properties {
 
@@ -16,6 +18,7 @@ public:
     void on(const Stamp& stamp, const events::BecameLeader& e) {
         if (e.term < term_) return;
         term_ = e.term;
+        older_.clear();
         leader_ = stamp.process;
         hands_over_ = false;
         timing_since_ = sim::SimTime::never();
@@ -29,7 +32,9 @@ public:
     }
     void on(const Stamp& stamp, const events::Appended& e) {
         if (stamp.process != leader_ || e.term != term_) return;
-        appended_[e.index.value % kept] = {e.index, stamp.at};
+        Append& slot = appended_[e.index.value % kept];
+        if (slot.index && slot.index.value + kept == e.index.value) keep_roughly(slot);
+        slot = {e.index, stamp.at};
         last_ = e.index;
     }
     /// Timers wait while the leader hands leadership over.
@@ -62,6 +67,11 @@ public:
         const Append& append = appended_[index.value % kept];
         return append.index == index ? append.at : sim::SimTime();
     }
+    /// Like appended_at(), but also knows old entries. Their time can be up to 250 ms too late.
+    sim::SimTime appended_by(LogIndex index) const {
+        const auto found = std::ranges::lower_bound(older_, index, {}, &Append::index);
+        return found == older_.end() ? appended_at(index) : found->at;
+    }
     /// True if this entry was the leader's last when it began a transfer.
     bool before_transfer(LogIndex index) const {
         return appended_[index.value % kept].before_transfer;
@@ -74,6 +84,11 @@ private:
         sim::SimTime at;
         bool before_transfer = false;
     };
+    void keep_roughly(const Append& old) {
+        constexpr std::int64_t step = milliseconds(250).ns;
+        if (!older_.empty() && older_.back().at.ns / step == old.at.ns / step) older_.pop_back();
+        older_.push_back(old);
+    }
     void gone(sim::ProcessId process) {
         if (process != leader_) return;
         leader_ = {};
@@ -84,6 +99,7 @@ private:
     sim::ProcessId leader_;
     sim::SimTime timing_since_ = sim::SimTime::never();
     std::array<Append, kept> appended_;
+    std::vector<Append> older_;  ///< entries that have left `appended_`: the last of each 250 ms
     LogIndex last_;
     bool hands_over_ = false;
 };

@@ -258,7 +258,7 @@ void SteadyMajority::judge_follower(const Stamp& stamp, sim::ProcessId server) {
     const Setup& setup = context_.setup;
     std::uint64_t& backlog = progress.backlog;
     backlog = std::max(backlog, last_.value - missing.value);
-    const sim::SimTime appended = std::max(context_.leadership.appended_at(missing), leads_since_);
+    const sim::SimTime appended = std::max(context_.leadership.appended_by(missing), leads_since_);
     if (stamp.at - appended <= setup.election_timeout_max) return;
     const Duration timeout = stretch(setup.election_timeout_max, setup.drift_bound);
     // After it lost messages, a connection may wait before it sends them again.

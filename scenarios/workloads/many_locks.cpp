@@ -46,12 +46,18 @@ private:
         std::vector<Held> held;
         for (const LockId lock : draw_locks(worker)) {
             const std::optional<Held> one = take(worker, lock);
+            // The wait may have used up the time that workers get to finish.
+            if (!one && worker.stopping) return release_all(worker, held);
             if (!one) break;
             held.insert(held.begin(), *one);
         }
         if (held.empty()) return;
         worker.work();
         for (Held& one : held) write_back(worker, one);
+        release_all(worker, held);
+    }
+
+    static void release_all(Worker& worker, const std::vector<Held>& held) {
         for (const Held& one : held) worker.release(one.lock);
     }
 

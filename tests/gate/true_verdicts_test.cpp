@@ -154,6 +154,16 @@ TEST_CASE("verdicts: recovery is due only after the syncs and messages that a fa
     }
 }
 
+TEST_CASE("verdicts: times of minutes neither fail the core nor hide a danger") {
+    const Cases cases;
+    cases.expect("run many-locks-held-long.toml --seed 5", 0, {});
+    cases.expect("run burst-of-entries.toml", 0, {});
+    cases.expect("run leader-past-hold-max.toml", 1, {"FENCE-2"});
+    cases.expect("run late-fault-without-recovery.toml", 1, {});
+    cases.expect("run late-trigger.toml", 0, {"1 pause"});
+    cases.gate("rivals-at-rest.toml", 0, {"before another client could get the lock"});
+}
+
 TEST_CASE("verdicts: a refusal of a default names the key that does not fit it") {
     const Cases cases;
     cases.write("s.toml", "cluster.clients = 3\nraft.election_timeout_min = \"50ms\"\n");

@@ -86,8 +86,9 @@ public:
         note("is disconnected, and gives the lock up, because stops_when is \"disconnected\"");
         lose_all(events::LossReason::DeadlinePassed);
         end_session();
-        // The real client deletes its node after it reconnects. With `checks_owner` off, the model
-        // makes the mistake of keeping the node.
+        // The model deletes its node after it reconnects; recent versions of LeaderLatch lead again
+        // with the same node. With `checks_owner` off, the model makes the mistake of doing
+        // neither.
         if (!checks_owner_) return;
         given_up_.push_back(last_session_);
         disconnected_.notify_all();
