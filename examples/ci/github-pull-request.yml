@@ -22,7 +22,7 @@ jobs:
           # The checkout is a merge into the base branch, so its first parent is the base.
           # shellcheck disable=SC2086  # SCENARIOS is a list
           script/gate HEAD^1 $SCENARIOS --pr --junit gate.xml --out gate-results
-      - run: LOCKSTEP_ALL_CASES=1 script/test small_worlds  # every placement of a few faults in the core
+      - run: LOCKSTEP_ALL_CASES=1 script/test small_worlds  # tests the core with every timing of a few faults
       - uses: actions/upload-artifact@v4
         if: failure()
         with:

@@ -25,7 +25,7 @@ gate:
     paths: [gate-results]
     reports: {junit: gate.xml}
 
-# Tests upgrades from the base of a merge request, and compares the figures of both.
+# Tests upgrades from the merge request's base commit, and compares the measurements of both versions.
 gate-change:
   stage: test
   needs: []
@@ -36,7 +36,7 @@ gate-change:
     - apt-get update && apt-get install -y git
     - script/bootstrap --gate
     - script/gate "$CI_MERGE_REQUEST_DIFF_BASE_SHA" $SCENARIOS --pr --junit gate.xml --out gate-results
-    - LOCKSTEP_ALL_CASES=1 script/test small_worlds  # every placement of a few faults in the core
+    - LOCKSTEP_ALL_CASES=1 script/test small_worlds  # tests the core with every timing of a few faults
   artifacts:
     when: always
     paths: [gate-results]

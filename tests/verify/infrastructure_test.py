@@ -96,7 +96,7 @@ db("SET", "done", 1)''')
         self.write("worker", CLIENT + 'Redis(timeout=None if WRONG else 2)("SET", "a", 1); open(SHARED + "done", "w")')
         command = ("--faults", "vanish", "--for", "20s", "--longest-recovery", "0s", "--check", "ls $SHARED_DIR/done")
         self.says(self.finds("redis", "--worker", "./worker wrong", *command), "vanishes without a reset")
-        for worker in "./worker", "redis-cli -e set a 1 && : >$SHARED_DIR/done":  # redis-cli has a keepalive of 15 s
+        for worker in "./worker", "redis-cli -e set a 1 && : >$SHARED_DIR/done":  # redis-cli survives by TCP keepalive
             self.says(self.verify(0, "redis", "--worker", worker, *command, *ONE_FAULT), "1 met vanish")
 
     def test_a_small_error_of_the_clock_is_tried_too(self):

@@ -14,7 +14,7 @@ function record(step) {
 
 mutex.acquire().then(async () => {
   record('begins');
-  await sleep(15000); // well within the lock's time
+  await sleep(15000); // well below lockTimeout
   record('ends');
   await mutex.release();
   process.exit(0);

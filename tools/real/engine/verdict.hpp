@@ -97,8 +97,8 @@ struct Verdict {
     std::vector<std::string> caveats = {};
     /// The failure of a race counts even if a second try misses that race.
     bool is_race = false;
-    /// True if the outcome is DidNotHit only because the lock never changed hands during the
-    /// faults.
+    /// True if the run is inconclusive (DidNotHit) for one reason only: no other client took over
+    /// the lock during the faults.
     bool lacks_hand_over = false;
     /// True if `details` is only the latest output of a client that still runs. Such output is
     /// unlikely to show why the client hangs.

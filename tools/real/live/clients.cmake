@@ -1,7 +1,7 @@
 # Links the client libraries that `lockstep live` needs.
 #
-# Debian's libcurl cannot be linked statically. So a static program has no clients, and hands this
-# command over to a second program, lockstep-live (tools/real/live/command/hand_over.hpp).
+# Debian's libcurl cannot be linked statically. So a static build omits these libraries, and runs
+# `live` in a second program, lockstep-live (tools/real/live/command/hand_over.hpp).
 if(CMAKE_CROSSCOMPILING)
   return()
 endif()

@@ -166,8 +166,8 @@ struct RequestFault {
     bool operator==(const RequestFault&) const = default;
 };
 
-/// True if the fault delays the program's send. A failover delays the send only until the leader is
-/// cut off, or begins to hand over its role.
+/// True if the fault delays the program's send. In a failover, the delay ends as soon as the leader
+/// is cut off or the planned handover begins.
 inline bool holds_send(const RequestFault& fault) {
     return fault.is_at_send() && (is_wait(fault.kind) || is_failover(fault.kind));
 }

@@ -296,8 +296,8 @@ void Crew::on_exit(std::size_t number, int status) {
         site_.tell({Life, {}, site_.name_of(number), "fails with " + program.last_failure});
 }
 
-/// Expands the outage to one Hit for each program that it affects. The Hits of programs that did
-/// not trigger the outage get Moment::Send.
+/// Expands the outage to one Hit for each program that it affects. The added Hits get Moment::Send,
+/// because with Moment::Connect, Outages::begin() would not reset their connections to the peer.
 std::vector<Traffic::Hit> Crew::hit_for_each_program(const Traffic::Hit& outage) const {
     std::vector<Traffic::Hit> all{outage};
     for (std::size_t number = 0; outage.fault.strikes_all && number < programs_.size(); ++number) {

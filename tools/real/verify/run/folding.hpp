@@ -12,8 +12,8 @@ namespace lockstep::verify {
 /// Shortens a list of requests by keeping only the first request of each loop. Request::repeats and
 /// Request::similar count the dropped repetitions.
 ///
-/// Different writes to the `checked` data stay separate. If no request names the `checked` data,
-/// all different writes stay separate.
+/// `checked` is the data that the user's check has read. Writes to that data are folded only if
+/// they are identical. If no request names that data, the same rule applies to all writes.
 std::vector<Request> with_loops_folded(const std::vector<Request>& requests, const Names& checked);
 
 /// Replaces a program's consecutive calls on a database of SQLite and on its journal by one

@@ -17,7 +17,7 @@ namespace lockstep::verify {
 class Loops {
 public:
     void add(const Request& request);
-    /// Call this when a fault begins or ends. Earlier requests then no longer count.
+    /// Discards all recorded requests and skips. Call this when a fault begins or ends.
     void forget() { *this = {}; }
     void on_skip(Duration now, Duration last_news);
 
@@ -41,9 +41,9 @@ inline Touch touch_of(const Request& request) {
 inline constexpr Duration longest_unskipped = seconds(3'600);
 inline constexpr std::uint64_t most_unskipped_requests = 10'000;
 
-/// True if the run `passed` would have hung without its time skips. To find out, first repeat the
-/// run without skips. `until` is the time at which that second run ended, and `loops` are the
-/// requests that it was still repeating.
+/// True if the run `passed` would have hung without its time skips. The caller must first repeat
+/// the run without skips. `until` is the time at which that second run ended, and `loops` are the
+/// requests that its programs were still repeating.
 bool is_cured_by_skip(const Observed& passed, const std::vector<Touch>& loops, Duration until);
 /// True if the time skip may have let a lease expire: a program kept writing some data before the
 /// skip, and a request on that data got a new reply after it. A request that could not be decoded

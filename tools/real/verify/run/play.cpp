@@ -19,9 +19,11 @@ bool is_a_pass(const RunResult& result) {
 }
 
 /// Checks that the workers really repaired the data, and that the wrong data did not just expire.
-/// `patient` is a run that passed with the extra time `longest`. A recovery is real if the check
-/// still fails when the workers are idle for the extra time. Returns a run with a real recovery, or
-/// std::nullopt.
+/// `patient` is a run that passed after the workers had worked for the extra time `longest`.
+///
+/// A control run lets the same time pass without any work. If it fails, the work made the
+/// difference, so `patient` is returned. If it passes too, the comparison is repeated with shorter
+/// times. Returns std::nullopt if no run shows that the workers made the repair.
 std::optional<Observed> true_recovery(Duration longest, Observed patient, const Subject& subject,
                                       const Episode& episode, const adapter::EpisodeFiles& files,
                                       adapter::Outcome failure) {
@@ -96,8 +98,8 @@ bool await_recovery(RunResult& result, const std::vector<Duration>& recoveries,
     return recoveries.empty();
 }
 
-/// Finds the requests that first appeared after the time of --for was over. Maps the shape of each
-/// request to how late it appeared.
+/// Finds the requests that first appeared after the normal working time (option --for). Maps each
+/// request's Hint::shape to the time from the end of --for to that request.
 std::map<std::uint64_t, Duration> late_news(const Observed& of) {
     std::map<std::uint64_t, Duration> all;
     for (const Hint& hint : of.hints)
@@ -126,7 +128,8 @@ std::optional<Episode> recovering_without_skips(Episode episode, const Observed&
         return std::nullopt;
     episode.unskipped_from = recovered.skip->from;
     episode.is_hasty = true;
-    // Recovery gets at most 3/4 of the time limit. The rest is for normal work (option --for).
+    // A run without skips ends after `longest_unskipped`. Recovery gets at most 3/4 of that time,
+    // so that some is left for the normal work (option --for).
     episode.recoveries = {std::min(recovered.recovery->given, longest_unskipped * 3 / 4)};
     return episode;
 }

@@ -20,7 +20,8 @@ struct SuspectWrite {
     std::optional<std::size_t> commit{};
     /// The write of somebody else that came between `read` and this one: a lost update.
     std::optional<std::size_t> overwritten{};
-    /// The same program's last takeover before this write, such as acquiring a lock.
+    /// The last time before this write that the same program took over shared data from another
+    /// program, for example by acquiring a lock. See find_takeovers().
     std::optional<std::size_t> takeover{};
     bool is_in_race = false;  ///< it has overwritten another write in that way, or was overwritten
     bool is_named = false;    ///< the check's output has one of its words

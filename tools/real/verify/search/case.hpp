@@ -72,8 +72,8 @@ struct OtherRoute {
 
 struct RandomSeed {
     std::uint64_t seed = 0;
-    /// The kind of this seed's first fault. Set only for the kinds that no other type of case
-    /// injects (see is_only_drawn()).
+    /// The kind of this seed's first fault, if it is Cut or ClockStep. Only random seeds inject
+    /// these two kinds, so the search picks a seed when it wants to try one of them.
     std::optional<FaultKind> kind{};
 };
 

@@ -31,8 +31,8 @@ constexpr Duration short_pause = seconds(60) * 14;
 constexpr std::size_t likeliest_ends = 5;
 
 std::uint64_t key_of(const RequestFault& fault) {
-    // The fault's length is part of the key only for these kinds. The lengths of other kinds can
-    // change during the search, when a control run lowers a limit.
+    // Only these kinds include the fault's length in the key. The search may shorten faults of
+    // other kinds as it goes, and a shortened fault must not count as a new case.
     const bool has_lengths = fault.kind == Deploy || fault.kind == Failover || is_skew(fault.kind);
     return hash_words(hash_words(static_cast<std::uint64_t>(fault.kind), fault.program,
                                  static_cast<std::uint64_t>(fault.moment), fault.number),

@@ -48,7 +48,8 @@ private:
         const Observed& run;
         std::vector<const Hint*> hints{};  ///< of each place; null if it has none
         std::vector<Duration> gaps{};      ///< from each place to the next one of its program
-        /// For each place: how long the program then waits for bytes on the same connection.
+        /// For each send or receive in `run.places`: how long the program then waits for bytes on
+        /// the same connection.
         std::vector<Duration> waits{};
         std::vector<std::uint64_t> order_keys{};  ///< of its first 0, 1, 2 and so on steps
 

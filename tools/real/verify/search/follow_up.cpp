@@ -54,8 +54,9 @@ void FollowUp::add_result(const Case& one, const Episode& episode, Played played
     const Observed& run = played.result.observed;
     if (played.has_verdict()) parts_.remarks.add(played.result);
     if (played.has_verdict() && fault != nullptr && !run.struck_at.back()) {
-        // The fault never fired. If this case replays the first run, the programs must be
-        // nondeterministic. Other cases may miss because the search has shortened their waits.
+        // The run never reached the request at which the fault was due. If this case replays the
+        // first run, the programs must be nondeterministic. Other cases replay a run with pauses or
+        // delays. The search may have shortened those since, which can change the requests.
         const bool repeats_first_run = !fault->from->episode.has_faults() &&
                                        fault->from->episode.starts.empty() &&
                                        !episode.choices.is_serial;
@@ -70,7 +71,7 @@ void FollowUp::add_result(const Case& one, const Episode& episode, Played played
 }
 
 /// True if `run` has recovered, and we still need an equally long fault-free run to compare it
-/// with. The comparison gives Recovery::last_news.
+/// with. The comparison shows which late requests belong to the recovery, and which are routine.
 bool FollowUp::needs_longer_run(const Observed& run) const {
     return run.recovery && !longer_runs_.contains(run.recovery->given) &&
            !does_usual_work_late(run, parts_.first);
@@ -88,8 +89,9 @@ bool FollowUp::settle_recovery(const Case& one, const Episode& episode, Played p
     const Observed none;
     const Observed& longer = longer_runs_.contains(given) ? longer_runs_[given] : none;
     set_last_news(run, longer);
-    // Test whether the workers also recover without time skips. The case is set aside either way,
-    // because this run is too short to prove a failure. Only the reported reason can change.
+    // Test whether the workers also recover without time skips. A run without skips has a time
+    // limit, so it cannot prove that they never recover. The case is therefore set aside either
+    // way, and only the reported reason can change.
     const std::optional<Episode> unskipped = recovering_without_skips(episode, run);
     if (run.recovery && run.recovery->last_news > Duration() && unskipped) {
         const std::uint64_t key = key_of_skip(one, run.skip.value_or(Skip()));

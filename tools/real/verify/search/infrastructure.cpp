@@ -15,16 +15,15 @@ namespace {
 constexpr std::size_t most_attempts_listed = 20;
 /// A wait for the server counts as a blocking read if it lasts at least this long.
 constexpr Duration shortest_blocking_read = milliseconds(100);
-/// The clock errors to try, in thousandths of the limit. With a limit of 45 s, 917 means 0.917 * 45
-/// s = 41.3 s. Most values are not round, because an error that is a multiple of a program's timer
-/// period may have no effect.
+/// The clock errors to try, in thousandths of the largest allowed error. Most values are not round,
+/// because an error that is a multiple of a program's timer period may have no effect.
 constexpr std::array<std::int64_t, 5> clock_errors{917, 1'000, 163, 47, 7};
 
 constexpr std::array kinds_of_outage{FaultKind::TotalOutage, FaultKind::Outage,
                                      FaultKind::SilentTotalOutage, FaultKind::SilentOutage};
 
-/// Returns the starting rank for this kind of fault. Silent outages are tried later than outages
-/// that refuse connections, because a program needs longer to notice them.
+/// Returns the starting rank for this kind of fault; lower runs first. Outages that refuse
+/// connections come before silent outages, which a program takes longer to notice.
 std::uint32_t rank_of_variant(FaultKind kind) {
     return is_silent(kind) ? second_choice : 0;
 }

@@ -169,8 +169,9 @@ private:
         application_.calm.endless = first->result.observed.endless;
         application_.calm.requests = first->result.requests();
         if (!first->failed()) application_.calm.quiet = first->result.observed.longest_quiet;
-        // Repeat the run with the values just stored in `application_.calm`. They change when time
-        // is skipped, so the sends and receives may differ from those of the first try.
+        // The values just stored in `application_.calm` decide at which moments later runs skip
+        // time. If the first run skipped time while programs were busy, repeat it with these
+        // values. Otherwise faults could aim at sends and receives that later runs do not have.
         if (!first->failed() && first->result.observed.has_unasked_pause) first = play_together();
         if (!first) return false;
         first_ = first->result.observed;
@@ -240,8 +241,9 @@ private:
 
     /// Runs the cases in the order that Turns chooses.
     ///
-    /// Untried cases in Lane::Likeliest make the search undecided. If the search has made at least
-    /// `last_of_likeliest` runs, they are moved to Lane::Groups, so that it can still pass.
+    /// A search is undecided if it ends with untried cases in Lane::Likeliest. But a search with at
+    /// least `last_of_likeliest` runs has tried enough to pass, so its untried cases are moved from
+    /// that lane to Lane::Groups.
     void play_in_turns(std::uint64_t last_of_likeliest, const Tools& tools) {
         Turns turns(frontier_, std::ranges::all_of(application_.kinds, is_of_infrastructure));
         batch_ = turns.opening();

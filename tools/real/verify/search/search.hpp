@@ -14,8 +14,8 @@
 /// The search of `lockstep verify`. docs/test-your-program.md describes its order.
 namespace lockstep::verify {
 
-/// A search that a limit stops early can be undecided only if it has made fewer runs than this.
-/// Control runs count too.
+/// After this many runs, including control runs, a search has tried enough to pass. If a limit such
+/// as --max-runs stops the search sooner, its result may be undecided.
 inline constexpr std::uint64_t most_runs_of_first_part = 150;
 /// The default limits on the number of runs. `usual_runs_of_groups` is for the cases that inject a
 /// fault at one request of each group of similar requests. `usual_runs_of_rest` is for the

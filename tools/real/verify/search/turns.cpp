@@ -22,7 +22,7 @@ static_assert(kinds_of_opening.size() == optional_kinds);
 
 /// The order in which the kinds of faults take turns. Kills and pauses are left out, because they
 /// already run as the likeliest cases. Outages and failovers appear several times, because they
-/// have many variants. Overlap also stands for the fault-free runs.
+/// have many variants. Fault-free cases have no kind of their own, so they run in Overlap's turn.
 constexpr auto kinds_of_round = [] {
     using enum FaultKind;
     return std::array{Outage,      Failover, Overlap,    Outage, ClockAhead, LostReply, Outage,
@@ -68,8 +68,8 @@ std::vector<Case> Turns::opening() {
     for (const FaultKind kind : kinds_of_opening)
         if (std::optional<Case> one = best_of(kind, Lane::LookAlikes))
             taken.push_back(*std::move(one));
-    // Also take the fault-free run in which one worker has a head start (kind_of() files it under
-    // Overlap). It reveals good places for infrastructure faults.
+    // Also take the fault-free run in which one worker has a head start. That run reveals good
+    // places for infrastructure faults. kind_of() returns Overlap for all fault-free runs.
     if (std::optional<Case> ahead = best_of(FaultKind::Overlap, Lane::Infrastructure))
         taken.push_back(*std::move(ahead));
     return taken;
