@@ -24,16 +24,17 @@ public:
           patience_(run.workload.request_timeout.value_or(run.ttl)) {}
 
     void draw() {
-        // If the resource is a store, which checks tokens, stall a holder in 3 of 4 runs. For other
-        // resources, 1 of 4 is enough: a stall lasts longer than a lease, and leaves less time to
-        // test other faults.
+        // Stall a holder in 3 of 4 runs if the resource is a store, because a store checks fencing
+        // tokens. Otherwise stall in only 1 of 4 runs, because each stall lasts longer than a lease
+        // and takes that time away from other faults.
         const std::uint64_t quarters = run_.resource == ResourceKind::Store ? 3 : 1;
         if (draws_.below(4) >= quarters) return;
         const std::size_t before = run_.plan.size();
         const Duration latest = std::max(Duration(), run_.faults_for - takeover_ * 2);
         // Start the first stall early, so that even a long lease expires within `faults_for`.
         stall(Duration(), latest / 4);
-        // Another fault may kill the stalled holder or delay the takeover, so try a second time.
+        // Plan a second stall if there is time. The first may cause no late write, because another
+        // fault can kill the stalled holder or delay the takeover.
         if (run_.faults_for > takeover_ * 4) stall(takeover_ * 2, latest);
         if (const std::size_t added = run_.plan.size() - before; added > 0)
             run_.drawn.push_back(fmt::format("swarm late writes: {} planned", added));

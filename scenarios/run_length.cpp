@@ -27,9 +27,9 @@ struct Turn {
     }
 };
 
-/// True if the elected worker is meant to lead until a fault removes it. The run then need not
-/// cover `workload.hold`. False for ReleasesEarly and ReusesState, because these mistakes show only
-/// when the worker hands over voluntarily.
+/// True if the elected worker is meant to lead until a fault removes it. The run may then be
+/// shorter than `workload.hold`. False if `workload.mistake` is ReleasesEarly or ReusesState,
+/// because these bugs show only when the worker gives up its leadership voluntarily.
 bool has_lasting_leader(const Scenario& scenario) {
     const Mistake mistake = scenario.workload.mistake;
     return scenario.workload.kind == WorkloadKind::Election &&
@@ -77,8 +77,8 @@ Duration time_for_workload(const Scenario& scenario, Duration end_of_faults) {
     const Duration turn = turn_of(scenario).length;
     if (turn == Duration{}) return {};
     const Duration lease = within_limits(scenario.lease.ttl.max);
-    // A recoverable run has two more phases after its faults: a quiet period, and time for the
-    // workers to finish. Each lasts at least one lease, so `faults_for` can be shorter.
+    // With Budget::Recoverable, two phases follow `faults_for`: a quiet period, and time for the
+    // workers to finish. Each lasts at least one lease, and counts towards the run's length.
     const Duration later = scenario.run.budget == Budget::Recoverable ? lease : Duration{};
     return std::min(
         std::max({turn * 3, lease * 3 - later * 2, end_of_faults + turn + lease - later * 2}),
@@ -155,7 +155,7 @@ Duration longest_work(const Workload& workload) {
 bool is_repro_up_to(const Scenario& scenario, std::string_view release) {
     if (!scenario.repro) return false;
     const std::string& version = scenario.repro->version;
-    // Compare the sizes too, because "0.10.0" sorts before "0.8.0" as text.
+    // Treat a longer version string as newer. As text, "0.10.0" would sort before "0.8.0".
     return version.size() == release.size() && version <= release;
 }
 

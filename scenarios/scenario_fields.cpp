@@ -37,8 +37,8 @@ void visit_scenario(S& s, F&& f) {
     f("cluster.shards", s.cluster.shards);
     f("cluster.group_size", s.cluster.group_size);
     f("cluster.spares", s.cluster.spares);
-    // When writing, omit this key if it is zero. A new line would change the checksums of existing
-    // repros.
+    // When writing a scenario (S is const), omit this key if its value is zero. Older repros lack
+    // the key, and adding it would change their checksums.
     if (!std::is_const_v<S> || s.cluster.message_cost.ns != 0)
         f("cluster.message_cost", s.cluster.message_cost);
     f("lease.ttl", s.lease.ttl);

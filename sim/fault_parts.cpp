@@ -11,7 +11,8 @@ bool are_on_one_side(const Fault& one, const Fault& other) {
         return std::ranges::count(fault.peers, "!" + aim.name) > 0;
     };
     if (!spares(one, other.aim) || !spares(other, one.aim)) return false;
-    // Apart from their targets, the two faults must be equal, including their remaining peers.
+    // Each fault excludes the other's target from its peers, as "!name". Apart from the targets and
+    // these two exclusions, the faults must be equal.
     const auto without_both = [&](Fault fault) {
         fault.aim = {};
         std::erase(fault.peers, "!" + one.aim.name);

@@ -5,8 +5,8 @@
 #include <cstddef>
 
 /// Groups the entries of a plan that make up one partition, so that reports show them as one fault.
-/// An entry has only one target. So a partition with three processes on one side takes three
-/// consecutive entries, called its parts. Each part excludes the other two targets from its peers.
+/// An entry has only one target. So cutting off a, b and c together takes three consecutive
+/// entries, called parts. The part for a cuts it off from all its peers except b and c.
 namespace lockstep::sim {
 
 /// The range [begin, end) of indexes into a FaultPlan.

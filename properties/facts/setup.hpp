@@ -120,7 +120,8 @@ struct Setup {
 
     /// The longest allowed delay between a timer's due time and the process acting on it.
     Duration timer_delay() const { return prompt + timer_tick; }
-    /// How far apart two election timeouts can be. Subtracts two timer ticks to allow for rounding.
+    /// The width of the range of random election timeouts. Subtracts one tick that
+    /// `election_timeout_max` includes, and one by which the shortest timeout may fire late.
     Duration timeout_spread() const {
         return election_timeout_max - election_timeout_min - timer_tick * 2;
     }

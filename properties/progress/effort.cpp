@@ -31,8 +31,8 @@ constexpr Duration burst = milliseconds(50);
 /// Three rounds over all servers, with redirects. A loop without a pause makes far more attempts.
 std::size_t most_attempts(const Setup& setup, std::size_t servers) {
     const Duration lasts = setup.hold_max.ns > 0 ? std::min(setup.ttl, setup.hold_max) : setup.ttl;
-    // A very short renewal interval also raises the limit, because the client then sends a new
-    // renewal right after each answer.
+    // Allow more attempts if leases or renewal intervals are very short. A correct client may then
+    // send a new renewal right after each answer.
     const Duration cycle = std::min(lasts, setup.renew_every * 4);
     const auto leases = static_cast<std::size_t>(burst.ns / std::max<std::int64_t>(cycle.ns, 1));
     return 3 * (servers + 2 + 2 * leases);

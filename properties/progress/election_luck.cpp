@@ -52,8 +52,8 @@ void ElectionLuck::campaigns(const Stamp& stamp, sim::SimTime since, Term term) 
     const bool is_first = term > v.term;
     if (is_first) {
         const Duration gap = stamp.at - v.began;
-        // An election counts as a repeat if it follows after the same gap as the previous one. Skip
-        // this check with coarse timers, whose rounding often makes gaps equal.
+        // Equal gaps between failed elections suggest that the timeouts are not random. Ignore
+        // equal gaps if timers are coarse, because rounding then often causes them.
         v.repeats = v.spoilt > 0 && setup.timer_tick <= setup.vote_time &&
                     std::abs((gap - v.gap).ns) <= setup.vote_time.ns;
         v.gap = gap;

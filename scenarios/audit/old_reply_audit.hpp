@@ -16,7 +16,7 @@ class OldReplyAudit {
 public:
     /// Call this before the client receives the reply.
     void before(const client::Receive& received) { current_ = received; }
-    /// Call this after each call of the client.
+    /// Call this each time the client has handled an input or an API call.
     void after(const client::Client& client, const client::Effects& effects, LocalTime now);
 
 private:

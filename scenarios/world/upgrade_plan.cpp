@@ -105,8 +105,8 @@ PlannedLife life_from(const scenario::Resolved& settings, sim::ProcessId server,
     if (course == Upgrade::None) return {};
     std::int64_t rounds = course == Upgrade::Rollback ? 2 : 1;
     if (course == Upgrade::Partial && stays_old(settings, server)) rounds = 0;
-    // Each server restarts in its own time slot. One more slot stays empty, so that the round ends
-    // while faults are still being injected.
+    // In a round of restarts, each server has its own time slot. An empty slot follows, so that
+    // faults are still being injected after the last server has restarted.
     const auto slots = std::ssize(settings.servers) + 1;
     PlannedLife life{.is_old = true};
     for (std::int64_t round = 0; round < rounds; ++round) {
@@ -114,8 +114,8 @@ PlannedLife life_from(const scenario::Resolved& settings, sim::ProcessId server,
         const auto number = static_cast<std::uint64_t>(round);
         const sim::SimTime opens =
             sim::SimTime{} + slot * (round * slots + place_in_round(settings, server, number) + 1);
-        // If the server starts after its slot has begun, it has switched versions in this round.
-        // This also applies if a fault caused the restart.
+        // A server switches versions at its first start after its slot has begun, even if a fault
+        // caused that restart.
         if (start >= opens) {
             life.is_old = !life.is_old;
             continue;

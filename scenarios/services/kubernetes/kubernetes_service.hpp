@@ -21,8 +21,9 @@
 /// * With ReleaseOnCancel, the leader first waits for the answer to its release, and only then
 ///   stops its work.
 ///
-/// That release can also free the lease of the next leader (`release_compares`). Only a lock from
-/// NewFromKubeconfig has a request timeout; for other locks, set it to the renew deadline.
+/// That release can also free the lease of the next leader (`release_compares`). In client-go, only
+/// a lock from NewFromKubeconfig has a request timeout. To model another lock, set
+/// `request_timeout` to the renew deadline.
 ///
 /// A client sends all requests over one HTTP/2 connection, and keeps it even if a request times
 /// out. So the elected client loses its lease if its API server hangs, even if the other servers

@@ -65,7 +65,8 @@ public:
         if (retries_) calls_.on_reset(server);
         if (server == calls_.server()) disconnect();
     }
-    /// Drops the connection. If the server fails the next call, the client tries another one.
+    /// Simulates a closed connection: the client no longer sticks to its current server, and moves
+    /// to another one if the next call fails.
     void disconnect() { stays_until_ = {}; }
     /// The server that gets the next call.
     sim::ProcessId server() const { return calls_.server(); }

@@ -23,8 +23,8 @@ public:
         Duration without_leader = {};
         /// The stream also leaves a server that is silent for so long.
         Duration longest_silence = Duration::max();
-        /// If true, the timeout `without_leader` starts when a renewal is sent, not when it is
-        /// refused. A refusal that arrives after the timeout then ends the stream at once.
+        /// A server without a leader refuses renewals. If true, `without_leader` counts from when
+        /// the refused renewal was sent. If false, it counts from when the refusal arrives.
         bool counts_from_sending = false;
     };
     struct Answer {

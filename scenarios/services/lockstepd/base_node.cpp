@@ -49,7 +49,8 @@ void read_members(Reading& in, raft::Membership& members) {
 }
 
 /// Reads the log entries that the old version writes, and encodes each as a lock::Order of the
-/// current version. Keeps only an order's key and name, because the class Claims needs no more.
+/// current version. Keeps only the key and the lock's name. These are enough for the class Claims
+/// to match an entry with the acquire that caused it.
 node::Effects::Write read_orders(Reading& in) {
     node::Effects::Write write{read_small(in), {}};
     for (std::uint64_t left = in.word(); left > 0; --left) {

@@ -25,8 +25,9 @@ public:
     sim::TimerId timer() const { return timer_; }
     const Route& route() const { return route_; }
     /// Attaches the client to one Raft group. After a second without answers, the driver looks up
-    /// the group's servers in `directory`, as a real client would query DNS. It never gives the
-    /// client a roster twice, because that would hide a bug in which the client forgets the roster.
+    /// the group's servers in `directory`, as a real client would query DNS. The driver passes on
+    /// only a list that is newer than any the client has learned. Repeating a list would hide a bug
+    /// in which the client forgets it.
     void join(Route route, const wire::Roster& directory);
     /// Passes the input to `client`.
     void step(client::Input&& input);

@@ -63,9 +63,9 @@ public:
           counts_late_answers_(kv::real_connections.in(settings)),
           stops_with_connection_(stops_with_connection(settings)) {}
 
-    /// A late answer still counts as a sign of life, even if the model has moved on to the next
-    /// server. This matches the real client, which has no timeout for a single ping
-    /// (SendThread::run in ClientCnxn.java).
+    /// A late answer still restarts the client's timeout for silent servers, even if the client has
+    /// moved on to the next server. The real client accepts late answers too, because it has no
+    /// timeout for a single ping (SendThread::run in ClientCnxn.java).
     bool on_message(sim::Envelope& message) override {
         if (message.payload.holds<kv::Reply>()) {
             if (!message.payload.get<kv::Reply>().refused) {
@@ -86,9 +86,9 @@ public:
         note("is disconnected, and gives the lock up, because stops_when is \"disconnected\"");
         lose_all(events::LossReason::DeadlinePassed);
         end_session();
-        // The model deletes its node after it reconnects; recent versions of LeaderLatch lead again
-        // with the same node. With `checks_owner` off, the model makes the mistake of doing
-        // neither.
+        // The client's znode still exists and blocks the other clients, so delete it after
+        // reconnecting. (Recent versions of LeaderLatch instead lead again with the same znode.)
+        // With `checks_owner` off, simulate a buggy client that leaves the znode behind.
         if (!checks_owner_) return;
         given_up_.push_back(last_session_);
         disconnected_.notify_all();
