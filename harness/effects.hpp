@@ -36,7 +36,8 @@ enum class Effect : std::uint8_t {
     // Why workload.must_survive could not fail.
     HoldsUnopposed,  ///< no healthy holder had to keep its lock through a fault
     HoldsWithoutLock,
-    // The next three effects tell how many runs put fencing or a grant at risk. A run adds 0 or 1.
+    // The next three effects count the runs that tested fencing or the survival of a grant. Each
+    // run adds 0 or 1.
     RunsWithRiskCounts,  ///< runs that measured the next two effects; 0 in results of 0.8.0
     /// Runs in which a former holder's write reached the store after a newer holder had used the
     /// store. The write counts even if the store accepted it, or if it was only a retry.

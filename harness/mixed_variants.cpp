@@ -19,8 +19,8 @@ std::vector<scenario::Choice> unseen_limits() {
 }
 
 /// Returns settings under which the clients exceed the limits of the lock table. Each limit is low
-/// in only half of the seeds, so that requests also get past it and reach the other limits. The run
-/// does not check recovery, because some workers never get all their locks.
+/// in only half of the seeds, so that requests also get past it and reach the other limits. Some
+/// workers never get all their locks, so `run.budget` is "unlimited", which checks only safety.
 std::vector<scenario::Choice> full_table() {
     return {{"service_settings.client", {"session", "session", "drawn", "library"}},
             {"service_settings.name_bytes", {"67108864"}},
@@ -61,7 +61,8 @@ void make_mixed(scenario::Scenario& scenario, std::string_view name) {
     // Draw low limits, because two versions often behave differently only when a limit is reached.
     draw_instead(scenario, unseen_limits());
     if (name == full_table_variant) draw_instead(scenario, full_table());
-    // Drop the required marks and shares: they were measured with the scenario's original settings.
+    // Drop the scenario's coverage requirements. They were measured with its original settings, so
+    // the variant might miss them.
     scenario.required_marks.clear();
     scenario.minimum_share.clear();
 }

@@ -147,7 +147,9 @@ bool can_be_judged(const scenario::Resolved& settings, properties::PropertyId id
         return name_bytes.in(settings) >= name_bytes.by_default;
     if (id != properties::PropertyId::Wake2 || !is_lockstepd(service.name))
         return has_evidence(service, id);
-    if (services::lockstepd::crowds.in(settings)) return false;  // they disturb each waiter
+    // WAKE-2 demands that a waiter learns of its grant at once. With `crowds`, other clients flood
+    // the server with calls, which can delay that news.
+    if (services::lockstepd::crowds.in(settings)) return false;
     // With checkpoints, a renewal may need a log entry, which can wait behind other disk syncs.
     const Duration logged =
         settings.checkpoint_every ? settings.disk.sync_max * 3 - properties::prompt : Duration();
@@ -392,8 +394,8 @@ bool Simulation::recover() {
 /// Waits until the run has healed. If hiccups leave the service too little time for that, the run
 /// never heals, and its recovery is not exercised. Returns false if the run is over.
 bool Simulation::settle() {
-    // A fault can delay a message or a disk sync for arbitrarily long. So start the time limit only
-    // when the last of them has completed.
+    // A fault can delay a message or a disk sync for arbitrarily long. So the time limit for
+    // healing starts only when all delayed messages and syncs have completed, at `settles_`.
     const sim::SimTime from = std::max(world_.now(), settles_);
     const Duration limit = longest_settling();
     while (!healed_) {

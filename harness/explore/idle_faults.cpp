@@ -14,8 +14,8 @@
 namespace lockstep::harness {
 namespace {
 
-/// The budget of simulated steps for all comparisons of one scenario. compare_sample() adds the
-/// steps of four average runs to it.
+/// The base budget of simulated steps for finding one scenario's faults that had no effect.
+/// compare_sample() raises the budget by the steps of four average runs.
 constexpr std::uint64_t steps_to_compare = 5'000'000;
 /// Timeout for the comparisons, in case the tested code hangs when a fault is left out.
 constexpr std::chrono::minutes longest_comparison(5);
@@ -95,8 +95,8 @@ public:
     const Outcome& original() const { return original_; }
 
     /// Repeats the run without the suspect fault, and returns the number of simulated steps. If the
-    /// run is unchanged, later comparisons leave this fault out too. Otherwise two identical faults
-    /// would both be reported, because removing either one alone changes nothing.
+    /// run is unchanged, later comparisons leave this fault out too. That matters for two identical
+    /// faults: removing either one alone changes nothing, but only one is redundant.
     std::uint64_t compare(Suspect& suspect) {
         std::vector<bool> is_left_out = is_left_out_;
         bool has_fired = false;

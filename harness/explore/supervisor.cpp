@@ -31,8 +31,8 @@ void pass_signal_on(int signal) {
 }
 
 /// Waits until the child has ended, without reaping it. If the child is still in a run about 1.5 s
-/// after a signal, kills the child and ends this process. The kill is needed for tested code that
-/// loops forever, because a run checks for signals only once per simulated second.
+/// after SIGINT or SIGTERM, kills the child and ends this process. A run checks for signals once
+/// per simulated second, so it never sees them if an endless loop keeps simulated time still.
 void await_end(pid_t child, const CrashRecord& record) {
     constexpr int looks_before_kill = 150;
     constexpr useconds_t between_looks = 10'000;

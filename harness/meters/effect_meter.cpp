@@ -170,7 +170,7 @@ void EffectMeter::on_event(const world::Stamp& stamp, const events::Event& event
         if (refusal->token < refusal->held_token) refused_.emplace_back(stamp.process, refusal->op);
         on_write(stamp.process, refusal->token);
         // If a broken lock gives two holders the same token, on_write() cannot detect the late
-        // write. So also count each write that the store refuses and has not accepted before.
+        // write. So a refused write also counts as late, unless it repeats an accepted write.
         if (settings_.resource == scenario::ResourceKind::Store &&
             std::ranges::count(accepted_, Write(stamp.process, refusal->op)) == 0)
             count_once(effects_, Effect::RunsWithLateWrite);

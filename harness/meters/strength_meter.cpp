@@ -184,8 +184,8 @@ void StrengthMeter::client_falls_silent(const world::Stamp& stamp, std::uint32_t
     // A waiter can lose its session, and with it its place in the queue.
     for (const auto& [client, waits] : waiting_)
         if (begun.affects(client) && fault.duration >= settings_.ttl) other_test_ = true;
-    // Check the aim as well as `holders_`, because a fault aimed at `holder` can hit a client that
-    // has not yet learned of its grant.
+    // A fault aimed at `holder` can hit a client that has not yet learned of its grant. `holders_`
+    // does not list that client yet, so check the fault's aim too.
     begun.of_holder = fault.aim.name == "holder" ||
                       std::any_of(holders_.begin(), holders_.end(), [&](const auto& lock) {
                           return begun.affects(lock.second.client);
@@ -247,7 +247,7 @@ void StrengthMeter::report(Exercise& exercise) const {
         return weak(Weakness::AllSilent, {});
     if (holder_silence_ >= takeover && finished_early_)
         return weak(Weakness::ShortWork, settings_.workload.hold.max);
-    // The lease has expired, but no other worker asked for the lock in time.
+    // The holder's lease expired, but the holder was back before a rival asked for the lock.
     if (holder_silence_ >= takeover)
         return weak(Weakness::TooShort, holder_silence_, longest_rest(settings_));
     if (holder_silence_ > Duration{}) return weak(Weakness::TooShort, holder_silence_);

@@ -60,8 +60,8 @@ std::optional<Effect> obstacle_of(const scenario::Resolved& settings, bool may_h
 }
 
 /// True if a lack of progress by the service can explain this violation. For example, clients that
-/// get no answer keep retrying, and so exceed the limits on effort. Always false for LIVE-5,
-/// because the user sets that property's limits.
+/// get no answer keep retrying, and so violate a COST property. Always false for LIVE-5: the user
+/// sets its limits, and wants to know when the service misses them.
 bool needs_progress(const properties::Violation& violation) {
     if (violation.id == properties::PropertyId::Lock5)
         return violation.kind == "release-not-applied";
@@ -75,8 +75,8 @@ bool needs_progress(const properties::Violation& violation) {
 }  // namespace
 
 /// The result includes waiting for one rewrite of the log, and for the appends of all other
-/// workers. If bytes or messages cost time, the result is zero (no known limit), because the limit
-/// would depend on the snapshot size and the load.
+/// workers. If the scenario sets a delay per KiB or a processing time per message, the result is
+/// zero (no known limit), because the limit would depend on the snapshot size and the load.
 Duration longest_request(const scenario::Resolved& settings) {
     if (!is_raft_or_lockstepd(settings.service)) return {};
     if (settings.server_link.per_kib.ns > 0 || settings.disk.per_kib.ns > 0) return {};
@@ -94,8 +94,9 @@ Duration longest_request(const scenario::Resolved& settings) {
            settings.server_link.delay.max * 2 * reordered + settings.timer_resolution;
 }
 
-/// The limit is 20 s, clamped to between 10 and 20 election timeouts. Ten short election timeouts
-/// would not be enough, because clients also wait for their own timeouts.
+/// The service always gets live1_bound(), which is ten election timeouts. Clients need extra time,
+/// because they wait for their own timeouts before they retry. So a bound below 20 s is doubled, up
+/// to at most 20 s. For example, 3 s becomes 6 s, 15 s becomes 20 s, and 30 s stays 30 s.
 Duration longest_outage(const scenario::Resolved& settings) {
     if (!is_raft_or_lockstepd(settings.service)) return {};
     return std::clamp(seconds(20), settings.live1_bound(), settings.live1_bound() * 2);

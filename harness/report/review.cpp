@@ -159,8 +159,8 @@ std::string mistaken_leader(const scenario::Scenario& scenario, const Repeat& re
         mistaken);
 }
 
-/// True if the user chose the faults, in a file or with --set. Built-in faults need no warning,
-/// because some are harmless on purpose.
+/// True if the user chose the faults, in a file or with --set. Only then does the review warn of
+/// faults without effect, because some faults of built-in scenarios are harmless on purpose.
 bool has_users_faults(const Repeat& repeat) {
     return is_scenario_path(repeat.scenario) ||
            std::ranges::any_of(repeat.sets, [](const std::string& set) {

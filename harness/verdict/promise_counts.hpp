@@ -56,7 +56,8 @@ PromiseCounts promise_counts(std::span<const Tally> tallies, properties::Promise
 Effects effects_of(std::span<const Tally> tallies);
 
 /// Returns how many runs had the effect `risk`: RunsWithLateWrite or RunsWithGrantAtRisk. Returns
-/// std::nullopt if no run measured the effect. Version 0.8.0 and the adversary do not measure it.
+/// std::nullopt if no run measured the effect, as in results stored by version 0.8.0 and in the
+/// `adversary-*` tests.
 std::optional<std::uint64_t> runs_at_risk(const Effects& effects, Effect risk);
 /// True if the promise held without testing fencing: none of the passing runs had a late write.
 bool fencing_never_acted(const PromiseCounts& of_exclusion_under_fencing);

@@ -128,7 +128,8 @@ public:
     std::uint64_t failed() const { return failed_; }
     std::uint64_t as_expected() const { return runs_ - failed_; }
     std::uint64_t steps() const { return steps_; }
-    /// The total simulated time. Runs of the adversary do not count, because their clock jumps.
+    /// The total simulated time. Leaves out the `adversary-*` tests, whose clocks jump ahead and
+    /// would inflate the total.
     Duration simulated() const { return simulated_; }
     std::uint64_t intended_runs() const { return intended_runs_; }
     std::uint64_t foretold_runs() const { return intended_runs_; }  ///< its name in release d62095c

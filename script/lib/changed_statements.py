@@ -188,7 +188,8 @@ class Changes:
         old = list(lines_of(Source(base, path)).values()) if (base / path).is_file() else []
         changed = list(changed_words(old, source))
         if changed and path.suffix == ".hpp":
-            # Headers are not measured: the simulator has its own copies of inline functions, without counters.
+            # Headers are not measured. Only core/ is recompiled with counters, so code elsewhere would call an inline
+            # function without counting, and a statement that ran could be reported as never run.
             self.not_measured.append(f"{places(path, [source.line(word) for word, _ in changed])} (a header)")
             return
         parsed = Statements(source)

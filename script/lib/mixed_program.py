@@ -129,7 +129,8 @@ def counting_objects(checkout: Checkout, base: Path, commit: str) -> list[Path]:
         compiler, source = checkout.units[unit]
         if source.is_relative_to(ROOT / "core"):  # a single source file, not a generated unity file
             source = overlay / source.relative_to(ROOT)
-        relative = os.path.relpath(overlay, checkout.build)  # ccache gives the compiler relative paths
+        # ccache makes source paths relative, so -fmacro-prefix-map matches only if its prefix is relative too.
+        relative = os.path.relpath(overlay, checkout.build)
         return subprocess.run([*compiler, "-iquote", relative, f"-fmacro-prefix-map={relative}/=", "-w",
                                "-c", source, "-o", checkout.object_for(unit)],
                               cwd=checkout.build, capture_output=True, check=False).returncode == 0

@@ -97,8 +97,8 @@ TEST_CASE("risks: the exported events give both counts of a verdict") {
     const json counts = json::parse(folder.read("g.json")).at("counts");
     CHECK(counts.at("runs_with_late_write") == late_writes);
     CHECK(counts.at("runs_with_grant_at_risk") == grants_at_risk);
-    // The gate counts late writes only in runs with fencing. So its count can be lower in `chaos`,
-    // where many runs have a resource without tokens.
+    // `fencing_had_to_act` counts only runs with fencing. So it can be below `late_writes` in
+    // `chaos`, where many runs have a resource without tokens.
     const int acted =
         counts.at("promises").at("mutual_exclusion_under_fencing").at("fencing_had_to_act");
     if (scenario != "chaos") CHECK(acted == late_writes);

@@ -200,8 +200,9 @@ TEST_CASE("verdicts: time limits allow for coarse timers and distant servers") {
         workload.kind = "many_locks"
         raft = { heartbeat = "30ms", election_timeout_min = "300ms", election_timeout_max = "600ms" })");
     cases.expect("run late.toml", 0, {});
-    // Neither of the next two runs is excused. The first sets a slack below the default, which must
-    // be enforced. The second has a wide enough range of election timeouts.
+    // The next two runs must be checked for progress. The first fails, because a `run.slack` below
+    // the default is not raised for a slow network. The second passes, because its election
+    // timeouts differ enough to elect a leader.
     cases.expect("run distant-servers.toml --set run.slack=300ms", 1, {"AVAIL-1"});
     cases.expect("run coarse-timers-election.toml --set raft.election_timeout_max=600ms", 0,
                  {"!progress was not tested"});

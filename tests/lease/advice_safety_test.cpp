@@ -222,7 +222,8 @@ TEST_CASE("advice-safety: if no setting meets a target, the answer names the lev
     CHECK(delayed.code == 3);
     CHECK(delayed.says("lever with --lock-delay 0s, 10/10/5 s meets all targets. The risk:"));
     CHECK(in.lease(question + " --lock-delay 0s").code == 0);
-    // Even without a lock delay, a takeover in Consul can take twice its minimum lease of 10 s.
+    // No setting meets a target of 9 s. Even without a lock delay, a takeover in Consul can take
+    // twice the lease, and the shortest lease is 10 s.
     const Advice hopeless = in.lease("--preset consul --want 'crash takeover p99 < 9s'");
     CHECK_FALSE(hopeless.says("with --lock-delay"));
     CHECK(hopeless.says("grants no lease below 10 s"));

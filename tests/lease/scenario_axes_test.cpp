@@ -71,8 +71,8 @@ TEST_CASE("lease-axes: a pause and a crash at fixed times cost what arithmetic s
         "--set run.faults_for=20s --set run.budget=unlimited ",
         few_or_all(20, 400));
     constexpr double pause = 8.4;
-    // Half of the pauses start only at the holder's next write. A short `workload.period` keeps
-    // this delay so small that the expected values below can ignore it.
+    // The simulator postpones about half of the pauses until the holder's next write. A short
+    // `workload.period` makes writes so frequent that the expected values can ignore this delay.
     const json paused =
         sweep(in, question + "--set 'fault[1].for=8400ms' --set workload.period=230ms")
             .report.at("rows");

@@ -232,7 +232,8 @@ TEST_CASE("any-scenario: each key, kind, aim and trigger of the tables is drawn"
     for (const char* entry : {"cluster.message_cost", "fault[].kind=swizzle", "fault[].when.within",
                               "workload.kind=cron", "redis service_settings.renewal=none"})
         CHECK(missing.contains(entry));
-    // Some values appear only once in thousands of scenarios, so the quick test does not need them.
+    // Some values are drawn only once in thousands of files. The quick test skips them to save
+    // time.
     if (!wants_all_cases())
         std::erase_if(missing, [](const std::string& entry) {
             return has(entry, "=") &&

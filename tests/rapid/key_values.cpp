@@ -174,7 +174,7 @@ Duration KeyValues::draw_time(Prng& luck) const {
         const bool is_in_list = key_.find('[') != std::string::npos;
         usual.max = is_in_list && luck.below(4) > 0 ? middles.back() : one_of(middles, luck);
     }
-    // Often scale short times up, to cover distant servers and slow disks.
+    // Scale up half of the short durations, to cover distant servers and slow disks.
     if (usual.max < milliseconds(10) && luck.below(2) == 0) usual.max = usual.max * 16;
     return Duration{rounded(around(usual.max.ns, luck))};
 }

@@ -141,7 +141,8 @@ ScenarioFile FileDrawer::draw() {
     for (std::uint64_t left = luck_.below(whose == 0 ? own.size() + 1 : 3);
          left > 0 && !own.empty(); --left)
         redraw(file, "service_settings." + own[luck_.below(own.size())].name);
-    // Half of the files change only durations, because conflicts are most likely between those.
+    // For half of the files, choose only among the keys that take a duration. Durations are the
+    // most likely settings to conflict, such as a lease that is shorter than a round trip.
     const std::vector<std::string>& chosen = luck_.below(2) == 0 ? keys : times;
     for (std::uint64_t left = 1 + luck_.below(8); left > 0; --left) {
         const std::string& key = chosen[luck_.below(chosen.size())];

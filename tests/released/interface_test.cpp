@@ -177,7 +177,8 @@ TEST_CASE("released: an installed header includes only headers that cmake/header
     constexpr std::string_view directive = "#include \"";
     std::size_t includes = 0;
     for (const std::string& header : named) {
-        // A forwarding header is not in the source tree, so this stream reads no lines for it.
+        // If a header has moved, its old path exists only in the installation. Opening it fails
+        // here, so the loop skips it.
         std::ifstream source(root + header);
         for (std::string line; std::getline(source, line);) {
             if (!line.starts_with(directive)) continue;

@@ -69,7 +69,8 @@ TEST_CASE("connections: client-go stays with a silent API server, and with a hea
         lost += losses("kubernetes-silent-server", {peers}, seeds);
         CHECK(losses("kubernetes-silent-server", {peers, as_before}, 1) == 0);
     }
-    // Each seed loses the lock exactly once: when the fault hits the server that the holder uses.
+    // Each seed ran three times, with a different silent server. The holder loses its lock only in
+    // the run in which its own server is silent.
     CHECK(lost == seeds);
     lost = 0;
     for (const char* aim : {"fault[1].aim=n1", "fault[1].aim=n2", "fault[1].aim=n3"}) {
@@ -89,7 +90,8 @@ TEST_CASE("connections: a holder that listens to ZooKeeper gives up when it is d
     std::size_t lost = 0;
     for (const char* aim : {"fault[1].aim=n1", "fault[1].aim=n2", "fault[1].aim=n3"})
         lost += losses(name, {brief, aim}, 1);
-    // At least one server is neither the leader nor the holder's server, so its fault is harmless.
+    // At least one server is neither the leader nor the holder's server. The holder keeps its lock
+    // when the fault hits that server.
     CHECK(lost < 3);
 }
 
