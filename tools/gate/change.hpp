@@ -40,7 +40,8 @@ struct UnrunLines {
 struct ChangedCode {
     std::uint64_t statements = 0;  ///< the number of changed statements that were measured
     std::vector<UnrunLines> never_ran = {};
-    std::vector<std::string> not_measured = {};  ///< each names a place and the reason
+    /// Changes whose coverage is unknown, each with the reason: "core/a.hpp:12 (a header)".
+    std::vector<std::string> not_measured = {};
 };
 
 /// A measurement whose mean differs clearly between the baseline program and this one.

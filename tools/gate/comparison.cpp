@@ -33,7 +33,8 @@ constexpr std::size_t most_compared = 6;
 constexpr std::array<std::string_view, 5> telling_scenarios{
     "leader-crash-after-grant", "holder-dies-at-the-end-of-trouble", "calm-on-lockstepd",
     "holder-dies-at-the-end-of-trouble-on-lockstepd", "calm"};
-/// Shortens the runs without faults, because 15 s are enough to measure their figures.
+/// Shortens the fault-free scenarios to 15 s, which is enough to measure their figures. Despite its
+/// name, `faults_for` also sets the length of a run without faults.
 constexpr const char* short_calm = "run.faults_for=15s";
 constexpr const char* unreadable = "the baseline cannot read the scenario";
 
@@ -49,7 +50,7 @@ constexpr std::array<ComparedFigure, 4> compared_figures{
      {"time without a leader", "/downtime/longest_ns", true, milliseconds(20).ns},
      {"takeover", "/takeovers_ns", true, milliseconds(20).ns}}};
 // Special values that mark a missing figure.
-constexpr std::int64_t has_no_value = -1;  ///< nothing of this kind happened in the run
+constexpr std::int64_t has_no_value = -1;  ///< the run had nothing to measure, such as no takeover
 constexpr std::int64_t has_no_key = -2;
 
 std::int64_t figure_in(const nlohmann::json& run, const char* path) {
@@ -115,7 +116,9 @@ std::vector<ComparedScenario> scenarios_to_compare(const GatePlan& plan, bool ar
     }
     if (!all.empty()) return all;
     for (std::size_t i = 0; i < plan.scenarios.size(); ++i)
-        if (!is_adversary(plan.scenarios[i].service))  // it has no real timing
+        // Skip the service `adversary`. Its scheduler controls every message and clock, so its
+        // timings say nothing about performance.
+        if (!is_adversary(plan.scenarios[i].service))
             all.push_back({plan.scenarios[i], plan.repeats[i]});
     return all;
 }
@@ -127,8 +130,8 @@ public:
 
     void add(const scenario::Scenario& scenario, Repeat repeat) {
         std::string why = compare(scenario, {write_scenario(scenario, directory_), {}});
-        // An older baseline rejects our copy of the scenario if that has newer keys. Retry with the
-        // user's original file, or with the baseline's version of a built-in scenario.
+        // The scenario file that we wrote may have keys that an older baseline does not know. Retry
+        // with the user's original file, or with the baseline's version of a built-in scenario.
         if (why == unreadable) {
             if (!is_scenario_path(repeat.scenario))
                 repeat.scenario = write_baselines_own(repeat.scenario, scenario);

@@ -24,8 +24,9 @@ std::vector<GateRegression> replay_regressions(const std::vector<RegressionFile>
 /// Without `searches`, it tries no other seeds and timings.
 std::vector<GateRegression> replay_regressions(const std::vector<RegressionFile>& files,
                                                bool searches);
-/// Replays the regressions. If a change of the code has altered a run, this may search for the
-/// failure with other seeds and timings. That takes seconds, so it calls `before_search` first.
+/// Replays the regression files. If a code change has altered a stored run, may look for its
+/// failure with other seeds and timings. Such a search takes seconds, so `before_search` is called
+/// first.
 std::vector<GateRegression> replay_regressions(
     const std::vector<RegressionFile>& files, bool searches,
     const std::function<void(const RegressionFile&)>& before_search);

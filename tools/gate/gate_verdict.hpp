@@ -13,22 +13,23 @@ namespace lockstep::harness {
 std::string verdict_headline(const GateReport& report);
 
 /// Returns the lines below the headline. A failed gate says what broke and what still held. An
-/// undecided or inconclusive gate never claims that a promise held. If the gate has tested several
-/// pieces of code, each gets its own lines.
+/// undecided or inconclusive gate never claims that a promise held. A user's worker, a user's
+/// service and Lockstep's core each get their own lines.
 std::vector<ResultLine> verdict_lines(const GateReport& report);
 
 /// The headline and its lines as plain text. Empty unless the gate has passed or failed.
 std::vector<std::string> verdict_sentences(const GateReport& report);
 
-/// True if the verdict has separate lines for `counts.code`. That is always so, except for models
-/// of other lock services: they must be the first entry of `report.run_counts`.
+/// True if the verdict has separate lines for `counts.code`. Models of other lock services get such
+/// lines only if the gate has tested nothing else. All other code always gets them.
 bool has_own_verdict(const GateReport& report, const RunCounts& counts);
 
 /// Returns the tallies of the scenarios that have tested this code.
 std::vector<Tally> tallies_of(const GateReport& report, const RunCounts& counts);
 
-/// Lists further promises that held, such as "no lost update, no herd", or returns "". Uses only
-/// the first entry of `report.run_counts`, and ignores runs that broke an assumption.
+/// Lists the main promises that held, apart from BELIEF-1 and GRANT-1: "no lost update, no herd",
+/// or "". Uses only the first entry of `report.run_counts`, and ignores runs that broke an
+/// assumption.
 std::string also_held_text(const GateReport& report);
 
 /// Returns the warnings about scenarios that have tested less than they seem to.

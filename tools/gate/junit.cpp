@@ -141,7 +141,8 @@ JunitCase demands_case(std::string name, const std::vector<std::string>& doubts,
     return one;
 }
 
-/// Returns the first failure of each scenario that has broken this promise, with its command.
+/// For each scenario that broke the promise `id`, lists the first such failure and the command that
+/// reproduces it.
 std::string broken_by(properties::PromiseId id, std::span<const Tally> tallies,
                       std::span<const Repeat> repeats) {
     const auto is_part = [id](const properties::Report& report) {

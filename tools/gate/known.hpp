@@ -21,8 +21,8 @@ struct KnownFailure {
     std::string owner;  ///< who works on the failure
     Day expires = 0;    ///< the last day on which the failure passes
     int line = 0;
-    /// Limits the entry to upgrades from these commits, to allow an intended incompatibility with
-    /// them. Empty for an ordinary known failure.
+    /// If not empty, the failure is tolerated only in upgrades from one of these commits. Use this
+    /// for a change that breaks compatibility on purpose.
     std::vector<std::string> bases = {};
 };
 

@@ -83,8 +83,8 @@ public:
     void go(const GateProgress& on_progress) {
         const auto own_begin = std::chrono::steady_clock::now();
         Upgrades& upgrades = result_.upgrades;
-        // Scenarios that vary limits.waiters can fill the lock table. Give them twice as many
-        // seeds.
+        // To test upgrades with a full lock table more often, give twice as many seeds to the
+        // scenarios that can fill the table: those that vary limits.waiters.
         SeedOrder order{{}, seed_of(plan_.base), upgrades.planned};
         for (std::size_t i = 0; i < result_.scenarios.size(); ++i) {
             const bool fills = std::ranges::count(result_.scenarios[i].draws, "limits.waiters",
@@ -120,7 +120,7 @@ private:
     void take_turn(const SeedOrder& order, std::uint64_t first, std::uint64_t runs) {
         std::vector<std::pair<std::size_t, Outcome>> failed;
         const Exploration ran = explore(
-            explore_plan(first, runs),  // its "seeds" are indexes into the SeedOrder
+            explore_plan(first, runs),  // explore() gets indexes into `order` in place of seeds
             [&](std::size_t, std::uint64_t place) {
                 const auto [subject, seed] = order[place];
                 VersionMeter meter(harness::resolve(result_.scenarios[subject], seed));
@@ -140,7 +140,8 @@ private:
         for (const GivenUp& one : ran.given_up)
             result_.exploration.given_up.push_back({order[one.seed].subject, order[one.seed].seed});
         result_.upgrades.failed += failed.size();
-        // Stop at the first blocking failure, because each one costs control runs and shrinking.
+        // Stop at the first failure that blocks the change. Analysing a failure is slow: it is
+        // rerun with a single version, and later shrunk.
         for (const auto& [subject, outcome] : failed)
             if (!result_.blocks) blame(subject, outcome);
     }
@@ -305,7 +306,7 @@ Result<MixedRuns> run_mixed(const GatePlan& plan, std::uint64_t runs,
     result.upgrades.least = std::min(runs, least_mixed_runs);
     std::vector<std::string> names{std::string(full_table_variant)};
     for (const CatalogueFile& file : catalogue_files()) {
-        // Filter by the text first, because loading all scenarios would take a second.
+        // Skip files without a [swarm] table before parsing. Parsing them all would take a second.
         if (file.text.find("\n[swarm") == std::string_view::npos) continue;
         const auto plain = load_scenario(std::string(file.name), {});
         if (plain && has_mixed_variant(plain.value()))

@@ -22,8 +22,8 @@ struct MixedRuns {
 /// Removes the violations that came after two replicas diverged. They may be false positives,
 /// because the checkers follow only one replica.
 ///
-/// If the divergence is listed in `known`, crashes and violations at clients and stores are kept.
-/// Their checkers do not depend on a replica.
+/// If the divergence is listed in `known`, keeps a crash of the run, and also the violations that
+/// were seen at clients or stores. Neither depends on which replica the checkers follow.
 void drop_echoes(Outcome& outcome, const std::vector<KnownFailure>& known);
 
 /// Makes up to `runs` mixed runs, using the lockstepd scenarios with random faults. Stops early at

@@ -200,7 +200,8 @@ private:
             const raft::Replica& replica = node().server(group).replica();
             out.put(replica.leader().value, replica.commit_index().value,
                     replica.last_index().value);
-            if (effects_.reports.empty()) continue;  // the members have not changed
+            // The Raft group's members cannot change without a report, so do not send them again.
+            if (effects_.reports.empty()) continue;
             put_members(replica.members(), out);
             put_members(replica.members_at(replica.commit_index()), out);
         }

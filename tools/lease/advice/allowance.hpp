@@ -15,11 +15,11 @@ inline constexpr Duration telling_log = seconds(std::int64_t{28} * 86'400);
 /// With little data, the answer lies near this lease.
 inline constexpr Duration usual_lease = seconds(15);
 
-/// Estimates the expiries a month that the data does not show, so that Figures::losses lacks them.
-/// They have three sources:
-/// - rare stops that any machine has. They count less as the shortest log grows.
-/// - for each log, one stop that is longer than its longest, in the time that the log covers.
-/// - the values in the open bucket of a histogram, whose lengths are unknown.
+/// Estimates the expiries a month from stops (pauses and outages) that the user's logs do not show.
+/// Figures::losses does not include these expiries. They have three sources:
+/// - rare stops that any machine has. The longer the user has measured, the fewer are assumed.
+/// - a stop that is longer than any in a log. For a log of 60 days, one is assumed every 60 days.
+/// - the stops in a histogram's last bucket, if that bucket has no upper bound.
 double unseen_losses(const Setting& setting, const Sweep& sweep);
 /// The same for any lock. The lists have the seconds from which a stop costs the lock, at equally
 /// likely moments.

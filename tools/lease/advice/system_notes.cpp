@@ -76,7 +76,8 @@ void add_notes_on_round_trips(const Sweep& sweep, std::vector<AnswerLine>& notes
             sweep.now->setting);
     for (const SettingResult& one : sweep.results)
         if (add("{} is ruled out: {}.", one.setting)) break;
-    // A report of 0.8.0 or earlier gives `slowest`, but not `slow`.
+    // A report from Lockstep 0.8.0 or earlier has the slowest round trip, but lacks the 99.9th
+    // percentile (`slow`).
     const bool is_old_report = sweep.round_trips.slow.ns == 0 && sweep.round_trips.slowest.ns > 0;
     if (is_old_report && std::ranges::any_of(sweep.results, [&](const SettingResult& one) {
             return !why_unfit(one.setting, sweep.round_trips).empty();

@@ -151,8 +151,8 @@ void complete_choices(const LeaseArguments& arguments, lease::Choices& choices) 
     choices.emit = arguments.emit;
 }
 
-/// Restricts `choices`, so that the advice keeps any safeguard that the user's current setting
-/// (`now`) has and the preset lacks.
+/// The user's current setting (`now`) may be safer than the preset, for example by leaving time for
+/// a release that hangs. Restricts `choices`, so that the advice keeps such safeguards.
 void keep_safety_of_now(lease::Setting& now, lease::Choices& choices) {
     lease::Setting with_room = now;
     with_room.accepts_slow_release = false;
@@ -161,8 +161,8 @@ void keep_safety_of_now(lease::Setting& now, lease::Choices& choices) {
         choices.base.accepts_slow_release = false;
         choices.base.name.clear();
     }
-    // The user's program enforces its own deadline, because its library has none. So the advised
-    // setting gets a deadline too.
+    // If `now` has a deadline although the client library has none, the user's own code enforces
+    // it. Then give the advised setting a deadline too.
     if (choices.deadline.kind == lease::Choice::Kind::Unset && lease::has_own_deadline(now) &&
         lease::overlaps_after_cut(*lease::system_named(now.system)))
         choices.deadline = scaled(std::max(now.deadline, now.lease * 2 / 3), now);

@@ -159,8 +159,8 @@ private:
     const lease::Answer& answer_;
 };
 
-/// True if the answer should suggest other changes, because no setting meets the targets. False if
-/// it already has advice, such as to collect a longer log.
+/// True if no setting meets the targets, so that the report should suggest other changes. False if
+/// the report already tells the user what to do, such as to collect a longer log.
 bool needs_lever(const lease::Sweep& sweep, const lease::Conclusions& conclusions) {
     const lease::Answer& answer = conclusions.answer;
     if (answer.chosen || answer.keep_now || !lease::has_trouble(sweep, conclusions.wants))

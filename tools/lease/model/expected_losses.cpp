@@ -87,8 +87,8 @@ struct MonthlyEffects {
     LossEffects logged;
 };
 
-/// Returns the expiries a month that all kinds of stops cause together. Does not set
-/// Figure::simulation.
+/// Returns the expiries a month that pauses and outages cause together. The caller must fill in the
+/// confidence interval Figure::simulation.
 Figure losses_by_stops(const Setting& setting, const Conditions& world, MonthlyEffects& effects) {
     const Duration answer = usual_answer(world);
     double assumed = 0;

@@ -5,13 +5,15 @@
 
 namespace lockstep::lease {
 
-/// Replaces the losses that the simulation counted by their expected number, so that the seed does
-/// not decide. Each event counts at its rate, and at every phase of the renewals (tolerance.hpp).
-/// Takeovers, refused writes and double belief follow from these losses (loss_effects.hpp).
-/// Expiries by slow answers stay as counted. Call it after fill_in().
+/// Replaces the number of lost leases that the simulation counted by its expected value, which does
+/// not depend on the seed. Each pause or outage adds its rate times its chance to cost the lease
+/// (tolerance.hpp). Takeovers, refused writes and double belief are derived from the result
+/// (loss_effects.hpp). Expiries caused by slow round trips stay as counted. Call this function
+/// after fill_in().
 ///
-/// Changes nothing if the count of the simulation disagrees by more than chance. It is higher when
-/// many short outages hit one attempt after the other, and lower when long stops overlap.
+/// Keeps the simulated count if it is too far from the expected value to be chance. The formula
+/// treats each event alone. So it is too low when many short outages hit one renewal attempt after
+/// the other, and too high when long stops overlap.
 void expect_losses(SettingResult& result, const RawResult& raw, const Conditions& conditions);
 
 /// Expected numbers add up stops that overlap. Limits them to what fits into their time.

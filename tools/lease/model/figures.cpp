@@ -296,7 +296,8 @@ Duration outage_borne(const Setting& setting, Duration round_trip) {
     const Duration tries_for =
         setting.system.empty() ? setting.stops_working_after() : setting.believes_for();
     const Duration grace = setting.believes_for() - tries_for;
-    // Subtract three round trips: for the last answer, for a new connection, and for the renewal.
+    // Subtract three round trips: one for the last renewal before the outage, one to reconnect
+    // after the outage, and one to renew again.
     const std::int64_t room = (tries_for - setting.renew_every - round_trip * 3).ns;
     const std::int64_t retry = waiting_for_answers(setting, round_trip).retry_every.ns;
     if (room <= 0) return {};

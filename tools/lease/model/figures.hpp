@@ -26,7 +26,7 @@ void fill_in(SettingResult& result, const RawResult& raw, const Conditions& cond
 /// Returns the longest outage of the service that costs no lease, whenever it comes. Measured round
 /// trips are not considered.
 Duration outage_borne(const Setting& setting);
-/// Returns the longest outage that the holder survives if each answer takes `round_trip`.
+/// Returns the longest outage that the holder survives if each request takes `round_trip`.
 Duration outage_borne(const Setting& setting, Duration round_trip);
 
 }  // namespace lockstep::lease

@@ -132,9 +132,11 @@ struct Choices {
     /// Where the system has settings for both, a longer lease keeps the renewal of `base`, and
     /// only the deadline grows. For Patroni, this is always so.
     bool keeps_renewal = false;
-    /// Where the user has left the renewal open and the system can set it, it is never rarer.
+    /// The longest renewal interval to choose. Applies only if the user gave no interval, and the
+    /// system has a setting for it.
     Duration rarest_renewal = Duration::max();
-    /// If the user gave no deadline, the chosen deadline allows for an answer that takes this long.
+    /// The longest time that the service takes to answer a renewal. If the user gave no deadline,
+    /// the chosen deadline is shortened to be safe with this delay.
     Duration slowest_answer = {};
 };
 /// Returns the possible settings in ascending order, without impossible and unsafe ones.

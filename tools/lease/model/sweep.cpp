@@ -267,13 +267,13 @@ private:
         constexpr std::uint64_t fewest = 40'000;
         const std::uint64_t shared = 2'000'000 / sweep_.total;
         const auto renewals = static_cast<double>(is_searched ? fewest : std::max(shared, fewest));
-        // If answers take longer than the retry interval, the holder sends a renewal at every
-        // retry.
+        // `gap` is the time between two renewal requests. If the service answers more slowly than
+        // the holder retries, the holder sends a request in every retry interval.
         const Duration gap = slow_answer_ < setting.retry_every * 9 / 10
                                  ? setting.renew_every
                                  : std::min(setting.renew_every, setting.retry_every);
-        // Simulate at least three leases, because a takeover can be measured only after a lease
-        // expires.
+        // Simulate at least three times the lease's length, because a takeover can be measured only
+        // after a lease expires.
         const double span_s = std::max(renewals * in_seconds(gap), 3 * in_seconds(setting.lease));
         const double bins = span_s / in_seconds(bin_);
         return static_cast<std::uint64_t>(std::clamp(bins, 1.0, static_cast<double>(bins_)));
@@ -329,8 +329,8 @@ private:
     /// Deploys disturb the other figures, so the additional ones get a simulation of their own.
     void time_releases(SettingResult& result) const {
         const Setting setting = waiting_for_answers(result.setting, slow_answer_);
-        // Simulated time is expensive if it cannot be fast-forwarded. In that case, leave only
-        // enough time between deploys for the holder to release the lock.
+        // If the simulation cannot skip quiet periods, long gaps between deploys cost much CPU
+        // time. In that case, leave only enough time for the holder to release the lock.
         const bool hurries = releases_at_exit(setting) &&
                              !FastForward(setting, plan_.world, plan_.seed, bin_).possible();
         const Duration handover =

@@ -40,9 +40,9 @@ const systems::System* system_named(std::string_view name);
 std::string server_change_for(const Setting& setting);
 /// False if the next holder has to wait for the lease after a deploy.
 bool releases_at_exit(const Setting& setting);
-/// With round trips slower than this, we advise against releasing the lease, because two Kubernetes
+/// With round trips slower than this, we advise against Kubernetes' ReleaseOnCancel, because two
 /// leaders could overlap. The new leader may start as soon as the release is stored, while the old
-/// leader works until it gets the answer.
+/// leader works until the answer to its release arrives.
 inline constexpr Duration slowest_harmless_release = milliseconds(100);
 /// True if the lease must also cover the time for which a cut-off leader tries to release.
 bool needs_room_for_release(const Setting& setting);
@@ -52,9 +52,9 @@ Setting defaults_of(const systems::System& system, Duration lease);
 /// Returns `base` with these three times, and with all values that follow from them.
 Setting with_times(const Setting& base, Duration lease, Duration deadline, Duration renew_every);
 
-/// Returns the setting with a retry interval longer than `answer`, if it is for a system other than
-/// Lockstep. The clients of those systems wait for an answer before they retry. The simulated
-/// holder retries on a timer, so it needs the longer interval to behave like them.
+/// Returns the setting with a retry interval longer than the round trip `answer`. Real clients of
+/// other systems wait for an answer before they retry. The simulated holder retries on a timer, so
+/// it needs the longer interval to behave like them. A setting for Lockstep is returned unchanged.
 Setting waiting_for_answers(Setting setting, Duration answer);
 
 /// Returns the reason why the system does not accept the setting, or an empty text.
@@ -64,18 +64,19 @@ std::string why_refused(const systems::System& system, const Setting& setting);
 std::string why_unsafe(const Setting& setting);
 /// True if only the slow clock makes a cut-off leader work beside the next one.
 bool unsafe_with_drift(const Setting& setting, Ppm drift, Duration round_trip = {});
-/// Returns the longest deadline that is safe if an answer takes up to `round_trip`. May be
+/// Returns the longest deadline that is safe if a renewal takes up to `round_trip`. May be
 /// negative.
 ///
-/// client-go's and Patroni's loops begin to wait when the answer to a renewal arrives. The lease
-/// began when the service stored that renewal, which may be a whole round trip earlier.
+/// A slow renewal needs a shorter deadline. client-go and Patroni start their timers when the
+/// answer arrives, but the lease began when the service stored the renewal, up to a round trip
+/// earlier.
 Duration longest_safe_deadline(const Setting& setting, Duration round_trip = {});
-/// Explains why the setting is unsafe with the slowest round trip, or why the client would time out
-/// on a slow one. Returns "" if the setting fits. An unfit setting is never recommended.
+/// Explains why the setting is unsafe at `round_trips.slowest`, or why requests would time out at
+/// `round_trips.slow`. Returns "" if the setting fits. An unfit setting is never recommended.
 std::string why_unfit(const Setting& setting, const RoundTrips& round_trips);
 
-/// True if no setting of this system prevents two holders: a holder that is cut off from the
-/// service may still be working when the next holder starts.
+/// True if this system can have two holders, however it is configured: a holder that is cut off
+/// from the service may still be working when the next holder starts.
 bool overlaps_after_cut(const systems::System& system);
 /// True if the setting has a deadline that the library lacks, so that the program has to keep it.
 bool has_own_deadline(const Setting& setting);

@@ -54,7 +54,8 @@ std::string about_deadline(const char* key, const LeaseRow& row) {
 
 std::string about_idle_workers(const harness::Effects& effects) {
     using enum harness::Effect;
-    // Ignore up to 1% of the takeovers: so few do not change the p99.
+    // A takeover looks too slow if no worker was asking for the lock. Say nothing if that affects
+    // at most 1% of the takeovers, because so few hardly change the p99.
     if (effects[UnwantedTakeovers] * 100 <= effects[HolderCrashes]) return "";
     return fmt::format(
         "{} of the takeovers include time in which nobody asked for the lock. Raise "

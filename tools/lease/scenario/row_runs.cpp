@@ -16,7 +16,8 @@ using scenario::Scenario;
 
 /// Returns the renewal interval, or std::nullopt if the client derives it from the lease.
 std::optional<Duration> renewal_of(const Scenario& scenario, std::uint64_t seed) {
-    // A repro stores even the default interval, a third of the lease. Treat that as not set.
+    // A repro file always has an interval, even if the original scenario set none. So treat the
+    // default value, a third of the lease, as not set.
     if (scenario.repro && scenario.lease.renew_every == scenario.lease.ttl.max / 3) return {};
     if (std::ranges::count(scenario.draws, "lease.renew_every", &scenario::Choice::key) == 0)
         return scenario.lease.renew_every;

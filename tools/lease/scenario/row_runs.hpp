@@ -22,12 +22,12 @@ struct RowSetting {
 };
 
 /// Returns the scenario for one seed of a row. Draws the seed's random values first, and applies
-/// `setting` afterwards, so that all rows get the same faults. In the opposite order, a longer
-/// lease would get longer random faults.
+/// `setting` afterwards, so that all rows get the same faults. The order matters because the
+/// lengths of random faults are scaled to the lease.
 scenario::Scenario with_setting(const scenario::Scenario& scenario, std::uint64_t seed,
                                 const RowSetting& setting);
 
-/// True if the scenario has faults, and lets a sweep move them.
+/// True if the scenario has faults, and allows a sweep to delay them with shift_faults().
 bool shifts_faults(const scenario::Scenario& scenario);
 
 /// Delays all faults and operations by the same amount, which depends on the seed.

@@ -28,8 +28,8 @@ struct RowFigures {
 };
 RowFigures figures_of(const ScenarioSweep& sweep, const LeaseRow& row);
 
-/// Returns the interval at which the row's client renewed. If the row was refused and did not run,
-/// returns the value of --renew.
+/// Returns the interval at which the row's client renewed. If the row did not run because its
+/// setting is invalid, returns the value of --renew.
 std::optional<Duration> renewal_shown(const LeaseRow& row);
 /// Says how many runs the counts come from, as in "in 400 runs".
 std::string base_of_counts(const ScenarioSweep& sweep);

@@ -17,8 +17,8 @@ namespace {
 
 /// The points of a curve, as pairs of x and y. Times are in seconds.
 using Curve = std::vector<std::pair<double, Estimate>>;
-/// The curves of a plot. If x is the lease, the key is the renewal interval, and vice versa. If
-/// only one setting is swept, there is one curve, with the key 0.
+/// The curves of a plot. The key is the setting that is not on the x axis: the renewal interval or
+/// the lease. Unless --renew gives several values, there is one curve, with the key 0.
 using Curves = std::map<double, Curve>;
 
 /// True if the sweep has more renewal intervals than leases. The x axis then shows the intervals.
@@ -77,8 +77,8 @@ public:
                   is_logarithmic ? y_title + " (log scale)" : y_title);
     }
 
-    /// Draws the curves. Returns true if it has also drawn their names, which take the legend's
-    /// place.
+    /// Draws the curves. Returns true if it has also drawn their names, which leave no room for a
+    /// legend.
     bool draw_lines(const Curves& curves) {
         constexpr std::array styles{"series", "limit", "graceful", "want", "second", "limit-soft"};
         const bool has_names = curves.begin()->first > 0;

@@ -28,7 +28,8 @@ void count_run(LeaseRow& row, const harness::Outcome& outcome) {
 Scenario run_of(const Scenario& scenario, const LeaseRow& row, std::uint64_t seed) {
     Scenario run = with_setting(scenario, seed, row.setting);
     if (!shifts_faults(scenario)) return run;
-    // If the renewal interval is random, use this seed's value. `row.client` has that of seed 1.
+    // If the renewal interval is random, use this seed's value. `row.client` has only the value
+    // that seed 1 drew.
     const bool is_drawn =
         std::ranges::count(scenario.draws, "lease.renew_every", &scenario::Choice::key) > 0;
     const auto renewal =

@@ -203,7 +203,7 @@ private:
         fine = within_range(fine);
         const auto is_accepted = [&](Duration value) { return refusal(value).empty(); };
         const auto low = std::ranges::find_if(fine, is_accepted);
-        // All values are refused, so keep one row to show the reason.
+        // If no value of the range is valid, keep one, so that its row shows the user why.
         if (low == fine.end()) return {choice.high};
         const Duration high = *std::find_if(fine.rbegin(), fine.rend(), is_accepted);
         for (const auto& [end, kept] : {std::pair{choice.low, *low}, {choice.high, high}})
@@ -223,8 +223,8 @@ private:
                                     example, refusal);
     }
 
-    /// Removes the refused rows that come from a range. Each value that the user has listed keeps
-    /// at least one row.
+    /// Removes the rows whose setting is invalid, if they come from a range such as 2s..60s. Each
+    /// value that the user has listed explicitly keeps at least one row.
     std::vector<PlannedRow> without_refused_of_ranges(const std::vector<PlannedRow>& all) {
         if (!is_open_range(axes_.lease) && !is_open_range(axes_.renew)) return all;
         const auto is_in_same_line = [this](const PlannedRow& a, const PlannedRow& b) {

@@ -34,7 +34,9 @@ struct PlannedRow {
 
 struct PlannedRows {
     std::vector<PlannedRow> rows;  ///< by lease, and then by renewal
-    std::string left_out;          ///< a sentence about the refused part of a range, or empty
+    /// Tells the user that invalid values in the range of --lease or --renew were skipped, with one
+    /// example and its reason. Empty if none were skipped.
+    std::string left_out;
 };
 
 /// Returns the rows of the sweep. Invalid values within a range are left out. An invalid value that

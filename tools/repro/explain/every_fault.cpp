@@ -93,7 +93,9 @@ ToldFaults tell_faults(Explanation& told, const Chronicle& log, const scenario::
     std::vector<ExplainedStep> untold;
     std::vector<std::string> names;
     const SpanTale* last = nullptr;
-    std::set<std::size_t> named;  // faults already described, by the position of their first part
+    // The faults already described, as indexes into the plan. A partition can have several entries
+    // in the plan, and is stored under its first.
+    std::set<std::size_t> named;
     ToldFaults result{std::vector<bool>(settings.plan.size())};
     for (const SpanTale& fault : log.faults()) {
         if (fault.from > end || fault.fault >= settings.plan.size() || !is_needed(fault.fault))

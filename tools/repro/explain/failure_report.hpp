@@ -55,7 +55,7 @@ struct FailureFacts {
     std::vector<std::string> needed_settings = {};  ///< see Shrunk::needed_settings
     std::string fingerprint = {};
     /// If true, the report also prints the commands `story_again` and `keep`. If false, it prints
-    /// them only when `look` is empty.
+    /// them only when there is no command for the timeline (`look`).
     bool lists_all_commands = false;
 };
 

@@ -13,8 +13,8 @@ namespace {
 /// Adds to the explanation the last note that the holder logged after `renewed`. The note may say
 /// why its client library stopped renewing.
 void add_reason_of_expiry(Telling& t, const HoldTale& lost, Place renewed) {
-    // Include all log entries with the same timestamp as `renewed`, because the note can come just
-    // before the grant.
+    // Start at the first log entry with the same timestamp as `renewed`. If `renewed` is the grant
+    // itself, the holder may have logged its note just before that entry.
     const Place from = t.log.last_by(t.log.time(renewed) - Duration{1}) + 1;
     t.pivot += last_note(t, lost.client, from, t.at + 1);
     for (Place place = from; place <= t.at; ++place)
@@ -29,10 +29,10 @@ void tell_silent_loss(Telling& t, const HoldTale& lost, Place renewed) {
     const std::string holder = t.name(lost.client);
     const Place call = last_call_to_server(t, lost.client, t.at);
     const auto since = [&t](Place place) { return t.log.time(t.at) - t.log.time(place); };
-    // Subtract 10% for the time that the last answer spent in the network.
+    // The lease began before the holder got the confirmation. Subtract 10% for that delay.
     const Duration lease = t.settings.usable_ttl() * 9 / 10;
-    // Some models do not report renewals. For them, only a long silence shows that renewals
-    // stopped.
+    // Some models of lock services do not log renewals. For them, assume that renewals stopped only
+    // if the holder has sent nothing to a server for half a lease.
     const bool is_silent = call != nowhere && since(call) >= lease / 2;
     if (since(renewed) >= lease && (renewed != lost.told || is_silent)) {
         t.pivot = fmt::format("{}'s lease expired, because it was not renewed after {}.", holder,

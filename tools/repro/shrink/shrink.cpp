@@ -166,8 +166,8 @@ private:
 };
 
 /// Returns the time of the failure, or std::nullopt if the run does not fail. With
-/// `keeps_two_holders_`, the run must also have two holders, and the later of the two times is
-/// returned.
+/// `keeps_two_holders_`, a run counts only if a lock also gets two holders. The result is then the
+/// time by which both the failure and the second holder have appeared.
 std::optional<sim::SimTime> Shrinker::failure_time(const Outcome& outcome) const {
     const auto failed =
         (before_bad_end_ ? violated_at : failed_at)(outcome, why_, options_.with_excused);

@@ -54,8 +54,8 @@ Outcome with_log(const scenario::Scenario& scenario, std::uint64_t seed, const O
                                         : run(scenario, seed, logged);
 }
 
-/// Adds the story to `facts`. For a repro, it names every fault. Set `is_minimal` if shrinking
-/// finished.
+/// Adds the story of the failure to `facts`. With `of_repro`, the story names every fault. Set
+/// `is_minimal` if shrinking finished, which shows that the failure needs each remaining fault.
 void add_story(const Outcome& outcome, const scenario::Scenario& scenario, std::uint64_t seed,
                const Fingerprint& why, bool of_repro, bool is_minimal, FailureFacts& facts) {
     const scenario::Resolved settings = harness::resolve(scenario, seed);

@@ -122,8 +122,8 @@ bool explains_failover(const std::vector<StoryLine>& lines, std::size_t i) {
             is_election(lines[i + 1]));
 }
 
-/// Marks more lines in `keep`. If the story has few faults and elections, marks all of them.
-/// Otherwise marks only the elections that kept lines refer to.
+/// Sets `keep[i]` for further lines. If faults and elections have only a few lines in total, keeps
+/// all those lines. Otherwise adds only the elections that an already kept line refers to.
 void keep_elections(const std::vector<StoryLine>& lines, std::vector<bool>& keep) {
     constexpr std::ptrdiff_t few = 8;
     const bool keeps_all = std::ranges::count_if(lines, is_fault_or_election) <= few;

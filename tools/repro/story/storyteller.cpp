@@ -522,7 +522,8 @@ void Storyteller::tell(const sim::FaultEnded& e) {
     say("fault over", std::move(text), Tone::Faint,
         few_faults_ ? Weight::Important : Weight::Ordinary, "ends of faults");
     lines_.back().topic = LineTopic::FaultEnd;
-    // The end of a clock drift is routine, because it never triggers a later event.
+    // The end of a clock drift never triggers a later event. Mark it as routine, so that the short
+    // story does not show it as a main event.
     lines_.back().is_routine =
         e.fault < plan_.size() && plan_[e.fault].kind == sim::FaultKind::ClockDrift;
 }

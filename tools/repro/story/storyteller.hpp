@@ -246,7 +246,8 @@ private:
     std::vector<std::string> group_victims_;
     std::string group_fault_text_;
     Names::Hits hits_;
-    /// Maps the position of a partition's first part to the story line that reports its start.
+    /// For each network partition, the story line that reports its start. The key is the index of
+    /// the partition's first entry in the fault plan.
     std::map<std::size_t, std::size_t> partition_lines_;
     bool fault_began_ = false;
     bool repeat_told_ = false;

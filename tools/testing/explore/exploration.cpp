@@ -316,7 +316,7 @@ std::string Exploration::tell(const Failure& failure) const {
     }
     // The line below shows this very story again.
     told.facts.again = told.facts.story_of = told.facts.never_passes = "";
-    told.facts.fingerprint.clear();  // a test has no list of known failures
+    told.facts.fingerprint.clear();  // only needed for known.toml, which tests do not use
     std::string report = harness::failure_report(told.facts, {}, report_width);
     const std::string line = repeat_line(failure.seed);
     if (!line.empty()) report += "reproduce\n" + line;

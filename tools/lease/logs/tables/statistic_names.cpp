@@ -104,8 +104,8 @@ bool is_other_word(const std::string& word) {
                       "rolling min weighted hourly daily weekly");
 }
 
-/// True for "avg" in "max_node_avg_pause": `all[at]` comes after a word like "max", and before the
-/// event ("pause"). This column may hold the largest average, and not the longest pause.
+/// True if the word `all[at]` stands between a word like "max" and an event like "pause", as "avg"
+/// does in "max_node_avg_pause". Such a column may hold the largest average, not the longest pause.
 bool follows_longest(const std::vector<std::string>& all, std::size_t at) {
     const auto word = all.begin() + static_cast<std::ptrdiff_t>(at);
     const std::vector<std::string> before(all.begin(), word);
