@@ -37,7 +37,7 @@ std::string standstill_text(const ExerciseTally& tally, bool violated) {
         "no work was done for {}{}{}, although enough servers were up ({}from {} s){}",
         tally.idle == 1 ? "" : "up to ", long_span_text(tally.extremes.idle),
         in_runs(tally.idle, tally),
-        tally.runs == 1 ? "" : fmt::format("seed {}, ", tally.idle_seed),
+        tally.runs == 1 ? "" : fmt::format("longest: seed {}, ", tally.idle_seed),
         seconds_text(tally.extremes.idle_from.ns),
         violated ? ""
                  : ". An idle holder is a failure with workload.must_survive = "

@@ -62,8 +62,8 @@ void add_compared(const Comparison& compared, std::vector<ResultLine>& lines) {
                                  : grouped(static_cast<std::uint64_t>(mean));
         };
         lines.push_back({"compared",
-                         fmt::format("{} {} -> {} (mean in {})", shift.figure, text(shift.before),
-                                     text(shift.after), shift.scenario),
+                         fmt::format("{} {} -> {} (mean per run of {})", shift.figure,
+                                     text(shift.before), text(shift.after), shift.scenario),
                          Tone::Warn});
     }
     const std::string runs = fmt::format("{} of {}", counted(compared.pairs, "run"),

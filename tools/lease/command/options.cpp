@@ -184,7 +184,7 @@ private:
              "Round trips to the lock service, such as ping.txt or 1ms..5ms", "DATA");
         list("--disk", arguments_.disk, "Sync times of the lock service's disks", "DATA");
         list("--outages", arguments_.outages,
-             "Times when nobody reaches the service, such as 2/month x 5s..90s", "DATA");
+             "Outages of the whole service, such as 2/month x 5s..90s", "DATA");
         list("--partitions", arguments_.partitions,
              "Times when only the holder cannot reach the service", "DATA");
         list("--failovers", arguments_.failovers,

@@ -126,7 +126,7 @@ void print_seeds(const Repro& repro, const Replay& replay, bool with_sets) {
     if (is_mended(repro, replay)) {
         const std::uint64_t weak = replay.other_seeds - replay.others_held;
         return fmt::print(
-            "  it failed with a different program; also tried {}: none shows it{}\n", tried,
+            "  a different program recorded the failure; also tried {}: none shows it{}\n", tried,
             weak == 0 ? ""
                       : fmt::format(" ({} of the seeds missed a fault)", harness::grouped(weak)));
     }

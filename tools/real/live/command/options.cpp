@@ -211,7 +211,7 @@ void add_live(CommandLine& line) {
         ->check(CLI::IsMember({"leader", "server", "holder", "client"}));
     span("--fault-for", arguments.fault_for, "Length of each fault (default: depends on --ttl)");
     span("--extra", arguments.extra,
-         "Latency that --faults delay adds to each packet (default: depends on --ttl)");
+         "Latency added to each packet by --faults delay (default: depends on --ttl)");
     span("--run-for", arguments.run_for, "Time limit for the clients' work (default 50s)");
     text("--ttl", arguments.ttl, "SPAN", "Length of a lease (default 2s; kubernetes: 15s)")
         ->check(wall_time())
