@@ -149,7 +149,7 @@ TEST_CASE("verdicts: recovery is due only after the syncs and messages that a fa
         cases.expect("run s.toml --json r.json " + sets, 0, {});
         const auto properties = nlohmann::json::parse(cases.read("r.json")).at("properties");
         CHECK(std::ranges::any_of(properties, [](const auto& one) {
-            return one.at("id") == "LIVE-1" && one.at("verdict") == "held";
+            return one.at("property") == "LIVE-1" && one.at("verdict") == "held";
         }));
     }
 }

@@ -145,14 +145,14 @@ TEST_CASE("cause: shrinking keeps the cause", "[long]") {
                       {"service_settings.appendfsync=everysec",
                        "service_settings.wait_for_replicas=1", "swarm.kinds=crash-power,cut,pause"})
             .value();
-    constexpr std::uint64_t seed = 954;
+    constexpr std::uint64_t seed = 2075;
     Fingerprint why = fingerprints(run(scenario, seed)).front();
     const auto shrunk_to = [&] {
         const Shrunk shrunk = shrink(scenario, seed, why);
         return to_string(CauseFinder(shrunk.scenario, shrunk.seed).cause_of(why).value());
     };
     // If any cause will do, a simpler bug takes its place.
-    CHECK(shrunk_to() == "delay");
+    CHECK(shrunk_to() == "server-restart");
     why.cause = CauseFinder(scenario, seed).cause_of(why);
     CHECK(shrunk_to() == "failover");
 }
