@@ -11,6 +11,7 @@
 #include "harness/worker_run.hpp"
 #include "harness/worker_scenario.hpp"
 #include "properties/facts/property_traits.hpp"
+#include "scenarios/choices.hpp"
 #include "scenarios/known_systems.hpp"
 #include "scenarios/late_writes.hpp"
 #include "scenarios/operations.hpp"
@@ -299,6 +300,27 @@ std::optional<scenario::Objection> check_abilities(const ServiceEntry& service,
     return std::nullopt;
 }
 
+/// Returns a scenario without [draw] for each drawn value that can change which processes exist. Of
+/// a range, it takes both ends.
+std::vector<scenario::Scenario> drawn_clusters(const scenario::Scenario& scenario) {
+    std::vector<scenario::Scenario> all;
+    std::vector<std::string> notes;
+    for (const scenario::Choice& choice : scenario.draws) {
+        if (!choice.key.starts_with("cluster.") && choice.key != "resource.kind") continue;
+        if (scenario::check(scenario)) break;
+        scenario::Scenario one = scenario::choose(scenario, 1, notes);
+        all.push_back(one);
+        for (const std::string& value : choice.values) {
+            const std::size_t dots = value.find("..");
+            for (const std::string& end :
+                 {value.substr(0, dots), value.substr(dots == std::string::npos ? 0 : dots + 2)})
+                if (!scenario::set_value(one, choice.key, end) && !scenario::check(one))
+                    all.push_back(one);
+        }
+    }
+    return all;
+}
+
 /// Checks the parts of a fault that depend on the service: processes, roles, messages and events.
 class FaultCheck {
 public:
@@ -327,32 +349,31 @@ public:
 
 private:
     /// Objects if the name is that of a process, and there is no such process. scenario::check
-    /// knows all processes of the service `raft`. If seeds draw the size of the cluster, the run
-    /// decides.
+    /// knows all processes of the service `raft`.
     void process(const std::string& name, const char* where) {
-        const auto draws_size = [](const scenario::Choice& choice) {
-            return choice.key.starts_with("cluster.");
-        };
-        if (service_.name == "raft" || scenario::aim_of(name).by != sim::Aim::By::Process ||
-            std::ranges::any_of(scenario_.draws, draws_size))
-            return;
-        const bool operated =
-            !scenario_.operations.empty() || (scenario_.swarm && scenario_.swarm->operations > 0);
+        if (service_.name == "raft" || scenario::aim_of(name).by != sim::Aim::By::Process) return;
+        const std::vector<scenario::Scenario> drawn = drawn_clusters(scenario_);
+        if (drawn.empty()) process_in(scenario_, name, where, "");
+        for (const scenario::Scenario& one : drawn)
+            process_in(one, name, where, "with some values of [draw], ");
+    }
+    void process_in(const scenario::Scenario& one, const std::string& name, const char* where,
+                    const char* when) {
+        const bool operated = !one.operations.empty() || (one.swarm && one.swarm->operations > 0);
         Words all;
         for (const Words& names :
-             {servers_of(scenario_), scenario::client_names(scenario_),
-              scenario::resource_names(scenario_), scenario::rude_names(scenario_),
-              operated ? Words{"operator"} : Words()}) {
+             {servers_of(one), scenario::client_names(one), scenario::resource_names(one),
+              scenario::rude_names(one), operated ? Words{"operator"} : Words()}) {
             if (std::ranges::find(names, name) != names.end()) return;
             if (names.size() > 1)
                 all.push_back(names.front() + " to " + names.back());
             else
                 all.insert(all.end(), names.begin(), names.end());
         }
-        const Words numbered = scenario::server_names(scenario_);
+        const Words numbered = scenario::server_names(one);
         if (std::ranges::find(numbered, name) == numbered.end())
-            object(where, fmt::format("found \"{}\"; the processes of this scenario are {}", name,
-                                      joined(all)));
+            object(where, fmt::format("found \"{}\"; {}the processes of this scenario are {}", name,
+                                      when, joined(all)));
     }
     void role(const std::string& name, const char* where) {
         const Words& roles = service_.face.roles;
@@ -402,12 +423,7 @@ void use_renewal_of_library(scenario::Resolved& resolved, const scenario::Scenar
 void outlast_takeover(scenario::Resolved& resolved, const scenario::Scenario& scenario) {
     const bool is_old_repro = scenario.repro && scenario.repro->version == "0.1.0";
     if (!scenario.swarm || resolved.recovery <= resolved.ttl || is_old_repro) return;
-    // A listed fault with several targets has one entry in the plan for each.
-    scenario::Scenario listed = scenario;
-    listed.swarm.reset();
-    std::erase_if(listed.draws, [](const auto& draw) { return draw.key.starts_with("swarm."); });
-    const std::size_t first_drawn = scenario::resolve(listed, resolved.seed).plan.size();
-    for (std::size_t i = first_drawn; i < resolved.plan.size(); ++i) {
+    for (std::size_t i = resolved.listed_positions.size(); i < resolved.plan.size(); ++i) {
         sim::Fault& fault = resolved.plan[i];
         // Longer black holes and swizzles would change the plans of this epoch.
         const bool silences = sim::effect_of(fault.kind) == sim::FaultEffect::Pause ||

@@ -144,7 +144,7 @@ Updates::Operation* Updates::find(std::uint64_t op) {
 }
 
 std::string Updates::whose(std::uint64_t op) const {
-    const std::uint64_t life = op >> 24 & 0xff;
+    const std::uint64_t life = op >> 48 << 8 | (op >> 24 & 0xff);
     return fmt::format("update {}{} of client {}", op & 0xff'ffff,
                        life > 1 ? fmt::format(" after restart {}", life - 1) : "",
                        context_.name(client_of(op)));

@@ -62,7 +62,7 @@ private:
     using Endpoint = FlatMap<std::uint32_t, Series>;  ///< by the number of the series
 
     static sim::ProcessId client_of(std::uint64_t op) {
-        return sim::ProcessId(static_cast<std::uint32_t>(op >> 32));
+        return sim::ProcessId(static_cast<std::uint32_t>(op >> 32 & 0xffff));
     }
     /// Returns the operation, or nullptr if it is too old to be remembered.
     Operation* find(std::uint64_t op);

@@ -18,13 +18,14 @@ public:
     }
 
 private:
-    /// Returns a new idempotency key. Each worker has one series of keys for all its lives. It
+    /// Returns a new idempotency key. Each worker has one series of keys for 256 lives. It
     /// makes one payment at a time, so an endpoint needs to remember little of each series.
     std::uint64_t next_key(const Worker& worker) {
         constexpr unsigned slot_bits = 8;
         constexpr unsigned count_bits = 24;
         static_assert(scenario::limits::sessions <= 1U << slot_bits);
-        const std::uint32_t series = worker.process.id().value << slot_bits | worker.slot;
+        const std::uint32_t series = worker.process.life() >> 8 << count_bits |
+                                     worker.process.id().value << slot_bits | worker.slot;
         return resource::call_key(series, worker.process.life() << count_bits | ++payments_);
     }
 

@@ -11,10 +11,12 @@ using events::WriteOutcome;
 
 std::uint64_t Operations::next(const sim::Process& process) {
     constexpr unsigned life_shift = 24;
-    LOCKSTEP_ASSERT(process.life() < (1U << (32 - life_shift)), "life {}", process.life());
+    LOCKSTEP_ASSERT(process.life() < (1U << 24), "life {}", process.life());
     LOCKSTEP_ASSERT(last_ + 1 < (1ULL << life_shift), "operations {}", last_);
-    return (std::uint64_t{process.id().value} << 32) |
-           (std::uint64_t{process.life()} << life_shift) | ++last_;
+    // The life's low 8 bits follow the counter, and its other bits come above the process's id.
+    const std::uint64_t life = process.life();
+    return (life >> 8 << 48) | (std::uint64_t{process.id().value} << 32) |
+           ((life & 0xff) << life_shift) | ++last_;
 }
 
 ResourceClient::ResourceClient(sim::Process& process, Recorder& recorder, Operations& operations)

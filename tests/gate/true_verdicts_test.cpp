@@ -164,6 +164,23 @@ TEST_CASE("verdicts: times of minutes neither fail the core nor hide a danger") 
     cases.gate("rivals-at-rest.toml", 0, {"before another client could get the lock"});
 }
 
+TEST_CASE("verdicts: a worker may restart hundreds of times") {
+    const Cases cases;
+    cases.write("s.toml", R"(cluster.servers = 1
+        fault = [{ kind = "crash-loop", aim = "worker-b", at = "9s", for = "3s", period = "10ms", down = "9ms" }])");
+    cases.expect("run s.toml", 0, {});
+    cases.expect("run s.toml --set workload.kind=payments --set resource.kind=endpoint", 0, {});
+}
+
+TEST_CASE("verdicts: a fault may name only a process that each drawn cluster has") {
+    const Cases cases;
+    cases.write("s.toml", R"(service = "redis"
+        draw.cluster.clients = ["2..9"]
+        fault = [{ kind = "pause", aim = "worker-c", for = "1s" }])");
+    cases.expect("run s.toml", 2, {"fault[1].aim", "[draw]", "worker-a to worker-b"});
+    cases.expect("run s.toml --set draw.cluster.clients=3..9", 0, {});
+}
+
 TEST_CASE("verdicts: a refusal of a default names the key that does not fit it") {
     const Cases cases;
     cases.write("s.toml", "cluster.clients = 3\nraft.election_timeout_min = \"50ms\"\n");
