@@ -144,7 +144,20 @@ std::optional<Error> objection_to(const scenario::Scenario& scenario,
         return set.starts_with("service=");
     });
     if (!other_service) {
-        const auto in_file = load(name_or_path, {default_service(), check_program});
+        // Reading the file again gives the line of the error. That skips fit_servers(), so the
+        // default number of servers could hide the real objection.
+        const auto with_fitting_servers = +[](const scenario::Scenario& written) {
+            scenario::Scenario fitted = written;
+            if (const ServiceEntry* service = find_service(fitted.service))
+                fitted.cluster.servers =
+                    std::clamp(fitted.cluster.servers, service->face.least_servers,
+                               service->face.most_servers);
+            return check_program(fitted);
+        };
+        const auto in_file =
+            load(name_or_path,
+                 {default_service(),
+                  objection->key == "cluster.servers" ? check_program : with_fitting_servers});
         if (!in_file) return in_file.error();
     }
     return scenario::about_sets(sets, *objection);
