@@ -26,6 +26,13 @@ void OldReplyAudit::after(const client::Client& client, const client::Effects& e
     constexpr std::size_t kept_for_each_kind = 4;
     const std::optional<client::Receive> received = std::exchange(current_, std::nullopt);
     if (std::ranges::none_of(effects.events, is_more_than_sending)) return;
+    // Servers that have lost their data may give a new session the id of an old one. No client can
+    // tell the replies of the two apart, so the audit forgets the old replies.
+    for (const events::Event& event : effects.events)
+        if (const auto* told = std::get_if<events::SessionTold>(&event)) {
+            Nonce& known = sessions_.try_emplace(told->session, told->nonce).first->second;
+            if (std::exchange(known, told->nonce) != told->nonce) replies_.clear();
+        }
     if (received)
         for (const events::Event& event : effects.events) {
             if (!is_more_than_sending(event)) continue;

@@ -23,6 +23,7 @@ private:
     std::optional<client::Receive> current_;
     /// For each kind of event, the latest replies that caused such an event.
     std::map<std::size_t, std::deque<client::Receive>> replies_;
+    std::map<SessionId, Nonce> sessions_;  ///< each session so far, and the request that opened it
 };
 
 }  // namespace lockstep::audit

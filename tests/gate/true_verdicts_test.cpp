@@ -164,6 +164,11 @@ TEST_CASE("verdicts: times of minutes neither fail the core nor hide a danger") 
     cases.gate("rivals-at-rest.toml", 0, {"before another client could get the lock"});
 }
 
+TEST_CASE("verdicts: a client is not blamed if lost data makes the id of its session repeat") {
+    Cases().expect("run wide-storm --seed 7000016 --story", 0,
+                   {"(session 2) for lock job-2 was granted after it had been granted"});
+}
+
 TEST_CASE("verdicts: a worker may restart hundreds of times") {
     const Cases cases;
     cases.write("s.toml", R"(cluster.servers = 1
