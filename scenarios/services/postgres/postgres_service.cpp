@@ -157,12 +157,12 @@ private:
 
 std::unique_ptr<world::Service> make_postgres(const scenario::Resolved& settings,
                                               world::Recorder& recorder) {
-    using namespace postgres_model;
+    using postgres_model::Postgres;
     return std::make_unique<Postgres>(settings, recorder, 0);
 }
 
 world::ServiceFace postgres_face() {
-    using namespace postgres_model;
+    using postgres_model::keepalive, postgres_model::retry;
     world::ServiceFace face;
     face.about = "an advisory lock in PostgreSQL, which lasts as long as its connection";
     face.messages = {world::request<postgres::Query>(), world::answer<postgres::Row>()};
@@ -182,13 +182,14 @@ world::ServiceFace postgres_face() {
 
 std::unique_ptr<world::Service> make_postgres_pooled(const scenario::Resolved& settings,
                                                      world::Recorder& recorder) {
-    using namespace postgres_model;
+    using postgres_model::Postgres, postgres_model::pool_size, postgres_model::scope,
+        postgres_model::Scope;
     const bool shares = scope.in(settings) == Scope::Session;
     return std::make_unique<Postgres>(settings, recorder, shares ? pool_size.in(settings) : 0);
 }
 
 world::ServiceFace postgres_pooled_face() {
-    using namespace postgres_model;
+    using postgres_model::pool_size, postgres_model::scope, postgres_model::Scope;
     world::ServiceFace face = postgres_face();
     face.about = "an advisory lock in PostgreSQL, through a transaction pooler such as PgBouncer";
     face.settings.insert(face.settings.end(), {scope, pool_size});
