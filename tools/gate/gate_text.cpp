@@ -161,8 +161,10 @@ std::string failure_lines(const GateReport& report, const DistinctFailure& disti
     std::string out = has_story ? failure.report : lines_without_story(report, failure, how);
     out += fmt::format("{}fingerprint {}{}\n", has_story ? "" : "      ", to_string(failure.why),
                        how.verbose && !failure.also.empty() ? "; also " + also_text(failure) : "");
-    if (how.verbose || failure.standing != Standing::Blocks || !failure.known.empty() ||
-        !baseline_words(failure).empty())
+    const bool all_block =
+        std::ranges::count(report.failures, Standing::Blocks, &GateFailure::standing) ==
+        std::ssize(report.failures);
+    if (how.verbose || !all_block || !failure.known.empty() || !baseline_words(failure).empty())
         out += fmt::format("      found with a {} seed: {}\n",
                            failure.stage == GateStage::Corpus ? "fixed" : "new",
                            standing_line(failure));
