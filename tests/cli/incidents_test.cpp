@@ -238,7 +238,8 @@ TEST_CASE("incidents: models keep the locks that their real clients keep, and no
          {"kubernetes-refused.toml", "etcd-lonely-follower.toml", "dynamodb-slow-answers.toml",
           "chubby-grace.toml", "dynamodb-heartbeat-hangs.toml --set service_settings.timeout=1s",
           "etcd-lonely-follower.toml --set service=dynamodb --set lease.ttl=20s",
-          "etcd-lonely-follower.toml --set service=kubernetes --set lease.ttl=15s",
+          "etcd-lonely-follower.toml --set service=kubernetes --set lease.ttl=15s --set "
+          "service_settings.real_connections=false",
           "dynamodb-slow-answers.toml --set service=etcd --set 'fault[1].extra=5s' --set "
           "'fault[1].for=60s'",
           "dynamodb-slow-answers.toml --set service=chubby --set 'fault[1].extra=5s' --set "
@@ -247,6 +248,7 @@ TEST_CASE("incidents: models keep the locks that their real clients keep, and no
     for (const char* lost :
          {"kubernetes-refused.toml --set 'fault[1].for=80s'", "dynamodb-heartbeat-hangs.toml",
           "chubby-grace.toml --set 'fault[1].for=60s'",
+          "etcd-lonely-follower.toml --set service=kubernetes --set lease.ttl=15s",
           "dynamodb-heartbeat-hangs.toml --set service=chubby --set 'fault[1].for=25s'"})
         in.expect(std::string("run ") + lost, 1, {"violated +LIVE-5", "!BELIEF-1", "!ACT-1"});
     in.expect("run etcd-lonely-follower.toml --set lease.ttl=3s --seed 2", 1,
