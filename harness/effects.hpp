@@ -40,7 +40,7 @@ enum class Effect : std::uint8_t {
     // run adds 0 or 1.
     RunsWithRiskCounts,  ///< runs that measured the next two effects; 0 in results of 0.8.0
     /// Runs in which a former holder's write reached the store after a newer holder had used the
-    /// store. The write counts even if the store accepted it, or if it was only a retry.
+    /// store. Refused writes, accepted writes and retries all count.
     RunsWithLateWrite,
     RunsWithGrantAtRisk,  ///< runs in which a grant outlived the leader that made it
     // Each effect below is a reason why a run's settings kept the service from working. A run adds

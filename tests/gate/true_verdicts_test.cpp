@@ -222,9 +222,9 @@ TEST_CASE("verdicts: time limits allow for coarse timers and distant servers") {
         workload.kind = "many_locks"
         raft = { heartbeat = "30ms", election_timeout_min = "300ms", election_timeout_max = "600ms" })");
     cases.expect("run late.toml", 0, {});
-    // The next two runs must be checked for progress. The first fails, because a `run.slack` below
-    // the default is not raised for a slow network. The second passes, because its election
-    // timeouts differ enough to elect a leader.
+    // Lockstep raises `run.slack` for a slow network, but not if the user has set it below the
+    // default. So the first of these runs fails. In the second, the election timeouts differ enough
+    // to elect a leader, so Lockstep must not skip its check of progress.
     cases.expect("run distant-servers.toml --set run.slack=300ms", 1, {"AVAIL-1"});
     cases.expect("run coarse-timers-election.toml --set raft.election_timeout_max=600ms", 0,
                  {"!progress was not tested"});

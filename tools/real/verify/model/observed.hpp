@@ -113,8 +113,8 @@ struct Observed {
     bool has_followed_order = true;
     Duration longest_hold{};  ///< of a request that has waited for its turn
     std::vector<Route> routes{};
-    /// The first connection of each program to each server. Here, Place::number counts the
-    /// program's connections.
+    /// The first connection of each program to each server. Place::number says which of the
+    /// program's connections it was: 3 for the third.
     std::vector<Place> first_connections{};
     /// For each of Choices::faults: when it has struck.
     std::vector<std::optional<Duration>> struck_at{};

@@ -37,7 +37,7 @@ public:
     /// Decides and records the result of a case that ran as `episode`. Returns false if the case
     /// must be tried again.
     bool settle(Case& one, const Episode& episode, Played played);
-    /// Checks whether the first run would have hung without a time skip.
+    /// Repeats the first run without time skips if one may have hidden a hang, and records a hang.
     void judge_first_skip();
     /// True while control runs examine a failure. These runs may exceed the budget.
     bool is_judging() const { return is_judging_; }
