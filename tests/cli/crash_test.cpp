@@ -308,7 +308,7 @@ TEST_CASE("crash: a known or pre-existing crash does not let an earlier violatio
               (fencing == "none" ? 0 : 1));
     }
     bench.know(entry_crash);
-    const Answer known = bench.crashing(late, gate);
+    const Answer known = bench.crashing(late, gate + " --verbose");
     CHECK(known.code == 1);
     CHECK(says(known, "FENCE-2/lost-update"));
     CHECK(says(known, ": blocks\n"));
