@@ -131,7 +131,7 @@ class Dear(Verifying):
             self.says(self.verify_program(1, program, mode, *FIRST_PART), *program.story)
         else:
             # Further runs would only set the same failure aside again.
-            output = self.verify_program(4, program, mode, "--seeds", "0", "--max-runs", "25", "--strict")
+            output = self.verify_program(4, program, mode, "--seeds", "0", "--max-runs", "40", "--strict")
             self.says(output, *program.story)
             self.says(self.replay(1, output), "FAILS AGAIN", "the same as in the repro")
 
