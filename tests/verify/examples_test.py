@@ -34,7 +34,7 @@ class Examples(Verifying):
                 self.assertIn(step, printed, f"{page} differs from:\n{output}")
         self.says(self.replay(1, output), "the same as in the repro")
         self.says(self.run_example("overdraft", "repaired", 0, "--max-runs", "100"),
-                  "met pause, kill, lost-reply, restart, lost-request and outage")
+                  "met pause, kill, late, lost-reply, restart, lost-request, kill-before, deploy and outage")
 
     def test_done_too_early(self):
         self.says(self.run_example("done-too-early", "wrong", 1), "redis: SMOVE open done", "2 of 2 orders")
