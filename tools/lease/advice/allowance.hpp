@@ -15,7 +15,7 @@ inline constexpr Duration telling_log = seconds(std::int64_t{28} * 86'400);
 /// With little data, the answer lies near this lease.
 inline constexpr Duration usual_lease = seconds(15);
 
-/// Estimates the expiries a month from stops (pauses and outages) that the user's logs do not show.
+/// Estimates monthly expiries from stops (pauses and outages) that the user's logs do not show.
 /// Figures::losses does not include these expiries. They have three sources:
 /// - rare stops that any machine has. The longer the user has measured, the fewer are assumed.
 /// - a stop that is longer than any in a log. For a log of 60 days, one is assumed every 60 days.

@@ -37,7 +37,7 @@ public:
     /// Decides and records the result of a case that ran as `episode`. Returns false if the case
     /// must be tried again.
     bool settle(Case& one, const Episode& episode, Played played);
-    /// Repeats the first run without time skips if one may have hidden a hang, and records a hang.
+    /// A time skip can hide a hang. In doubt, this repeats the first run without any skips.
     void judge_first_skip();
     /// True while control runs examine a failure. These runs may exceed the budget.
     bool is_judging() const { return is_judging_; }

@@ -21,8 +21,8 @@ inline constexpr std::uint32_t of_infrastructure = 100 * per_occurrence;
 /// Lane::Infrastructure tries this many ordinary outages for each silent outage, restart or short
 /// outage. An ordinary outage is long, and refuses connections.
 inline constexpr std::uint32_t outages_per_variant = 3;
-/// If several copies of a program run, a wrong clock mostly shows the same bugs in each. So its
-/// rank grows by this much from one copy to the next, and later copies are tried later.
+/// If several copies of a program run, a wrong clock mostly shows the same bugs in each. So the
+/// fault's rank grows by this much from one copy to the next, and later copies are tried later.
 inline constexpr std::uint32_t per_further_copy = 4;
 
 // Of interleavings.
