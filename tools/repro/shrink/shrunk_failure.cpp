@@ -1,6 +1,7 @@
 #include "tools/repro/shrink/shrunk_failure.hpp"
 
 #include "core/base/format.hpp"
+#include "core/base/joined.hpp"
 #include "harness/explore/crash_log.hpp"
 #include "harness/explore/isolated.hpp"
 #include "harness/explore/stop_signals.hpp"
@@ -112,9 +113,7 @@ std::string reduction_text(const Shrunk& shrunk) {
     const std::string before = span_in_seconds(shrunk.before.horizon);
     const std::string after = span_in_seconds(shrunk.after.horizon);
     if (before != after) parts.push_back(fmt::format("{} to {}", before, after));
-    std::string text;
-    for (const std::string& part : parts) text += (text.empty() ? "" : "; ") + part;
-    if (text.empty()) text = "not at all";
+    const std::string text = parts.empty() ? "not at all" : joined(parts, "; ");
     const std::string remark = shrinking_remark(shrunk);
     return remark.empty() ? text : fmt::format("{} ({})", text, remark);
 }

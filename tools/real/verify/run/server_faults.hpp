@@ -31,8 +31,8 @@ public:
 
 private:
     /// The steps of a server fault. A restart begins at Down.
-    /// Planned failover: Asking, HandingOver, Electing, Publishing, Announcing, Demoted.
-    /// Other failovers: Asking, CutOff, Electing, Down.
+    /// A planned failover goes through Asking, HandingOver, Electing, Publishing, Announcing,
+    /// Demoted. Other failovers go through Asking, CutOff, Electing, Down.
     enum class Step : std::uint8_t {
         Asking,
         CutOff,
