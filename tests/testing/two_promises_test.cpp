@@ -15,13 +15,12 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Returns a test that runs the built-in workers, which use the store in core/resource.
+/// Returns a test with Lockstep's built-in workers. They write to the store in core/resource.
 Test built_in_workers() {
     return Test("calm").set("cluster.clients", "3").set("workload.hold", "300ms");
 }
 
-/// A worker as a user would write it. It uses the key-value store, which the built-in workers do
-/// not.
+/// A worker like those that users write. Unlike the built-in workers, it uses the key-value store.
 void add_to_balance(Worker& me) {
     auto lock = me.locks().acquire("account");
     if (!lock) return;
@@ -39,7 +38,8 @@ rc::Gen<std::string> at_some_time(rc::Gen<std::string> kind) {
         std::move(kind), gen::between(3, 15), gen::between(1, 15));
 }
 
-/// Each run pauses a holder between its check and its write, and has up to eight other faults.
+/// Simulates one run with random faults. One fault always pauses a lock holder just before its
+/// write. Up to eight other faults are added.
 Runs drawn_run(const Test& test) {
     const auto stall = rc::gen::just<std::string>("pause aim=trigger when.point=before-write");
     const auto other = rc::gen::element<std::string>(
@@ -72,7 +72,8 @@ TEST_CASE("two promises: mutual exclusion under fencing, and no lost grant", "[r
     };
     check_property("two promises", property, at_most_cases(few_or_all(20, 100)));
 
-    // At least 10% of the cases must have put each promise at risk, or passing would prove little.
+    // A pass proves little if the faults were harmless. So require a late write in at least 10% of
+    // the runs, and likewise a grant that was held across a failover or restart.
     CHECK(late_writes * 10 >= cases);
     CHECK(grants_at_risk * 10 >= cases);
 }

@@ -64,8 +64,8 @@ while True:
         self.says(self.replay(1, output), "the same as in the repro")
 
     def test_a_wait_is_announced_and_ctrl_c_keeps_the_repros(self):
-        # The search tries two kills, each in its own run. The first run fails at once. The second waits a simulated day
-        # for a recovery, which gives this test time to send SIGINT.
+        # `verify` makes two runs that kill the worker. The first run fails at once. The second run
+        # waits a simulated day for the worker to recover, which leaves time to send SIGINT.
         self.script("worker", 'n=$(redis-cli incr starts); [ $n = 1 ] || redis-cli get b | grep 1 || echo AGAIN\n'
                     "redis-cli set b 1; while redis-cli incr ticks; do sleep 1; done")
         command = [LOCKSTEP, "--no-config", "verify", "redis", "--worker", "./worker", "--for", "2s", "--keep-going",

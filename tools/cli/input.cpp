@@ -51,8 +51,8 @@ ExitCode bad_input(const Error& error) {
 
 namespace {
 
-/// Expands a folder to the sorted list of its scenario files. Returns {name} if `name` is a
-/// built-in scenario, or is not a folder with scenario files.
+/// If `name` is a folder with scenario files, returns their sorted paths. Otherwise returns {name}.
+/// A built-in scenario takes precedence over a folder with the same name.
 std::vector<std::string> files_or_name(const std::string& name) {
     namespace fs = std::filesystem;
     std::vector<std::string> files;

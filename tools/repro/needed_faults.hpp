@@ -20,7 +20,7 @@ std::optional<std::vector<std::size_t>> needed_faults(const scenario::Scenario& 
                                                       const properties::Violation& violation,
                                                       const std::function<bool()>& stop);
 
-/// True if every fault before the violation is needed: leaving out any one removes the violation.
+/// True if the violation needs every earlier fault: it disappears whichever fault is removed.
 bool needs_each_fault(const scenario::Scenario& scenario, const Outcome& outcome,
                       const properties::Violation& violation, const std::function<bool()>& stop);
 

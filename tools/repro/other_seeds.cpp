@@ -31,7 +31,7 @@ bool says_more(Replay::Result result, Replay::Result best, std::uint64_t held) {
 bool needs_other_seeds(const Repro& repro, const Replay& own) {
     // A harmless change of timing can hide the failure from this seed. An edit means this very run.
     const bool code_has_changed = !own.same_digest && !own.edited && !own.untrustworthy;
-    // The run is exactly the stored one, so no change of timing can have hidden the failure.
+    // The replay matches the stored run exactly, so there is no reason to try other seeds.
     if (own.same_digest && !own.edited) return false;
     if (!(of_another_release(repro) || code_has_changed) || own.outcome.end == End::OutOfTime)
         return false;

@@ -148,8 +148,8 @@ bool is_intact(const Repro& repro, const std::string& path, std::uint64_t checks
                                      repro.version) == checksum;
 }
 
-/// True if `outcome.faults` proves that every planned fault started. Always false if the plan has a
-/// partition with several parts, because the counts do not show whether each part started.
+/// True if the counts in `outcome.faults` prove that every planned fault started. A network
+/// partition with several plan entries is counted only once, so such a plan always gives false.
 bool all_started(const Outcome& outcome, const sim::FaultPlan& plan) {
     return sim::count_whole_faults(plan) == plan.size() &&
            std::all_of(outcome.faults.begin(), outcome.faults.end(),

@@ -55,11 +55,12 @@ public:
     explicit Runs(std::shared_ptr<own::Search> search);
     /// Also demands your own promises, and that no worker has thrown or ended in a deadlock.
     [[nodiscard]] CheckResult check(const Promise& promise) const;
-    /// True if, in any run, a write reached the store after a later holder's request. Works on the
-    /// results of explore() and run(). Throws std::logic_error on the result of verify().
+    /// True if any run had a late write: a former holder's write reached the store after a request
+    /// from a newer holder. Use this on the results of explore() and run(). On the result of
+    /// verify(), it throws std::logic_error.
     bool had_late_write() const;
-    /// True if, in any run, a grant was held across a change of the leader or a restart of its
-    /// server.
+    /// True if, in any run, a client held a lock while the leader changed or the lock's server
+    /// restarted.
     bool had_grant_at_risk() const;
     friend std::ostream& operator<<(std::ostream& out, const Runs& runs);
 

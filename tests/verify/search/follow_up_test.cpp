@@ -7,8 +7,8 @@
 namespace lockstep::verify {
 namespace {
 
-/// Runs FollowUp on one fault-free case. The first run has the result `played`. Every rerun that
-/// FollowUp requests has the result `again`.
+/// Test fixture: passes one run's result, `played`, to FollowUp. If FollowUp asks for another run,
+/// the fixture answers with `again`.
 struct FollowedCase {
     Played played{{{}, {made_up::run_of({1})}}};
     std::optional<Played> again = played;
@@ -40,13 +40,14 @@ struct FollowedCase {
         return report;
     }
 
-    /// Pretends that a time skip let lease 7 expire while its holder was still renewing it.
+    /// Fakes a run in which a jump of simulated time let a lease expire while its holder was still
+    /// renewing it. The number 7 stands for the lease's key.
     void skip_a_renewal() {
         played.result.observed.skip = Skip{seconds(1), {{1, {7}, true}}, {{2, {7}, true}}, 1};
     }
 
-    /// Pretends that the application recovers late: the check fails when --for ends, and passes
-    /// after one more request. `after` is the time from the end of --for to that request.
+    /// Fakes a run that fails the user's check at the normal end (option --for), but passes when
+    /// the workers get more time. Their last request comes `after` the normal end.
     static void recover(Played& one, Duration after) {
         Observed& run = one.result.observed;
         one.result.excused = {adapter::Outcome::CheckFailed};

@@ -97,11 +97,11 @@ struct Verdict {
     std::vector<std::string> caveats = {};
     /// The failure of a race counts even if a second try misses that race.
     bool is_race = false;
-    /// True if the run is inconclusive (DidNotHit) for one reason only: no other client took over
-    /// the lock during the faults.
+    /// True if the run is inconclusive only because the lock never passed to another client while
+    /// the faults were active.
     bool lacks_hand_over = false;
-    /// True if `details` is only the latest output of a client that still runs. Such output is
-    /// unlikely to show why the client hangs.
+    /// True if `details` holds only the last output lines of a hanging client. These lines rarely
+    /// explain the hang, so only verbose reports print them.
     bool has_idle_details = false;
 
     /// Keeps the worse one, or this one if they are equally bad.

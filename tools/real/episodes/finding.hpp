@@ -42,8 +42,9 @@ struct ReproPlace {
 /// Says that two runs of the episode have differed, and finds out where.
 std::string doubt_about(const Workers& workers, const Repro& repro);
 
-/// Shrinks the finding's failing run, writes a repro, and replays that file. Does not shrink if
-/// `shrinking` is null or the run is not reproducible. After Ctrl-C, it only writes the repro.
+/// Shrinks the failing run, writes a repro file, and replays the file to test it. Shrinking is
+/// skipped if `shrinking` is null or the run is not reproducible. After Ctrl-C, the function only
+/// writes the file.
 void work_out(Finding& finding, const Workers& workers, const harness::ShrinkOptions* shrinking,
               const ReproPlace& place);
 

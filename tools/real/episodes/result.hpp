@@ -55,9 +55,9 @@ struct EpisodeFiles {
     std::filesystem::path folder;  ///< empty, and removed by the caller
     /// The path of the log and the history, without .log and .jsonl.
     std::string stem;
-    bool has_timeline = false;          ///< also writes STEM.html
-    std::filesystem::path trace = {};   ///< see sandbox::Options
-    std::filesystem::path notice = {};  ///< file for the run's status; see Workers::on_notice
+    bool has_timeline = false;          ///< if true, also write `stem`.html
+    std::filesystem::path trace = {};   ///< see sandbox::Options::trace
+    std::filesystem::path notice = {};  ///< the run writes status messages for the user here
 };
 
 /// `RunResult` is an EpisodeResult, or derived from it.

@@ -37,7 +37,8 @@ struct Workers {
     std::function<void()> on_wait = nullptr;      ///< is called a few times a second during runs
     /// Ends each run that is still under way then, as the watchdog does.
     std::optional<std::chrono::steady_clock::time_point> deadline = {};
-    /// Receives the status message of a run in progress, or "". Is called whenever `on_wait` is.
+    /// Is called a few times a second with the status message of a run in progress. The message is
+    /// empty if there is nothing to report.
     std::function<void(const std::string&)> on_notice = nullptr;
 
     /// Sets `folder`. Keep the result until the last run has ended.

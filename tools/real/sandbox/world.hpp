@@ -221,8 +221,8 @@ public:
     /// The ends at `node` of its connections with `other` time out. The other ends learn of it
     /// when the link lets them.
     virtual void abandon(NodeId node, NodeId other) = 0;
-    /// Silently drops the established connections between the nodes. Unlike with abandon(), the
-    /// other end gets a reset only when it next sends bytes or a keepalive.
+    /// Drops the established connections between the two nodes without notifying `other`. That node
+    /// gets a TCP reset only when it next sends data or a keepalive.
     virtual void vanish(NodeId node, NodeId other) = 0;
     /// Null removes the tap.
     virtual void set_tap(NodeId node, Tap* tap) = 0;

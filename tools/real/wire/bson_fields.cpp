@@ -32,7 +32,8 @@ Wording object_id_text(const bson_oid_t* id) {
     return {"..." + std::string(&text[hex_digits - digits_of_gist]), text.data()};
 }
 
-/// True for a string that reads like a number, a constant, a date or an ObjectId.
+/// True if a reader could mistake this string for another BSON type, as with "42", "true" or
+/// "null". The log puts such strings in quotes.
 bool looks_like_other_type(std::string_view text) {
     constexpr std::size_t digits_of_object_id = 24;
     double number = 0;

@@ -82,7 +82,8 @@ std::string quoted_if_needed(const std::string& shown, std::string_view bytes, b
     const std::size_t first = std::min(bytes.find_first_not_of(blanks), bytes.size());
     const std::string_view head = bytes.substr(0, first);
     const std::string_view tail = bytes.substr(std::max(first, bytes.find_last_not_of(blanks) + 1));
-    // A value that is itself in quotes gets a second pair, to show that its quotes are data.
+    // If the value itself is in quotes, add another pair. Otherwise a reader would think that the
+    // log had added the quotes.
     const bool has_quotes = bytes.size() > 1 && bytes.starts_with('"') && bytes.ends_with('"');
     const bool is_replaced = shown == "***" || (shown == bytes_text(bytes) && first < bytes.size());
     if (is_replaced ||

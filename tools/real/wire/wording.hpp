@@ -48,8 +48,8 @@ Wording list_of(const std::vector<Wording>& parts, const char* separator = ", ")
 Wording text_wording(std::string_view bytes);
 /// The same for one value, without the secrets that can be recognised.
 Wording value_wording(std::string_view bytes, const Secrets& secrets);
-/// Returns `bytes` as a quoted string if they are empty, begin or end with white space, or if
-/// `is_ambiguous` is set. Otherwise returns `shown`, their usual display form.
+/// Returns `shown`, which is the display form of the raw value `bytes`. Adds quotes if the value is
+/// empty, has white space at either end, or is itself quoted. `is_ambiguous` also asks for quotes.
 std::string quoted_if_needed(const std::string& shown, std::string_view bytes, bool is_ambiguous);
 /// Like quoted_if_needed(), for an SQL string. Also quotes a string that looks like NULL.
 std::string sql_text(const std::string& shown, std::string_view bytes);

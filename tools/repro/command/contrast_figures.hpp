@@ -22,8 +22,8 @@ struct ContrastCounts {
     Duration calm;                  ///< from the first of these to the last
 };
 
-/// Measures the figures that Outcome does not have. Stops when the workers are told to finish.
-/// Needs RunOptions::observe_io.
+/// Watches a run and fills in ContrastCounts, which the run's Outcome does not provide. Counting
+/// stops when the workers are told to finish. The run must set RunOptions::observe_io.
 class ContrastMeter final : public world::Observer {
 public:
     explicit ContrastMeter(const scenario::Resolved& settings);

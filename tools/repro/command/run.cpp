@@ -244,8 +244,8 @@ std::optional<harness::Explanation> steps_to_crash(const Outcome& outcome,
     return harness::last_steps(outcome, resolved);
 }
 
-/// Reviews the run, and returns the warnings. If a fault started but had no effect, subtracts it
-/// from the counts in `outcome.faults`.
+/// Returns the warnings about the run, formatted for printing. Also corrects `outcome.faults`: a
+/// fault that had no effect no longer counts as started.
 std::string reviewed(const scenario::Scenario& scenario, const harness::Repeat& repeat,
                      const harness::Demands& demands, const harness::Printing& how,
                      Outcome& outcome) {

@@ -83,8 +83,8 @@ struct ToldFaults {
     std::size_t left_out = 0;
 };
 
-/// Adds to the story each fault that fired before the failure and for which `is_needed(position)`
-/// is true. Set `is_proven` if trial runs have shown that the failure needs these faults.
+/// Adds to `told` the faults that fired before the failure. `is_needed` selects them by their index
+/// in the fault plan. Set `is_proven` if reruns have shown that the failure needs these faults.
 template <class IsNeeded>
 ToldFaults tell_faults(Explanation& told, const Chronicle& log, const scenario::Resolved& settings,
                        IsNeeded is_needed, bool is_proven) {
@@ -93,8 +93,8 @@ ToldFaults tell_faults(Explanation& told, const Chronicle& log, const scenario::
     std::vector<ExplainedStep> untold;
     std::vector<std::string> names;
     const SpanTale* last = nullptr;
-    // The faults already described, as indexes into the plan. A partition can have several entries
-    // in the plan, and is stored under its first.
+    // The plan indexes of the faults that are already described. If a network partition has several
+    // plan entries, only its first index is stored.
     std::set<std::size_t> named;
     ToldFaults result{std::vector<bool>(settings.plan.size())};
     for (const SpanTale& fault : log.faults()) {
@@ -155,7 +155,7 @@ Explanation explain_with_faults(const scenario::Scenario& scenario, const Outcom
                                 const properties::Violation& violation,
                                 const std::function<bool()>& stop) {
     const scenario::Resolved settings = harness::resolve(scenario, outcome.seed);
-    // Test whether each fault is needed, because a repro may be unshrunk or edited.
+    // Do not assume that a repro needs all its faults: it may have been edited, or never shrunk.
     if (scenario.repro)
         return explain_repro(outcome, settings, violation,
                              needs_each_fault(scenario, outcome, violation, stop));

@@ -182,8 +182,8 @@ void merge_twins(Telling& t, std::vector<Place>& shown) {
     }
 }
 
-/// Keeps only one start event of each network partition in `shown`. A partition can consist of
-/// several faults, whose events would all print the same line.
+/// Removes duplicate start events of a network partition from `shown`. A partition can consist of
+/// several faults, and each would print the same line.
 void merge_parts_of_partitions(Telling& t, std::vector<Place>& shown) {
     std::set<std::size_t> told;
     for (const Place place : shown)
@@ -198,8 +198,8 @@ void merge_parts_of_partitions(Telling& t, std::vector<Place>& shown) {
     });
 }
 
-/// If a lease ended early, adds the resulting harm to the explanation: a second client got the
-/// lock.
+/// If the violation is a lease that ended early, appends its consequence to the explanation: a
+/// second client got the lock.
 void add_second_holder(const Telling& t, Explanation& told) {
     if (properties::traits_of(t.violation.id).topic != properties::Topic::EarlyEnd) return;
     const auto& reports = t.log.outcome().reports;

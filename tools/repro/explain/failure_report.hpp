@@ -54,8 +54,8 @@ struct FailureFacts {
     std::vector<std::string> minor_changes = {};
     std::vector<std::string> needed_settings = {};  ///< see Shrunk::needed_settings
     std::string fingerprint = {};
-    /// If true, the report also prints the commands `story_again` and `keep`. If false, it prints
-    /// them only when there is no command for the timeline (`look`).
+    /// If true, the report prints all commands. If false, it omits `story_again` and `keep`
+    /// whenever it can print the timeline command, `look`.
     bool lists_all_commands = false;
 };
 
@@ -64,7 +64,7 @@ void tell_whole_story(Explanation& explanation);
 void tell_whole_story(FailureFacts& facts);
 
 /// Returns the report for a terminal, ending with a line feed. Wraps lines at `width` columns. If
-/// `width` is 0, only the paragraphs about the cause and about fencing are wrapped.
+/// `width` is 0, only the "cause" and "fencing" paragraphs are wrapped, at 100 columns.
 std::string failure_report(const FailureFacts& facts, const Paint& paint = {},
                            std::size_t width = 0);
 

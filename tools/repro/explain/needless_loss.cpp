@@ -10,11 +10,11 @@
 namespace lockstep::harness {
 namespace {
 
-/// Adds to the explanation the last note that the holder logged after `renewed`. The note may say
-/// why its client library stopped renewing.
+/// Quotes in the explanation the last message that the holder or a server logged after the renewal
+/// at `renewed`. The message may say why the holder stopped renewing.
 void add_reason_of_expiry(Telling& t, const HoldTale& lost, Place renewed) {
-    // Start at the first log entry with the same timestamp as `renewed`. If `renewed` is the grant
-    // itself, the holder may have logged its note just before that entry.
+    // Include earlier log entries with the same timestamp as `renewed`. If there was no renewal,
+    // `renewed` is the grant, and the holder's message may stand just before it in the log.
     const Place from = t.log.last_by(t.log.time(renewed) - Duration{1}) + 1;
     t.pivot += last_note(t, lost.client, from, t.at + 1);
     for (Place place = from; place <= t.at; ++place)
@@ -23,16 +23,16 @@ void add_reason_of_expiry(Telling& t, const HoldTale& lost, Place renewed) {
             t.looks_like = "a client library that gives up after its renewals have failed";
 }
 
-/// Explains the loss of a lock for which no event gives a reason. `renewed` is the last confirmed
-/// renewal, or the grant.
+/// Explains why a client lost its lock when the log states no reason. `renewed` is the log position
+/// of the last confirmed renewal, or of the grant if there was no renewal.
 void tell_silent_loss(Telling& t, const HoldTale& lost, Place renewed) {
     const std::string holder = t.name(lost.client);
     const Place call = last_call_to_server(t, lost.client, t.at);
     const auto since = [&t](Place place) { return t.log.time(t.at) - t.log.time(place); };
-    // The lease began before the holder got the confirmation. Subtract 10% for that delay.
+    // Use 90% of the TTL, because the lease started a little before the holder got the reply.
     const Duration lease = t.settings.usable_ttl() * 9 / 10;
-    // Some models of lock services do not log renewals. For them, assume that renewals stopped only
-    // if the holder has sent nothing to a server for half a lease.
+    // Some simulated services do not log renewals. For these, infer that the renewals stopped if
+    // the holder has sent nothing to any server for half a lease.
     const bool is_silent = call != nowhere && since(call) >= lease / 2;
     if (since(renewed) >= lease && (renewed != lost.told || is_silent)) {
         t.pivot = fmt::format("{}'s lease expired, because it was not renewed after {}.", holder,
@@ -60,7 +60,7 @@ void tell_reported_loss(Telling& t, const HoldTale& lost, Place renewed) {
     t.pivot = gave_up ? fmt::format("No renewal succeeded in time, so {} gave the lock up.", holder)
               : told != nullptr ? fmt::format("{} learned that its session was over.", holder)
                                 : fmt::format("The servers let {}'s lease expire.", holder);
-    // Mention renewals only if one was seen, because some models do not report them.
+    // Mention the last renewal only if the log has one. Some services never log renewals.
     if (renewed != lost.told)
         t.pivot += fmt::format(" Its last renewal was confirmed at {}.", t.words.when(renewed));
     t.pivot += note;

@@ -62,7 +62,7 @@ void blame_hung_work(Telling& t, const HoldTale& hold) {
 struct Reserve {
     std::int64_t leases = 1;
     Duration lock_delay;
-    Duration retry;  ///< the waiters' retry interval during the lock delay
+    Duration retry;  ///< how often waiting clients retry during `lock_delay`
 };
 
 Reserve reserve_of(const Telling& t) {
@@ -85,8 +85,8 @@ Reserve reserve_of(const Telling& t) {
     return reserve;
 }
 
-/// Describes the service's wait in a sentence with a leading space. Returns "" for the usual wait
-/// of one TTL without a lock delay.
+/// Returns a sentence that says how long the service waits before it frees an unreleased lock. The
+/// sentence starts with a space. Returns "" in the usual case: one TTL and no lock delay.
 std::string reserve_text(const Telling& t, const Reserve& reserve) {
     if (reserve.leases == 1 && reserve.lock_delay == Duration{}) return "";
     std::string text = fmt::format(" Without a release, the service waits for {} of {}",
@@ -99,8 +99,8 @@ std::string reserve_text(const Telling& t, const Reserve& reserve) {
     return text + ".";
 }
 
-/// Explains a wait for a free lock: the last hold ended at `freed`, but `waiter` never got the
-/// lock.
+/// Explains a failure in which the lock was free, but `waiter` never got it. `freed` is the log
+/// position at which the lock became free.
 void blame_free_lock(Telling& t, const HoldTale& hold, Place freed, sim::ProcessId waiter) {
     t.pivot = fmt::format("{}'s hold of {} ended at {}, and no client got the lock after that.",
                           t.name(hold.client), t.words.lock(hold.lock), t.words.when(freed));

@@ -111,7 +111,8 @@ Place server_clock_jump(const Telling& telling, Place from, Place to);
 /// Adds the last note that a server or this client made between the places to the story. Returns
 /// the note as a sentence with a leading space, or an empty string.
 std::string last_note(Telling& telling, sim::ProcessId client, Place from, Place to);
-/// Returns the log position of the client's last message to a server up to `by`, or `nowhere`.
+/// Returns the log position of the last message that the client sent to a server. Searches up to
+/// the position `by`. Returns `nowhere` if there is no such message.
 Place last_call_to_server(const Telling& telling, sim::ProcessId client, Place by);
 /// Blames the client and returns true if its grant belongs to an earlier or ended session.
 bool blame_old_grant(Telling& telling, const HoldTale& hold);

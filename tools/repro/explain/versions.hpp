@@ -11,7 +11,8 @@ namespace lockstep::harness {
 /// has no upgrade, or the process is not a server. `outcome` must have a log.
 std::string versions_of(const Outcome& outcome, const scenario::Resolved& settings,
                         sim::ProcessId server);
-/// Says which commit the old version is, and who ran which version. Empty without an upgrade.
+/// Describes the upgrade in this run: the commit of the old version, and which server ran which
+/// version. Returns "" if the run has no upgrade.
 std::string versions_text(const Outcome& outcome, const scenario::Resolved& settings);
 
 }  // namespace lockstep::harness

@@ -20,8 +20,8 @@ using sim::FaultKind;
 
 constexpr std::int64_t shortest = milliseconds(1).ns;
 
-/// Proposes weaker versions of one fault to the shrinker. If the fault is a partition with several
-/// parts, all parts change together.
+/// Proposes milder versions of one fault to the shrinker. If a network partition consists of
+/// several entries in the fault list, they all get the same change.
 class Weaker {
 public:
     Weaker(Candidates& to, std::size_t position)

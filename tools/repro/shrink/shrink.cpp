@@ -103,8 +103,9 @@ std::optional<sim::SimTime> two_holders_at(const Outcome& outcome) {
     return std::nullopt;
 }
 
-/// True if violating this property can give a lock two holders. The shrunk run must then keep both
-/// holders, so that it still shows the harm. False for a lost update, whose harm is visible anyway.
+/// True if a violation of this property can lead to two clients holding the same lock. Shrinking
+/// then preserves the two holders, so that the repro still shows the harm. Returns false for lost
+/// updates, which show their harm anyway.
 bool can_lead_to_two_holders(properties::PropertyId id) {
     const properties::Traits& traits = properties::traits_of(id);
     return traits.concern == properties::Concern::Timing ||
@@ -165,9 +166,10 @@ private:
     std::uint64_t taken_ = 0;
 };
 
-/// Returns the time of the failure, or std::nullopt if the run does not fail. With
-/// `keeps_two_holders_`, a run counts only if a lock also gets two holders. The result is then the
-/// time by which both the failure and the second holder have appeared.
+/// Returns the time of the failure, or std::nullopt if the run does not fail.
+///
+/// If `keeps_two_holders_` is set, the run must also have two clients that hold the same lock. The
+/// result is then the later of the two times: the failure, or the second holder's arrival.
 std::optional<sim::SimTime> Shrinker::failure_time(const Outcome& outcome) const {
     const auto failed =
         (before_bad_end_ ? violated_at : failed_at)(outcome, why_, options_.with_excused);
@@ -414,7 +416,8 @@ Shrunk Shrinker::shrink(const Scenario& scenario, std::uint64_t seed) {
     result.seed = seed_;
     result.outcome = std::move(outcome);
     result.after = size_of(current_, failed_);
-    keeps_two_holders_ = false;  // needed_settings() tests only for the failure itself
+    // From here on, a run counts as failing even if no lock has two holders.
+    keeps_two_holders_ = false;
     if (failed) result.needed_settings = needed_settings(result, seed);
     result.tried = tried_;
     result.elapsed = elapsed();

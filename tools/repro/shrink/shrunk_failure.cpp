@@ -55,8 +55,9 @@ Outcome with_log(const scenario::Scenario& scenario, std::uint64_t seed, const O
                                         : run(scenario, seed, logged);
 }
 
-/// Adds the story of the failure to `facts`. With `of_repro`, the story names every fault. Set
-/// `is_minimal` if shrinking finished, which shows that the failure needs each remaining fault.
+/// Stores the explanation of the failure in `facts`. Set `of_repro` if `scenario` is a repro; the
+/// explanation then names every fault. Set `is_minimal` if shrinking ran to its end, so that every
+/// remaining fault is known to be needed.
 void add_story(const Outcome& outcome, const scenario::Scenario& scenario, std::uint64_t seed,
                const Fingerprint& why, bool of_repro, bool is_minimal, FailureFacts& facts) {
     const scenario::Resolved settings = harness::resolve(scenario, seed);

@@ -114,16 +114,17 @@ std::vector<bool> last_lines_with_faults(const std::vector<StoryLine>& lines, st
     return keep;
 }
 
-/// True if line `i` helps to explain a failover. Either it ends a fault right before an election,
-/// or it says that a grant survived the failover.
+/// True if line `i` helps to explain a failover. Such a line reports either that a grant survived
+/// the failover, or that a fault ended right before an election.
 bool explains_failover(const std::vector<StoryLine>& lines, std::size_t i) {
     return lines[i].point == StoryPoint::SurvivedFailover ||
            (lines[i].topic == LineTopic::FaultEnd && i + 1 < lines.size() &&
             is_election(lines[i + 1]));
 }
 
-/// Sets `keep[i]` for further lines. If faults and elections have only a few lines in total, keeps
-/// all those lines. Otherwise adds only the elections that an already kept line refers to.
+/// Marks lines about leader elections in `keep`, so that the shortened story shows them. If the run
+/// has few faults and elections, marks all lines about either. Otherwise marks only the elections
+/// that an already marked line refers to.
 void keep_elections(const std::vector<StoryLine>& lines, std::vector<bool>& keep) {
     constexpr std::ptrdiff_t few = 8;
     const bool keeps_all = std::ranges::count_if(lines, is_fault_or_election) <= few;

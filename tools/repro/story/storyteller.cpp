@@ -324,9 +324,10 @@ void Storyteller::tell(const events::LossTold& e) {
                           with_token(e.token), why));
     lines_.back().topic = LineTopic::Loss;
 }
-/// Adds a line for a request that a worker sends without knowing that it has lost its lock. After a
-/// pause, the request and the news of the loss have the same timestamp. The request's line goes
-/// first, because the worker sees the news only after sending.
+/// Adds a line for a request that a worker sends without knowing that it has lost its lock.
+///
+/// When a paused worker resumes, it sends the request first and learns of the loss second. The log
+/// has these two events in the opposite order, with the same timestamp, so their lines are swapped.
 void Storyteller::tell_unaware_request(const char* what) {
     if (!turns_.is_between_check_and_write(process_)) return;
     for (std::size_t i = lines_.size(); i-- > 0 && lines_[i].at == at_;) {
@@ -522,8 +523,7 @@ void Storyteller::tell(const sim::FaultEnded& e) {
     say("fault over", std::move(text), Tone::Faint,
         few_faults_ ? Weight::Important : Weight::Ordinary, "ends of faults");
     lines_.back().topic = LineTopic::FaultEnd;
-    // The end of a clock drift never triggers a later event. Mark it as routine, so that the short
-    // story does not show it as a main event.
+    // The end of a clock drift never causes another event, so it is not a main event of the story.
     lines_.back().is_routine =
         e.fault < plan_.size() && plan_[e.fault].kind == sim::FaultKind::ClockDrift;
 }

@@ -176,8 +176,8 @@ private:
     void tell(const sim::Resumed& e);
     void tell(const sim::DeadlinePassed& e);
     void tell(const sim::FaultStarted& e);
-    /// True if the story already has this text at the current time. Used to print a partition only
-    /// once, even if it consists of several faults.
+    /// True if a line with this text and the current timestamp already exists. This avoids
+    /// duplicate lines for a network partition that consists of several faults.
     bool has_just_said(const std::string& text) const;
     void tell(const sim::FaultEnded& e);
     void tell(const sim::FaultMissed& e);
@@ -246,8 +246,8 @@ private:
     std::vector<std::string> group_victims_;
     std::string group_fault_text_;
     Names::Hits hits_;
-    /// For each network partition, the story line that reports its start. The key is the index of
-    /// the partition's first entry in the fault plan.
+    /// Maps a network partition to the index of the line that reports its start. A partition is
+    /// identified by the index of its first entry in the fault plan.
     std::map<std::size_t, std::size_t> partition_lines_;
     bool fault_began_ = false;
     bool repeat_told_ = false;

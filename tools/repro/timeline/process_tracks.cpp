@@ -157,7 +157,7 @@ void ProcessTracks::on(SimTime at, ProcessId target, const sim::FaultStarted& e)
     for (auto part = static_cast<std::uint32_t>(parts.begin); part < parts.end; ++part) {
         const auto other = faults_.find(part);
         if (parts.size() == 1 || other == faults_.end()) continue;
-        fresh_ = other->second;  // all parts of a partition share one bar
+        fresh_ = other->second;  // draw a partition of several faults as one bar
         return hit(at, target);
     }
     faults_[e.fault] = model_.faults.size();

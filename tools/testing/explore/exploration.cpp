@@ -316,7 +316,7 @@ std::string Exploration::tell(const Failure& failure) const {
     }
     // The line below shows this very story again.
     told.facts.again = told.facts.story_of = told.facts.never_passes = "";
-    told.facts.fingerprint.clear();  // only needed for known.toml, which tests do not use
+    told.facts.fingerprint.clear();  // only known.toml needs it; C++ tests have no such file
     std::string report = harness::failure_report(told.facts, {}, report_width);
     const std::string line = repeat_line(failure.seed);
     if (!line.empty()) report += "reproduce\n" + line;

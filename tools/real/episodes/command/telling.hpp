@@ -21,7 +21,8 @@ struct Teller {
     void finding(const adapter::Finding& one, bool has_story) const;
 };
 
-/// Calls adapter::work_out(), and prints its progress. Shrinks only if there is a `budget`.
+/// Shrinks the failing run and writes its repro file, while printing progress. `budget` is the time
+/// limit for shrinking; std::nullopt turns shrinking off.
 void work_out(adapter::Finding& finding, adapter::Workers workers,
               std::optional<std::chrono::milliseconds> budget,
               const adapter::ReproPlace& place = {".lockstep/repros"});

@@ -9,8 +9,8 @@ namespace lockstep::adapter {
 
 using Runner = RunnerOf<Subject, Episode, EpisodeResult>;
 
-/// Measures the lock, for example its lease, and stores the results in `subject`. Returns an error
-/// if that fails, or after Ctrl-C.
+/// Runs the lock once to measure its timing, such as the lease length, and stores the results in
+/// `subject`. Returns an error if the run fails or the user presses Ctrl-C.
 std::optional<Error> survey(Subject& subject, const Workers& workers);
 
 }  // namespace lockstep::adapter

@@ -15,7 +15,8 @@ struct FailedEpisode {
 
 struct ShrunkEpisode {
     FailedEpisode failure;
-    std::string reduction;  ///< "14 faults to 2; 4 clients to 2; 45 s to 9 s"
+    /// What shrinking removed, such as "14 faults to 2; 4 clients to 2; 45 s to 9 s".
+    std::string reduction;
 };
 
 /// Finds a smaller episode with a failure of the same kind. The result does not depend on the

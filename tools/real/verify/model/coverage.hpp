@@ -8,8 +8,8 @@
 
 namespace lockstep::verify {
 
-/// The parts of the search, the most promising first. The manual calls LookAlikes, FurtherFaults
-/// and Interleavings "the rest".
+/// The groups into which the search sorts its test cases. Earlier groups are more likely to find a
+/// bug. docs/test-your-program.md calls the last three groups "the rest".
 enum class Part : std::uint8_t {
     Likeliest,
     Infrastructure,

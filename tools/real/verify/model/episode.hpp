@@ -54,8 +54,8 @@ struct OwnResult {
     adapter::Verdict excused{};
 };
 
-/// The whole result of a run. Add new members to OwnResult, because members declared here would not
-/// be sent between processes.
+/// The whole result of a run. Do not add data members here: only the two base classes are
+/// serialized and sent between processes. Add them to OwnResult.
 struct RunResult : adapter::EpisodeResult, OwnResult {
     std::uint64_t requests() const {
         return std::accumulate(observed.requests.begin(), observed.requests.end(),
@@ -64,7 +64,7 @@ struct RunResult : adapter::EpisodeResult, OwnResult {
 };
 using Played = adapter::PlayedAs<RunResult>;
 
-/// Lists the members for live::packed(), which serializes them.
+/// Returns the members that live::packed() serializes.
 inline auto members_of(OwnResult& one) {
     auto& [observed, excused] = one;
     return std::tie(observed, excused);

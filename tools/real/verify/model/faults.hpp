@@ -112,7 +112,7 @@ inline bool kills_program(FaultKind kind) {
 inline bool kills_server(FaultKind kind) {
     return kind == FaultKind::Restart || kind == FaultKind::Failover || kind == FaultKind::Forget;
 }
-/// True for the kinds that change a server itself, and so concern all programs.
+/// True if the fault hits a server itself, such as a restart, and so affects all its clients.
 inline bool is_of_server(FaultKind kind) {
     return kills_server(kind) || is_failover(kind) || kind == FaultKind::Vanish;
 }
@@ -143,7 +143,7 @@ enum class Moment : std::uint8_t {
     Connect,  ///< the program opens a connection; only for outages
 };
 
-/// A fault that begins at a given send, receive or other Moment of one program.
+/// A fault that is triggered by one program's activity, for example by its third send.
 struct RequestFault {
     FaultKind kind = FaultKind::Pause;
     std::size_t program = 0;
@@ -156,18 +156,19 @@ struct RequestFault {
     /// - planned failover: the time until the old primary closes its connections
     /// - wrong clock: the clock's error
     Duration lasts{};
-    bool strikes_all = false;  ///< an outage of all programs, and not only of this one
-    /// Delays the start of an Outage or Vanish, so that the fault hits during a blocking read.
+    bool strikes_all = false;  ///< if true, the outage hits every program
+    /// The time from the trigger to the start of the fault; only for Outage and Vanish. With a
+    /// delay, the fault can begin while the program is blocked in a read.
     Duration delay{};
 
-    /// True if `number` identifies a Place, which is a send or a receive.
+    /// True if a send or a receive triggers the fault.
     bool has_place() const { return moment != Moment::Start && moment != Moment::Connect; }
     bool is_at_send() const { return moment == Moment::Send || moment == Moment::Request; }
     bool operator==(const RequestFault&) const = default;
 };
 
-/// True if the fault delays the program's send. In a failover, the delay ends as soon as the leader
-/// is cut off or the planned handover begins.
+/// True if the fault holds back the data that the program sends. A failover holds the data only
+/// until the old leader is cut off or begins to hand over.
 inline bool holds_send(const RequestFault& fault) {
     return fault.is_at_send() && (is_wait(fault.kind) || is_failover(fault.kind));
 }

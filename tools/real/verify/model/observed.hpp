@@ -99,8 +99,8 @@ struct Recovery {
     /// When the workers last did something new within that time; zero: never. Only
     /// set_last_news() knows this.
     Duration last_news{};
-    /// True if the workers recovered only because the simulator skipped time. The skip let a lease
-    /// expire that a program was still renewing.
+    /// True if the workers recovered only because the simulator jumped ahead in time. Such a jump
+    /// can expire a lease that its holder would otherwise keep renewing.
     bool needs_skip = false;
 };
 
@@ -113,8 +113,8 @@ struct Observed {
     bool has_followed_order = true;
     Duration longest_hold{};  ///< of a request that has waited for its turn
     std::vector<Route> routes{};
-    /// The first connection of each program to each server. Place::number says which of the
-    /// program's connections it was: 3 for the third.
+    /// The first connection of each program to each server. Here, Place::number counts the
+    /// program's connections to all servers: 3 means the third connection that it opened.
     std::vector<Place> first_connections{};
     /// For each of Choices::faults: when it has struck.
     std::vector<std::optional<Duration>> struck_at{};

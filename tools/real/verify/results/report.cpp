@@ -28,7 +28,8 @@ std::string programs_text(const Application& application) {
     return joined(all, "; ");
 }
 
-/// Returns why this kind of fault cannot be injected with the user's servers and options, or "".
+/// Returns the reason why the user's servers or options rule out this kind of fault. Returns "" if
+/// they allow it.
 std::string why_ruled_out(FaultKind kind, const Subject& subject) {
     const Application& application = subject.application;
     const bool needs_server = traits_of(kind).needs_network || is_only_drawn(kind);

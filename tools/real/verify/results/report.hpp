@@ -36,10 +36,11 @@ struct Report : adapter::Tally {
     std::set<std::string> allowed_kinds{};
     std::set<std::string> listed_kinds{};  ///< those that have cases, or that --faults names
     std::string limits{};                  ///< see limits_text()
-    std::vector<std::string> lowered{};    ///< see Controls::lowered()
-    /// The kinds of faults that even a complete search would not try, each with the reason.
+    std::vector<std::string> lowered{};    ///< such as "outages were cut to 50 s"
+    /// The key is a kind of fault that the search cannot try, and the value is the reason. For
+    /// example, restarts are not tried if "the server keeps no data".
     std::map<std::string, std::string> missing_kinds{};
-    /// False if the merged shards come from an older Lockstep, which did not record
+    /// False if this report was merged from files of an older Lockstep version, which did not store
     /// `missing_kinds`.
     bool has_reasons = true;
     std::set<std::string> warnings{};

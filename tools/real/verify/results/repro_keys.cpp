@@ -15,10 +15,12 @@ namespace {
 
 using Texts = std::vector<std::string>;
 
-/// Format 3 was the first. It had no Choices, and kept the faults at requests as tables.
-/// Format 4 had no faults of the infrastructure, and no failures that are set aside.
-/// Format 5 had no planned failovers and no vanished servers. Its outages always hit one program,
-/// and began at a send.
+/// The version of the repro file format of `verify`.
+/// - Format 3 was the first. It stored the faults at requests as TOML tables.
+/// - Format 4 added the search's decisions (struct Choices).
+/// - Format 5 added infrastructure faults, and failures that the report lists as "set aside".
+/// - Format 6 added planned failovers and vanishing servers. It also added outages that hit all
+///   programs, or that do not begin at a send.
 constexpr std::uint64_t newest_format = 6;
 constexpr std::uint64_t format_with_infrastructure = 5;
 

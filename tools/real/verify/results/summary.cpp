@@ -55,7 +55,7 @@ std::string kinds_text(const std::vector<std::string>& kinds, const char* state)
                                        kinds.size() == 1 ? "was" : "were", state);
 }
 
-/// True if the search has tried all single faults, but not all cases with several faults.
+/// True if some test cases are still untried, and each of them combines several faults.
 bool has_all_single_faults(const Report& report) {
     const Coverage& coverage = report.coverage;
     const std::uint64_t further = coverage[Part::FurtherFaults].left;

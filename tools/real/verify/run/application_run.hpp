@@ -11,7 +11,8 @@ struct Patience {
     bool pauses_only_if_allowed = false;
 };
 
-/// Runs the episode once. Empties its folder first, because an earlier run may have used it.
+/// Makes one run as described by `episode`. First empties `files.folder`, which may hold files of
+/// an earlier run.
 RunResult play_once(const Subject& subject, const Episode& episode,
                     const adapter::EpisodeFiles& files, Patience patience);
 

@@ -296,8 +296,10 @@ void Crew::on_exit(std::size_t number, int status) {
         site_.tell({Life, {}, site_.name_of(number), "fails with " + program.last_failure});
 }
 
-/// Expands the outage to one Hit for each program that it affects. The added Hits get Moment::Send,
-/// because with Moment::Connect, Outages::begin() would not reset their connections to the peer.
+/// Returns one copy of the outage for each program that it affects.
+///
+/// The copies for other programs use Moment::Send, so that Outages::begin() resets their open
+/// connections. It skips that reset for Moment::Connect.
 std::vector<Traffic::Hit> Crew::hit_for_each_program(const Traffic::Hit& outage) const {
     std::vector<Traffic::Hit> all{outage};
     for (std::size_t number = 0; outage.fault.strikes_all && number < programs_.size(); ++number) {

@@ -89,7 +89,7 @@ private:
     struct Lasting {
         Traffic::Hit hit;
         Duration until;
-        bool has_begun = true;  ///< false during RequestFault::delay
+        bool has_begun = true;  ///< false while a delayed fault waits for its start
     };
 
     sandbox::World& world() const { return site_.engine.world(); }

@@ -29,7 +29,8 @@ bool has_word_at(std::string_view text, std::size_t at) {
             (text[at] == '.' || (text[at] == ':' && has_digit_at(text, at - 1))));
 }
 
-/// Splits before each word, so "SET a, 'b c'" gives "SET ", "a, ", "'b " and "c'".
+/// Splits the text into words. Each word keeps the spaces and punctuation that follow it.
+/// Example: `SET a, b` gives `SET `, `a, ` and `b`.
 Pieces pieces_of(std::string_view text) {
     constexpr std::size_t longest_word = 28;
     constexpr std::size_t part_of_long_word = 8;

@@ -9,11 +9,12 @@
 /// Makes one line of many requests. Requests are in the order in which they were sent.
 namespace lockstep::verify {
 
-/// Shortens a list of requests by keeping only the first request of each loop. Request::repeats and
-/// Request::similar count the dropped repetitions.
+/// Shortens a list of requests for display: a request that a loop repeats appears only once.
+/// Request::repeats and Request::similar count the omitted repetitions.
 ///
-/// `checked` is the data that the user's check has read. Writes to that data are folded only if
-/// they are identical. If no request names that data, the same rule applies to all writes.
+/// `checked` names the data that the user's check has read. Writes to this data on a server may
+/// explain a failure, so they are merged only if they are identical. If no request touches
+/// `checked`, all writes to a server are treated this way.
 std::vector<Request> with_loops_folded(const std::vector<Request>& requests, const Names& checked);
 
 /// Replaces a program's consecutive calls on a database of SQLite and on its journal by one

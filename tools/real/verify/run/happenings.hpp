@@ -23,7 +23,7 @@ struct Happening {
     /// Of a pause or a kill: until when the worker did not run.
     std::optional<Duration> until{};
     bool is_kill = false;
-    bool is_thread_death = false;  ///< an Output that reports the death of a thread
+    bool is_thread_death = false;  ///< true if `text` is program output about a dead thread
 };
 
 /// Returns the requests and the happenings in their order, with their ranks. Leaves out routine.

@@ -65,8 +65,8 @@ void Outages::announce(const Traffic::Hit& hit) {
 }
 
 void Outages::begin(const Traffic::Hit& hit, const Traffic& traffic) {
-    // Reset the existing connections, unless the outage is silent. Skip the peer that the program
-    // is just connecting to: the program must see "refused" there, and not "reset".
+    // Unless the outage is silent, reset the open connections. Skip the server to which the program
+    // is connecting right now: that attempt must fail with "refused", not with "reset".
     for (const sandbox::NodeId target : targets_of(hit))
         if (!is_silent(hit.fault.kind) &&
             (hit.fault.moment != Moment::Connect || target != hit.peer))

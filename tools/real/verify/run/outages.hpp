@@ -14,10 +14,9 @@ class Outages {
 public:
     explicit Outages(Site& site) : site_(site) {}
 
-    /// Adds the start of an outage to the story.
+    /// Records the start of the outage as an event for the failure report.
     void announce(const Traffic::Hit& hit);
-    /// Begin and end the outage for the one program that `hit` names. `traffic` belongs to that
-    /// program.
+    /// Begins the outage for one program, `hit.fault.program`. Pass that program's `traffic`.
     void begin(const Traffic::Hit& hit, const Traffic& traffic);
     void end(const Traffic::Hit& hit);
     /// Call this after each wait.

@@ -26,8 +26,8 @@ bool names_error(std::string_view line) {
     return false;
 }
 
-/// True if the line is a runtime's report that a thread or task has died. The result only selects
-/// lines for the story, and does not affect the verdict.
+/// True if the output line says that a thread or task has died. Such lines are shown in the failure
+/// report, but they do not make a run fail.
 bool tells_of_dead_thread(std::string_view line) {
     for (const char* words :
          {"Exception in thread", "exception in thread", "Exception ignored in thread",

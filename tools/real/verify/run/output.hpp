@@ -47,8 +47,8 @@ private:
     Site& site_;
     const std::size_t program_;
     adapter::LineBuffer buffer_;
-    std::size_t lines_ = 0;         ///< lines added to the story since forget()
-    std::size_t dead_threads_ = 0;  ///< deaths of threads since forget()
+    std::size_t lines_ = 0;         ///< ordinary output lines since the last forget() call
+    std::size_t dead_threads_ = 0;  ///< reports of dead threads since the last forget() call
     LastWords last_;
     std::string tail_;  ///< a text of --fail-on may have begun in these bytes
     std::optional<std::string> forbidden_;

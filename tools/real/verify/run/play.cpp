@@ -18,12 +18,12 @@ bool is_a_pass(const RunResult& result) {
     return result.error.empty() && result.verdict.outcome == adapter::Outcome::Passed;
 }
 
-/// Checks that the workers really repaired the data, and that the wrong data did not just expire.
-/// `patient` is a run that passed after the workers had worked for the extra time `longest`.
+/// Checks that the workers repaired the wrong data, and that the data did not merely expire.
+/// `patient` is a run that passed when its workers got the extra time `longest`.
 ///
-/// A control run lets the same time pass without any work. If it fails, the work made the
-/// difference, so `patient` is returned. If it passes too, the comparison is repeated with shorter
-/// times. Returns std::nullopt if no run shows that the workers made the repair.
+/// The function repeats the run, but lets the extra time pass without any work. If that run fails,
+/// the workers made the repair, and `patient` is returned. Otherwise the function tries the same
+/// comparison with shorter times. Returns std::nullopt if it finds no proof of a repair.
 std::optional<Observed> true_recovery(Duration longest, Observed patient, const Subject& subject,
                                       const Episode& episode, const adapter::EpisodeFiles& files,
                                       adapter::Outcome failure) {
@@ -41,7 +41,8 @@ std::optional<Observed> true_recovery(Duration longest, Observed patient, const 
     return std::nullopt;
 }
 
-/// Tells the user that the run waits for a recovery, which can take minutes of processor time.
+/// Tells the user that the failed run is repeated with more time, to see if the workers recover.
+/// This can take minutes of processor time.
 void announce_wait(const RunResult& failure, Duration longest, const adapter::EpisodeFiles& files) {
     const std::string& complaint = failure.observed.complaint;
     std::ofstream(files.notice) << fmt::format(
@@ -52,11 +53,11 @@ void announce_wait(const RunResult& failure, Duration longest, const adapter::Ep
         complaint.empty() ? "" : " with `" + shortened(complaint, 80) + "`", length_text(longest));
 }
 
-/// Replaces the story of `failure` with that of the longer run `later`, if `later` fails
-/// differently. Returns true if it did so.
+/// `later` is the failed run repeated with more time. If it fails in a different way, copies its
+/// story (the list of events in the report) into `failure`, and returns true.
 ///
-/// The longer run explains more, because a short run cannot tell late work from lost work. The
-/// verdict and the digest stay unchanged, because control runs and repros are compared with them.
+/// The longer story is more useful, because it shows which work is lost and not merely late.
+/// `failure` keeps its outcome and digest, because replays are compared with them.
 bool take_later_story(RunResult& failure, RunResult later, Duration recovery) {
     if (!later.error.empty() || !is_failure(later.verdict.outcome)) return false;
     if (later.verdict.outcome == failure.verdict.outcome &&
@@ -74,9 +75,11 @@ bool take_later_story(RunResult& failure, RunResult later, Duration recovery) {
     return true;
 }
 
-/// Repeats the failed run with each extra time in `recoveries`. If the workers recover, `result`
-/// becomes a pass. These runs overwrite the log and timeline files. Returns true if the files still
-/// match the story in `result`.
+/// Repeats the failed run, giving the workers each extra time in `recoveries` in turn. If they
+/// recover, changes `result` to a pass.
+///
+/// The repeated runs overwrite the log and timeline files. Returns false if these files no longer
+/// match `result`.
 bool await_recovery(RunResult& result, const std::vector<Duration>& recoveries,
                     const Subject& subject, const Episode& episode,
                     const adapter::EpisodeFiles& files) {
@@ -98,8 +101,8 @@ bool await_recovery(RunResult& result, const std::vector<Duration>& recoveries,
     return recoveries.empty();
 }
 
-/// Finds the requests that first appeared after the normal working time (option --for). Maps each
-/// request's Hint::shape to the time from the end of --for to that request.
+/// Finds the kinds of requests that first appear after the normal end of the run (option --for).
+/// Returns how long after that end each kind appeared. The key is Hint::shape.
 std::map<std::uint64_t, Duration> late_news(const Observed& of) {
     std::map<std::uint64_t, Duration> all;
     for (const Hint& hint : of.hints)
@@ -128,8 +131,8 @@ std::optional<Episode> recovering_without_skips(Episode episode, const Observed&
         return std::nullopt;
     episode.unskipped_from = recovered.skip->from;
     episode.is_hasty = true;
-    // A run without skips ends after `longest_unskipped`. Recovery gets at most 3/4 of that time,
-    // so that some is left for the normal work (option --for).
+    // Without time skips, the whole run is limited to `longest_unskipped`. Give recovery at most
+    // 3/4 of this limit, to leave time for the normal work before it.
     episode.recoveries = {std::min(recovered.recovery->given, longest_unskipped * 3 / 4)};
     return episode;
 }

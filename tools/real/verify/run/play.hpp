@@ -17,10 +17,10 @@ std::string why_episode_cannot_play(const Subject& subject, const Episode& episo
 /// Lengths for Episode::recoveries, between these two.
 std::vector<Duration> recoveries_between(Duration shortest, Duration longest);
 
-/// Returns a fault-free episode whose workers run for the time of --for plus `more`.
+/// Returns the plan for a fault-free run. Its workers run for the time of --for plus `more`.
 Episode working_longer(const Application& application, Duration more);
-/// Returns an episode that tests whether the workers of `recovered` also recover without time
-/// skips. Returns std::nullopt if no skip can have caused their recovery.
+/// Returns `episode` with jumps of simulated time turned off, to test whether the workers still
+/// recover. Returns std::nullopt if no such jump can explain the recovery in `recovered`.
 std::optional<Episode> recovering_without_skips(Episode episode, const Observed& recovered);
 /// True if a change that the first run makes comes only after --for. That surely is a recovery.
 bool does_usual_work_late(const Observed& run, const Observed& first);

@@ -13,8 +13,8 @@ namespace lockstep::verify {
 /// With the time and the name, a line of a story has at most 110 columns.
 inline constexpr std::size_t longest_story_line = 87;
 
-/// Formats the requests of one story. When it shortens a long request or reply, it keeps the words
-/// that differ from the neighbouring requests on the same data.
+/// Formats requests for a failure report. Long requests and replies are shortened. The shortened
+/// text keeps the words that differ from nearby requests for the same key or table.
 class RequestLines {
 public:
     /// The requests are in the story's order, and must outlive this. The values that several

@@ -85,10 +85,9 @@ private:
         std::string last_words;
         std::optional<Duration> received;
     };
-    /// The state for detecting loops, kept for each request signature. A request counts as a
-    /// repetition if no new signature has appeared since it last occurred.
-    /// Example: in A B A B, the second B is a repetition. The second A is not, because B first
-    /// appeared between the two As.
+    /// Per-request state for detecting loops. A request is part of a loop if the program has sent
+    /// nothing new since it last sent the same request.
+    /// Example: in A B A B, the second B is part of a loop. The second A is not, because B was new.
     struct Round {
         std::size_t signatures_then = 0;  ///< how many were known at the latest such request
         std::size_t place = 0;            ///< in `kept_`: the latest such request that was kept

@@ -47,8 +47,8 @@ void ServerFaults::begin(const Traffic::Hit& hit) {
         site_.put_away(site_.engine.server_nodes().at(one.server).folder / name);
 }
 
-/// Silently drops the server's connections, as if another machine had taken over its address and
-/// data.
+/// Drops the server's connections without telling the clients. This simulates another machine
+/// taking over the server's address and data.
 void ServerFaults::vanish(const Traffic::Hit& hit, std::size_t server) {
     tell(Happening::Kind::FaultBegins, server,
          fmt::format("vanishes without a reset while {} waits for it, and comes back without its "
@@ -101,8 +101,8 @@ ServerFaults::Step ServerFaults::hand_over(const Active& one) {
     return Step::Electing;
 }
 
-/// Announces the new primary to the Redis sentinels, by publishing a hello message. They accept the
-/// message because its epoch is higher than theirs.
+/// Publishes a Sentinel "hello" message that names the new Redis primary. The sentinels accept the
+/// new primary because the message has a higher configuration epoch than theirs.
 ServerFaults::Step ServerFaults::tell_sentinels(Active& one) {
     constexpr std::uint64_t epochs_per_failover = 1'000;
     adapter::ServerGroup& group = site_.engine.servers_of(one.part);
@@ -122,8 +122,8 @@ ServerFaults::Step ServerFaults::tell_sentinels(Active& one) {
     return Step::Announcing;
 }
 
-/// Disconnects the clients of the old primary when the fault ends. Real sentinels do the same, and
-/// clients rely on it to find the new primary.
+/// Disconnects the clients of the old primary at the end of a planned failover. Redis Sentinel does
+/// the same, so that the clients reconnect and find the new primary.
 ServerFaults::Step ServerFaults::close_connections(const Active& one) {
     const Duration waited = site_.now() - one.since;
     if (waited < one.hit.fault.lasts) return one.step;

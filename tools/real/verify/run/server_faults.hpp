@@ -11,7 +11,8 @@
 
 namespace lockstep::verify {
 
-/// Carries out the faults of servers: restarts, with or without data, failovers, and vanishing.
+/// Injects faults into servers: restarts (with or without data loss), failovers, and silently
+/// dropped connections.
 class ServerFaults {
 public:
     explicit ServerFaults(Site& site) : site_(site) {}

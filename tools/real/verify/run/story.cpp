@@ -37,7 +37,8 @@ std::string with_name(const std::string& who, const std::string& text) {
 /// A request stands at the time of its reply, when it has taken effect. One that is held stands
 /// where it was sent.
 void add_requests(std::vector<RankedLine>& lines, const std::vector<Request>& requests) {
-    // The story shows "open, write, close" of one file as the write alone.
+    // True for an `open` or `close` call right next to a write to the same file. The report omits
+    // these calls, and shows only the write.
     const auto frames_write = [&](const Request& call) {
         const std::size_t place = static_cast<std::size_t>(&call - requests.data());
         const std::size_t next = call.call == "open"    ? place + 1

@@ -20,8 +20,8 @@ struct SuspectWrite {
     std::optional<std::size_t> commit{};
     /// The write of somebody else that came between `read` and this one: a lost update.
     std::optional<std::size_t> overwritten{};
-    /// The last time before this write that the same program took over shared data from another
-    /// program, for example by acquiring a lock. See find_takeovers().
+    /// The index of the request with which this program last took over shared data, for example by
+    /// acquiring a lock. Set by find_takeovers().
     std::optional<std::size_t> takeover{};
     bool is_in_race = false;  ///< it has overwritten another write in that way, or was overwritten
     bool is_named = false;    ///< the check's output has one of its words
@@ -144,15 +144,15 @@ private:
         }
     }
 
-    /// Finds takeovers: writes to shared data on a server, by a program that was not its last
-    /// writer. For example, acquiring a lock is a takeover, but renewing it is not.
+    /// Finds takeovers. A program takes over a key on a server when it writes the key after another
+    /// program did. For example, acquiring a lock is a takeover, but renewing it is not.
     void find_takeovers() {
         std::map<std::uint64_t, std::set<std::string_view>> writers;
         for (const auto& [place, write] : writes_)
             if (const Request& request = at(place); request.is_stored && request.call.empty())
                 for (const std::uint64_t name : request.names) writers[name].insert(request.who);
         std::map<std::pair<std::string_view, std::uint64_t>, std::string_view>
-            owners;  // by server and name
+            owners;  // the last writer of each (server, key)
         std::map<std::string_view, std::size_t> last_takeovers;
         for (auto& [place, write] : writes_) {
             const Request& request = at(place);

@@ -14,11 +14,12 @@ struct RankedRequest {
     std::uint32_t* rank;
 };
 
-/// Gives priority (a lower rank) to the writes that most likely made the check fail. Does the same
-/// for the reads and lock grants before these writes, and for failed connections.
+/// Lowers the rank of the requests that most likely explain why the user's check failed, so that
+/// the report prefers them. These are the suspicious writes, the reads and lock grants before those
+/// writes, and failed connections.
 ///
-/// The requests are in the order in which they took effect. `checked` is the data that the check
-/// has read, and `complaint` is what it has printed.
+/// `requests` must be in the order in which they took effect. `checked` names the data that the
+/// check has read, and `complaint` is the check's output.
 void bring_suspects_forward(const std::vector<RankedRequest>& requests, const Names& checked,
                             const std::string& complaint);
 

@@ -72,8 +72,8 @@ struct OtherRoute {
 
 struct RandomSeed {
     std::uint64_t seed = 0;
-    /// The kind of this seed's first fault, if it is Cut or ClockStep. Only random seeds inject
-    /// these two kinds, so the search picks a seed when it wants to try one of them.
+    /// Cut or ClockStep if the seed's first fault has that kind, and otherwise empty. Only random
+    /// runs inject these two kinds, so the search uses this field to find a run for each.
     std::optional<FaultKind> kind{};
 };
 

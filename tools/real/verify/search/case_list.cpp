@@ -16,7 +16,7 @@ namespace {
 using enum FaultKind;
 
 constexpr std::uint64_t seeds_of_first_part = 6;
-/// The search tries this many of the likeliest cases before it tries short pauses.
+/// The search queues about this many kills and long pauses before the first short pause.
 constexpr std::uint64_t earliest_cases = 40;
 constexpr std::size_t shuffled_runs = 4;
 /// Further copies of a command are taken to look like these.
@@ -31,8 +31,8 @@ constexpr Duration short_pause = seconds(60) * 14;
 constexpr std::size_t likeliest_ends = 5;
 
 std::uint64_t key_of(const RequestFault& fault) {
-    // Only these kinds include the fault's length in the key. The search may shorten faults of
-    // other kinds as it goes, and a shortened fault must not count as a new case.
+    // For most kinds, the key omits the fault's duration. The search may shorten such a fault
+    // later, and the shortened fault must keep its key so that it is not tried twice.
     const bool has_lengths = fault.kind == Deploy || fault.kind == Failover || is_skew(fault.kind);
     return hash_words(hash_words(static_cast<std::uint64_t>(fault.kind), fault.program,
                                  static_cast<std::uint64_t>(fault.moment), fault.number),
@@ -164,8 +164,8 @@ bool CaseList::add_fault(FaultAt what, std::uint64_t order_key, Priority priorit
     return frontier_.add({std::move(what), priority, key});
 }
 
-/// Adds a case for the fault. A server outage gives two cases: first for all programs, then for
-/// only one. Returns how many cases were new.
+/// Queues a test case for the fault. A server outage may give two cases: in the first it hits all
+/// programs, and in the second only one program. Returns the number of cases added.
 std::size_t CaseList::add_with_variants(FaultAt what, const Place& place, std::uint64_t order_key,
                                         Priority priority) {
     std::size_t added = 0;

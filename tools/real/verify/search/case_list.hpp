@@ -15,8 +15,8 @@
 
 namespace lockstep::verify {
 
-/// The number of runs reserved for infrastructure faults, if they are enabled. Lane::Likeliest gets
-/// that many fewer.
+/// The number of early runs reserved for infrastructure faults, such as outages and failovers.
+/// These runs are taken from the budget of the top-priority queue, Lane::Likeliest.
 inline constexpr std::size_t runs_of_infrastructure = 30;
 
 /// Says which cases there are, and which come first.
@@ -48,8 +48,8 @@ private:
         const Observed& run;
         std::vector<const Hint*> hints{};  ///< of each place; null if it has none
         std::vector<Duration> gaps{};      ///< from each place to the next one of its program
-        /// For each send or receive in `run.places`: how long the program then waits for bytes on
-        /// the same connection.
+        /// `waits[i]` is how long the program waits for incoming data on the same connection after
+        /// the send or receive `run.places[i]`.
         std::vector<Duration> waits{};
         std::vector<std::uint64_t> order_keys{};  ///< of its first 0, 1, 2 and so on steps
 
@@ -120,7 +120,8 @@ inline std::optional<std::size_t> end_of(const Hint& hint) {
 /// In random_seeds.cpp. The faults come at the places of that run, or during its work.
 Episode drawn_episode(const Application& application, std::size_t servers, const Observed& first,
                       std::uint64_t seed);
-/// Returns the value of RandomSeed::kind for this seed.
+/// Returns Cut or ClockStep if the seed's first fault has that kind. Otherwise returns
+/// std::nullopt.
 std::optional<FaultKind> kind_of_seed(const Application& application, std::uint64_t seed);
 
 }  // namespace lockstep::verify

@@ -56,7 +56,7 @@ public:
     Episode within_limits(Episode episode, Duration longest_wait) const;
     /// Describes each limit that the search has lowered, as in "outages were cut to 50 s".
     std::vector<std::string> lowered() const;
-    /// Says what went untested, and how to test it.
+    /// Returns warnings that tell the user which faults went untested, and how to test them.
     std::vector<std::string> warnings() const;
     /// Says what the control run has shown, and what to change so that it excuses nothing.
     std::string text_of(Excuse excuse) const;

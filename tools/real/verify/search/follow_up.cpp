@@ -16,8 +16,8 @@ namespace {
 
 using adapter::Outcome;
 
-/// Returns a key that is equal for cases with similar time skips. To save runs, only one case for
-/// each key is repeated without skips.
+/// Returns a cache key that is equal for runs that jumped ahead in time in a similar situation. To
+/// save time, only one run per key is repeated without jumps.
 std::uint64_t key_of_skip(const Case& one, const Skip& skip) {
     const auto* const fault = std::get_if<FaultAt>(&one.what);
     std::uint64_t key = fault == nullptr || fault->hint == nullptr ? 0 : fault->hint->shape;
@@ -25,7 +25,7 @@ std::uint64_t key_of_skip(const Case& one, const Skip& skip) {
     return key;
 }
 
-/// True if the time skips of this run may have hidden a hang.
+/// True if the run may have finished only because simulated time jumped ahead.
 bool may_hide_hang(const Observed& run) {
     return run.skip && !run.recovery &&
            is_cured_by_skip(run, run.skip->loops, run.skip->from + longest_unskipped);
@@ -54,9 +54,10 @@ void FollowUp::add_result(const Case& one, const Episode& episode, Played played
     const Observed& run = played.result.observed;
     if (played.has_verdict()) parts_.remarks.add(played.result);
     if (played.has_verdict() && fault != nullptr && !run.struck_at.back()) {
-        // The run never reached the request at which the fault was due. If this case replays the
-        // first run, the programs must be nondeterministic. Other cases replay a run with pauses or
-        // delays. The search may have shortened those since, which can change the requests.
+        // The fault never fired, because the run did not reach the request that triggers it. If
+        // this run repeats the first fault-free run, the programs must be nondeterministic.
+        // Otherwise the miss can be harmless: the search may have shortened an earlier pause, which
+        // changes the requests that follow.
         const bool repeats_first_run = !fault->from->episode.has_faults() &&
                                        fault->from->episode.starts.empty() &&
                                        !episode.choices.is_serial;
@@ -70,8 +71,8 @@ void FollowUp::add_result(const Case& one, const Episode& episode, Played played
     parts_.ledger.add_case(one, episode, played, run.recovery.has_value());
 }
 
-/// True if `run` has recovered, and we still need an equally long fault-free run to compare it
-/// with. The comparison shows which late requests belong to the recovery, and which are routine.
+/// A run that passed only with extra time is compared with an equally long fault-free run, to see
+/// which of its requests were recovery work. True if that fault-free run must still be made.
 bool FollowUp::needs_longer_run(const Observed& run) const {
     return run.recovery && !longer_runs_.contains(run.recovery->given) &&
            !does_usual_work_late(run, parts_.first);
@@ -89,9 +90,9 @@ bool FollowUp::settle_recovery(const Case& one, const Episode& episode, Played p
     const Observed none;
     const Observed& longer = longer_runs_.contains(given) ? longer_runs_[given] : none;
     set_last_news(run, longer);
-    // Test whether the workers also recover without time skips. A run without skips has a time
-    // limit, so it cannot prove that they never recover. The case is therefore set aside either
-    // way, and only the reported reason can change.
+    // Repeat the run without jumps of simulated time, to see if the workers still recover. The
+    // answer changes only the explanation in the report. It cannot turn the run into a failure,
+    // because the repeated run has a time limit and the workers might recover after that.
     const std::optional<Episode> unskipped = recovering_without_skips(episode, run);
     if (run.recovery && run.recovery->last_news > Duration() && unskipped) {
         const std::uint64_t key = key_of_skip(one, run.skip.value_or(Skip()));
@@ -125,8 +126,8 @@ bool FollowUp::settle_skip(Case& one, const Episode& episode, Played played) {
     return true;
 }
 
-/// Repeats the run without time skips, and caches the result by key_of_skip(). Returns null if no
-/// time is left for the run.
+/// Repeats the run without jumps of simulated time, or returns the cached result of a similar run.
+/// Returns null after Ctrl-C, or if the search is out of time.
 const FollowUp::Unskipped* FollowUp::unskipped_run(const Case& one, Episode episode,
                                                    const Observed& run) {
     const Skip skip = run.skip.value_or(Skip());
@@ -155,8 +156,8 @@ void FollowUp::judge_first_skip() {
         judge_unskipped(one, *again);
 }
 
-/// Handles a failure that appeared only without time skips. Then removes that run from the cache,
-/// because its failure applies only to this case.
+/// Handles a run that failed only when repeated without jumps of simulated time. Removes the run
+/// from the cache, so that similar test cases do not inherit its failure.
 bool FollowUp::judge_unskipped(Case& one, const Unskipped& again) {
     const bool is_tried = judge(one, again.episode, again.played);
     std::erase_if(unskipped_, [&](const auto& kept) { return &kept.second == &again; });

@@ -12,34 +12,37 @@
 
 namespace lockstep::verify {
 
-/// Decides whether a case has passed, has failed, or is set aside, and records that in the Ledger.
-/// It may start further runs to examine a failure, a late recovery or a time skip.
+/// Decides the result of each test case, and records it in the Ledger. The result is a pass, a
+/// failure, or "set aside": a failure for which the tested program may not be to blame.
+/// Deciding can take extra runs, for example to see whether a failure repeats.
 class FollowUp {
 public:
-    /// The parts of the search that FollowUp reads and updates.
     struct Parts {
         const Application& application;
-        const Observed& first;  ///< the first run without a fault
+        const Observed& first;  ///< the search's first run, which has no faults
         Report& report;
         Ledger& ledger;
         Remarks& remarks;
         CaseList& list;
         Controls& controls;
     };
-    /// Runs one episode. Returns std::nullopt after Ctrl-C, or if the budget is used up. The
-    /// progress line shows `stage`.
+    /// Makes one run. `stage` is the label for the progress line. Returns std::nullopt after
+    /// Ctrl-C, or if the search is out of time.
     using Play = std::function<std::optional<Played>(const Episode&, const char* stage)>;
 
     FollowUp(const Parts& parts, Play play) : parts_(parts), play_(std::move(play)) {}
 
-    /// True if settle() may start more runs. If so, let the current batch end before you call it.
+    /// True if settle() may start extra runs for this result. In that case, wait for the runs in
+    /// progress to end before you call settle().
     bool needs_runs(const Played& played) const;
-    /// Decides and records the result of a case that ran as `episode`. Returns false if the case
-    /// must be tried again.
+    /// Decides and records the result of the test case `one`. `episode` describes its run, and
+    /// `played` is what happened. Returns false if the case must run again.
     bool settle(Case& one, const Episode& episode, Played played);
-    /// A time skip can hide a hang. In doubt, this repeats the first run without any skips.
+    /// Repeats the search's first run without jumps of simulated time, if these jumps may have
+    /// hidden a hang.
     void judge_first_skip();
-    /// True while control runs examine a failure. These runs may exceed the budget.
+    /// True while extra runs check whether a failure is real. The time limit of the search does not
+    /// apply to these runs.
     bool is_judging() const { return is_judging_; }
 
 private:
@@ -59,9 +62,10 @@ private:
 
     const Parts parts_;
     const Play play_;
-    std::map<std::uint64_t, Unskipped> unskipped_;                           ///< by key_of_skip()
-    std::map<std::uint64_t, std::optional<Recovery>> unskipped_recoveries_;  ///< same key
-    std::map<Duration, Observed> longer_runs_;  ///< see working_longer()
+    /// The next two maps cache runs without jumps of simulated time. Their key is key_of_skip().
+    std::map<std::uint64_t, Unskipped> unskipped_;
+    std::map<std::uint64_t, std::optional<Recovery>> unskipped_recoveries_;
+    std::map<Duration, Observed> longer_runs_;  ///< fault-free runs, keyed by their extra time
     bool is_judging_ = false;
 };
 

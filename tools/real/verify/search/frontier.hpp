@@ -27,9 +27,11 @@ public:
 
     bool has(Lane lane) const { return !queue_of(lane).cases.empty(); }
     std::vector<Case> take(Lane lane, std::size_t most);
-    /// Removes and returns the best case in the lanes up to `last`. An earlier lane always wins.
-    /// Within a lane, the lowest score wins. `score_of` returns std::nullopt to skip a case. A
-    /// score must be at least the case's rank, so that the scan can stop early.
+    /// Removes and returns the test case with the lowest score from the first queue (Lane) that has
+    /// an eligible case. Queues after `last` are ignored.
+    ///
+    /// `score_of` returns std::nullopt if a case is not eligible. It must never return less than
+    /// the case's Priority::rank, because the scan relies on that to stop early.
     std::optional<Case> take_best(
         Lane last, const std::function<std::optional<std::uint64_t>(const Case&)>& score_of);
     /// The lanes after Lane::Groups take turns.

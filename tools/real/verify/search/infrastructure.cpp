@@ -1,4 +1,5 @@
-// Lists the cases with outages, restarts, failovers, wrong clocks and lost machines.
+// Generates the test cases for infrastructure faults: outages, restarts, failovers, wrong clocks
+// and replaced machines.
 #include "core/base/hash.hpp"
 #include "tools/real/verify/run/calm_runs.hpp"
 #include "tools/real/verify/search/case_list.hpp"
@@ -22,8 +23,8 @@ constexpr std::array<std::int64_t, 5> clock_errors{917, 1'000, 163, 47, 7};
 constexpr std::array kinds_of_outage{FaultKind::TotalOutage, FaultKind::Outage,
                                      FaultKind::SilentTotalOutage, FaultKind::SilentOutage};
 
-/// Returns the starting rank for this kind of fault; lower runs first. Outages that refuse
-/// connections come before silent outages, which a program takes longer to notice.
+/// Returns the initial rank for this kind of fault; lower ranks run first. Outages that silently
+/// drop packets run later, because a program takes longer to notice them.
 std::uint32_t rank_of_variant(FaultKind kind) {
     return is_silent(kind) ? second_choice : 0;
 }
@@ -103,14 +104,14 @@ void CaseList::add_outages_at_connects(const Source& source) {
     }
 }
 
-/// Adds high-priority faults during blocking reads. Of the reads with the same Hint::shape, only
-/// the first gets these faults.
+/// Queues high-priority test cases in which a fault begins during a blocking read. If several reads
+/// look alike (same Hint::shape), only the first one is used.
 void CaseList::add_blocking_reads(const Source& source) {
     std::set<std::uint64_t> shapes;
     std::uint32_t rank = second_choice;
     for (std::size_t i = 0; i < source.run.places.size(); ++i) {
         const Hint* const hint = source.hints[i];
-        // Skip a final request that needs no answer, such as a goodbye. It is not a blocking read.
+        // A routine request that never gets a reply, such as a goodbye, is not a blocking read.
         if (source.waits[i] < shortest_blocking_read || hint == nullptr ||
             (hint->relevance == Relevance::Routine && !hint->last_receive) ||
             !shapes.insert(hint->shape).second)
@@ -120,8 +121,8 @@ void CaseList::add_blocking_reads(const Source& source) {
     }
 }
 
-/// Adds the faults that come while the program waits for a reply or a notification. The server has
-/// the request by then, and the program sends nothing that could reveal the fault.
+/// Queues test cases in which a fault begins while the program waits for a reply or a notification.
+/// A waiting program sends nothing, so no failed send can alert it to the fault.
 void CaseList::add_during_wait(const Source& source, std::size_t index, Priority priority) {
     const Place& place = source.run.places[index];
     if (source.waits[index] < shortest_blocking_read || !place.server ||

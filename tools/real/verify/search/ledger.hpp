@@ -29,8 +29,8 @@ public:
     void excuse(Excuse excuse, const CalmPace& calm, const Episode& episode, const Played& failure);
     void excuse_by_recovery(const Recovery& recovery, Episode episode, Played played);
     void excuse_by_skip(const Episode& unskipped, const Played& failure);
-    /// Writes the explanations of the failures that were set aside. Call this after the search,
-    /// because their advice depends on all runs.
+    /// For each failure that the report lists as "set aside", adds the reason and advice for the
+    /// user. Call this after the search, because the advice depends on all runs.
     void finish(const Controls& controls);
 
 private:

@@ -14,9 +14,9 @@ bool is_timed(FaultKind kind) {
     return is_only_drawn(kind) || kind == FaultKind::Restart;
 }
 
-/// Returns the kind of the seed's first fault. Consecutive seeds cycle through the enabled kinds
-/// among Cut, ClockStep and Restart. Each needs its turn here, because no other part of the search
-/// injects these faults at random times.
+/// Returns the kind of the seed's first fault: Cut, ClockStep or Restart, if enabled. Only random
+/// runs inject these faults at arbitrary times. So consecutive seeds rotate through the kinds, to
+/// make sure that each kind is tried.
 std::optional<FaultKind> first_kind_of(const Application& application, std::uint64_t seed) {
     std::vector<FaultKind> timed = application.kinds;
     std::erase_if(timed, [](FaultKind kind) { return !is_timed(kind); });

@@ -15,14 +15,14 @@ inline constexpr std::uint32_t behind_all_occurrences = 1'000'000;
 inline constexpr std::uint32_t second_choice = 2;
 /// A further fault at a request that the first run has, too.
 inline constexpr std::uint32_t usual_request = 5;
-/// A large rank penalty for infrastructure faults beyond their reserved runs. These faults are slow
-/// to run, and mostly find the same bugs as a lost request.
+/// Added to the rank of less promising infrastructure faults, so that they run late. These faults
+/// are slow to simulate, and mostly find the same bugs as a lost request.
 inline constexpr std::uint32_t of_infrastructure = 100 * per_occurrence;
-/// Lane::Infrastructure tries this many ordinary outages for each silent outage, restart or short
-/// outage. An ordinary outage is long, and refuses connections.
+/// The search tries this many ordinary outages for every silent outage, short outage or restart. An
+/// ordinary outage is long and refuses connections.
 inline constexpr std::uint32_t outages_per_variant = 3;
-/// If several copies of a program run, a wrong clock mostly shows the same bugs in each. So the
-/// fault's rank grows by this much from one copy to the next, and later copies are tried later.
+/// If several instances of a program run, a wrong clock mostly finds the same bugs in each. So each
+/// further instance adds this much to the rank of the fault, which then runs later.
 inline constexpr std::uint32_t per_further_copy = 4;
 
 // Of interleavings.

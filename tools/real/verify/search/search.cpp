@@ -22,10 +22,11 @@ namespace {
 using adapter::Outcome;
 using WallClock = std::chrono::steady_clock;
 
-/// The search gives up after this many errors, because the other cases would have them too.
+/// The search gives up after this many runs have ended with an error instead of a verdict. Further
+/// runs would most likely hit the same error.
 constexpr std::size_t most_errors = 3;
-/// Cases run in batches, and their results can add more promising cases. Small batches reach those
-/// new cases sooner. Large batches keep more jobs busy.
+/// Limits on the number of runs per batch. Large batches keep more parallel jobs busy. Small
+/// batches let the search react sooner when a result suggests a promising new test case.
 constexpr std::size_t smallest_batch = 16;
 constexpr std::size_t largest_batch = 256;
 constexpr std::size_t cases_before_estimate = 3;
@@ -101,8 +102,8 @@ private:
             options_.on_progress(stage_, {runs(), planned_runs(), 0, elapsed(), options_.budget});
     }
 
-    /// Runs the episodes, and passes each result to `take`. Skips runs that Ctrl-C or the budget
-    /// cut short.
+    /// Makes one run for each episode, and passes each result to `take`. Drops the results of runs
+    /// that were aborted by Ctrl-C or by the search's time limit.
     void play_all(std::span<const Episode> episodes,
                   const std::function<bool(std::size_t, Played)>& take) {
         const bool has_deadline =
@@ -130,7 +131,7 @@ private:
         return harness::StopSignals::caught() ? std::nullopt : played;
     }
 
-    /// Plays a run that is not one of the cases, such as a control run.
+    /// Makes an auxiliary run, which the report does not count as a test case.
     std::optional<Played> play_other(const Episode& episode, const char* stage) {
         std::optional<Played> played = play_one(episode, stage);
         if (played) ledger_.add_other(*played);
@@ -148,8 +149,8 @@ private:
         return std::nullopt;
     }
 
-    /// Makes the fault-free run twice. The two do not run in parallel, because they may share
-    /// files. Returns false if the search cannot go on.
+    /// Runs the programs twice without faults, to check that they are deterministic. The runs are
+    /// sequential, because they may share files. Returns false if the search cannot go on.
     bool play_first_runs() {
         std::optional<Played> first = play_together();
         if (!first) return false;
@@ -169,9 +170,9 @@ private:
         application_.calm.endless = first->result.observed.endless;
         application_.calm.requests = first->result.requests();
         if (!first->failed()) application_.calm.quiet = first->result.observed.longest_quiet;
-        // The values just stored in `application_.calm` decide at which moments later runs skip
-        // time. If the first run skipped time while programs were busy, repeat it with these
-        // values. Otherwise faults could aim at sends and receives that later runs do not have.
+        // The values stored above decide when later runs jump ahead in time. If the first run
+        // jumped while programs were busy, repeat it with these values. Faults are aimed at the
+        // requests of the first run, so later runs must send the same requests.
         if (!first->failed() && first->result.observed.has_unasked_pause) first = play_together();
         if (!first) return false;
         first_ = first->result.observed;
@@ -185,8 +186,8 @@ private:
             if (has_failed) first->repeats = true;
             ledger_.add_case({FaultFree(), {Lane::Likeliest}}, together(application_), *first);
         }
-        // Stop if the fault-free run has failed, unless `keeps_going` is set. Always stop if it
-        // hung, because each further run would then take a simulated day.
+        // Continue if the fault-free run passed. With `keeps_going`, also continue if it failed.
+        // But never continue after a hang, because each further run would take a simulated day.
         if (!has_failed ||
             (options_.keeps_going && is_users_objection(first->result.verdict.outcome)))
             return true;
@@ -239,11 +240,11 @@ private:
         follow_up_ = nullptr;
     }
 
-    /// Runs the cases in the order that Turns chooses.
+    /// Runs the test cases in the order that class Turns chooses.
     ///
-    /// A search is undecided if it ends with untried cases in Lane::Likeliest. But a search with at
-    /// least `last_of_likeliest` runs has tried enough to pass, so its untried cases are moved from
-    /// that lane to Lane::Groups.
+    /// The result is "undecided" if top-priority cases (Lane::Likeliest) remain untried. But
+    /// `last_of_likeliest` runs are enough for a verdict. If the search made that many, the
+    /// function finally lowers the priority of the remaining cases.
     void play_in_turns(std::uint64_t last_of_likeliest, const Tools& tools) {
         Turns turns(frontier_, std::ranges::all_of(application_.kinds, is_of_infrastructure));
         batch_ = turns.opening();
@@ -276,8 +277,8 @@ private:
                 "done");
     }
 
-    /// Runs the batch up to the first result that needs further runs, such as control runs. The
-    /// remaining cases stay in `batch_`, so that they run next.
+    /// Runs the test cases in `batch_`. Stops early if a result must be examined with extra runs.
+    /// The cases that have not run stay in `batch_` for the next call.
     void play_batch(const Tools& tools) {
         std::vector<Episode> episodes;
         episodes.reserve(batch_.size());
@@ -352,10 +353,10 @@ private:
     Remarks remarks_{application_};
     Ledger ledger_{report_, subject_, options_.keeps_going};
     const FollowUp* follow_up_ = nullptr;  ///< set only while the search tries cases
-    /// The result of group_of() for the first run, if that run failed.
+    /// The check's message, normalized by group_of(), if the fault-free run has failed.
     std::string calm_failure_;
     bool has_estimated_ = false;
-    std::vector<Case> batch_;  ///< cases that were taken from the frontier
+    std::vector<Case> batch_;  ///< the test cases to run next
     std::size_t played_of_batch_ = 0;
     std::size_t errors_ = 0;
     std::string stage_;

@@ -11,15 +11,16 @@
 #include <span>
 #include <string>
 
-/// The search of `lockstep verify`. docs/test-your-program.md describes its order.
+/// Chooses which faults `lockstep verify` injects, and in which order. See
+/// docs/test-your-program.md.
 namespace lockstep::verify {
 
-/// After this many runs, including control runs, a search has tried enough to pass. If a limit such
-/// as --max-runs stops the search sooner, its result may be undecided.
+/// This many runs are always enough for a verdict; auxiliary runs count, too. If a limit such as
+/// --max-runs stops the search sooner, the result may be "undecided".
 inline constexpr std::uint64_t most_runs_of_first_part = 150;
-/// The default limits on the number of runs. `usual_runs_of_groups` is for the cases that inject a
-/// fault at one request of each group of similar requests. `usual_runs_of_rest` is for the
-/// remaining cases.
+/// Default limits on the number of runs. The search groups similar requests, and first injects
+/// faults at one request per group: `usual_runs_of_groups` limits this phase. `usual_runs_of_rest`
+/// limits the later phase, which tries everything else.
 inline constexpr std::uint64_t usual_runs_of_groups = 3'000;
 inline constexpr std::uint64_t usual_runs_of_rest = 200;
 

@@ -20,9 +20,10 @@ constexpr auto kinds_of_opening = [] {
 }();
 static_assert(kinds_of_opening.size() == optional_kinds);
 
-/// The order in which the kinds of faults take turns. Kills and pauses are left out, because they
-/// already run as the likeliest cases. Outages and failovers appear several times, because they
-/// have many variants. Fault-free cases have no kind of their own, so they run in Overlap's turn.
+/// The round-robin order of the fault kinds.
+/// - Kill and Pause are missing, because they already run from the top-priority queue.
+/// - Outage and Failover appear several times, because they have many variants.
+/// - Overlap also stands for the test cases that add no fault.
 constexpr auto kinds_of_round = [] {
     using enum FaultKind;
     return std::array{Outage,      Failover, Overlap,    Outage, ClockAhead, LostReply, Outage,
@@ -42,8 +43,8 @@ std::optional<FaultKind> kind_of(const Case& one) {
         one.what);
 }
 
-/// Returns the rank of a case among those with the same kind of fault; lower runs first. Reads in
-/// Lane::Groups get a penalty, because faults do most harm at writes.
+/// Orders the test cases that have the same kind of fault; lower values run first. In the queue
+/// Lane::Groups, faults at reads run later, because faults at writes do more harm.
 std::uint64_t rank_in_its_kind(const Case& one) {
     const auto* const at = std::get_if<FaultAt>(&one.what);
     const bool is_read = at != nullptr && at->hint != nullptr && !at->hint->changes;
@@ -68,8 +69,8 @@ std::vector<Case> Turns::opening() {
     for (const FaultKind kind : kinds_of_opening)
         if (std::optional<Case> one = best_of(kind, Lane::LookAlikes))
             taken.push_back(*std::move(one));
-    // Also take the fault-free run in which one worker has a head start. That run reveals good
-    // places for infrastructure faults. kind_of() returns Overlap for all fault-free runs.
+    // Also take the fault-free run in which one worker starts early. That run shows where to inject
+    // infrastructure faults. Overlap selects it, because kind_of() returns Overlap for such runs.
     if (std::optional<Case> ahead = best_of(FaultKind::Overlap, Lane::Infrastructure))
         taken.push_back(*std::move(ahead));
     return taken;
@@ -98,8 +99,8 @@ std::optional<Case> Turns::for_depth(const Room& room) {
 
 std::vector<Case> Turns::next(std::size_t most, Room room) {
     std::vector<Case> taken;
-    // Run infrastructure cases in small, separate batches. Their results add more promising cases,
-    // which should run soon.
+    // Keep batches of infrastructure faults small, and free of other test cases. Their results
+    // often suggest promising new cases, which then need not wait behind a long batch.
     if (is_only_infrastructure_ && frontier_.has(Lane::Infrastructure) && room.of_groups > 0) {
         most = std::min<std::size_t>(most, batch_of_infrastructure);
         room.of_groups = std::min(room.of_groups, frontier_.left(Part::Infrastructure));

@@ -9,27 +9,27 @@
 
 namespace lockstep::verify {
 
-/// Chooses which cases to run next. Users often stop a search after a few minutes, so it begins
-/// with the best case of each kind of fault. After that, it alternates between:
-/// - breadth: the best case of the next kind of fault, in round-robin order;
-/// - depth: the best case of the most promising lane.
+/// Chooses which test cases to run next. Users often stop a search after a few minutes, so the
+/// search first tries every kind of fault once. After that, it alternates between:
+/// - breadth: the best case for the next kind of fault, in round-robin order;
+/// - depth: the best case in the queue with the highest priority.
 class Turns {
 public:
-    /// How many more cases the search may try.
+    /// How many more test cases the search may run.
     struct Room {
-        std::uint64_t of_groups = 0;  ///< for Lane::Infrastructure and Lane::Groups
+        std::uint64_t of_groups = 0;  ///< shared by the queues Infrastructure and Groups
         std::uint64_t of_rest = 0;
     };
 
-    /// Set `is_only_infrastructure` if the user has enabled only infrastructure faults.
-    /// Lane::Infrastructure then runs first.
+    /// Set `is_only_infrastructure` if the user has enabled only infrastructure faults, such as
+    /// outages and failovers. Their test cases then run first.
     Turns(Frontier& frontier, bool is_only_infrastructure)
         : frontier_(frontier), is_only_infrastructure_(is_only_infrastructure) {}
 
-    /// Takes the best case of each kind.
+    /// Returns the first batch: the most promising test case for each kind of fault.
     std::vector<Case> opening();
-    /// Takes up to `most` cases. The result is empty only if `room` allows none of the remaining
-    /// cases.
+    /// Removes up to `most` test cases from the queues and returns them, within the limits of
+    /// `room`. An empty result means that the search is over.
     std::vector<Case> next(std::size_t most, Room room);
 
 private:

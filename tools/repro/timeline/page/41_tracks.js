@@ -4,7 +4,7 @@ function drawFaults(parent, row) {
   for (let i = 0; i < row.lanes; ++i) {
     const items = faultLanes[i].items;
     const y = row.top + i * 19;
-    let taken = x(view.from);  // earlier bars and labels of this lane end here
+    let taken = x(view.from);  // the right edge of the last bar or label drawn in this row
     items.forEach((fault, position) => {
       if (!visible(fault.from, fault.to)) return;
       const tip = fault.label + "\n" + range(fault.from, fault.to);
@@ -13,9 +13,9 @@ function drawFaults(parent, row) {
       const limit = next ? Math.min(view.width, x(next.from)) : view.width;
       svg(parent, "rect", { x: left, y, width, height: 16, rx: 2,
                             class: fault.kind.startsWith("pause") ? "fault fault-pause" : "fault" }, null, tip);
-      // Put the label in the first gap that fits: inside the bar, after it, or before it. If none
-      // fits, use the widest. Stay 40 px away from the previous bar, so that it is clear which bar
-      // is meant.
+      // Try to put the label inside the bar, then after it, then before it. If it fits nowhere, use
+      // the widest gap. Keep 40 px from the previous bar, so that the label clearly belongs to this
+      // bar.
       const gaps = [width, limit - left - width, left - taken - 40].map((gap) => gap - 10);
       const needed = Math.min(textWidth(fault.label), Math.max(...gaps));
       const place = gaps.findIndex((gap) => gap >= needed);
