@@ -1,6 +1,7 @@
 #include "harness/verdict/describe.hpp"
 
 #include "core/base/format.hpp"
+#include "core/base/in_seconds.hpp"
 #include "core/base/joined.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "sim/fault_parts.hpp"

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/base/in_seconds.hpp"
 #include "core/base/time.hpp"
 #include "scenarios/audit/objection.hpp"
 
@@ -9,16 +10,16 @@ namespace lockstep::audit {
 /// each lease that is held or allowed while the backup is taken, and the lock delay after it.
 inline void check_backup_covers(Duration named, Duration lease, Duration lock_delay) {
     LOCKSTEP_DEMAND("backup-covers-leases", named >= lease + lock_delay,
-                    "a backup says that locks stay taken for at most {} ms, although a lease of {} "
-                    "ms is held or allowed, and the lock delay is {} ms",
-                    named.ns / million, lease.ns / million, lock_delay.ns / million);
+                    "a backup says that locks stay taken for at most {}, although a lease of {} "
+                    "is held or allowed, and the lock delay is {}",
+                    span_in_seconds(named), span_in_seconds(lease), span_in_seconds(lock_delay));
 }
 
 /// Unless the operator chooses the quiet time, a restore must take it from the backup.
 inline void check_quiet_time(Duration quiet, Duration named) {
     LOCKSTEP_DEMAND("restore-is-quiet", quiet >= named,
-                    "it plans a quiet time of {} ms, but its backup names {} ms",
-                    quiet.ns / million, named.ns / million);
+                    "it plans a quiet time of {}, but its backup names {}", span_in_seconds(quiet),
+                    span_in_seconds(named));
 }
 
 }  // namespace lockstep::audit

@@ -1,5 +1,6 @@
 #include "scenarios/audit/deadline_audit.hpp"
 
+#include "core/base/in_seconds.hpp"
 #include "scenarios/audit/objection.hpp"
 
 #include <algorithm>
@@ -37,10 +38,10 @@ void DeadlineAudit::after(const client::Client& client, const client::Effects& e
         return;
     }
     LOCKSTEP_DEMAND("deadline-within-lease", is_safe(client.deadline(), lease_start_, ttl_),
-                    "it sets the deadline of session {} to {} us after it sent its last answered "
-                    "request; a lease of {} ms, less drift and margin, does not last so long",
-                    session_.value, (client.deadline() - lease_start_).ns / 1'000,
-                    ttl_.ns / million);
+                    "it sets the deadline of session {} to {} after it sent its last answered "
+                    "request; a lease of {}, less drift and margin, does not last so long",
+                    session_.value, span_in_seconds(client.deadline() - lease_start_),
+                    span_in_seconds(ttl_));
     if (hold_max_.ns == 0) return;
     for (const events::Event& event : effects.events) {
         if (const auto* grant = std::get_if<events::GrantTold>(&event))
@@ -81,9 +82,9 @@ void DeadlineAudit::check_holds(const client::Client& client) {
     for (const auto& [lock, hold] : holds_)
         LOCKSTEP_DEMAND("deadline-within-hold",
                         is_safe(client.hold_deadline(lock, hold.token), hold.start, hold_max_),
-                        "it plans to rely on token {} for longer than the limit of {} ms on holds "
+                        "it plans to rely on token {} for longer than the limit of {} on holds "
                         "allows",
-                        hold.token.value, hold_max_.ns / million);
+                        hold.token.value, span_in_seconds(hold_max_));
 }
 
 /// Uses none of the core's arithmetic, because an error there would cancel out.

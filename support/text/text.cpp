@@ -113,13 +113,6 @@ std::string span_text(Duration d) {
     return fmt::format("{} ns", d.ns);
 }
 
-std::string span_in_seconds(Duration d) {
-    if (d.ns < 0) return "-" + span_in_seconds(-d);
-    if (d.ns % 1'000'000'000 == 0) return fmt::format("{} s", d.ns / 1'000'000'000);
-    if (d.ns >= 100'000'000 || d.ns % 1'000'000 == 0) return seconds_text(d.ns) + " s";
-    return d.ns >= 1'000 ? fmt::format("0.{:06} s", d.ns / 1'000) : fmt::format("0.{:09} s", d.ns);
-}
-
 std::string long_span_text(Duration d) {
     const std::int64_t s = d.ns / 1'000'000'000;
     if (s >= 48 * 3'600) return fmt::format("{} days {:02} h", s / 86'400, s % 86'400 / 3'600);

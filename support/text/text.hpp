@@ -56,8 +56,6 @@ std::string counted(std::uint64_t n, std::string_view noun);
 std::string seconds_text(std::int64_t ns);
 /// A duration with its unit: "12 s", "3.5 s", "250 ms", "40 us".
 std::string span_text(Duration d);
-/// Formats a duration in seconds, whatever its size: "12 s", "3.500 s", "0.000040 s".
-std::string span_in_seconds(Duration d);
 /// A long duration of simulated or wall time: "3 h 12 min", "4 min 05 s", "17 s".
 std::string long_span_text(Duration d);
 

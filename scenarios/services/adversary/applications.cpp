@@ -1,5 +1,6 @@
 #include "scenarios/services/adversary/applications.hpp"
 
+#include "core/base/in_seconds.hpp"
 #include "core/holder/holder.hpp"
 #include "core/holder/session.hpp"
 #include "core/holder/watcher.hpp"
@@ -43,13 +44,11 @@ Claim& Application::request(Claim drawn) {
     const holder::Wish& wish = drawn.wish;
     if (stage.tells())
         stage.tell(id(), "asks for {}, {}{}", wish.lock,
-                   wish.wait ? fmt::format("and waits {}.{:03} s", wish.wait->ns / million / 1'000,
-                                           wish.wait->ns / million % 1'000)
+                   wish.wait ? fmt::format("and waits {}", span_in_seconds(*wish.wait))
                              : "without a limit",
-                   wish.at_least.ns > 0 ? fmt::format(", with a minimum time of {}.{:03} s",
-                                                      wish.at_least.ns / million / 1'000,
-                                                      wish.at_least.ns / million % 1'000)
-                                        : "");
+                   wish.at_least.ns > 0
+                       ? fmt::format(", with a minimum time of {}", span_in_seconds(wish.at_least))
+                       : "");
     return judge.on_request(process, drawn.lock, std::move(drawn.wish));
 }
 

@@ -1,5 +1,7 @@
 #include "scenarios/services/adversary/call_model.hpp"
 
+#include "core/base/in_seconds.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -138,9 +140,10 @@ void CallModel::check_extras(const lock::Table& table) const {
                      grant->token.value, name(), extras.value.text(), label_of(call), call.value);
     const Duration left = grant->began.time + call.at_least - stage_.now.time;
     LOCKSTEP_PROMISE(stage_, Lock3, "minimum-time-cut", extras.at_least >= left,
-                     "the log leaves {} ms of the minimum time of {} (token {}), but {} ms are "
+                     "the log leaves {} of the minimum time of {} (token {}), but {} are "
                      "still to come",
-                     extras.at_least.ns / million, name(), grant->token.value, left.ns / million);
+                     span_in_seconds(extras.at_least), name(), grant->token.value,
+                     span_in_seconds(left));
 }
 
 /// Either may come first: the end of the grant, or the answer that promises it.
@@ -152,9 +155,9 @@ void CallModel::check_minimum_time(const Grant& grant) const {
         is_released(grant) || is_revoked(grant) || is_closed(grant.session, false);
     LOCKSTEP_PROMISE(
         stage_, Lock3, "minimum-time-cut", lasted >= at_least || (given_up && !grant.expired),
-        "the grant of {} to {} (token {}) ends after {} ms of its minimum time of {} "
-        "ms, and no call has ended it",
-        name(), grant.label, grant.token.value, lasted.ns / million, at_least.ns / million);
+        "the grant of {} to {} (token {}) ends after {} of its minimum time of {}, "
+        "and no call has ended it",
+        name(), grant.label, grant.token.value, span_in_seconds(lasted), span_in_seconds(at_least));
 }
 
 void CallModel::on_refusal(const HttpCall& call) const {

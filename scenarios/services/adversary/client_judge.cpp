@@ -1,5 +1,7 @@
 #include "scenarios/services/adversary/client_judge.hpp"
 
+#include "core/base/in_seconds.hpp"
+
 #include <algorithm>
 #include <bit>
 #include <utility>
@@ -90,8 +92,8 @@ void ClientJudge::on_cluster_changed(const Process& process) const {
     stage_.note_violation(
         properties::PropertyId::Live2, "cluster-given-up-early",
         fmt::format("{} reports that its cluster was replaced, although another cluster has "
-                    "answered in its place for only {} ms",
-                    stage_.settings.clients[process.caller], lasted.ns / million));
+                    "answered in its place for only {}",
+                    stage_.settings.clients[process.caller], span_in_seconds(lasted)));
 }
 
 void ClientJudge::on_decision(Process& process, NodeId server) const {
@@ -172,11 +174,11 @@ void ClientJudge::on_extension(Claim& claim, sim::SimTime stops, sim::SimTime en
                      "{} counts as held, although its deadline has passed", text_of(claim));
     const sim::SimTime promised = http_.find(claim.lock, claim.token)->promised;
     LOCKSTEP_PROMISE(stage_, Time6, "relies-too-long", stops < ends && ends <= promised,
-                     "{} may be used until {} ms after the time that the servers have promised",
-                     text_of(claim), (std::max(stops, ends) - promised).ns / million);
+                     "{} may be used until {} after the time that the servers have promised",
+                     text_of(claim), span_in_seconds(std::max(stops, ends) - promised));
     LOCKSTEP_PROMISE(
         stage_, Time6, "no-time-to-stop", ends - stops >= time_to_stop(claim.process->lease),
-        "{} leaves its holder only {} ms to stop", text_of(claim), (ends - stops).ns / million);
+        "{} leaves its holder only {} to stop", text_of(claim), span_in_seconds(ends - stops));
     claim.stops = stops;
     claim.ends = ends;
 }
@@ -208,8 +210,8 @@ void ClientJudge::on_refusal(Claim& claim, Setback setback) {
         // The clocks of clients are at most 1% slow, and none is fast.
         LOCKSTEP_PROMISE(stage_, Time4, "wait-too-short",
                          claim.wish.wait && took >= *claim.wish.wait,
-                         "{} is refused after {} ms, before its wait is over", text_of(claim),
-                         took.ns / million);
+                         "{} is refused after {}, before its wait is over", text_of(claim),
+                         span_in_seconds(took));
         const auto states = http_.model(claim.lock).since(claim.asked.step);
         const bool follows_own = claim.first_since > claim.asked.time ||
                                  std::ranges::any_of(open_, [&](const Claim* other) {
@@ -228,9 +230,9 @@ void ClientJudge::on_refusal(Claim& claim, Setback setback) {
         LOCKSTEP_PROMISE(stage_, Live2, "gives-up-on-healthy-cluster",
                          free_since(*claim.process) > claim.asked.time ||
                              claim.first_since > claim.asked.time || !had_time_for(claim),
-                         "{} ends without an answer after {} ms, although the cluster has been "
+                         "{} ends without an answer after {}, although the cluster has been "
                          "healthy all the time",
-                         text_of(claim), took.ns / million);
+                         text_of(claim), span_in_seconds(took));
     }
     on_end(claim);
 }
@@ -252,8 +254,8 @@ void ClientJudge::check_belief(const Claim& claim) {
     LOCKSTEP_PROMISE(stage_, Belief1, "believes-too-long",
                      !grant.ended || grant.ended->time >= claim.ends ||
                          http_.model(claim.lock).is_revoked(grant, true),
-                     "{} ends while its holder may still work for {} ms", text_of(claim),
-                     (claim.ends - grant.ended.value_or(stage_.now).time).ns / million);
+                     "{} ends while its holder may still work for {}", text_of(claim),
+                     span_in_seconds(claim.ends - grant.ended.value_or(stage_.now).time));
 }
 
 void ClientJudge::check() {
@@ -283,9 +285,10 @@ void ClientJudge::check() {
                                     : Duration();
         LOCKSTEP_PROMISE(stage_, Time5, "renews-late",
                          claim->stops - now >= lease * survived_percent / 100 + gained - late,
-                         "{} would survive only {} ms without a leader, although the servers "
-                         "answer; the lease is {} ms",
-                         text_of(*claim), (claim->stops - now).ns / million, lease.ns / million);
+                         "{} would survive only {} without a leader, although the servers "
+                         "answer; the lease is {}",
+                         text_of(*claim), span_in_seconds(claim->stops - now),
+                         span_in_seconds(lease));
     }
     std::erase_if(kept_, [&](const Claim* claim) {
         const Grant& grant = *http_.find(claim->lock, claim->token);
@@ -313,8 +316,8 @@ void ClientJudge::check_wait(const Claim& claim) {
         LOCKSTEP_PROMISE(
             stage_, Time4, "wait-too-long",
             stage_.is_within("client: end of a wait", std::max(from, end_of_wait(claim)), enough),
-            "{} still waits after {} ms, although the cluster is healthy", text_of(claim),
-            (now - claim.asked.time).ns / million);
+            "{} still waits after {}, although the cluster is healthy", text_of(claim),
+            span_in_seconds(now - claim.asked.time));
     const CallModel::State& state = http_.model(claim.lock).now();
     const bool follows_own = std::ranges::any_of(open_, [&](const Claim* other) {
         return other->process == claim.process && other->lock == claim.lock &&
@@ -334,8 +337,8 @@ void ClientJudge::check_wait(const Claim& claim) {
     LOCKSTEP_PROMISE(stage_, Live2, "free-lock-not-taken",
                      stage_.is_within("client: a free lock", from, enough),
                      "{} still waits, although the cluster is healthy, and the lock has been free "
-                     "for {} ms",
-                     text_of(claim), (now - state.began.time).ns / million);
+                     "for {}",
+                     text_of(claim), span_in_seconds(now - state.began.time));
 }
 
 /// A renewal also keeps the grants that the application has given up, or has never heard of.
@@ -442,9 +445,9 @@ void ClientJudge::check_watch(const Claim& watch) {
         stage_, Wake2, "observer-not-told",
         stage_.now.time - std::max(stage_.soon(), seconds(1)) - delay_of_wait(*watch.process) <=
             due,
-        "an observer of {} still waits {} ms after its answer was due, although the "
+        "an observer of {} still waits {} after its answer was due, although the "
         "cluster is healthy",
-        stage_.settings.locks[watch.lock], (stage_.now.time - due).ns / million);
+        stage_.settings.locks[watch.lock], span_in_seconds(stage_.now.time - due));
 }
 
 }  // namespace lockstep::services::adversary

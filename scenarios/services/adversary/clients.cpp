@@ -1,5 +1,6 @@
 // The layer `client`: the layer `node`, called by the logic of lockstep::Client and of
 // `lockstepctl lock`. Each call, hang-up and answer is a message that the scheduler owns.
+#include "core/base/in_seconds.hpp"
 #include "core/holder/http.hpp"
 #include "scenarios/services/adversary/applications.hpp"
 #include "scenarios/services/adversary/client_judge.hpp"
@@ -195,8 +196,8 @@ void Clients::overload(Choices& choices) {
         std::min(stage.settings.ttl, longest_backoff) / std::int64_t(1 + choices.below(8));
     overloaded_until_ = stage.now.time + lasts;
     end_calm();
-    stage.tell(NoteKind::Fault, {}, "FAULT: no server finishes a TLS handshake for {}.{:03} s",
-               lasts.ns / million / 1'000, lasts.ns / million % 1'000);
+    stage.tell(NoteKind::Fault, {}, "FAULT: no server finishes a TLS handshake for {}",
+               span_in_seconds(lasts));
     for (Seat& seat : seats_) seat.idle.clear();
 }
 
@@ -207,9 +208,8 @@ void Clients::slow_down(Choices& choices) {
     const std::int64_t percent = percent_of_lease.at(choices.below(percent_of_lease.size()));
     const Duration time = std::min(stage.settings.ttl * percent / 100, slowest_answer);
     client_judge().set_answer_time(time);
-    stage.tell(NoteKind::Fault, {},
-               "FAULT: from now on, each answer takes {}.{:03} s to reach its client",
-               time.ns / million / 1'000, time.ns / million % 1'000);
+    stage.tell(NoteKind::Fault, {}, "FAULT: from now on, each answer takes {} to reach its client",
+               span_in_seconds(time));
 }
 
 /// The servers still reach each other, so a client that knows another one must be served.

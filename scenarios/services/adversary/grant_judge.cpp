@@ -1,5 +1,6 @@
 #include "scenarios/services/adversary/grant_judge.hpp"
 
+#include "core/base/in_seconds.hpp"
 #include "scenarios/audit/objection.hpp"
 #include "scenarios/services/adversary/scale.hpp"
 
@@ -14,10 +15,6 @@ std::string_view name_in(std::string_view label) {
     const auto* const end =
         std::find_if(label.begin() + (label.empty() ? 0 : 1), label.end(), is_control);
     return {label.begin(), end};
-}
-
-std::int64_t ms_between(sim::SimTime from, sim::SimTime to) {
-    return ((to - from).ns + million - 1) / million;
 }
 
 }  // namespace
@@ -142,9 +139,9 @@ void GrantJudge::check_new(const Grant& grant) {
     const Duration delay = stage_.settings.lock_delay;
     if (!last.expired || !last.ended || delay.ns == 0) return;
     LOCKSTEP_PROMISE(stage_, Time2, "ended-early", grant.began.time - last.ended->time >= delay,
-                     "{} comes {} ms after its holder's lease expired; the lock delay is {} ms",
-                     text_of(grant), ms_between(last.ended->time, grant.began.time),
-                     delay.ns / million);
+                     "{} comes {} after its holder's lease expired; the lock delay is {}",
+                     text_of(grant), span_in_seconds(grant.began.time - last.ended->time),
+                     span_in_seconds(delay));
 }
 
 /// Either may come first: the end of the grant, or the answer that names it.
@@ -154,8 +151,8 @@ void GrantJudge::check_end(const Grant& grant) {
         LOCKSTEP_PROMISE(stage_, Time3, "ended-early",
                          stage_.settings.hold_max.ns > 0 &&
                              grant.ended->time - grant.began.time >= stage_.settings.hold_max,
-                         "{} is ended after {} ms, before lease.hold_max is over", text_of(grant),
-                         ms_between(grant.began.time, grant.ended->time));
+                         "{} is ended after {}, before lease.hold_max is over", text_of(grant),
+                         span_in_seconds(grant.ended->time - grant.began.time));
     if (!grant.named || grant.hold_ended) return;
     const Consent consent = consent_(grant);
     LOCKSTEP_PROMISE(stage_, Lock6, "ended-by-other-request",
@@ -165,16 +162,16 @@ void GrantJudge::check_end(const Grant& grant) {
                      text_of(grant));
     LOCKSTEP_PROMISE(stage_, Lock3, "expired-early",
                      consent == Consent::AtOnce || grant.ended->time >= grant.promised,
-                     "{} ends {} ms before the time that an answer has promised", text_of(grant),
-                     ms_between(grant.ended->time, grant.promised));
+                     "{} ends {} before the time that an answer has promised", text_of(grant),
+                     span_in_seconds(grant.promised - grant.ended->time));
 }
 
 void GrantJudge::check_end(SessionId id, const Lease& lease) {
     if (!lease.expired || !lease.ended) return;
     LOCKSTEP_PROMISE(stage_, Lock3, "expired-early", lease.ended->time >= lease.promised,
-                     "session {}{} expires {} ms before the time that an answer has promised",
+                     "session {}{} expires {} before the time that an answer has promised",
                      id.value, stage_.in_shard(group_),
-                     ms_between(lease.ended->time, lease.promised));
+                     span_in_seconds(lease.promised - lease.ended->time));
 }
 
 Grant& GrantJudge::name(NodeId caller, std::size_t lock, FencingToken token, sim::SimTime until) {

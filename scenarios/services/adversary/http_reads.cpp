@@ -1,4 +1,5 @@
 // Judges reads and watches: each shows a state that the lock had at some time of the call.
+#include "core/base/in_seconds.hpp"
 #include "scenarios/services/adversary/http_judge.hpp"
 
 #include <algorithm>
@@ -28,19 +29,20 @@ void HttpJudge::on_shown(const HttpCall& call, const HttpAnswer::Lock& shown) {
     LOCKSTEP_PROMISE(stage_, Http1, "grant-carries-its-value",
                      shown.holder == label_of(acquire) && shown.value == acquire.value &&
                          shown.lease == grants.find(grant->session)->ttl,
-                     R"({} {} shows token {} with holder {}, value "{}" and a lease of {} ms, )"
+                     R"({} {} shows token {} with holder {}, value "{}" and a lease of {}, )"
                      "which is not what its acquire has asked for",
                      call.method, call.target, shown.token.value, shown.holder, shown.value,
-                     shown.lease.ns / million);
+                     span_in_seconds(shown.lease));
     if (!shown.held_for) return;
     const Duration age = stage_.now.time - grant->began.time;
     LOCKSTEP_PROMISE(stage_, Http1, "times-of-grant",
                      *shown.held_for <= age && shown.at_least <= acquire.at_least &&
                          shown.at_least + milliseconds(1) >= acquire.at_least - age,
-                     "{} {} says that token {} is {} ms old and lasts for at least {} ms more, but "
-                     "it is {} ms old, and has a minimum time of {} ms",
-                     call.method, call.target, shown.token.value, shown.held_for->ns / million,
-                     shown.at_least.ns / million, age.ns / million, acquire.at_least.ns / million);
+                     "{} {} says that token {} is {} old and lasts for at least {} more, but "
+                     "it is {} old, and has a minimum time of {}",
+                     call.method, call.target, shown.token.value, span_in_seconds(*shown.held_for),
+                     span_in_seconds(shown.at_least), span_in_seconds(age),
+                     span_in_seconds(acquire.at_least));
 }
 
 void HttpJudge::on_list(const HttpCall& call, const HttpAnswer& answer) {

@@ -1,4 +1,5 @@
 // Judges refusals: the reason of each must have been true at some time of the call.
+#include "core/base/in_seconds.hpp"
 #include "scenarios/services/adversary/http_judge.hpp"
 #include "scenarios/services/adversary/scale.hpp"
 
@@ -75,8 +76,8 @@ void HttpJudge::on_taken(const HttpCall& call) {
         return;
     const Duration took = stage_.now.time - call.fate.sent.time;
     LOCKSTEP_PROMISE(stage_, Time4, "wait-too-short", took >= call.wait,
-                     "{} is refused {} after {} ms, but it wants to wait for {} ms", label_of(call),
-                     name_of(call.lock), took.ns / million, call.wait.ns / million);
+                     "{} is refused {} after {}, but it wants to wait for {}", label_of(call),
+                     name_of(call.lock), span_in_seconds(took), span_in_seconds(call.wait));
 }
 
 /// A success of such a call fails the checks of its grant or session, as that of any stranger does.

@@ -2,6 +2,7 @@
 //
 // What a server can do by itself is judged on its own clock, whatever the faults are. What needs
 // the cluster is judged from the end of the last fault.
+#include "core/base/in_seconds.hpp"
 #include "scenarios/services/adversary/http_judge.hpp"
 
 #include <algorithm>
@@ -28,17 +29,17 @@ void HttpJudge::check_open(std::size_t number, Duration timeout, LocalTime clock
     const HttpCall::Fate& fate = call.fate;
     const LocalTime timed_out = fate.arrived + timeout;
     LOCKSTEP_PROMISE(stage_, Http1, "answer-late", clock <= timed_out + call.wait + stage_.soon(),
-                     "n{} has not answered call {} after {} ms, although it has run its timers",
-                     fate.server.value, number + 1, (clock - fate.arrived).ns / million);
+                     "n{} has not answered call {} after {}, although it has run its timers",
+                     fate.server.value, number + 1, span_in_seconds(clock - fate.arrived));
     if (call.verb != Verb::Watch) return;
     // Until its timeout, the watch may still be asking the leader how new an answer must be.
     const Shown& shown = hosts_[fate.server.value].locks[call.lock];
     LOCKSTEP_PROMISE(
         stage_, Http1, "watch-wakes",
         shown.token == call.token || clock <= std::max(timed_out, shown.since) + stage_.soon(),
-        "n{} has known for {} ms that the token of {} is {}, and has not told call {}, "
+        "n{} has known for {} that the token of {} is {}, and has not told call {}, "
         "which watches token {}",
-        fate.server.value, (clock - std::max(fate.arrived, shown.since)).ns / million,
+        fate.server.value, span_in_seconds(clock - std::max(fate.arrived, shown.since)),
         name_of(call.lock), shown.token.value, number + 1, call.token.value);
 }
 
@@ -59,8 +60,8 @@ void HttpJudge::check_told(std::size_t number) {
         return;
     LOCKSTEP_PROMISE(stage_, Live2, "healthy-cluster-answers",
                      waits && age <= call.wait + stage_.soon(),
-                     "call {} has had no answer for {} ms, although the cluster is healthy",
-                     number + 1, age.ns / million);
+                     "call {} has had no answer for {}, although the cluster is healthy",
+                     number + 1, span_in_seconds(age));
     const auto states = model.since(call.fate.sent.step);
     const auto is_news = [&](const CallModel::State& state) {
         if (call.verb == Verb::Watch) return state.token != call.token;
@@ -78,13 +79,13 @@ void HttpJudge::check_told(std::size_t number) {
     const Duration lease = grant == nullptr
                                ? stage_.settings.ttl * 3
                                : grants_[group_of(call.lock)].find(grant->session)->ttl;
-    LOCKSTEP_PROMISE(
-        stage_, Wake2, "waiter-not-told",
-        stage_.now.time <=
-            std::max(from + (may_be_lost ? lease : Duration()), since) + stage_.soon(),
-        "call {} still waits for {}, {} ms after it could have been answered, although "
-        "the cluster is healthy",
-        number + 1, name_of(call.lock), (stage_.now.time - std::max(from, since)).ns / million);
+    LOCKSTEP_PROMISE(stage_, Wake2, "waiter-not-told",
+                     stage_.now.time <=
+                         std::max(from + (may_be_lost ? lease : Duration()), since) + stage_.soon(),
+                     "call {} still waits for {}, {} after it could have been answered, although "
+                     "the cluster is healthy",
+                     number + 1, name_of(call.lock),
+                     span_in_seconds(stage_.now.time - std::max(from, since)));
 }
 
 bool HttpJudge::may_renew(const HttpCall& call, const Grant& grant) const {
@@ -115,8 +116,8 @@ void HttpJudge::check_overdue(std::size_t lock, NodeId leader, LocalTime clock) 
             grants.grants_of(lock).back().ended.value_or(stage_.now).time, stage_.calm_since);
         LOCKSTEP_PROMISE(stage_, Time2, "ended-late",
                          now <= from + stage_.settings.lock_delay + stage_.soon(),
-                         "the lock delay of {} has lasted {} ms in a healthy cluster",
-                         name_of(lock), (now - from).ns / million);
+                         "the lock delay of {} has lasted {} in a healthy cluster", name_of(lock),
+                         span_in_seconds(now - from));
         return;
     }
     const Duration lease = grants.find(grant->session)->ttl;
@@ -144,9 +145,9 @@ void HttpJudge::check_overdue(std::size_t lock, NodeId leader, LocalTime clock) 
     }
     due = std::min(due, revoked);
     LOCKSTEP_PROMISE(stage_, Live3, "grant-overdue", now <= due + stage_.soon(),
-                     "{} still holds {} with token {}, {} ms after its time is over, although the "
+                     "{} still holds {} with token {}, {} after its time is over, although the "
                      "cluster is healthy",
-                     grant->label, name_of(lock), grant->token.value, (now - due).ns / million);
+                     grant->label, name_of(lock), grant->token.value, span_in_seconds(now - due));
 }
 
 bool HttpJudge::is_idle() const {

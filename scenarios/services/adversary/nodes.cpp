@@ -1,5 +1,6 @@
 #include "scenarios/services/adversary/nodes.hpp"
 
+#include "core/base/in_seconds.hpp"
 #include "core/node/ask.hpp"
 #include "scenarios/audit/backup_audit.hpp"
 #include "scenarios/services/adversary/decisions.hpp"
@@ -177,10 +178,10 @@ void Nodes::check_timer(const HttpCall& call, const HttpAnswer& answer) {
     const Duration promised = call.fate.sent.time + answer.valid_for - stage.now.time;
     const Duration timed = leader.lease_end(grant->session) - newest->clock;
     LOCKSTEP_PROMISE(stage, Lock3, "lease-not-timed", promised.ns <= 0 || timed >= promised,
-                     "{} {} promises a lease for another {} ms, but its leader n{} would end it "
-                     "after {} ms",
-                     call.method, call.target, promised.ns / million, newest->id.value,
-                     timed.ns / million);
+                     "{} {} promises a lease for another {}, but its leader n{} would end it "
+                     "after {}",
+                     call.method, call.target, span_in_seconds(promised), newest->id.value,
+                     span_in_seconds(timed));
 }
 
 /// A backup is hardest if one old lease is longer than every server's limit. Drawn moves hardly

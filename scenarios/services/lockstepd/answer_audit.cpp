@@ -1,4 +1,5 @@
 // Compares what answers say with what the servers have applied.
+#include "core/base/in_seconds.hpp"
 #include "core/node/config.hpp"
 #include "scenarios/audit/objection.hpp"
 #include "scenarios/services/lockstepd/http_audit.hpp"
@@ -43,9 +44,8 @@ void HttpAudit::check_claim(const Claim& claim) {
                         "one acquire of {} holds or waits twice", lock);
         const Duration least = shrink(quiet.in(scene_.settings), scene_.settings.drift_bound);
         const bool was_quiet = !scene_.weather.clocks_sound() || claim.began.ns >= least.ns;
-        LOCKSTEP_DEMAND("restore-is-quiet", was_quiet,
-                        "the restored cluster granted {} after {} ms", lock,
-                        claim.began.ns / million);
+        LOCKSTEP_DEMAND("restore-is-quiet", was_quiet, "the restored cluster granted {} after {}",
+                        lock, span_in_seconds({claim.began.ns}));
     } else if (claim.end == Claim::End::Released) {
         check_released(claim);
     } else if (claim.end == Claim::End::Withdrawn && claim.token) {

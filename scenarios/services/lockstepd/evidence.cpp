@@ -1,6 +1,7 @@
 #include "scenarios/services/lockstepd/evidence.hpp"
 
 #include "core/base/format.hpp"
+#include "core/base/in_seconds.hpp"
 #include "scenarios/services/lockstepd/scene.hpp"
 #include "scenarios/world/upgrade_plan.hpp"
 
@@ -174,9 +175,10 @@ void Evidence::check_wait(const Exchange& exchange) {
     sink_->checked(PropertyId::Time4);
     const Duration waited = sink_->now() - exchange.sent;
     if (waited >= shrink(call.wait, scene_.settings.drift_bound)) return;
-    sink_->object(PropertyId::Time4, "wrong-wait", exchange.caller,
-                  fmt::format("asked for lock {} with a waitMs of {}, and got 409 after {} ms",
-                              name_of(call.lock), call.wait.ns / million, waited.ns / million));
+    sink_->object(
+        PropertyId::Time4, "wrong-wait", exchange.caller,
+        fmt::format("asked for lock {} with a maximum wait of {}, and got 409 after {}",
+                    name_of(call.lock), span_in_seconds(call.wait), span_in_seconds(waited)));
 }
 
 /// Judges a renewal or release that has the token and the clientId of a grant.
@@ -222,11 +224,10 @@ void Evidence::check_renewal(sim::ProcessId caller, Hold& hold) {
     if (sent == sim::SimTime::never()) return;
     sink_->checked(PropertyId::Quorum1);
     if (leases_[hold.session].confirmed >= sent) return;
-    sink_->object(
-        PropertyId::Quorum1, "renewal-unconfirmed", caller,
-        fmt::format("got 200 for a renewal that it sent at {} ms; no leader had confirmed "
-                    "that lease with a majority since then",
-                    sent.ns / million));
+    sink_->object(PropertyId::Quorum1, "renewal-unconfirmed", caller,
+                  fmt::format("got 200 for a renewal that it sent at {}; no leader had confirmed "
+                              "that lease with a majority since then",
+                              span_in_seconds({sent.ns})));
 }
 
 /// A sessionId lists one session of each group, and is over as soon as any of them is.

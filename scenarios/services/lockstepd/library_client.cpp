@@ -1,6 +1,7 @@
 #include "scenarios/services/lockstepd/library_client.hpp"
 
 #include "core/base/format.hpp"
+#include "core/base/in_seconds.hpp"
 #include "scenarios/audit/objection.hpp"
 #include "scenarios/services/lockstepd/rude_settings.hpp"
 
@@ -176,9 +177,9 @@ void LibraryClient::judge_leftovers() {
             for (const Claim* claim : request.report.claims())
                 LOCKSTEP_DEMAND("client-leaves-nothing",
                                 claim->over() || std::max(claim->granted, request.ended) > long_ago,
-                                "it keeps {} (token {}) for a request that ended at {} ms",
+                                "it keeps {} (token {}) for a request that ended at {}",
                                 request.report.name(), claim->token.value,
-                                request.ended.ns / million);
+                                span_in_seconds({request.ended.ns}));
     });
 }
 

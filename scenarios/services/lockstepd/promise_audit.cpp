@@ -1,5 +1,6 @@
 // Every answer that names a grant is a promise: the grant stays until its time has passed, unless
 // its holder ends it, or an operator who has accepted the risk.
+#include "core/base/in_seconds.hpp"
 #include "scenarios/audit/objection.hpp"
 #include "scenarios/services/lockstepd/http_audit.hpp"
 #include "scenarios/services/lockstepd/scene.hpp"
@@ -40,8 +41,8 @@ void HttpAudit::check_lease(SessionId id, const Claims::Session& session) {
     const Promise& promise = promised.mapped();
     const bool lease_lasted = session.expired >= promise.until;
     LOCKSTEP_DEMAND("lease-lasts", lease_lasted,
-                    "a lease expired {} us before the time that call {} was promised",
-                    (promise.until - session.expired).ns / 1'000, promise.by.value);
+                    "a lease expired {} before the time that call {} was promised",
+                    span_in_seconds(promise.until - session.expired), promise.by.value);
 }
 
 /// The answer says that the grant exists, and lasts for `lease`.
@@ -106,8 +107,8 @@ void HttpAudit::check_times(const Record& record, const Answer& answer) {
         const bool held_so_long =
             claim.granted + shrink(shown.held_for, drift) <= record.answered + coarse;
         LOCKSTEP_DEMAND("reads-show-table", held_so_long || !scene_.weather.clocks_sound(),
-                        "{}, but {} has not been held for {} ms", told(record, answer), shown.name,
-                        shown.held_for.ns / million);
+                        "{}, but {} has not been held for {}", told(record, answer), shown.name,
+                        span_in_seconds(shown.held_for));
     }
 }
 
@@ -145,8 +146,8 @@ void HttpAudit::check_released(const Claim& claim) {
     const Promise& promised = told_[grant];
     LOCKSTEP_DEMAND(
         "revocation-waits", claim.ended >= promised.until || !scene_.weather.clocks_sound(),
-        "{} (token {}) was revoked {} us before the time that call {} was promised", lock,
-        claim.token.value, (promised.until - claim.ended).ns / 1'000, promised.by.value);
+        "{} (token {}) was revoked {} before the time that call {} was promised", lock,
+        claim.token.value, span_in_seconds(promised.until - claim.ended), promised.by.value);
 }
 
 void HttpAudit::check_revocation(const Record& record, const Answer& answer) {

@@ -1,5 +1,6 @@
 #include "scenarios/services/lockstepd/request_report.hpp"
 
+#include "core/base/in_seconds.hpp"
 #include "scenarios/audit/objection.hpp"
 
 #include <algorithm>
@@ -64,8 +65,8 @@ bool RequestReport::may_act() {
         const Duration since = process_.true_now() - *revoked;
         LOCKSTEP_DEMAND("holder-learns-of-revocation",
                         since <= stretch(scene_.times.lease, scene_.settings.drift_bound),
-                        "it still works under {}, {} ms after an operator has revoked it", name(),
-                        since.ns / million);
+                        "it still works under {}, {} after an operator has revoked it", name(),
+                        span_in_seconds(since));
     });
     return true;
 }

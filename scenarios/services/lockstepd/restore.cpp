@@ -1,6 +1,7 @@
 #include "scenarios/services/lockstepd/restore.hpp"
 
 #include "core/base/assert.hpp"
+#include "core/base/in_seconds.hpp"
 #include "core/raft/wal.hpp"
 #include "scenarios/audit/backup_audit.hpp"
 #include "scenarios/services/lockstepd/http_client.hpp"
@@ -217,8 +218,8 @@ node::RestorePlan Restore::plan(const sim::Process& process) {
     LOCKSTEP_ASSERT(planned.ok(), "restore fails: {}", planned.error().message);
     scene_.recorder.note_as(world::NoteKind::Milestone, process.id(),
                             "begins a new cluster from a backup, with tokens above {} and a quiet "
-                            "time of {} ms",
-                            planned.value().first.value, planned.value().quiet.ns / million);
+                            "time of {}",
+                            planned.value().first.value, span_in_seconds(planned.value().quiet));
     if (!wishes.quiet)
         world::always_audited(scene_.recorder, world::Judge::Http, process.id(), [&] {
             audit::check_quiet_time(planned.value().quiet, backup.lease_max);

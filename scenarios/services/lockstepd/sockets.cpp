@@ -1,5 +1,6 @@
 #include "scenarios/services/lockstepd/sockets.hpp"
 
+#include "core/base/in_seconds.hpp"
 #include "core/node/ask.hpp"
 #include "properties/facts/margins.hpp"
 #include "scenarios/world/audited.hpp"
@@ -101,8 +102,8 @@ void Sockets::check_dead_connections() {
         properties::Margins::note("dead-connection-is-closed", silent, promised);
         world::audited(scene_.recorder, world::Judge::Audits, process_.id(), [&] {
             LOCKSTEP_DEMAND("dead-connection-is-closed", silent <= promised,
-                            "it keeps its connection with {}, which has been dead for {} ms", peer,
-                            silent.ns / million);
+                            "it keeps its connection with {}, which has been dead for {}", peer,
+                            span_in_seconds(silent));
         });
     }
 }

@@ -1,4 +1,5 @@
 // A watch names a holder that the lock had during the call, with its value, and does so soon.
+#include "core/base/in_seconds.hpp"
 #include "scenarios/audit/objection.hpp"
 #include "scenarios/services/lockstepd/http_audit.hpp"
 #include "scenarios/services/lockstepd/scene.hpp"
@@ -55,8 +56,8 @@ void HttpAudit::check_watch(const Record& record, const Answer& answer, Duration
     const bool healthy = scene_.weather.healthy_since(lately) && scene_.serves_all(record.server) &&
                          !was_crowded_since(lately);
     LOCKSTEP_DEMAND("watch-wakes", !healthy || change >= lately,
-                    "{}, only {} ms after the holder had changed", told(record, answer),
-                    (record.answered - change).ns / million);
+                    "{}, only {} after the holder had changed", told(record, answer),
+                    span_in_seconds(record.answered - change));
 }
 
 }  // namespace lockstep::services::lockstepd

@@ -1,5 +1,6 @@
 #include "scenarios/services/lockstepd/wrapper_run.hpp"
 
+#include "core/base/in_seconds.hpp"
 #include "scenarios/audit/objection.hpp"
 
 #include <algorithm>
@@ -75,9 +76,9 @@ void WrapperRun::judge() const {
         else
             LOCKSTEP_DEMAND("wrapper-leaves-nothing",
                             claim->ended <= ended_ || holder_.may_leave_lock(),
-                            "its wrapper ended at {} ms without a warning, but holds or awaits {} "
+                            "its wrapper ended at {} without a warning, but holds or awaits {} "
                             "after that",
-                            ended_.ns / million, request_.name());
+                            span_in_seconds({ended_.ns}), request_.name());
     }
 }
 
@@ -89,8 +90,8 @@ void WrapperRun::judge_at_least(const Claim& claim) const {
     LOCKSTEP_DEMAND(
         "wrapper-keeps-at-least",
         claim.ended >= claim.granted + shrink(time, drift) || scene_.audit.may_be_revoked(claim),
-        "{} (token {}) was free after {} ms, before --at-least was over", request_.name(),
-        claim.token.value, (claim.ended - claim.granted).ns / million);
+        "{} (token {}) was free after {}, before --at-least was over", request_.name(),
+        claim.token.value, span_in_seconds(claim.ended - claim.granted));
     // Servers need not count time with trouble, and each trouble may cost a little more. After
     // that, the lease may have to run out.
     const sim::SimTime over =
@@ -99,9 +100,9 @@ void WrapperRun::judge_at_least(const Claim& claim) const {
                                                 stretch(scene_.times.lease, drift));
     const sim::SimTime end = std::min(claim.ended, process_.true_now());
     LOCKSTEP_DEMAND("at-least-ends-on-time", end <= due,
-                    "{} (token {}) was still taken after {} ms, with an --at-least of {} ms",
-                    request_.name(), claim.token.value, (end - claim.granted).ns / million,
-                    time.ns / million);
+                    "{} (token {}) was still taken after {}, with an --at-least of {}",
+                    request_.name(), claim.token.value, span_in_seconds(end - claim.granted),
+                    span_in_seconds(time));
 }
 
 }  // namespace lockstep::services::lockstepd

@@ -2,6 +2,7 @@
 
 #include "core/base/assert.hpp"
 #include "core/base/format.hpp"
+#include "core/base/in_seconds.hpp"
 #include "core/base/joined.hpp"
 #include "support/text/text.hpp"
 
@@ -56,7 +57,7 @@ std::string change_text(const PlayedFault& played, const Setup& setup, bool begi
     if (begins && setup.servers() > 1 &&
         (fault.aim.name == "leader" || fault.aim.name == "follower"))
         name += fault.aim.name == "leader" ? ", the leader," : ", a follower,";
-    const std::string amount = harness::span_in_seconds({std::abs(fault.amount.ns)});
+    const std::string amount = span_in_seconds({std::abs(fault.amount.ns)});
     switch (fault.kind) {
         case sim::FaultKind::Pause:
             return begins ? name + " is paused" : "the pause of " + name + " ends";

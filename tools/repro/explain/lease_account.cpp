@@ -1,5 +1,6 @@
 // Explains how a lease ended, and whether the service or the client broke a rule.
 #include "core/base/format.hpp"
+#include "core/base/in_seconds.hpp"
 #include "tools/repro/explain/telling.hpp"
 
 #include <algorithm>

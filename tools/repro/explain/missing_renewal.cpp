@@ -1,5 +1,6 @@
 // Explains why a holder that was running did not renew its lease in time.
 #include "core/base/format.hpp"
+#include "core/base/in_seconds.hpp"
 #include "properties/facts/property_traits.hpp"
 #include "tools/repro/explain/traces.hpp"
 

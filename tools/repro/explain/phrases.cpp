@@ -1,6 +1,7 @@
 #include "tools/repro/explain/phrases.hpp"
 
 #include "core/base/format.hpp"
+#include "core/base/in_seconds.hpp"
 #include "harness/verdict/tally.hpp"
 #include "scenarios/world/decision_words.hpp"
 #include "sim/fault_parts.hpp"

@@ -1,6 +1,7 @@
 // Explains work after a deadline, violated liveness properties, and properties without an
 // explanation of their own.
 #include "core/base/format.hpp"
+#include "core/base/in_seconds.hpp"
 #include "tools/repro/explain/traces.hpp"
 
 #include <algorithm>

@@ -1,5 +1,6 @@
 // Explains what took longer or shorter than configured.
 #include "core/base/format.hpp"
+#include "core/base/in_seconds.hpp"
 #include "tools/repro/explain/telling.hpp"
 
 namespace lockstep::harness {

@@ -1,5 +1,6 @@
 // Explains why a client waited too long for a lock.
 #include "core/base/format.hpp"
+#include "core/base/in_seconds.hpp"
 #include "harness/services.hpp"
 #include "harness/unused_settings.hpp"
 #include "scenarios/known_systems.hpp"

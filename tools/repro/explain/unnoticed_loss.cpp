@@ -1,5 +1,6 @@
 // Explains how a holder lost its lock without noticing, for services that report few events.
 #include "core/base/format.hpp"
+#include "core/base/in_seconds.hpp"
 #include "harness/services.hpp"
 #include "tools/repro/explain/telling.hpp"
 

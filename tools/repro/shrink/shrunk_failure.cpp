@@ -1,6 +1,7 @@
 #include "tools/repro/shrink/shrunk_failure.hpp"
 
 #include "core/base/format.hpp"
+#include "core/base/in_seconds.hpp"
 #include "core/base/joined.hpp"
 #include "harness/explore/crash_log.hpp"
 #include "harness/explore/isolated.hpp"

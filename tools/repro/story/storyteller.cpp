@@ -1,6 +1,7 @@
 #include "tools/repro/story/storyteller.hpp"
 
 #include "core/base/format.hpp"
+#include "core/base/in_seconds.hpp"
 #include "core/base/joined.hpp"
 #include "harness/verdict/tally.hpp"
 #include "scenarios/world/decision_words.hpp"

@@ -1,6 +1,7 @@
 #include "tools/real/verify/run/site.hpp"
 
 #include "core/base/format.hpp"
+#include "core/base/in_seconds.hpp"
 #include "support/text/text.hpp"
 #include "tools/real/engine/simulated/guest_environment.hpp"
 #include "tools/real/verify/run/variables.hpp"
@@ -64,7 +65,7 @@ void Site::warn_of_unseen(const std::string& who, const std::string& which, cons
 }
 
 std::string length_text(Duration span) {
-    if (span < seconds(1)) return harness::span_in_seconds(span);
+    if (span < seconds(1)) return span_in_seconds(span);
     const std::string text =
         span >= seconds(120) ? harness::long_span_text(span) : adapter::rough_text(span);
     return text.substr(0, text.find(" 00 "));
