@@ -23,8 +23,8 @@ void on_unknown_service(void (*call)());
 bool is_adversary(const std::string& service);
 /// True if `service` names the simulated `lockstepd`, and this program includes it.
 bool is_lockstepd(const std::string& service);
-/// True for `raft` and `lockstepd`, the two services that run Lockstep's core in the simulated
-/// world. Only these two promise to make progress within known times.
+/// True if `service` is "raft" or "lockstepd". Both simulate Lockstep's own lock server, and are
+/// the only services with known time limits for progress.
 bool is_raft_or_lockstepd(const std::string& service);
 
 }  // namespace lockstep::harness

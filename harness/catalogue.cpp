@@ -144,8 +144,9 @@ std::optional<Error> objection_to(const scenario::Scenario& scenario,
         return set.starts_with("service=");
     });
     if (!other_service) {
-        // Reading the file again gives the line of the error. That skips fit_servers(), so the
-        // default number of servers could hide the real objection.
+        // Load the file again to get the line number of the error. load() does not adjust the
+        // default number of servers to the service, so adjust it here. Otherwise an error about
+        // that number could hide the real error.
         const auto with_fitting_servers = +[](const scenario::Scenario& written) {
             scenario::Scenario fitted = written;
             if (const ServiceEntry* service = find_service(fitted.service))
@@ -304,8 +305,8 @@ void keep_former_defaults(scenario::Scenario& scenario) {
     if (service->built_in_as == "dynamodb") keep("timeout", "1s");
 }
 
-/// If `name` is a mixed variant (see mixed_variants.hpp), returns the scenario that it is based on.
-/// Otherwise returns std::nullopt.
+/// If `name` is a generated upgrade test such as "lockstepd-chaos-mixed", returns the original
+/// scenario ("lockstepd-chaos"). Otherwise returns std::nullopt.
 std::optional<scenario::Scenario> swarm_for_mixed(const std::string& name) {
     const std::string source(source_of_mixed(name));
     if (source.empty() || is_path(name) || find_file(name) != nullptr ||

@@ -36,15 +36,17 @@ enum class Effect : std::uint8_t {
     // Why workload.must_survive could not fail.
     HoldsUnopposed,  ///< no healthy holder had to keep its lock through a fault
     HoldsWithoutLock,
-    // The next three effects count the runs that tested fencing or the survival of a grant. Each
-    // run adds 0 or 1.
-    RunsWithRiskCounts,  ///< runs that measured the next two effects; 0 in results of 0.8.0
+    /// Runs that measured RunsWithLateWrite and RunsWithGrantAtRisk. Version 0.8.0 measured
+    /// neither, so this count is 0 in its results.
+    RunsWithRiskCounts,
     /// Runs in which a former holder's write reached the store after a newer holder had used the
     /// store. Refused writes, accepted writes and retries all count.
     RunsWithLateWrite,
-    RunsWithGrantAtRisk,  ///< runs in which a grant outlived the leader that made it
-    // Each effect below is a reason why a run's settings kept the service from working. A run adds
-    // 0 or 1. See excuse_unworkable_settings().
+    /// Runs in which a lock was still held when the server that granted it restarted, or when
+    /// another server became the leader.
+    RunsWithGrantAtRisk,
+    // Each counter below counts the runs in which one kind of bad setting kept the service from
+    // working. See excuse_unworkable_settings().
     RunsWithTiedTimeouts,
     RunsWithLateHeartbeats,
     RunsWithShortConnections,

@@ -18,8 +18,9 @@ using properties::Verdict;
 
 constexpr std::string_view call_applied_twice = "call-applied-twice";
 
-/// Returns the Violation::kind of the property's first violation in this run. If there was no
-/// violation, returns the kind to expect for the run's resource, or "".
+/// Returns the Violation::kind of the first violation of property `id`. If the run did not violate
+/// the property, returns "". The exception is FENCE-2 with a mailer or an endpoint as the resource,
+/// where the default is "call-applied-twice".
 std::string_view kind_of_failure(PropertyId id, const Outcome& outcome) {
     for (const properties::Report& report : outcome.reports)
         if (report.id == id && report.first) return report.first->kind;

@@ -57,7 +57,8 @@ std::string failure_name(properties::PropertyId id);
 std::string failure_name(properties::PropertyId id, std::string_view kind);
 /// The same for a violation of this run, even if it did not occur.
 std::string failure_name(properties::PropertyId id, const Outcome& outcome);
-/// For a run that violates FENCE-2: true if a call took effect twice, false if an update was lost.
+/// Tells the two kinds of FENCE-2 violation apart. Returns true if a call took effect twice, and
+/// false if an update was lost.
 bool ran_job_twice(const Outcome& outcome);
 /// "lost update reproduced, as this scenario intends"
 std::string reproduced_text(const std::vector<properties::PropertyId>& violated);

@@ -18,9 +18,11 @@ std::vector<scenario::Choice> unseen_limits() {
             {"raft.large_table", {"4096", "0..8"}}};
 }
 
-/// Returns settings under which the clients exceed the limits of the lock table. Each limit is low
-/// in only half of the seeds, so that requests also get past it and reach the other limits. Some
-/// workers never get all their locks, so `run.budget` is "unlimited", which checks only safety.
+/// Returns random settings that make the clients hit the limits of the lock table. Each limit is
+/// low in only half of the seeds, so that one limit does not always hide the others.
+///
+/// Some workers never get all their locks with these settings. So `run.budget` is "unlimited",
+/// which turns off the liveness checks.
 std::vector<scenario::Choice> full_table() {
     return {{"service_settings.client", {"session", "session", "drawn", "library"}},
             {"service_settings.name_bytes", {"67108864"}},
@@ -61,8 +63,8 @@ void make_mixed(scenario::Scenario& scenario, std::string_view name) {
     // Draw low limits, because two versions often behave differently only when a limit is reached.
     draw_instead(scenario, unseen_limits());
     if (name == full_table_variant) draw_instead(scenario, full_table());
-    // Drop the scenario's coverage requirements. They were measured with its original settings, so
-    // the variant might miss them.
+    // Drop the scenario's coverage requirements. They were tuned for the original settings, and may
+    // be out of reach with the settings changed above.
     scenario.required_marks.clear();
     scenario.minimum_share.clear();
 }

@@ -4,21 +4,24 @@
 
 #include <string_view>
 
-/// A mixed variant of a scenario switches its servers between an old version and the current one
-/// (scenarios/world/upgrade_plan.hpp). Every scenario with random faults for `lockstepd` has such a
-/// variant. Variants are generated, so they have no scenario files.
+/// Generates rolling-upgrade tests, called mixed variants because old and new servers run together.
+/// For example, "lockstepd-chaos-mixed" is the scenario "lockstepd-chaos" with an upgrade added.
+/// Every `lockstepd` scenario with random faults has such a variant. See also
+/// scenarios/world/upgrade_plan.hpp.
 namespace lockstep::harness {
 
 inline constexpr std::string_view mixed_suffix = "-mixed";
-/// The name of an extra variant, whose low limits make the lock table refuse many requests.
+/// An extra upgrade test, in which low limits make the lock table refuse many requests.
 inline constexpr std::string_view full_table_variant = "lockstepd-limits-mixed";
 
-/// True if the scenario draws random faults for `lockstepd`.
+/// True if the scenario runs `lockstepd` with random faults. Only such scenarios get an upgrade
+/// test.
 bool has_mixed_variant(const scenario::Scenario& scenario);
-/// Returns the name of the scenario on which the mixed variant `name` is based, or "".
+/// Maps the name of an upgrade test to its original scenario, such as "lockstepd-chaos-mixed" to
+/// "lockstepd-chaos". Returns "" if `name` does not end in "-mixed".
 std::string_view source_of_mixed(std::string_view name);
-/// Turns `scenario` into its mixed variant `name`. Each seed of the variant chooses a kind of
-/// upgrade and low limits at random.
+/// Turns `scenario` into the upgrade test called `name`. The seed then chooses the kind of upgrade
+/// (complete, rollback or partial) and the servers' limits.
 void make_mixed(scenario::Scenario& scenario, std::string_view name);
 
 }  // namespace lockstep::harness

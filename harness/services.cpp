@@ -300,8 +300,9 @@ std::optional<scenario::Objection> check_abilities(const ServiceEntry& service,
     return std::nullopt;
 }
 
-/// Returns a scenario without [draw] for each drawn value that can change which processes exist. Of
-/// a range, it takes both ends.
+/// Returns copies of the scenario with the random choices in [draw] replaced by fixed values. The
+/// copies cover each value that can change the set of processes. For a range such as "3..5", they
+/// cover only both ends.
 std::vector<scenario::Scenario> drawn_clusters(const scenario::Scenario& scenario) {
     std::vector<scenario::Scenario> all;
     std::vector<std::string> notes;
@@ -348,8 +349,8 @@ public:
     }
 
 private:
-    /// Objects if the name is that of a process, and there is no such process. scenario::check
-    /// knows all processes of the service `raft`.
+    /// Records an error if `name` refers to a process that does not exist. Skips the service
+    /// `raft`, because scenario::check already validates its process names.
     void process(const std::string& name, const char* where) {
         if (service_.name == "raft" || scenario::aim_of(name).by != sim::Aim::By::Process) return;
         const std::vector<scenario::Scenario> drawn = drawn_clusters(scenario_);

@@ -147,10 +147,10 @@ bool can_be_judged(const scenario::Resolved& settings, properties::PropertyId id
         return name_bytes.in(settings) >= name_bytes.by_default;
     if (id != properties::PropertyId::Wake2 || !is_lockstepd(service.name))
         return has_evidence(service, id);
-    // WAKE-2 demands that a waiter learns of its grant at once. With `crowds`, other clients flood
-    // the server with calls, which can delay that news.
+    // Skip WAKE-2 (a waiter learns of its grant at once) if the setting `crowds` is on. Other
+    // clients then flood the server with calls, which can delay the notification.
     if (services::lockstepd::crowds.in(settings)) return false;
-    // With checkpoints, a renewal may need a log entry, which can wait behind other disk syncs.
+    // If `checkpoint_every` is set, a renewal may need a log entry, and so wait for disk syncs.
     const Duration logged =
         settings.checkpoint_every ? settings.disk.sync_max * 3 - properties::prompt : Duration();
     const Duration notice = std::max(logged, Duration()) + settings.server_link.delay.max * 5 +
@@ -394,8 +394,8 @@ bool Simulation::recover() {
 /// Waits until the run has healed. If hiccups leave the service too little time for that, the run
 /// never heals, and its recovery is not exercised. Returns false if the run is over.
 bool Simulation::settle() {
-    // A fault can delay a message or a disk sync for arbitrarily long. So the time limit for
-    // healing starts only when all delayed messages and syncs have completed, at `settles_`.
+    // Start the timeout no earlier than `settles_`, when the last delayed message or disk sync
+    // completes. A fault can delay either for longer than any fixed timeout.
     const sim::SimTime from = std::max(world_.now(), settles_);
     const Duration limit = longest_settling();
     while (!healed_) {
@@ -490,8 +490,9 @@ Duration Simulation::longest_settling() const {
            settings_.live1_bound() * changes;
 }
 
-/// True if the run must still wait for the operator to finish an operation. The run does not wait
-/// if disks have lost data, or if the cluster is restored from a backup.
+/// True if the run must still wait for the simulated operator, for example to finish adding a
+/// server. The run does not wait if disks have lost data, or if the cluster is restored from a
+/// backup.
 bool Simulation::operator_works() const {
     return operator_ && operator_->unfinished() != nullptr && settings_.recoverable &&
            marks_.count(Mark::DiskDishonest) == 0 && !restores(settings_);

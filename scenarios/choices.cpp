@@ -74,7 +74,7 @@ std::optional<Scenario> repaired_combination(const Scenario& scenario, std::uint
         return std::ranges::count(conflict->keys, choice.key) > 0;
     };
     constexpr int tries_without_own_key = 50;
-    // Counts consecutive conflicts that name only fixed settings, and no randomly drawn setting.
+    // The number of attempts in a row whose conflict involved no randomly drawn setting.
     int in_vain = 0;
     for (int attempt = 0; attempt < 10 * attempts; ++attempt) {
         for (std::size_t i = 0; i < drawn.size(); ++i) {
@@ -94,8 +94,8 @@ std::optional<Scenario> repaired_combination(const Scenario& scenario, std::uint
             invalid->key = "raft.election_timeout_min";
         if (conflict)
             in_vain = std::ranges::any_of(scenario.draws, is_in_conflict) ? 0 : in_vain + 1;
-        // Draw again if the values are invalid or in conflict. But accept the values if many
-        // conflicts in a row name only fixed settings, because another draw is unlikely to help.
+        // Draw again if the values are invalid or conflict with each other. But tolerate a conflict
+        // that keeps arising among fixed settings, because another draw is unlikely to resolve it.
         if (invalid || (conflict && in_vain < tries_without_own_key)) continue;
         for (const auto& lines : drawn) notes.insert(notes.end(), lines.begin(), lines.end());
         return chosen;

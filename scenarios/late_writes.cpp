@@ -24,17 +24,17 @@ public:
           patience_(run.workload.request_timeout.value_or(run.ttl)) {}
 
     void draw() {
-        // Stall a holder in 3 of 4 runs if the resource is a store, because a store checks fencing
-        // tokens. Otherwise stall in only 1 of 4 runs, because each stall lasts longer than a lease
-        // and takes that time away from other faults.
+        // Stalling a holder tests fencing, so do it in 3 of 4 runs if the resource is a store.
+        // Otherwise do it in only 1 of 4 runs, because a stall lasts longer than a lease and leaves
+        // less time for other faults.
         const std::uint64_t quarters = run_.resource == ResourceKind::Store ? 3 : 1;
         if (draws_.below(4) >= quarters) return;
         const std::size_t before = run_.plan.size();
         const Duration latest = std::max(Duration(), run_.faults_for - takeover_ * 2);
         // Start the first stall early, so that even a long lease expires within `faults_for`.
         stall(Duration(), latest / 4);
-        // Plan a second stall if there is time. The first may cause no late write, because another
-        // fault can kill the stalled holder or delay the takeover.
+        // If there is time, stall a holder once more. The first stall may fail to cause a late
+        // write, for example if another fault kills the stalled holder.
         if (run_.faults_for > takeover_ * 4) stall(takeover_ * 2, latest);
         if (const std::size_t added = run_.plan.size() - before; added > 0)
             run_.drawn.push_back(fmt::format("swarm late writes: {} planned", added));
@@ -72,8 +72,8 @@ private:
         const auto kind = one_of(std::move(kinds));
         if (!kind) return;
         const Duration start = between(earliest, latest);
-        // Stall for up to four times the normal takeover time, because each change of leader
-        // restarts the holder's lease.
+        // Stall for up to four times as long as another worker normally needs to get the lock. The
+        // margin is needed because each new leader restarts the holder's lease.
         const Duration length = between(takeover_ * 3 / 2, takeover_ * 4);
         sim::Fault fault;
         fault.kind = *kind;
@@ -85,13 +85,14 @@ private:
         if (*kind == Delay) delay_write(fault, start, length);
         if (*kind == Cut) cut_off(fault, start);
         const std::uint64_t company = draws_.below(4);
-        // Do not combine a cut with a failover. The new leader would restart the lease, so the
-        // lease would not expire during the cut.
+        // Do not add a failover while the holder is cut off from the network. The new leader would
+        // restart the holder's lease, so the lease would not expire in time.
         if (company == 0 && *kind != Cut) fail_over(start);
         if (company == 1) crash_store(start, *kind == Cut ? patience_ : length);
     }
 
-    /// Delays the write and all its retries. The holder gives up, and releases the lock.
+    /// Delays the holder's write and all its retries in the network. The holder times out and
+    /// releases the lock while the write is still in flight.
     void delay_write(sim::Fault fault, Duration start, Duration length) {
         fault.peers = {"resources"};
         fault.direction = sim::Direction::Out;
@@ -99,15 +100,16 @@ private:
         add(std::move(fault), start, patience_);
     }
 
-    /// Cuts the holder off from all other processes. The cut ends shortly before the holder stops
-    /// retrying its write. If the lease has expired by then, the next retry is a late write.
+    /// Cuts the holder off from all other processes until shortly before it stops retrying its
+    /// write. If the lease expires meanwhile, the next retry reaches the store with an outdated
+    /// token.
     void cut_off(sim::Fault fault, Duration start) {
         fault.peers = {"others"};
         add(std::move(fault), start, between(patience_ * 3 / 4, patience_ * 19 / 20));
     }
 
-    /// Adds a failover, so that the stalled holder and the next one get tokens from different
-    /// leaders.
+    /// Crashes or cuts off the leader, so that the stalled holder and the next holder get their
+    /// tokens from different leaders.
     void fail_over(Duration start) {
         const auto kind = one_of({CrashKill, CrashPower, Cut});
         if (!kind || !has_leader_) return;
@@ -136,7 +138,7 @@ private:
     const Swarm& swarm_;
     const bool has_leader_;
     Prng draws_;
-    /// How long it takes until another worker gets a stalled holder's lock, if no other fault hits.
+    /// The normal time from a holder's stall until another worker can get the lock.
     const Duration takeover_;
     const Duration patience_;  ///< how long a worker retries an unanswered write
 };

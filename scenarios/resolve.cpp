@@ -130,8 +130,8 @@ sim::FaultPlan single_faults(sim::Fault fault, std::size_t position, Drawer& dra
 void plan_listed_faults(const Scenario& s, Drawer& draw, Resolved& r) {
     for (std::size_t i = 0; i < s.faults.size(); ++i) {
         sim::FaultPlan faults = single_faults(s.faults[i], i, draw, r);
-        // Up to version 0.8.0, a DropMessage fault without peers dropped only outgoing messages.
-        // Keep that behaviour for repros of those versions.
+        // Repro files from version 0.8.0 or earlier must replay unchanged. In those versions, a
+        // DropMessage fault without peers dropped only outgoing messages.
         for (sim::Fault& fault : faults)
             if (fault.kind == sim::FaultKind::DropMessage && fault.peers.empty() &&
                 fault.direction == sim::Direction::Both && is_repro_up_to(s, "0.8.0"))

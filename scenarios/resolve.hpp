@@ -95,9 +95,9 @@ struct Resolved {
     };
     std::vector<ChosenStrike> chosen_strikes{};
     Duration message_cost{};
-    /// `plan[i]` comes from `Scenario::faults[listed_positions[i]]`. The two indexes can differ,
-    /// because a fault has one entry in `plan` for each target. Random faults come later in `plan`,
-    /// and have no entry here.
+    /// Maps an index in `plan` to the index of the same fault in Scenario::faults. The indexes can
+    /// differ, because a fault with three targets has three entries in `plan`. Random faults come
+    /// last in `plan`, and are not mapped.
     std::vector<std::size_t> listed_positions{};
 
     /// How long a message may wait at a server behind the messages of all other processes.

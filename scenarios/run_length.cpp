@@ -16,10 +16,11 @@ Duration within_limits(Duration span) {
     return std::clamp(span, Duration{}, limits::longest);
 }
 
-/// One iteration of a worker's loop, such as thinking and then holding the lock, at its longest.
+/// The longest time that one iteration (turn) of a worker's loop can take. A typical iteration
+/// idles for a while, and then holds the lock.
 struct Turn {
     Duration length;
-    const char* longest_key = "";  ///< the setting for the longest part of the turn
+    const char* longest_key = "";  ///< the scenario key that adds the most to `length`
 
     void add(const char* key, Duration part) {
         if (within_limits(part) > length) longest_key = key;
@@ -27,9 +28,9 @@ struct Turn {
     }
 };
 
-/// True if the elected worker is meant to lead until a fault removes it. The run may then be
-/// shorter than `workload.hold`. False if `workload.mistake` is ReleasesEarly or ReusesState,
-/// because these bugs show only when the worker gives up its leadership voluntarily.
+/// True if the elected worker is meant to keep its lock until a fault hits. The run can then be
+/// shorter than `workload.hold`. Returns false if the scenario simulates the bug ReleasesEarly or
+/// ReusesState, because those bugs appear only when the worker releases its lock voluntarily.
 bool has_lasting_leader(const Scenario& scenario) {
     const Mistake mistake = scenario.workload.mistake;
     return scenario.workload.kind == WorkloadKind::Election &&
@@ -37,8 +38,8 @@ bool has_lasting_leader(const Scenario& scenario) {
            mistake != Mistake::ReleasesEarly && mistake != Mistake::ReusesState;
 }
 
-/// Returns the longest possible turn of a built-in worker. The turn is empty if the scenario has no
-/// clients, or runs a user's own worker, whose timing is unknown.
+/// Returns the longest time that one iteration of a built-in worker's loop can take. The length is
+/// zero if there are no clients, or if they run a user's own code, whose timing is unknown.
 Turn turn_of(const Scenario& scenario) {
     using enum WorkloadKind;
     const Workload& workload = scenario.workload;
@@ -71,14 +72,16 @@ Duration longest_affordable(const Scenario& scenario) {
                     scenario.swarm ? seconds(21'600) : limits::longest);
 }
 
-/// Returns the `run.faults_for` that the workload needs. The run should last at least three turns
-/// and at least three leases, and should go on for one turn and one lease after the last fault.
+/// Returns the `run.faults_for` that the workload needs. The run must be long enough for:
+/// - three iterations of a worker's loop,
+/// - three leases, and
+/// - one iteration plus one lease after `end_of_faults`.
 Duration time_for_workload(const Scenario& scenario, Duration end_of_faults) {
     const Duration turn = turn_of(scenario).length;
     if (turn == Duration{}) return {};
     const Duration lease = within_limits(scenario.lease.ttl.max);
-    // With Budget::Recoverable, two phases follow `faults_for`: a quiet period, and time for the
-    // workers to finish. Each lasts at least one lease, and counts towards the run's length.
+    // With Budget::Recoverable, the run continues for at least two leases after `faults_for`: one
+    // without faults, and one for the workers to finish. So `faults_for` can be that much shorter.
     const Duration later = scenario.run.budget == Budget::Recoverable ? lease : Duration{};
     return std::min(
         std::max({turn * 3, lease * 3 - later * 2, end_of_faults + turn + lease - later * 2}),
@@ -155,7 +158,7 @@ Duration longest_work(const Workload& workload) {
 bool is_repro_up_to(const Scenario& scenario, std::string_view release) {
     if (!scenario.repro) return false;
     const std::string& version = scenario.repro->version;
-    // Treat a longer version string as newer. As text, "0.10.0" would sort before "0.8.0".
+    // Compare the sizes too, because "0.10.0" is newer than "0.8.0" but sorts before it as text.
     return version.size() == release.size() && version <= release;
 }
 

@@ -12,8 +12,9 @@
 /// has not set.
 namespace lockstep::scenario {
 
-/// Makes the run long enough for all listed faults and operations, and for several turns and leases
-/// of the workload, with any seed. Also works on a scenario that is not yet validated.
+/// Lengthens the run so that, with any seed, there is time for every `[[fault]]` and
+/// `[[operation]]`. Also leaves time for several leases, and for several iterations of a worker's
+/// loop. The scenario need not be validated yet.
 void make_room(Scenario& scenario);
 
 /// Like apply_sets(), but makes room for what the settings have made longer.
@@ -23,8 +24,8 @@ std::optional<Error> apply_sets_with_room(Scenario& scenario,
 /// Returns the smallest `run.faults_for` that gives all faults and the workload enough time.
 Duration time_for_faults(const Scenario& scenario);
 
-/// Returns a warning with advice if the run is too short for a worker's second turn, or for a lease
-/// to expire. Returns "" otherwise, and for a repro. The scenario must be valid.
+/// Returns a warning if the run is too short for two iterations of a worker's loop, or for a lease
+/// to expire. Returns "" otherwise, and always for a repro file. The scenario must be valid.
 std::string short_run_warning(const Scenario& scenario);
 
 /// Returns the time after the faults that workload.served_within and workload.must_survive need to

@@ -418,9 +418,9 @@ std::optional<Objection> objection_to(const Scenario& scenario, const Surroundin
                                                         : around.check_service(scenario);
 }
 
-/// Finds the entry to blame when a validation error names a key that the file does not set. This
-/// happens if an entry conflicts with that key's default. Returns the first entry whose removal
-/// changes the error, or null.
+/// A validation error can name a key that the file does not set, if another entry conflicts with
+/// that key's default value. This function finds that entry. Returns the first entry whose removal
+/// changes the error, or null if there is none.
 const Entry* cause_of(const Objection& objection, const Flattener& file,
                       const Surroundings& around) {
     if (file.lines.contains(objection.key)) return nullptr;

@@ -142,8 +142,8 @@ void FaultInjector::await_new_connection(ProcessId a, ProcessId b) {
 void FaultInjector::swizzle(std::size_t fault) {
     State& state = states_[fault];
     Prng luck(world_.luck(purpose("fault/swizzle"), state.order, 0, 0));
-    // swizzle_one() uses `acts` as its step number, so it must start at 0. Waiting for a trigger
-    // may already have incremented it.
+    // Reset the counter, because swizzle_one() uses it to number its steps from 0. The counter may
+    // be above 0 if this fault had to wait for a trigger.
     state.acts = 0;
     mix(state.peers, luck);
     state.back = state.peers;

@@ -11,8 +11,9 @@ bool are_on_one_side(const Fault& one, const Fault& other) {
         return std::ranges::count(fault.peers, "!" + aim.name) > 0;
     };
     if (!spares(one, other.aim) || !spares(other, one.aim)) return false;
-    // Each fault excludes the other's target from its peers, as "!name". Apart from the targets and
-    // these two exclusions, the faults must be equal.
+    // Two faults on the same side of a partition each exclude the other's target from their peers.
+    // For example, the fault on n1 lists "!n2", and the fault on n2 lists "!n1". Apart from these
+    // names, the two faults must be equal.
     const auto without_both = [&](Fault fault) {
         fault.aim = {};
         std::erase(fault.peers, "!" + one.aim.name);

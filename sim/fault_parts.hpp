@@ -4,9 +4,9 @@
 
 #include <cstddef>
 
-/// Groups the entries of a plan that make up one partition, so that reports show them as one fault.
-/// An entry has only one target. So cutting off a, b and c together takes three consecutive
-/// entries, called parts. The part for a cuts it off from all its peers except b and c.
+/// Groups the plan entries of one network partition, so that reports show them as one fault. Each
+/// entry has only one target, so cutting off {n1, n2} takes two consecutive entries, called parts.
+/// One part cuts n1 off from its peers except n2. The other cuts n2 off from its peers except n1.
 namespace lockstep::sim {
 
 /// The range [begin, end) of indexes into a FaultPlan.
@@ -18,9 +18,10 @@ struct FaultParts {
     bool contains(std::size_t position) const { return begin <= position && position < end; }
 };
 
-/// Returns all parts of the fault at this position. Most faults have only one.
+/// Returns the range of plan entries that form one fault together with `plan[position]`. Only a
+/// partition has more than one entry.
 FaultParts parts_of(const FaultPlan& plan, std::size_t position);
-/// Returns the number of faults in the plan. All parts of a partition count as one fault.
+/// Returns the number of faults in the plan. All entries of one partition count as one fault.
 std::size_t count_whole_faults(const FaultPlan& plan);
 
 }  // namespace lockstep::sim

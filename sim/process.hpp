@@ -139,9 +139,10 @@ public:
     /// end.
     void point(std::uint32_t point);
 
-    /// Sets the processor time that each received or sent message costs. The program gets an
-    /// incoming message only after this time. An outgoing message leaves at once, and its cost
-    /// delays the next incoming message. Other work queues behind messages that arrived earlier.
+    /// Sets the simulated CPU time that the process spends on each message.
+    /// - An incoming message reaches the program only after this time.
+    /// - An outgoing message leaves at once, but delays the next incoming message by this time.
+    /// - Other work, such as a timer, waits behind the messages that arrived earlier.
     void set_message_cost(Duration cost) { message_cost_ = cost; }
 
     /// Null while the process is down.
@@ -273,7 +274,7 @@ private:
 
     Duration message_cost_;
     SimTime busy_until_;  ///< the processor is busy with messages until this time
-    /// True if `busy_until_` already includes the cost of the next message in the backlog.
+    /// True if the CPU time for the next queued message has already been added to `busy_until_`.
     bool has_paid_message_ = false;
 };
 

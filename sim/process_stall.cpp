@@ -1,5 +1,5 @@
-// Runs the work of a process, or lets it wait in the backlog while the process or a strand is
-// stopped, or while its processor is busy.
+// Runs the messages, timers and fibers of a simulated process. This work waits in a queue (the
+// backlog) while the process or one of its threads is paused, or while its CPU is busy.
 #include "core/base/assert.hpp"
 #include "sim/network.hpp"
 #include "sim/process.hpp"

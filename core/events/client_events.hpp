@@ -106,8 +106,9 @@ constexpr bool is_grant_deadline(std::uint64_t key) {
     return key >> 63 != 0;
 }
 
-/// The application learned that it holds the lock. It believes so until LossTold, ReleaseCalled,
-/// CloseCalled, a crash, or the deadline of its session or grant.
+/// The application learned that it holds the lock. The application assumes that it is the holder
+/// until one of these happens: LossTold, ReleaseCalled, CloseCalled, a crash, or the expiry of its
+/// session or grant.
 struct GrantTold {
     static constexpr const char* name = "grant-told";
     LockId lock;

@@ -14,10 +14,10 @@
 namespace lockstep::harness {
 namespace {
 
-/// The base budget of simulated steps for finding one scenario's faults that had no effect.
-/// compare_sample() raises the budget by the steps of four average runs.
+/// Limits the simulation steps spent on repeating one scenario's runs to find faults without
+/// effect. compare_sample() adds the steps of four average runs to this limit.
 constexpr std::uint64_t steps_to_compare = 5'000'000;
-/// Timeout for the comparisons, in case the tested code hangs when a fault is left out.
+/// Wall-clock timeout for repeating runs without a fault. The tested code might hang in such a run.
 constexpr std::chrono::minutes longest_comparison(5);
 
 /// Hashes the events of a run, so that two runs can be compared. Skips the simulator's own events,
@@ -61,7 +61,7 @@ private:
 };
 
 struct Suspect {
-    IdleFault fault;  ///< `fired` counts the compared runs only
+    IdleFault fault;  ///< here, `fired` is summed over the compared runs, not over all runs
     bool is_cleared = false;
 };
 
@@ -94,9 +94,10 @@ public:
 
     const Outcome& original() const { return original_; }
 
-    /// Repeats the run without the suspect fault, and returns the number of simulated steps. If the
-    /// run is unchanged, later comparisons leave this fault out too. That matters for two identical
-    /// faults: removing either one alone changes nothing, but only one is redundant.
+    /// Repeats the run without the fault `suspect`, and returns the number of simulation steps.
+    ///
+    /// A fault without effect stays removed in later comparisons. So if a scenario has two
+    /// identical faults, only the first is reported as having no effect.
     std::uint64_t compare(Suspect& suspect) {
         std::vector<bool> is_left_out = is_left_out_;
         bool has_fired = false;
@@ -131,14 +132,15 @@ private:
 
     const scenario::Resolved settings_;
     scenario::Scenario pinned_;
-    std::vector<bool> is_left_out_;  ///< by position in the plan
+    std::vector<bool> is_left_out_;  ///< one flag for each fault in `settings_.plan`
     EventTrail trail_;
     const Outcome original_;
     std::uint64_t still_fired_;
 };
 
-/// Returns two numbers for each suspect fault: how many runs were compared, and how often it fired
-/// in them. The first number is zero if the fault turned out to have an effect.
+/// Repeats some runs without each suspect fault. Returns two numbers for each fault:
+/// 1. The number of runs compared, or zero if removing the fault changed a run.
+/// 2. How often the fault fired in the compared runs.
 std::vector<std::int64_t> compare_sample(const scenario::Scenario& scenario, const Tally& tally,
                                          std::vector<Suspect> suspects) {
     const std::uint64_t allowed = steps_to_compare + tally.steps() / tally.runs() * 4;

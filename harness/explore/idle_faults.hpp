@@ -10,19 +10,18 @@
 
 namespace lockstep::harness {
 
-/// A fault that fired but had no effect: the compared runs had the same events without it. It is
-/// either one `[[fault]]` of the scenario, or one kind of random fault from `swarm.kinds`.
+/// A fault that fired but had no effect: repeating runs without the fault gave the same events.
+/// Describes either one `[[fault]]` table of the scenario, or one kind of random fault.
 struct IdleFault {
     sim::FaultKind kind = {};
     std::optional<std::size_t> listed;  ///< index in Scenario::faults; empty for a random fault
     std::uint64_t compared_runs = 0;
-    std::uint64_t fired = 0;  ///< how often the fault fired in all runs, compared or not
+    std::uint64_t fired = 0;  ///< how often the fault fired, summed over all runs of the scenario
 };
 
-/// Returns the faults that fired but had no effect. To find them, a child process repeats some runs
-/// without each fault, and compares the events of servers, clients and resources. It stops at the
-/// first difference, so a fault usually costs less than one run. The total work is limited, and a
-/// fault that was never compared is not reported.
+/// Returns the faults that fired but had no effect. A child process repeats some runs with one
+/// fault removed, and compares the events. The search has a step limit, so the list may be
+/// incomplete.
 std::vector<IdleFault> idle_faults(const scenario::Scenario& scenario, const Tally& tally);
 
 }  // namespace lockstep::harness

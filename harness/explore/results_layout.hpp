@@ -11,13 +11,13 @@ namespace lockstep::harness {
 /// written. A change of the encoding needs a new layout, and a new version in the file's first
 /// line.
 enum class ResultsLayout : std::uint8_t {
-    First,    ///< version 2 with plan epoch 2: has fewer properties, and numbers them differently
+    First,    ///< version 2 with plan epoch 2: has fewer properties, with other ids
     Second,   ///< version 2 with plan epoch 3: adds Demands::not_required
     Third,    ///< version 3: adds Violation::kind and Outcome::exercise
     Fourth,   ///< version 4: adds the properties AUDIT-1, HTTP-1 and OWN-1
     Fifth,    ///< version 5: adds Outcome::figures and Demands::held
     Sixth,    ///< version 6: adds Outcome::effects, takeovers and written_faults
-    Seventh,  ///< version 7: adds RunsWithRiskCounts and the effects listed after it
+    Seventh,  ///< version 7: adds the Effect counters from RunsWithRiskCounts onwards
 };
 inline constexpr ResultsLayout current_layout = ResultsLayout::Seventh;
 

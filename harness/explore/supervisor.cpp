@@ -30,9 +30,11 @@ void pass_signal_on(int signal) {
     ::kill(supervised_child, signal);
 }
 
-/// Waits until the child has ended, without reaping it. If the child is still in a run about 1.5 s
-/// after SIGINT or SIGTERM, kills the child and ends this process. A run checks for signals once
-/// per simulated second, so it never sees them if an endless loop keeps simulated time still.
+/// Waits for the child to exit, without reaping it. If the child is still simulating about 1.5 s
+/// after SIGINT or SIGTERM, kills the child and exits.
+///
+/// The kill is needed if the simulated code is in an endless loop. The child checks for signals
+/// only when simulated time advances by a second, which never happens in such a loop.
 void await_end(pid_t child, const CrashRecord& record) {
     constexpr int looks_before_kill = 150;
     constexpr useconds_t between_looks = 10'000;

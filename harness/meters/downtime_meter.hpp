@@ -21,8 +21,8 @@ public:
     explicit DowntimeMeter(const scenario::Resolved& settings);
 
     TimeWithoutService finish(sim::SimTime now);
-    /// True if each group elected a leader at its first attempt, and never needed another one.
-    /// Call finish() first.
+    /// True if every Raft group elected a leader at the first attempt, and kept that leader for the
+    /// whole run. Call finish() first.
     bool has_kept_first_leaders() const;
 
     void on_event(const world::Stamp& stamp, const events::Event& event) override;

@@ -169,8 +169,9 @@ void EffectMeter::on_event(const world::Stamp& stamp, const events::Event& event
     } else if (const auto* refusal = std::get_if<events::WriteRejected>(&event)) {
         if (refusal->token < refusal->held_token) refused_.emplace_back(stamp.process, refusal->op);
         on_write(stamp.process, refusal->token);
-        // If a broken lock gives two holders the same token, on_write() cannot detect the late
-        // write. So a refused write also counts as late, unless it repeats an accepted write.
+        // on_write() detects a late write by its lower token, but a broken lock may give two
+        // holders the same token. So also count a refused write as late, unless it is a duplicate
+        // of an accepted write.
         if (settings_.resource == scenario::ResourceKind::Store &&
             std::ranges::count(accepted_, Write(stamp.process, refusal->op)) == 0)
             count_once(effects_, Effect::RunsWithLateWrite);
@@ -217,8 +218,8 @@ void EffectMeter::on_world_event(const world::Stamp& stamp, const sim::WorldEven
         stopping_ = true;
 }
 
-/// Corrects `counts` so that each partition counts once. The plan splits a partition into one fault
-/// for each process on one side, and the injector has counted all of them.
+/// Corrects `counts` so that a network partition counts as one fault. Cutting off three processes
+/// takes three entries in the fault plan, and `counts` initially includes all three.
 void EffectMeter::count_partitions_once(std::vector<FaultCount>& counts) const {
     for (std::size_t next = 0; next < settings_.plan.size();) {
         const sim::FaultParts parts = sim::parts_of(settings_.plan, next);

@@ -73,8 +73,8 @@ private:
     FlatMap<LockId, Hold> holds_;
     FlatMap<LockId, Crash> crashed_holders_;  ///< until the lock's next grant
     LeaderChanges leaders_;
-    std::vector<bool> fired_;   ///< by position in the plan of faults
-    std::vector<bool> missed_;  ///< by position in the plan of faults
+    std::vector<bool> fired_;   ///< `fired_[i]` is true if fault i of the plan started
+    std::vector<bool> missed_;  ///< `missed_[i]` is true if fault i of the plan could not start
     /// The highest token that each store has seen.
     FlatMap<sim::ProcessId, FencingToken> highest_tokens_;
     std::vector<Write> accepted_;

@@ -204,8 +204,8 @@ void FigureMeter::on_world_event(const world::Stamp& stamp, const sim::WorldEven
         };
         std::ranges::copy_if(client->requests, std::back_inserter(client->suspended), is_over);
         end_requests(*client, is_over);
-        // A session's deadline only suspends its holds (above), because a renewal may resume them.
-        // A single grant can have a deadline too, which ends that hold permanently.
+        // If the deadline belongs to a single grant, the client loses that lock permanently. In
+        // contrast, a renewal can restore the locks after a session's deadline (handled above).
         const auto is_over_for_good = [deadline](const Request& r) {
             return r.held && events::grant_deadline_key(r.lock, r.token) == deadline->key;
         };

@@ -12,10 +12,12 @@ namespace lockstep::harness {
 /// has one report for each property, in their order.
 void add_findings(const world::Recorder& recorder, std::vector<properties::Report>& reports);
 
-/// An early warning is a violation of AUDIT-1 or HTTP-1 that detects a bug before it does harm.
-/// This function removes such warnings from `reports` if the run fails anyway, so that the harm
-/// itself is reported. A run fails anyway if it is stuck, or if it violates another property that
-/// is not in `intended`. Call this function when all verdicts are final.
+/// Removes early warnings from `reports` if the run also has a more serious failure, so that the
+/// user sees that failure. An early warning is a violation of AUDIT-1 or HTTP-1 that detects a bug
+/// before the bug does harm. A more serious failure is a stuck run, or any other violation that is
+/// not listed in `intended`.
+///
+/// Call this function only when all verdicts are final.
 void drop_needless_warnings(const world::Recorder& recorder,
                             const std::vector<std::string>& intended, bool is_stuck,
                             std::vector<properties::Report>& reports);

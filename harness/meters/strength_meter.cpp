@@ -63,8 +63,8 @@ bool silences(const sim::Fault& fault, const scenario::Resolved& settings) {
     });
 }
 
-/// Returns how long the holder's rivals may rest before they ask for the lock again. Returns zero
-/// if there are no rivals, or if they run a user's own code.
+/// Returns the longest time that a worker idles before it requests the lock again. Returns zero if
+/// there is only one client, or if the workers run a user's own code.
 Duration longest_rest(const scenario::Resolved& settings) {
     using enum scenario::WorkloadKind;
     const scenario::Workload& workload = settings.workload;
@@ -184,8 +184,8 @@ void StrengthMeter::client_falls_silent(const world::Stamp& stamp, std::uint32_t
     // A waiter can lose its session, and with it its place in the queue.
     for (const auto& [client, waits] : waiting_)
         if (begun.affects(client) && fault.duration >= settings_.ttl) other_test_ = true;
-    // A fault aimed at `holder` can hit a client that has not yet learned of its grant. `holders_`
-    // does not list that client yet, so check the fault's aim too.
+    // Check the fault's target as well as `holders_`. A client is missing from `holders_` until it
+    // learns of its grant, but a fault aimed at "holder" can hit the client before that.
     begun.of_holder = fault.aim.name == "holder" ||
                       std::any_of(holders_.begin(), holders_.end(), [&](const auto& lock) {
                           return begun.affects(lock.second.client);
@@ -247,7 +247,7 @@ void StrengthMeter::report(Exercise& exercise) const {
         return weak(Weakness::AllSilent, {});
     if (holder_silence_ >= takeover && finished_early_)
         return weak(Weakness::ShortWork, settings_.workload.hold.max);
-    // The holder's lease expired, but the holder was back before a rival asked for the lock.
+    // The holder was silent for longer than its lease, but no other client took the lock meanwhile.
     if (holder_silence_ >= takeover)
         return weak(Weakness::TooShort, holder_silence_, longest_rest(settings_));
     if (holder_silence_ > Duration{}) return weak(Weakness::TooShort, holder_silence_);

@@ -13,7 +13,7 @@
 namespace lockstep::harness {
 namespace {
 
-/// Returns how long a healthy, idle service may take for one call that it writes to its log.
+/// Returns the longest time that a healthy, idle service needs to commit and answer one request.
 Duration plain_call(const scenario::Resolved& settings) {
     // lockstepd forwards calls to its leader, which adds two hops.
     const std::int64_t hops = is_lockstepd(settings.service) ? 4 : 2;
@@ -59,9 +59,11 @@ std::optional<Effect> obstacle_of(const scenario::Resolved& settings, bool may_h
     return std::nullopt;
 }
 
-/// True if a lack of progress by the service can explain this violation. For example, clients that
-/// get no answer keep retrying, and so violate a COST property. Always false for LIVE-5: the user
-/// sets its limits, and wants to know when the service misses them.
+/// True if a stalled service could be the cause of this violation. For example, clients that get no
+/// answer keep retrying, and so exceed a limit on cost.
+///
+/// Returns false for LIVE-5, which checks time limits that the user set. The user wants to see
+/// those violations whatever their cause.
 bool needs_progress(const properties::Violation& violation) {
     if (violation.id == properties::PropertyId::Lock5)
         return violation.kind == "release-not-applied";
@@ -74,9 +76,9 @@ bool needs_progress(const properties::Violation& violation) {
 
 }  // namespace
 
-/// The result includes waiting for one rewrite of the log, and for the appends of all other
-/// workers. If the scenario sets a delay per KiB or a processing time per message, the result is
-/// zero (no known limit), because the limit would depend on the snapshot size and the load.
+/// The limit allows a request to wait for one log rewrite, and for the log appends of all other
+/// workers. Returns zero (no known limit) if the scenario sets a delay per KiB or a CPU cost per
+/// message. The time then depends on the snapshot size and the load.
 Duration longest_request(const scenario::Resolved& settings) {
     if (!is_raft_or_lockstepd(settings.service)) return {};
     if (settings.server_link.per_kib.ns > 0 || settings.disk.per_kib.ns > 0) return {};
@@ -94,9 +96,9 @@ Duration longest_request(const scenario::Resolved& settings) {
            settings.server_link.delay.max * 2 * reordered + settings.timer_resolution;
 }
 
-/// The service always gets live1_bound(), which is ten election timeouts. Clients need extra time,
-/// because they wait for their own timeouts before they retry. So a bound below 20 s is doubled, up
-/// to at most 20 s. For example, 3 s becomes 6 s, 15 s becomes 20 s, and 30 s stays 30 s.
+/// An outage may last live1_bound() (ten election timeouts), plus extra time for clients to time
+/// out and retry. The extra time doubles the bound, but never raises it above 20 s. For example,
+/// 3 s becomes 6 s, 15 s becomes 20 s, and 30 s stays 30 s.
 Duration longest_outage(const scenario::Resolved& settings) {
     if (!is_raft_or_lockstepd(settings.service)) return {};
     return std::clamp(seconds(20), settings.live1_bound(), settings.live1_bound() * 2);
@@ -125,8 +127,8 @@ void excuse_unworkable_settings(const scenario::Resolved& settings, bool may_hav
     }
     if (!has_hindered) return;
     outcome.effects.add(*obstacle);
-    // With nearly equal election timeouts, Raft may never elect a leader. The user gets a warning
-    // about the timeouts, so do not also list what the run failed to exercise.
+    // Nearly equal election timeouts can keep Raft from ever electing a leader. The user gets a
+    // warning about the timeouts, so drop the redundant warning that the run tested too little.
     if (obstacle == Effect::RunsWithTiedTimeouts) outcome.exercise = {};
 }
 

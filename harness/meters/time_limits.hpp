@@ -17,12 +17,12 @@ Duration longest_outage(const scenario::Resolved& settings);
 /// disks or timers are slow. If the user set `run.slack` below its default, it is never raised.
 Duration slack_of(const scenario::Resolved& settings);
 
-/// Excuses a run whose settings leave the service no chance to work, such as a lease that is
-/// shorter than a request. Removes the run's violations of time limits, and records the reason as
-/// an Effect.
+/// Removes violations of time limits from `outcome` if the settings made it impossible for the
+/// service to work. An example is a lease that is shorter than a round trip. Records the cause in
+/// `outcome.effects`.
 ///
-/// `may_have_tied` says whether the run may have had a split vote. Only then do nearly equal
-/// election timeouts count as an excuse.
+/// Pass true for `may_have_tied` if the run may have had a split vote. If it is false, nearly equal
+/// election timeouts are not accepted as a cause.
 void excuse_unworkable_settings(const scenario::Resolved& settings, bool may_have_tied,
                                 Outcome& outcome);
 

@@ -98,8 +98,8 @@ std::string why_no_successor(const scenario::Scenario& scenario) {
                        has_groups ? "group_size" : "servers");
 }
 
-/// Returns a warning if a listed fault crashed the leader, but no other server ever took over.
-/// Returns "" otherwise.
+/// Returns a warning if a `[[fault]]` of the scenario crashed the leader, but no other server ever
+/// took over. Returns "" otherwise.
 std::string missing_failover(const scenario::Scenario& scenario, const Tally& tally) {
     const auto elected = tally.marks().find(std::string(to_string(Mark::LeaderElected)));
     if (elected == tally.marks().end() || elected->second.runs == 0) return "";
@@ -121,8 +121,8 @@ std::string missing_failover(const scenario::Scenario& scenario, const Tally& ta
     return "";
 }
 
-/// True if the user wrote `kind = "failover"` for this fault. Reads the scenario file again,
-/// because the loader has replaced `failover` with the fault that it stands for.
+/// True if the user wrote `kind = "failover"` for this fault. Has to read the scenario file again,
+/// because loading replaces the alias "failover" with "crash-kill".
 bool is_written_as_failover(const Repeat& repeat, std::size_t position) {
     const std::string key = fmt::format("fault[{}].kind", position + 1);
     const std::string name(scenario::failover.name);
@@ -133,8 +133,9 @@ bool is_written_as_failover(const Repeat& repeat, std::size_t position) {
            });
 }
 
-/// In an `election`, "leader" can mean the leading server or the elected worker. Returns a warning
-/// if a fault hits the server although the author may have meant the worker, and "" otherwise.
+/// Returns a warning if the user probably wrote `aim = "leader"` by mistake, and "" otherwise. That
+/// aim hits the leading lock server. In an `election` workload, the user may have meant the elected
+/// worker, which is `aim = "holder"`.
 std::string mistaken_leader(const scenario::Scenario& scenario, const Repeat& repeat,
                             const Tally& tally) {
     const scenario::Workload& workload = scenario.workload;
@@ -159,8 +160,8 @@ std::string mistaken_leader(const scenario::Scenario& scenario, const Repeat& re
         mistaken);
 }
 
-/// True if the user chose the faults, in a file or with --set. Only then does the review warn of
-/// faults without effect, because some faults of built-in scenarios are harmless on purpose.
+/// True if the user chose the faults, in a scenario file or with --set. Only such faults get a "no
+/// effect" warning, because some faults of built-in scenarios are harmless on purpose.
 bool has_users_faults(const Repeat& repeat) {
     return is_scenario_path(repeat.scenario) ||
            std::ranges::any_of(repeat.sets, [](const std::string& set) {

@@ -11,8 +11,8 @@
 /// short, or if a fault had no effect. These warnings never change the exit code.
 namespace lockstep::harness {
 
-/// Reviews the runs of one scenario, and may repeat some of them. The review is empty for repros
-/// and for unchanged built-in scenarios.
+/// Checks whether the runs were long enough and whether each fault had an effect. May repeat some
+/// runs to find out. Returns an empty Review for a repro file or an unchanged built-in scenario.
 Review review_runs(const scenario::Scenario& scenario, const Repeat& repeat, const Tally& tally);
 
 /// Reviews each scenario, and stores the review of `scenarios[i]` in `batch.tallies[i]`.

@@ -50,24 +50,26 @@ std::string label_in_words(sim::Fault fault) {
     return label.replace(label.rfind(rate), rate.size(), rate_words(fault.ppm));
 }
 
-/// Expands an entry of Fault::peers, such as "servers" or "others", into process names. Returns a
-/// role or a zone unchanged.
+/// Expands a group name such as "servers" or "others" into the names of its processes. Returns any
+/// other word, such as "leader" or "zone-1", as the only element.
 std::vector<std::string> peers_named(const std::string& word, const Outcome& outcome) {
     using enum sim::ProcessKind;
     std::vector<std::string> names;
     for (std::size_t i = 0; i < outcome.process_kinds.size(); ++i) {
         const sim::ProcessKind kind = outcome.process_kinds[i];
         const char* group = kind == Server ? "servers" : kind == Client ? "clients" : "resources";
-        // Leave out the probe: it starts after the last fault, so no fault affects it.
+        // Skip the client "probe". It starts after the last fault, so no fault affects it.
         if ((word == "others" || word == group) && outcome.process_names[i] != "probe")
             names.push_back(outcome.process_names[i]);
     }
     return names.empty() ? std::vector{word} : names;
 }
 
-/// Prepares a partition for printing: sets `part.aim` to the names on one side, and `part.peers` to
-/// the names on the other side. `side` lists the first side, as process names or roles. On entry,
-/// `part.peers` must not contain any name from `side`.
+/// Rewrites a partition fault so that it prints both sides, such as "{n1, n2}" and "{n3}". Stores
+/// the first side in `part.aim` and the second in `part.peers`.
+///
+/// `side` gives the processes or roles of the first side. The caller must have removed those names
+/// from `part.peers`.
 void name_both_sides(sim::Fault& part, std::vector<std::string> side, const Outcome& outcome) {
     constexpr std::size_t most_named = 12;
     std::vector<std::string> left_out = side;

@@ -34,9 +34,9 @@ public:
     /// Says what the fault did, for a story. Names the process that it hit, if that is given, in
     /// place of its role. Leaves out the trigger.
     std::string fault_at(std::uint32_t position, sim::ProcessId hit) const;
-    /// Maps each started fault, by its index in the plan, to the process that it hit. fault_at()
-    /// uses the map to name all targets of a partition. If the caller passes no map, fault_at()
-    /// builds one from the run's log.
+    /// Maps the plan index of each started fault to the process that the fault hit. fault_at()
+    /// needs this map to name all processes of a partition. The overload without `hits` builds the
+    /// map from the run's log.
     using Hits = std::map<std::uint32_t, sim::ProcessId>;
     std::string fault_at(std::uint32_t position, sim::ProcessId hit, const Hits& hits) const;
     /// Returns a likely reason why the fault had no effect.

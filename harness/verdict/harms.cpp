@@ -15,8 +15,8 @@ namespace {
 
 using properties::PropertyId;
 
-/// The violations that a user of the lock can notice, each with its wording in reports. The order
-/// puts causes before their consequences.
+/// The violations that users of the lock would notice, with the text that reports print for each.
+/// Causes are listed before their consequences.
 constexpr std::array<std::pair<PropertyId, std::string_view>, 8> harms_to_users{{
     {PropertyId::Grant1, "a grant was lost"},
     {PropertyId::Lock3, "a lease ended early"},

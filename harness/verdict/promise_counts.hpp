@@ -31,7 +31,7 @@ enum class PromiseResult : std::uint8_t {
     NoRival,
     WouldBeExcused,
     NotExercised,
-    Spoilt,  ///< inconclusive, because a related property failed; see NamedPromise::spoilt_by
+    Spoilt,  ///< inconclusive, because a property in NamedPromise::spoilt_by was violated
 };
 PromiseResult result_of(properties::PromiseId id, const Outcome& outcome);
 
@@ -39,14 +39,14 @@ struct PromiseCounts {
     /// By PromiseResult.
     std::array<std::uint64_t, static_cast<std::size_t>(PromiseResult::Spoilt) + 1> runs{};
     Effects of_held;  ///< of the runs in which it held
-    /// The number of runs that broke the promise. Scenarios that intend to break it do not count.
+    /// The number of runs that broke the promise, excluding runs that were expected to break it.
     std::uint64_t failures = 0;
 
     std::uint64_t operator[](PromiseResult result) const {
         return runs.at(static_cast<std::size_t>(result));
     }
     void add(properties::PromiseId id, const Outcome& outcome);
-    /// Returns the overall result of the counted runs. The text, JSON and JUnit reports all use it.
+    /// Combines the results of all added runs into the one result that reports show.
     PromiseResult result() const;
 };
 
@@ -55,11 +55,12 @@ struct PromiseCounts {
 PromiseCounts promise_counts(std::span<const Tally> tallies, properties::PromiseId id);
 Effects effects_of(std::span<const Tally> tallies);
 
-/// Returns how many runs had the effect `risk`: RunsWithLateWrite or RunsWithGrantAtRisk. Returns
-/// std::nullopt if no run measured the effect, as in results stored by version 0.8.0 and in the
-/// `adversary-*` tests.
+/// Returns the counter `effects[risk]`, where `risk` is RunsWithLateWrite or RunsWithGrantAtRisk.
+/// Returns std::nullopt if these counters were not measured. Version 0.8.0 and the `adversary-*`
+/// tests do not measure them.
 std::optional<std::uint64_t> runs_at_risk(const Effects& effects, Effect risk);
-/// True if the promise held without testing fencing: none of the passing runs had a late write.
+/// True if the runs passed without testing fencing, because no write with an outdated token ever
+/// reached the store.
 bool fencing_never_acted(const PromiseCounts& of_exclusion_under_fencing);
 
 /// Gives the commonest reason why the runs have not tested the promise.

@@ -20,7 +20,7 @@ bool has_leaders(std::span<const Tally> tallies) {
     });
 }
 
-/// True if the tallies have no counts of effects, because version 0.7.0 or earlier stored them.
+/// True if the results come from version 0.7.0 or earlier, which stored no Effect counters.
 bool lack_counts(std::span<const Tally> tallies) {
     return effects_of(tallies)[Effect::Runs] == 0 &&
            std::ranges::none_of(tallies, &Tally::has_adversary);

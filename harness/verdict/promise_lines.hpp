@@ -6,31 +6,34 @@
 #include <string>
 #include <vector>
 
-/// Formats the result of each promise, for the gate's verdict and for JUnit reports.
+/// Formats a report line for each guarantee (promise) of the lock, such as "no lost grant". The
+/// output of script/gate and the JUnit reports use these lines.
 namespace lockstep::harness {
 
 struct PromiseLine {
     properties::PromiseId id = {};
     PromiseResult result = PromiseResult::NotExercised;
-    bool has_failed = false;  ///< the promise broke in a scenario that should keep it
+    bool has_failed = false;  ///< the promise was broken, and the scenario did not expect that
     std::string text;         ///< for example, "in 120 runs; fencing had to act in 46"
 };
 
 /// Returns "held", "broken", "excused" or "not tested".
 const char* word_for(PromiseResult result);
 
-/// Returns one line for each of these promises:
-/// - "mutual exclusion under fencing" and "no lost grant": always.
-/// - Plain mutual exclusion and "no lost update": if they were checked, but fencing was not.
+/// Returns one report line for each of these promises:
+/// - "mutual exclusion under fencing" and "no lost grant" always appear.
+/// - "mutual exclusion" and "no lost update" appear if the runs tested them but not fencing.
+/// - "no lost update" also appears if it failed, or if `of_worker` is true.
 ///
-/// "no lost update" also appears if it failed, or if the runs tested a user's worker (`of_worker`).
+/// Pass true for `of_worker` if the runs tested a user's own worker code.
 std::vector<PromiseLine> promise_lines(std::span<const Tally> tallies, bool of_worker);
 
-/// Returns a phrase that says how many runs put the promise at risk, such as "fencing had to act in
-/// 46". Returns "" unless `id` is ExclusionUnderFencing or NoLostGrant.
+/// Returns report text that says how many runs really tested the promise `id`. For example,
+/// "fencing had to act in 46" means that 46 runs had a write with an outdated token. Returns ""
+/// unless `id` is ExclusionUnderFencing or NoLostGrant.
 std::string risk_text(std::span<const Tally> tallies, properties::PromiseId id);
 
-/// Returns up to five lines that group the failed runs by harm: "4 runs: a lease ended early".
+/// Returns up to five lines, one for each kind of failure, such as "4 runs: a lease ended early".
 std::vector<std::string> harm_lines(std::span<const Tally> tallies);
 
 }  // namespace lockstep::harness

@@ -197,13 +197,14 @@ std::string two_promises(std::span<const Tally> tallies) {
     return joined(parts, ", and ") + (has_excuses ? with_excuses : "");
 }
 
-/// Says how often fencing had to act, and how often a grant was at risk. Returns "" for a single
-/// run, because its story already shows that.
+/// Returns report text with two counts: the runs that had a write with an outdated token, and the
+/// runs in which a grant outlived its leader. Returns "" for a single run, whose report already
+/// shows these events.
 std::string risks_of_two_promises(std::span<const Tally> tallies) {
     std::vector<std::string> parts;
     for (const PromiseId id : {PromiseId::ExclusionUnderFencing, PromiseId::NoLostGrant}) {
         const PromiseCounts counts = promise_counts(tallies, id);
-        // If fencing never had to act, a separate note says so.
+        // Leave out fencing if no run tested it. The report has a separate note for that case.
         if (counts.result() == PromiseResult::Held && counts[PromiseResult::Held] > 1 &&
             (id == PromiseId::NoLostGrant || !fencing_never_acted(counts)))
             parts.push_back(risk_text(tallies, id));

@@ -69,7 +69,7 @@ struct FailureKind {
 
 /// A description of what went wrong, and the number of failed runs that it applies to.
 struct Harm {
-    /// For example, "a lease ended early, two holders overlapped; the store came to no harm".
+    /// The text for reports, such as "a lease ended early, two holders overlapped".
     std::string words;
     std::uint64_t runs = 0;
 };
@@ -95,11 +95,11 @@ struct ExerciseTally {
     void add(const Outcome& outcome);
 };
 
-/// What review_runs() has found out about the runs of a user's scenario.
+/// The result of review_runs(), which checks that a user's scenario tested what it was meant to.
 struct Review {
     std::vector<std::string> warnings;
-    /// For each kind of fault, how many fired without any effect. Reports do not count these faults
-    /// as injected.
+    /// Maps a kind of fault to the number of times that it fired without any effect. Reports leave
+    /// these out of the number of injected faults.
     std::map<std::string, std::uint64_t> without_effect;
 };
 
@@ -162,8 +162,8 @@ public:
         return promises_.at(static_cast<std::size_t>(id));
     }
 
-    /// The (seed, digest) pairs of the first few finished runs in which a fault fired.
-    /// idle_faults() repeats these runs.
+    /// The (seed, digest) pairs of the first 100 finished runs in which a fault fired.
+    /// idle_faults() repeats these runs to find faults that had no effect.
     const std::vector<std::pair<std::uint64_t, std::uint64_t>>& sample() const { return sample_; }
     const Review& review() const { return review_; }
     void set_review(Review review) { review_ = std::move(review); }

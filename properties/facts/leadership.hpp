@@ -67,8 +67,8 @@ public:
         const Append& append = appended_[index.value % kept];
         return append.index == index ? append.at : sim::SimTime();
     }
-    /// Like appended_at(), but also works for entries older than the last `kept`. For those, the
-    /// result can be up to 250 ms later than the real time of the append.
+    /// Returns when this leader appended the entry. Unlike appended_at(), this also works for old
+    /// entries that no longer fit in `appended_`. Their time can be up to 250 ms too late.
     sim::SimTime appended_by(LogIndex index) const {
         const auto found = std::ranges::lower_bound(older_, index, {}, &Append::index);
         return found == older_.end() ? appended_at(index) : found->at;
@@ -100,7 +100,7 @@ private:
     sim::ProcessId leader_;
     sim::SimTime timing_since_ = sim::SimTime::never();
     std::array<Append, kept> appended_;
-    /// A sample of the entries that no longer fit in `appended_`: the last one of every 250 ms.
+    /// Old entries that no longer fit in `appended_`. Keeps only the last entry of every 250 ms.
     std::vector<Append> older_;
     LogIndex last_;
     bool hands_over_ = false;

@@ -29,13 +29,13 @@ struct NamedPromise {
     std::span<const PropertyId> parts;  ///< a violation of any of these breaks the promise
     /// A run shows the promise only if it has exercised this property.
     PropertyId shown_by;
-    /// Properties whose violation makes the promise inconclusive: neither held nor broken. Such a
-    /// violation may be the only sign that the promise broke. For example, if a release frees
-    /// another holder's lock, only LIN-1 notices.
+    /// If one of these properties is violated, the promise is reported as inconclusive, because it
+    /// may have been broken unnoticed. For example, if a release frees another holder's lock, only
+    /// the linearizability check (LIN-1) notices.
     std::span<const PropertyId> spoilt_by = {};
-    /// More properties whose violation makes the promise inconclusive. They apply only if the run
-    /// could not check all `parts`. For example, if a service reports no grants, only LIN-1 can
-    /// detect a repeated token.
+    /// Fallback properties, used only if the run could not check all properties in `parts`.
+    /// Violating a fallback makes the promise inconclusive. For example, if a service does not
+    /// report its grants, only the linearizability check (LIN-1) can detect a repeated token.
     std::span<const PropertyId> stand_ins = {};
 };
 

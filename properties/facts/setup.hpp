@@ -120,8 +120,9 @@ struct Setup {
 
     /// The longest allowed delay between a timer's due time and the process acting on it.
     Duration timer_delay() const { return prompt + timer_tick; }
-    /// The width of the range of random election timeouts. Subtracts one tick that
-    /// `election_timeout_max` includes, and one by which the shortest timeout may fire late.
+    /// The guaranteed width of the range of random election timeouts. Subtracts `timer_tick` twice:
+    /// `election_timeout_max` has one tick added already, and the shortest timeout may fire one
+    /// tick late.
     Duration timeout_spread() const {
         return election_timeout_max - election_timeout_min - timer_tick * 2;
     }

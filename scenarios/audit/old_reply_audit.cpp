@@ -11,8 +11,8 @@
 namespace lockstep::audit {
 namespace {
 
-/// True unless the event only reports that the client sent a request. The audit allows an old reply
-/// to trigger a request, for example if the reply names another leader.
+/// Returns false for events that only say that the client sent a request. The audit ignores those
+/// events, because a duplicate reply may cause a request, for example by naming another leader.
 bool is_more_than_sending(const events::Event& event) {
     return !std::holds_alternative<events::OpenSent>(event) &&
            !std::holds_alternative<events::RenewalSent>(event) &&
@@ -26,8 +26,9 @@ void OldReplyAudit::after(const client::Client& client, const client::Effects& e
     constexpr std::size_t kept_for_each_kind = 4;
     const std::optional<client::Receive> received = std::exchange(current_, std::nullopt);
     if (std::ranges::none_of(effects.events, is_more_than_sending)) return;
-    // Servers that have lost their data may give a new session the id of an old one. No client can
-    // tell the replies of the two apart, so the audit forgets the old replies.
+    // Forget the saved replies if a session id is reused, which can happen after the servers lose
+    // their data. A client cannot tell replies for the old session from replies for the new
+    // session.
     for (const events::Event& event : effects.events)
         if (const auto* told = std::get_if<events::SessionTold>(&event)) {
             Nonce& known = sessions_.try_emplace(told->session, told->nonce).first->second;
@@ -42,7 +43,7 @@ void OldReplyAudit::after(const client::Client& client, const client::Effects& e
         }
     client::Client copy = client;
     client::Effects again;
-    // Run the due timers first, so that their effects are not blamed on a reply.
+    // Fire the client's due timers first, so that their events are not blamed on a replayed reply.
     copy.step(client::Tick{}, now, again);
     for (const auto& [kind, kept] : replies_)
         for (const client::Receive& old : kept) {

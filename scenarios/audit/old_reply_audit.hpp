@@ -21,9 +21,9 @@ public:
 
 private:
     std::optional<client::Receive> current_;
-    /// For each kind of event, the latest replies that caused such an event.
+    /// The latest replies, grouped by the kind of event that each reply caused in the client.
     std::map<std::size_t, std::deque<client::Receive>> replies_;
-    std::map<SessionId, Nonce> sessions_;  ///< each session so far, and the request that opened it
+    std::map<SessionId, Nonce> sessions_;  ///< the nonce of the request that opened each session
 };
 
 }  // namespace lockstep::audit

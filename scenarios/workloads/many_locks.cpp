@@ -46,7 +46,7 @@ private:
         std::vector<Held> held;
         for (const LockId lock : draw_locks(worker)) {
             const std::optional<Held> one = take(worker, lock);
-            // The run is ending, and take() may have waited so long that no time is left to work.
+            // If the run is ending, skip the work. take() may have used up the remaining time.
             if (!one && worker.stopping) return release_all(worker, held);
             if (!one) break;
             held.insert(held.begin(), *one);

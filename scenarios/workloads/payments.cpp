@@ -18,8 +18,9 @@ public:
     }
 
 private:
-    /// Returns a new idempotency key. Each worker has one series of keys for 256 lives. It
-    /// makes one payment at a time, so an endpoint needs to remember little of each series.
+    /// Returns a new idempotency key, made of a series number and a counter. A worker starts a new
+    /// series only once in 256 restarts. It makes one payment at a time, so the payment endpoint
+    /// needs to remember only the latest keys of each series.
     std::uint64_t next_key(const Worker& worker) {
         constexpr unsigned slot_bits = 8;
         constexpr unsigned count_bits = 24;

@@ -108,7 +108,7 @@ protected:
     void keep_renewing(Duration every);
     /// Ends these renewals for the current grant, and does not tell the application.
     void stop_renewing(LockId lock, SessionId session);
-    /// Like stop_renewing(), but for all current and future grants.
+    /// Stops renewing all locks, including those that the client acquires later.
     void end_renewals() { has_ended_renewals_ = true; }
     bool has_ended_renewals() const { return has_ended_renewals_; }
     /// Starts a fiber of the library, which Habits::renews_with_callbacks applies to.

@@ -13,7 +13,8 @@ std::uint64_t Operations::next(const sim::Process& process) {
     constexpr unsigned life_shift = 24;
     LOCKSTEP_ASSERT(process.life() < (1U << 24), "life {}", process.life());
     LOCKSTEP_ASSERT(last_ + 1 < (1ULL << life_shift), "operations {}", last_);
-    // Bits 0-23: the counter. 24-31: the life's low byte. 32-47: the process. 48-63: life / 256.
+    // The id has this layout, where `life` is the number of times that the process has started:
+    // bits 0-23: counter, 24-31: life % 256, 32-47: process id, 48-63: life / 256.
     const std::uint64_t life = process.life();
     return (life >> 8 << 48) | (std::uint64_t{process.id().value} << 32) |
            ((life & 0xff) << life_shift) | ++last_;

@@ -25,7 +25,8 @@ Prng upgrade_draws(const scenario::Resolved& settings, const char* name, std::ui
     return Prng(hash_words(settings.seed, hash_name(name), number));
 }
 
-/// Returns the server's position in this round's random order of restarts. Spares come last.
+/// Returns the server's position in the random order of one rolling restart. Spare servers come
+/// last. Round 0 is the upgrade, and round 1 is the rollback.
 std::int64_t place_in_round(const scenario::Resolved& settings, sim::ProcessId server,
                             std::uint64_t round) {
     const std::uint64_t first = settings.first_servers();
@@ -34,8 +35,8 @@ std::int64_t place_in_round(const scenario::Resolved& settings, sim::ProcessId s
     return static_cast<std::int64_t>((server.value + shift) % first);
 }
 
-/// True if a partial upgrade skips this server. It skips at least one of the initial servers, but
-/// never all of them. It also skips every second spare.
+/// True if this server keeps the old version in a partial upgrade. A cluster that starts with
+/// several servers gets at least one server of each version. Every second spare server stays old.
 bool stays_old(const scenario::Resolved& settings, sim::ProcessId server) {
     const std::int64_t first = settings.first_servers();
     const std::int64_t place = place_in_round(settings, server, 0);
@@ -105,8 +106,8 @@ PlannedLife life_from(const scenario::Resolved& settings, sim::ProcessId server,
     if (course == Upgrade::None) return {};
     std::int64_t rounds = course == Upgrade::Rollback ? 2 : 1;
     if (course == Upgrade::Partial && stays_old(settings, server)) rounds = 0;
-    // In a round of restarts, each server has its own time slot. An empty slot follows, so that
-    // faults are still being injected after the last server has restarted.
+    // Each server restarts in its own time slot. One extra slot at the end lets faults also hit the
+    // cluster after the last restart.
     const auto slots = std::ssize(settings.servers) + 1;
     PlannedLife life{.is_old = true};
     for (std::int64_t round = 0; round < rounds; ++round) {
@@ -114,8 +115,8 @@ PlannedLife life_from(const scenario::Resolved& settings, sim::ProcessId server,
         const auto number = static_cast<std::uint64_t>(round);
         const sim::SimTime opens =
             sim::SimTime{} + slot * (round * slots + place_in_round(settings, server, number) + 1);
-        // A server switches versions at its first start after its slot has begun, even if a fault
-        // caused that restart.
+        // Once the server's time slot has begun, any restart switches its version. This includes a
+        // restart after an injected crash.
         if (start >= opens) {
             life.is_old = !life.is_old;
             continue;

@@ -30,23 +30,25 @@ inline constexpr Choice<Versions, 3> versions{
     "an upgrade's restarts with only one core, as a control run",
     {"both", "old", "new"}};
 
-/// Describes the setting `base`. A repro uses it to record which commit its old servers ran.
+/// Describes the setting `base`, which records the commit that the old servers run in an upgrade
+/// test. A repro file needs this commit to repeat the run.
 SettingFace base_setting();
-/// Returns the older commit whose core script/gate has linked into this program. Returns "" in an
-/// ordinary build.
+/// Returns the older commit that script/gate has linked into this program for upgrade tests.
+/// Returns "" in an ordinary build.
 std::string linked_base();
-/// Checks that the current checkers can read the base's events. Returns a description of the
-/// mismatch, or "" if there is none.
+/// Checks that the old server version's events have the layout that the current checkers expect.
+/// Returns a description of the mismatch, or "" if there is none.
 std::string base_misfit();
 
-/// True if a run of the scenario may have old servers.
+/// True if the scenario may run servers of an older commit (the base), to test an upgrade.
 bool needs_base(const scenario::Scenario& scenario);
-/// Sets the scenario's `base` to linked_base(), if the scenario needs a base and has none yet.
+/// Records the linked older commit in the scenario's setting `base`. Does nothing if the setting
+/// already has a value, or if the scenario tests no upgrade.
 void name_base(scenario::Scenario& scenario);
-/// Returns an error if the scenario needs a base commit that is not linked into this program.
+/// Returns an error if the scenario needs an older commit that is not linked into this program.
 std::optional<scenario::Objection> check_base(const scenario::Scenario& scenario);
 
-/// One life of a server, from a start to the next crash or stop.
+/// The plan for a server from one start to the next stop: which version it runs, and when it stops.
 struct PlannedLife {
     bool is_old = false;
     sim::SimTime ends = sim::SimTime::never();  ///< when the server stops to switch versions

@@ -32,8 +32,8 @@ bool shell_finds(const std::string& name, const std::string& file) {
 }  // namespace
 
 std::string program_word(const std::string& name) {
-    // If script/gate started this program, printed commands must call the script, because the
-    // program itself is only a temporary file.
+    // script/gate sets LOCKSTEP_STARTED_BY. Commands printed for the user must then name the
+    // script, because the program that it runs is only a temporary file.
     if (const char* script = std::getenv("LOCKSTEP_STARTED_BY")) return script;
     const std::string started = program_invocation_name;
     const bool needs_folder = started.ends_with("/" + name) && !shell_finds(name, started);

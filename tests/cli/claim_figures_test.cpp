@@ -1,4 +1,4 @@
-// Tests that the table of a claim shows the same figures as the report of the run.
+// Tests that the table printed for a claim has the same numbers as the JSON report of each run.
 #include "core/base/format.hpp"
 #include "harness/catalogue.hpp"
 #include "scenarios/scenario_toml.hpp"
@@ -47,8 +47,9 @@ void check_cell(const std::string& figure, std::string cell, const json& run) {
     }
 }
 
-/// Checks the claim's figures for losses, takeover and renewals. Returns false if it has none of
-/// them.
+/// Runs the claim `name`, and compares each row of its table with the JSON report of a separate
+/// run. Returns false, without running, if the table has no column for losses, takeover or
+/// renewals.
 bool check_claim(const Folder& folder, const std::string& name, std::string_view text) {
     Words figures;
     std::vector<std::pair<std::string, Words>> rows;

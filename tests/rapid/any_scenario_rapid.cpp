@@ -57,7 +57,8 @@ std::string complaint_about_refusal(const ScenarioFile& file, const std::string&
     return "the refusal does not say what would work: " + message;
 }
 
-/// True if the servers may be too busy to keep up. A correct core need not make progress then.
+/// True if the servers may be too busy to keep up. Even a correct service may then make no
+/// progress.
 bool may_be_overloaded(const scenario::Resolved& run) {
     const Duration per_kib = run.server_link.per_kib + run.disk.per_kib;
     const auto workers = static_cast<std::int64_t>(run.clients.size() * run.sessions);
@@ -65,8 +66,8 @@ bool may_be_overloaded(const scenario::Resolved& run) {
            std::min(run.heartbeat, run.renew_every) / 4;
 }
 
-/// True if a correct core must pass this run. That excludes, for example, runs with damaged disks,
-/// overloaded servers, or time limits that the user chose.
+/// True if any violation in this run would be a bug in Lockstep. False if the scenario itself can
+/// cause violations, for example through damaged disks, overloaded servers or tight time limits.
 bool must_pass(const Scenario& scenario, const Outcome& outcome) {
     const scenario::Resolved run = harness::resolve(scenario, outcome.seed);
     const bool is_guarded = run.resource == scenario::ResourceKind::Store
@@ -106,8 +107,8 @@ std::vector<std::uint64_t> events_of(const Outcome& outcome) {
 }
 
 /// Checks the "fault had no effect" warnings by repeating the run without the faults that fired. If
-/// the events are the same, all those faults must have a warning. If they differ, at least one must
-/// have none. Returns "" if the warnings are right.
+/// the events stay the same, expects a warning for every removed fault. Otherwise expects at least
+/// one removed fault without a warning. Returns a description of the error, or "".
 std::string complaint_about_warnings(const Scenario& scenario, const std::string& path,
                                      const Outcome& outcome) {
     harness::Tally tally(scenario.name, {});
@@ -118,7 +119,7 @@ std::string complaint_about_warnings(const Scenario& scenario, const std::string
         return "";
     const scenario::Resolved run = harness::resolve(scenario, outcome.seed);
     Scenario calm = scenario::pinned(scenario, run);
-    // Keep the faults that never fired, because they can affect the length of the run.
+    // Remove only the faults that fired. The others stay, because they can affect the run's length.
     calm.faults.clear();
     const std::vector<std::size_t>& listed = run.listed_positions;
     for (std::size_t i = 0; i < listed.size(); ++i)
@@ -161,7 +162,8 @@ public:
         return {answer.end_detail, "", answer.steps <= affordable_steps};
     }
 
-    /// Shrinks the file: removes keys and tables as long as the same kind of complaint remains.
+    /// Minimizes a failing file: removes keys and tables as long as the same kind of failure
+    /// remains.
     ScenarioFile shrunk(ScenarioFile file, std::uint64_t seed, const std::string& complaint) const {
         const std::string kind = complaint.substr(0, complaint.find(':') + 1);
         if (kind == "hang:") return file;
@@ -192,8 +194,9 @@ private:
     program::Folder folder_;
 };
 
-/// Checks random scenario files until `count` of them were valid. If the parser rejects a value,
-/// draws a new value for that key. Returns the subset of table_entries() that the valid files use.
+/// Generates and runs random scenario files until `count` valid files have run. If the parser
+/// rejects a value, tries a new value for that key. Returns the keys and values that the valid
+/// files used, in the format of table_entries().
 std::set<std::string> check_files(std::uint64_t count) {
     constexpr int repairs = 4;
     const std::uint64_t first = from_environment("LOCKSTEP_PROPERTY_SEED", 1);
@@ -269,8 +272,8 @@ TEST_CASE("any-scenario: a drawn file is refused with advice, or gets a true ver
 TEST_CASE("any-scenario: thousands of drawn files get a true verdict", "[long]") {
     const std::set<std::string> used = check_files(5'000);
     std::set<std::string> never_run = rapid::table_entries();
-    // Ignore specific values ("key=word") and service settings, which a random sample may miss.
-    // Also ignore `workload.worker`, which needs a custom worker compiled into the program.
+    // Do not require coverage of single values ("key=word") or of service settings, because random
+    // files may miss them. Do not require `workload.worker`, which needs a user's own code.
     std::erase_if(never_run, [&](const std::string& entry) {
         return used.contains(entry) || has(entry, "=") || has(entry, " ") ||
                entry == "workload.worker";

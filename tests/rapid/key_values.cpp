@@ -94,7 +94,7 @@ bool KeyValues::makes_trigger() const {
 }
 
 /// Returns the valid names for a free-text key such as `service`. The parser accepts any text for
-/// such a key, so there is no error message to take the names from.
+/// such a key, so the names cannot be taken from a parser error, as they are for enum keys.
 Words KeyValues::names_for_free_text() const {
     Words all;
     if (key_ == "service") {

@@ -11,8 +11,8 @@
 
 namespace lockstep::rapid {
 
-/// Generates values for one key of a scenario. To learn the key's type, it passes sample values to
-/// the scenario reader. It takes the allowed words from the reader's error message.
+/// Generates random values for one key of a scenario file. Finds the key's type by passing sample
+/// values to the parser. For an enum key, takes the valid values from the parser's error message.
 class KeyValues {
 public:
     /// Examples of `key`: `lease.ttl`, `fault[2].aim`, `service_settings.grace`.
@@ -24,7 +24,7 @@ public:
     /// the default. A few are extreme.
     std::string draw(Prng& luck) const;
     bool takes_time() const;
-    /// True for a key that says what a fault waits for, such as `when.point`.
+    /// True if the key is part of a fault's trigger condition, such as `when.point`.
     bool makes_trigger() const;
 
 private:
@@ -38,7 +38,7 @@ private:
 
     const harness::ServiceEntry& service_;
     std::string key_;  ///< with any index replaced by 1: `fault[2].aim` becomes `fault[1].aim`
-    /// Null unless the key is a setting of the service.
+    /// Null unless the key is in the table `service_settings`.
     const world::SettingFace* setting_ = nullptr;
 };
 

@@ -133,7 +133,7 @@ ScenarioFile FileDrawer::draw() {
     static const std::vector<std::string> keys = scenario::setting_keys();
     static const std::vector<std::string> times = keys_of_times();
     ScenarioFile file;
-    // Two thirds of the files use Lockstep's own core, because most checks apply only to it.
+    // Two thirds of the files test `raft` or `lockstepd`, because most checks apply only to those.
     const std::uint64_t whose = luck_.below(3);
     if (whose == 0) redraw(file, "service");
     if (whose == 1) file.values["service"] = "\"lockstepd\"";

@@ -42,10 +42,10 @@ private:
     Prng luck_;
 };
 
-/// Returns every known key, and `key=word` for each word that a key allows. Keys of faults begin
-/// with `fault[]`, and settings of a service begin with the service's name.
+/// Returns every scenario key, plus "key=value" for each value of an enum key. Examples:
+/// "cluster.message_cost", "fault[].kind=swizzle", "redis service_settings.renewal=none".
 std::set<std::string> table_entries();
-/// Returns the keys and words that the file uses, in the format of table_entries().
+/// Returns the keys and enum values that the file uses, in the format of table_entries().
 std::set<std::string> entries_in(const ScenarioFile& file);
 
 }  // namespace lockstep::rapid

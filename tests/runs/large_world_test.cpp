@@ -48,8 +48,8 @@ Outcome passing_run(const std::string& name, std::uint64_t seed,
     return passing_run(load_scenario(name, sets).value(), seed, options);
 }
 
-/// Runs a seed that is known to reach a rare situation. Removes the faults that cause late writes,
-/// because the seed was chosen without them.
+/// Runs a seed that is known to reach a rare situation. The seed was found without the random
+/// faults that stall writes, so this function removes those faults.
 Outcome passing_rare_run(const std::string& name, std::uint64_t seed) {
     return passing_run(test::without_late_writes(load_scenario(name, {}).value(), seed), seed);
 }

@@ -1,4 +1,4 @@
-// Tests that random faults cause late writes, which fencing must refuse.
+// Tests that random faults cause writes with an outdated token, which fencing must refuse.
 #include "scenarios/late_writes.hpp"
 
 #include "harness/catalogue.hpp"
@@ -61,7 +61,7 @@ TEST_CASE("late writes: some stalls come with a failover, and some with a crash 
     for (std::uint64_t seed = 1; seed <= 100; ++seed) {
         const sim::FaultPlan plan = harness::resolve(all, seed).plan;
         const auto stall = std::ranges::find_if(plan, stalls_a_write);
-        // Adding the stalls must not change the other random faults.
+        // Adding the faults that stall a write must not change the other random faults.
         const sim::FaultPlan others =
             resolve_without_late_writes(all, seed, scenario::raft_vocabulary()).plan;
         REQUIRE(sim::FaultPlan(plan.begin(), stall) == others);

@@ -11,11 +11,11 @@
 
 namespace lockstep::test {
 
-/// Returns the scenario for this seed, with the last random faults removed from its plan. This lets
-/// a test keep using a seed that was chosen before those kinds of faults existed.
+/// Returns the scenario for this seed, without some kinds of random faults. Use this if a test's
+/// seed reaches the wanted situation only without those faults.
 ///
-/// `lines` holds prefixes of lines in Resolved::drawn, such as "swarm late writes: ". The number
-/// after each prefix says how many faults to remove.
+/// Each element of `lines` selects one kind by the start of its line in Resolved::drawn, such as
+/// "swarm late writes: ". The selected faults must be the last ones in the plan.
 inline scenario::Scenario without_last_faults(const scenario::Scenario& scenario,
                                               std::uint64_t seed,
                                               std::initializer_list<std::string_view> lines) {
@@ -32,8 +32,8 @@ inline scenario::Scenario without_late_writes(const scenario::Scenario& scenario
     return without_last_faults(scenario, seed, {"swarm late writes: "});
 }
 
-/// Removes the faults of sim::Rhythm::message_patterns. Also removes the late writes, because they
-/// come later in the plan, and faults are removed from its end.
+/// Removes the random faults that sim::Rhythm::message_patterns adds. Faults can be removed only
+/// from the end of the plan, so this also removes the late-write faults that follow them.
 inline scenario::Scenario without_message_patterns(const scenario::Scenario& scenario,
                                                    std::uint64_t seed) {
     return without_last_faults(

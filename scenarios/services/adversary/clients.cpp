@@ -126,7 +126,7 @@ private:
     std::vector<std::size_t> places_;  ///< by the HttpJudge's number; from one, and zero for none
     std::optional<sim::SimTime> forgotten_;  ///< when the firewall last forgot the connections
     sim::SimTime overloaded_until_;
-    /// If true, the addresses of the servers in `unreachable_` lead to a different cluster.
+    /// If true, a client that connects to a server in `unreachable_` reaches a different cluster.
     bool has_second_cluster_ = false;
     Servers unreachable_ = 0;  ///< the servers that no client can reach
 };

@@ -53,9 +53,9 @@ public:
         Duration first_wait;
         Duration longest_wait;
         bool without_connection = false;  ///< also try again if no server could be reached
-        /// Once a server has served a request, the client keeps using it until the connection
-        /// breaks, or until the server has been silent for this long. If zero, the client changes
-        /// servers after each failure.
+        /// After a successful request, the client stays with the same server until the connection
+        /// breaks, or until the server has been silent for this long. If this is zero, the client
+        /// changes servers after each failure.
         Duration longest_silence = {};
     };
     /// From now on, `call` avoids the servers that it could not reach, as a load balancer does.
@@ -112,7 +112,7 @@ private:
     sim::Condition notice_;
     std::optional<Retries> retries_;
     std::uint64_t refused_calls_ = 0;
-    std::optional<LocalTime> stays_until_;  ///< see Retries::longest_silence
+    std::optional<LocalTime> stays_until_;  ///< the client sticks to its server until this time
 };
 
 }  // namespace lockstep::kv

@@ -26,8 +26,8 @@ inline constexpr world::Setting<bool> real_connections{
     "the client waits for a silent server, and notices a broken connection, as the real one does. "
     "Repros up to version 0.8.0 run without this"};
 
-/// True if the model simulates connections. That needs links that neither reorder nor lose
-/// messages.
+/// True if the client model handles silent servers and broken connections as the real library does.
+/// This requires ordered, TCP-like links.
 inline bool has_real_connections(const scenario::Resolved& settings) {
     return real_connections.in(settings) && real_errors.in(settings) &&
            settings.client_link.mode == sim::LinkMode::Ordered;

@@ -23,8 +23,8 @@ public:
         Duration without_leader = {};
         /// The stream also leaves a server that is silent for so long.
         Duration longest_silence = Duration::max();
-        /// A server without a leader refuses renewals. If true, `without_leader` counts from when
-        /// the refused renewal was sent. If false, it counts from when the refusal arrives.
+        /// Selects when the timeout `without_leader` starts after a server refuses a renewal. If
+        /// true, it starts when the renewal was sent. If false, it starts when the refusal arrives.
         bool counts_from_sending = false;
     };
     struct Answer {

@@ -26,7 +26,7 @@ std::uint32_t read_small(Reading& in) {
     return static_cast<std::uint32_t>(in.word());
 }
 
-/// Reads an event of the old version from raw bytes. The memcpy is safe, because
+/// Decodes an event that the old server version sent as raw bytes. The memcpy is safe, because
 /// world::base_misfit() has checked that events have the same layout in both versions.
 template <class... Kinds>
 void read_event(Reading& in, std::variant<Kinds...>& event) {
@@ -48,9 +48,9 @@ void read_members(Reading& in, raft::Membership& members) {
     for (NodeId& id : members.retired) id = NodeId(read_small(in));
 }
 
-/// Reads the log entries that the old version writes, and encodes each as a lock::Order of the
-/// current version. Keeps only the key and the lock's name. These are enough for the class Claims
-/// to match an entry with the acquire that caused it.
+/// Converts log entries that the old server version writes into the current format (lock::Order).
+/// Keeps only the request's key and the lock's name, because the simulator only needs to match each
+/// entry with its acquire request (see claims.hpp).
 node::Effects::Write read_orders(Reading& in) {
     node::Effects::Write write{read_small(in), {}};
     for (std::uint64_t left = in.word(); left > 0; --left) {
@@ -185,7 +185,7 @@ void BaseNode::tell_owner(base_calls::ToSimulator what, std::uint32_t group, Rea
     owner_.on_event(group, event);
 }
 
-/// Handles a call from the old version's log file to the simulator, such as a disk read or sync.
+/// Performs a disk operation, such as a read or a sync, for the Raft log of the old server version.
 /// world::RaftLog does the same for the current version.
 std::string BaseNode::serve_log(Reading in) {
     const auto what = static_cast<base_calls::ToSimulator>(in.word());

@@ -106,8 +106,8 @@ void RudeCaller::change_nothing() {
         for (const ChangeKind kind : kinds) changes.push_back({kind, server});
     if (settings.operations.empty() && is.last_voter)
         changes.push_back({ChangeKind::Remove, server});
-    // This caller sends only membership changes that the cluster must refuse. Adding one of the
-    // initial servers again is such a change, but adding a spare server would succeed.
+    // Every change in `changes` must be invalid, so that the cluster has to refuse it. Adding an
+    // initial server a second time is invalid. Adding a spare server is valid, so skip spares.
     if (settings.operations.empty() && !settings.mixed_settings && !scene_.hosts.used() &&
         server.value <= settings.first_servers())
         changes.push_back({ChangeKind::AddLearner, server, address_of(settings, server)});

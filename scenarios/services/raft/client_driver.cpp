@@ -16,7 +16,7 @@ struct ClientDriver::Audits {
 
     audit::DeadlineAudit deadlines;
     std::optional<audit::CallAudit> calls{};  ///< only with run.audits
-    audit::OldReplyAudit old_replies{};       ///< only with run.audits
+    audit::OldReplyAudit old_replies{};       ///< used only if `run.audits` is set
     std::optional<wire::Reply> reply{};       ///< of this step
 };
 

@@ -24,10 +24,11 @@ public:
     LocalTime now() const { return process_.now(); }
     sim::TimerId timer() const { return timer_; }
     const Route& route() const { return route_; }
-    /// Attaches the client to one Raft group. After a second without answers, the driver looks up
-    /// the group's servers in `directory`, as a real client would query DNS. The driver passes on
-    /// only a list that is newer than any the client has learned. Repeating a list would hide a bug
-    /// in which the client forgets it.
+    /// Attaches the client to one Raft group. If the client gets no answer for a second, the driver
+    /// looks up the group's servers in `directory`, like a DNS query.
+    ///
+    /// The client gets that server list only if it is newer than every list that the client has
+    /// seen. Giving the client the same list twice would hide a bug in which it forgets the list.
     void join(Route route, const wire::Roster& directory);
     /// Passes the input to `client`.
     void step(client::Input&& input);
@@ -53,7 +54,7 @@ private:
     std::unique_ptr<Audits> audits_;    ///< null in a copy
     Route route_;
     const wire::Roster* directory_ = nullptr;
-    LogIndex newest_roster_;  ///< log index of the newest roster that the client has learned
+    LogIndex newest_roster_;  ///< log index of the newest server list that the client has seen
     LocalTime unanswered_since_ = LocalTime::never();
 };
 

@@ -63,9 +63,9 @@ public:
           counts_late_answers_(kv::real_connections.in(settings)),
           stops_with_connection_(stops_with_connection(settings)) {}
 
-    /// A late answer still restarts the client's timeout for silent servers, even if the client has
-    /// moved on to the next server. The real client accepts late answers too, because it has no
-    /// timeout for a single ping (SendThread::run in ClientCnxn.java).
+    /// Any successful reply restarts the client's session expiration timer, even a late reply from
+    /// the previous server. The real client also accepts late replies, because a single ping has no
+    /// timeout (SendThread::run in ClientCnxn.java).
     bool on_message(sim::Envelope& message) override {
         if (message.payload.holds<kv::Reply>()) {
             if (!message.payload.get<kv::Reply>().refused) {
@@ -86,9 +86,9 @@ public:
         note("is disconnected, and gives the lock up, because stops_when is \"disconnected\"");
         lose_all(events::LossReason::DeadlinePassed);
         end_session();
-        // The client's znode still exists and blocks the other clients, so delete it after
-        // reconnecting. (Recent versions of LeaderLatch instead lead again with the same znode.)
-        // With `checks_owner` off, simulate a buggy client that leaves the znode behind.
+        // The client's znode still blocks the other clients, so delete it after reconnecting. If
+        // `checks_owner_` is false, simulate a buggy client that skips the deletion. Recent
+        // versions of Curator's LeaderLatch differ from this model: they reuse the znode.
         if (!checks_owner_) return;
         given_up_.push_back(last_session_);
         disconnected_.notify_all();
@@ -159,7 +159,7 @@ private:
     sim::ProcessId connected_to_;
     std::string last_session_;
     bool tidies_up_ = false;
-    std::deque<std::string> given_up_;  ///< sessions whose nodes are still to be deleted
+    std::deque<std::string> given_up_;  ///< sessions whose znodes the client still has to delete
     sim::Condition disconnected_;
 };
 

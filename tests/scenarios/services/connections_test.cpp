@@ -1,5 +1,5 @@
-// Tests that each model loses its lock in the same situations as the real client. Also tests that
-// the reported cause blames the right side: the client library or the service.
+// Tests that each simulated client library loses its lock in the same situations as the real
+// library. Also tests that the report correctly blames either the library or the service.
 #include "harness/catalogue.hpp"
 #include "tests/scenarios/services/model_runs.hpp"
 #include "tests/support/effort.hpp"
@@ -16,7 +16,8 @@ using Sets = std::vector<std::string>;
 
 constexpr const char* as_before = "service_settings.real_connections=false";
 
-/// Runs cases/<name>.toml, and returns the reported cause of each run that violates LIVE-5.
+/// Runs cases/<name>.toml with several seeds. Returns the cause that Lockstep reports for each run
+/// that misses the scenario's own availability requirement (LIVE-5).
 std::vector<std::string> causes(const std::string& name, Sets sets, std::uint64_t seeds = 3) {
     sets.emplace_back("run.budget=unlimited");
     const auto scenario = harness::load_scenario(
@@ -69,8 +70,8 @@ TEST_CASE("connections: client-go stays with a silent API server, and with a hea
         lost += losses("kubernetes-silent-server", {peers}, seeds);
         CHECK(losses("kubernetes-silent-server", {peers, as_before}, 1) == 0);
     }
-    // Each seed ran three times, with a different silent server. The holder loses its lock only in
-    // the run in which its own server is silent.
+    // Expect one lost lock for each seed. The loop silenced each of the three servers in turn, and
+    // only the server that the holder is connected to matters.
     CHECK(lost == seeds);
     lost = 0;
     for (const char* aim : {"fault[1].aim=n1", "fault[1].aim=n2", "fault[1].aim=n3"}) {
@@ -115,7 +116,7 @@ TEST_CASE("connections: a cause does not blame the service for a library or a se
                                "service_settings.retry=40s workload.served_within=5s "
                                "workload.hold=3s workload.think=1ms..9s");
     CHECK(polling.blames(PropertyId::Live5, "has not asked again"));
-    // Here the service forgets the lock, so the cause must not blame an expired lease.
+    // Redis forgets the lock in this crash, so the report must not blame an expired lease.
     const models::Runs forgetful("redis", "{kind='crash-kill', aim='n1', at='12s', for='100ms'}",
                                  models::leading("cluster.servers=1 workload.must_survive=true"),
                                  1);

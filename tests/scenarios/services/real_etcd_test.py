@@ -1,4 +1,4 @@
-"""Compares the model of etcd with three real servers whose leader is stopped or killed."""
+"""Compares the simulated etcd with three real servers, when the leader is paused or killed."""
 import json
 import signal
 import socket
@@ -13,11 +13,13 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 LOCKSTEP = HERE.parents[2] / "build/dev/lockstep"
 TTLS = (5, 10, 15)
-HOLDERS = 16  # for each TTL and trial
+HOLDERS = 16  # the number of lock holders that each trial starts for each TTL
 TRIALS = 4
 SEEDS = 200
-# The tolerance is wide for two reasons. All holders of a trial see the same election, so their losses are correlated.
-# Also, about 40% of the model's holders are connected to the leader, instead of a third.
+# The allowed difference between the real and the simulated share of holders that lose their lock.
+# It is large for two reasons:
+# - All holders of a trial see the same election, so their losses are correlated.
+# - In the simulation, about 40% of the holders connect to the leader, instead of a third.
 TOLERANCE = 0.33
 
 
@@ -57,7 +59,7 @@ def leader_of(etcdctl):
 
 
 def real_losses(blow):
-    """Counts for each TTL the holders that have lost their lock."""
+    """Sends the signal `blow` to a real etcd leader. Counts the lost locks for each TTL."""
     with ExitStack() as stack:
         servers = start_cluster(stack)
         # Turn off etcdctl's gRPC pings, to match the defaults of the client library and of the model.
