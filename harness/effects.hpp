@@ -52,8 +52,9 @@ enum class Effect : std::uint8_t {
     RunsWithShortConnections,
     RunsWithoutRoomForNames,
     RunsWithShortLease,
+    RunsOfOtherService,  ///< 1 if the run's service does not use Lockstep's core
 };
 inline constexpr std::size_t effect_count =
-    static_cast<std::size_t>(Effect::RunsWithShortLease) + 1;
+    static_cast<std::size_t>(Effect::RunsOfOtherService) + 1;
 
 }  // namespace lockstep::harness

@@ -102,6 +102,7 @@ enum class Weakness : std::uint8_t {
     NeverFired,
     NoRival,          ///< no two workers wanted one lock at the same time
     HarmlessRepeats,  ///< the resource is an endpoint, which needs no lock
+    EarlyOutage,      ///< each outage of a server began before the first grant
 };
 
 /// Shows whether a run could have failed: did workers make progress, and were the faults strong?

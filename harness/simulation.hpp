@@ -97,7 +97,7 @@ private:
     bool unsettled_ = false;
     bool out_of_time_ = false;
     bool cut_ = false;      ///< the run ended at RunOptions::until
-    sim::SimTime settles_;  ///< by this time, all messages on faulty links have arrived
+    sim::SimTime settles_;  ///< when the last delayed message or disk sync completes
     sim::RunEnd end_ = sim::RunEnd::ReachedEnd;
     services::adversary::Scheduler* scheduler_ = nullptr;  ///< the service, if it is one
 };

@@ -155,6 +155,11 @@ Duration longest_work(const Workload& workload) {
     return workload.kind == WorkloadKind::Election ? workload.period : workload.hold.max;
 }
 
+Duration longest_rest(const Workload& workload) {
+    const bool ticks = workload.kind == WorkloadKind::Cron || workload.kind == WorkloadKind::Herd;
+    return ticks ? workload.period : workload.think.max;
+}
+
 bool is_repro_up_to(const Scenario& scenario, std::string_view release) {
     if (!scenario.repro) return false;
     const std::string& version = scenario.repro->version;
@@ -169,12 +174,10 @@ bool is_repro_up_to_0_7(const Scenario& scenario) {
 Duration time_for_checks(const Scenario& scenario) {
     const Workload& workload = scenario.workload;
     if (is_repro_up_to_0_7(scenario)) return {};
-    const bool ticks = workload.kind == WorkloadKind::Cron || workload.kind == WorkloadKind::Herd;
-    const Duration rest = ticks ? workload.period : workload.think.max;
     Duration needed;
     // A worker may learn of a loss one lease after the last fault. It rests, and then asks again.
     if (workload.served_within)
-        needed = scenario.lease.ttl.max + rest + *workload.served_within + scenario.run.slack;
+        needed = scenario.lease.ttl.max + longest_rest(workload) + *workload.served_within + scenario.run.slack;
     // An idle holder shows only when its next write is overdue.
     if (workload.must_survive)
         needed = std::max(needed, shortest_quiet(scenario) +

@@ -35,6 +35,8 @@ Duration time_for_checks(const Scenario& scenario);
 
 /// Returns how long a holder may work before it writes.
 Duration longest_work(const Workload& workload);
+/// Returns how long a worker may idle before it asks for the lock again.
+Duration longest_rest(const Workload& workload);
 
 /// True for a repro that version 0.7.0 or an earlier one wrote.
 bool is_repro_up_to_0_7(const Scenario& scenario);

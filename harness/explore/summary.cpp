@@ -15,7 +15,7 @@ using properties::Violation;
 constexpr std::size_t process_kinds = 3;
 constexpr std::size_t verdicts = 4;
 constexpr std::size_t ends = 5;
-constexpr std::size_t weaknesses = static_cast<std::size_t>(Weakness::HarmlessRepeats) + 1;
+constexpr std::size_t weaknesses = static_cast<std::size_t>(Weakness::EarlyOutage) + 1;
 
 bool was_reached(const MarkCount& mark) {
     return mark.reached > 0;

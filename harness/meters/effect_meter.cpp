@@ -31,6 +31,7 @@ EffectMeter::EffectMeter(const scenario::Resolved& settings)
       missed_(settings.plan.size()) {
     effects_.add(Effect::Runs);
     effects_.add(Effect::RunsWithRiskCounts);
+    if (!is_own_service(settings.service)) effects_.add(Effect::RunsOfOtherService);
 }
 
 bool EffectMeter::is_worker(sim::ProcessId process) const {

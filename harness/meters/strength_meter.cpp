@@ -1,5 +1,6 @@
 #include "harness/meters/strength_meter.hpp"
 
+#include "scenarios/run_length.hpp"
 #include "sim/fault_traits.hpp"
 
 #include <algorithm>
@@ -65,11 +66,9 @@ bool silences(const sim::Fault& fault, const scenario::Resolved& settings) {
 
 /// Returns the longest time that a worker idles before it requests the lock again. Returns zero if
 /// there is only one client, or if the workers run a user's own code.
-Duration longest_rest(const scenario::Resolved& settings) {
-    using enum scenario::WorkloadKind;
-    const scenario::Workload& workload = settings.workload;
-    if (settings.clients.size() < 2 || !workload.worker.empty()) return {};
-    return workload.kind == Cron || workload.kind == Herd ? workload.period : workload.think.max;
+Duration rest_of_rivals(const scenario::Resolved& settings) {
+    if (settings.clients.size() < 2 || !settings.workload.worker.empty()) return {};
+    return scenario::longest_rest(settings.workload);
 }
 
 }  // namespace
@@ -141,6 +140,7 @@ void StrengthMeter::granted(const world::Stamp& stamp, LockId lock) {
             settings_.plan[fault].duration >= takeover_time(settings_))
             worked_beside_pause_ = true;
     holders_[lock] = {client, stamp.at};
+    if (!first_grant_) first_grant_ = stamp.at;
     for (auto& [fault, silence] : silences_)
         if (silence.affects(client)) silence.of_holder = true;
     for (auto& [fault, outage] : outages_)
@@ -216,6 +216,7 @@ void StrengthMeter::service_returns(sim::SimTime now, const Outage& outage) {
     });
     if (outlasted || outage.masked) other_test_ = true;
     if (!first_return_) first_return_ = now;
+    last_outage_ = std::max(last_outage_, outage.since);
 }
 
 bool StrengthMeter::is_silent(sim::ProcessId process) const {
@@ -249,9 +250,15 @@ void StrengthMeter::report(Exercise& exercise) const {
         return weak(Weakness::ShortWork, settings_.workload.hold.max);
     // The holder was silent for longer than its lease, but no other client took the lock meanwhile.
     if (holder_silence_ >= takeover)
-        return weak(Weakness::TooShort, holder_silence_, longest_rest(settings_));
+        return weak(Weakness::TooShort, holder_silence_, rest_of_rivals(settings_));
     if (holder_silence_ > Duration{}) return weak(Weakness::TooShort, holder_silence_);
     if (other_test_ || step_ >= settings_.ttl) return;
+    // Longer work would not help here, for example if a cron job's first tick follows the outage.
+    if (first_return_ && first_grant_ && *first_grant_ > last_outage_ + grant_in_flight) {
+        exercise.weakness = Weakness::EarlyOutage;
+        exercise.needed = seconds(first_grant_->ns / seconds(1).ns + 1);
+        return;
+    }
     if (first_return_) {
         exercise.weakness = Weakness::IdleOutage;
         // With this much work, even the first holder of the run meets the next one.

@@ -68,6 +68,8 @@ private:
     bool other_test_ = false;           ///< a fault has tested something else than a silent holder
     /// When the service first came back from an outage in which it could lose a lock.
     std::optional<sim::SimTime> first_return_;
+    sim::SimTime last_outage_;  ///< when the latest of those outages began
+    std::optional<sim::SimTime> first_grant_;
     // The strongest faults so far.
     Duration holder_silence_;
     Duration server_silence_;
