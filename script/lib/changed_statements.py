@@ -1,7 +1,7 @@
 """Finds the statements in core/ that changed since a base commit, and inserts a counter before each.
 
-The compiler's own coverage cannot tell the two statements of `if (x) return;` apart, and it loses
-the counts of a worker that is killed.
+The compiler's own coverage is not used, for two reasons. It cannot tell the two statements of
+`if (x) return;` apart, and it loses its counts when a worker process is killed.
 """
 
 import difflib
@@ -14,29 +14,34 @@ from cpp_source import OPENING, Source
 
 # A comment with these words excludes the statement or function below it from the measurement.
 ONLY_IN_SERVE = re.compile(r"//.*only serve/ runs this", re.IGNORECASE)
-# Skip the counter at compile time, because a lambda may run in a constant expression.
+# The call that is inserted before a changed statement. It does nothing during constant evaluation,
+# because the statement may be in a lambda that runs at compile time.
 COUNTER = "(__builtin_is_constant_evaluated() ? void() : lockstep_statement_ran({})); "
 PRELUDE = 'extern "C" void lockstep_statement_ran(unsigned);\n#line 1\n'
 
 
 @dataclass
 class Statement:
-    """A statement and all statements nested in it. `first` and `last` are indexes into Source.words."""
+    """A C++ statement, including the statements nested in it.
+
+    `first` and `last` are the indexes of its first and last token in Source.words.
+    """
 
     function: str
     first: int
     last: int
-    needs_braces: bool  # it is the body of an `if` or a loop, written without braces
+    needs_braces: bool  # true for the body of an `if` or a loop that has no braces
 
 
 class Statements:
-    """Lists all statements in the functions of one file. Each comes before the statements nested in it."""
+    """Lists the statements in all functions of one file, outer statements before inner ones."""
 
     def __init__(self, source: Source) -> None:
         self.source = source
         self.words = source.words
         self.all: list[Statement] = []
-        self.owner: dict[int, int] = {}  # maps each word to the innermost statement that contains it
+        # Maps the index of each token to the index of the innermost statement that contains it.
+        self.owner: dict[int, int] = {}
         self.spared: dict[int, str] = {}  # maps a statement to the reason why it is not measured
         for self.function, brace in source.functions():
             first = len(self.all)
@@ -64,7 +69,7 @@ class Statements:
         return self.source.partner[bracket] + 1
 
     def block(self, brace: int) -> int:
-        """Parses a block, and returns the index of the word after it."""
+        """Parses the block that opens at `brace`. Returns the index of the token after it."""
         at = brace + 1
         while at < self.source.partner[brace]:
             at = self.statement(at, needs_braces=False)
@@ -74,7 +79,7 @@ class Statements:
         words = self.words
         if words[at] == "{":
             return self.block(at)
-        if words[at:at + 2] == ["[", "["]:  # an attribute
+        if words[at:at + 2] == ["[", "["]:  # a C++ attribute, such as [[likely]]
             after = self.after(at)
             return after + 1 if words[after] == ";" else self.statement(after, needs_braces)
         if words[at] in ("case", "default"):
@@ -115,7 +120,10 @@ class Statements:
         return end + 1
 
     def lambdas(self, at: int, end: int) -> None:
-        """Parses the lambda bodies in this range. Braces that contain no semicolon count as an initializer list."""
+        """Parses the bodies of the lambdas between the tokens `at` and `end`.
+
+        Braces without a semicolon inside are taken for an initializer list, and are skipped.
+        """
         while at < end:
             is_body = (self.words[at] == "{" and self.words[self.after(at) - 2] in (";", "}")
                        and ";" in self.words[at:self.after(at)]
@@ -128,9 +136,10 @@ class Statements:
 
 
 def changed_words(old: list[str], new: Source) -> Iterator[tuple[int, bool]]:
-    """Yields (index, False) for each new word, and (index, True) for each word that follows a deletion.
+    """Compares two versions of a file line by line, ignoring comments and indentation.
 
-    Compares the words of whole lines, so changes of comments or indentation do not count.
+    Yields (index, False) for each token of an added or changed line in `new`.
+    Yields (index, True) for the first token after deleted lines.
     """
     lines = lines_of(new)
     starts = list(lines)
@@ -145,7 +154,7 @@ def changed_words(old: list[str], new: Source) -> Iterator[tuple[int, bool]]:
 
 
 def lines_of(source: Source) -> dict[int, str]:
-    """Maps the index of each line's first word to the words of that line. Skips empty lines."""
+    """Returns {index of the line's first token: its tokens as text} for each line with code."""
     lines: dict[int, str] = {}
     first = 0
     for at, word in enumerate(source.words):
@@ -167,12 +176,15 @@ def places(path: Path, lines: list[int]) -> str:
 
 
 class Changes:
-    """The changes in core/ since the base. tools/gate/changed_code.cpp reads `statements` and `not_measured`."""
+    """The changes in core/ between two source trees, `base` (old) and `tree` (new).
+
+    tools/gate/changed_code.cpp reads `statements` and `not_measured` as JSON.
+    """
 
     def __init__(self, base: Path, tree: Path) -> None:
         self.statements: list[dict[str, object]] = []
         self.not_measured: list[str] = []
-        self.counted: dict[Path, str] = {}  # the text of each file that has counters
+        self.counted: dict[Path, str] = {}  # each file's source code with counters inserted
         files = {file.relative_to(top) for top in (base, tree) for file in top.glob("core/**/*.[ch]pp")}
         for path in sorted(files):
             if not (tree / path).is_file():
@@ -188,8 +200,9 @@ class Changes:
         old = list(lines_of(Source(base, path)).values()) if (base / path).is_file() else []
         changed = list(changed_words(old, source))
         if changed and path.suffix == ".hpp":
-            # Headers are not measured. Only core/ is recompiled with counters, so code elsewhere would call an inline
-            # function without counting, and a statement that ran could be reported as never run.
+            # Do not measure coverage in headers. Only core/ is recompiled with counters, so a call
+            # from elsewhere would not be counted. An inline function that ran could then be
+            # reported as never run.
             self.not_measured.append(f"{places(path, [source.line(word) for word, _ in changed])} (a header)")
             return
         parsed = Statements(source)
@@ -233,7 +246,10 @@ class Changes:
         self.counted[source.path] = PRELUDE + text
 
     def give_up(self, path: Path, reason: str) -> None:
-        """Marks the file's statements as not measured. They stay in the list, because counters use list indexes."""
+        """Marks the statements of the file as not measured.
+
+        They must stay in `self.statements`, because each counter refers to an index in that list.
+        """
         self.not_measured.append(f"{path} ({reason})")
         for statement in self.statements:
             if statement["file"] == str(path):

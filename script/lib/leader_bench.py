@@ -1,4 +1,4 @@
-"""Compares real lockstepd with the simulation: the leader's processor time for one acquire and release."""
+"""Measures the leader's CPU time per acquire and release, in real and in simulated lockstepd."""
 import subprocess
 import sys
 from contextlib import ExitStack

@@ -1,7 +1,8 @@
 """usage: mixed_program.py FOLDER COMMIT USE
 
-Links the program FOLDER/USE/lockstep for script/gate. It contains the current core and the core of COMMIT, the base.
-FOLDER/source must hold the files of the base. If USE is `gate`, each changed statement gets a coverage counter.
+Links FOLDER/USE/lockstep, the program that script/gate runs. It contains two versions of core/:
+the current version and that of COMMIT. FOLDER/source must hold the files of COMMIT.
+If USE is `gate`, each changed statement gets a coverage counter.
 """
 
 import argparse
@@ -35,7 +36,8 @@ def tool(build: Path, name: str) -> str:
 def home_of_adapter(source: Path) -> Path:
     """Returns the source tree from which to take adapter.cpp.
 
-    Prefers the base's tree, because the current adapter may use function names that the base does not have.
+    Prefers the old tree, `source`, because the current adapter may call functions that the old
+    code lacks. Uses the current tree if the two trees differ in `calls_version`.
     """
     def version(tree: Path) -> list[str]:
         return re.findall(r"calls_version = \d+", (tree / CALLS).read_text()) if (tree / CALLS).is_file() else []
@@ -49,7 +51,10 @@ def node_compiler(build: Path) -> list[str]:
 
 
 def sealed_core(folder: Path, commit: str) -> Path:
-    """Returns one object file with the whole core of the base. It hides all symbols except those in EXPORTED."""
+    """Builds the server code of the old commit into one object file, and returns its path.
+
+    All symbols except EXPORTED are renamed, so that they do not clash with the current code.
+    """
     source = folder / "source"
     home = home_of_adapter(source)
     recipe = hashlib.sha256(b"".join(path.read_bytes() for path in (home / CALLS, home / ADAPTER, Path(__file__))))
@@ -61,7 +66,8 @@ def sealed_core(folder: Path, commit: str) -> Path:
     for path in (CALLS, ADAPTER):
         (overlay / path).parent.mkdir(parents=True, exist_ok=True)
         shutil.copyfile(home / path, overlay / path)
-    # If the base could not be built, for example for lack of an old package, use the current build's options.
+    # Use the old commit's own compiler options if its build succeeded. If that build failed, for
+    # example because a package is missing, use the current build's options.
     is_built = (folder / "has-baseline").is_file()
     build = (source if is_built else ROOT) / "build/dev"
     compiler = [*node_compiler(build), "-iquote", str(overlay), "-iquote", str(source), "-w", "-g0",
@@ -86,7 +92,8 @@ def sealed_core(folder: Path, commit: str) -> Path:
         libraries = list(pool.map(library, names))
     adapter = compiled(overlay / ADAPTER, f'-DLOCKSTEP_BASE_COMMIT="{commit}"')
     part, renames = overlay / "core.o", overlay / "renames.txt"
-    # Dissolve section groups, so that the linker cannot replace the base's inline functions with the current ones.
+    # --force-group-allocation removes the COMDAT groups. Otherwise the final link could replace the
+    # old version's inline functions with the current ones.
     output_of([tool(build, "LINKER"), "-r", "-S", "--force-group-allocation", "-o", part, adapter, "--start-group",
                *libraries, "--end-group"])
 
@@ -109,7 +116,7 @@ def other_changed_folders(commit: str) -> list[str]:
 
 
 def counting_objects(checkout: Checkout, base: Path, commit: str) -> list[Path]:
-    """Compiles the changed files with counters.
+    """Compiles the changed files with a coverage counter before each changed statement.
 
     Returns their object files, plus an object file that contains the list of changed statements.
     """

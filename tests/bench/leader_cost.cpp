@@ -1,5 +1,5 @@
 // Measures the simulated leader's processor time for one acquire and release. Uses 64 workers and
-// the settings of the claim `servers-and-shards`.
+// the same settings as the scenario `servers-and-shards`.
 // Usage: bench_leader_cost SERVERS
 #include "core/base/format.hpp"
 #include "harness/catalogue.hpp"
@@ -14,7 +14,7 @@
 namespace lockstep {
 namespace {
 
-/// `servers-and-shards` makes processors, links and disks slower than real ones by this factor.
+/// The simulated processors, links and disks are this many times slower than real ones.
 constexpr double slowdown = 10;
 
 /// Counts the grants, and the messages that the leader sends or receives after the first grant.

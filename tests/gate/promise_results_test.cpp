@@ -236,8 +236,8 @@ TEST_CASE("promises: a gate that runs out of time says once which budget would d
     harness::GateReport& report = gate.run({}).report;
     report.corpus_seeds = 2;
     report.budget = report.elapsed = std::chrono::seconds(15);
-    // The 30 s are the sum of two parallel processes, which both used up the budget. Each search
-    // has finished only 200 of its 1,000 runs.
+    // Two parallel processes have each run for the whole budget of 15 s, which makes 30 s. In that
+    // time, each search has finished only 200 of its 1,000 runs.
     report.service_times = {{"raft", std::chrono::seconds(30)}};
     for (const char* name : {"the swarms", "adversary-raft", "adversary-node"})
         report.searches.push_back({name, 200, 1'000, std::chrono::seconds(10)});

@@ -1,4 +1,5 @@
-// Tests the counts of runs in which fencing had to act, or a grant was at risk.
+// Tests two counts that the gate reports: the runs in which a former holder wrote late, and the
+// runs in which a lock was held across a leader change or a restart.
 #include "core/base/format.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/support/effort.hpp"
@@ -51,7 +52,8 @@ bool has_late_write(const std::vector<json>& events) {
     return false;
 }
 
-/// True if a grant outlived the leader that made it. Ignores the power cuts at the end of the run.
+/// True if a lock was still held when the leader changed, or when the server that granted it
+/// restarted. Ignores the power cuts that the simulator injects at the end of a run.
 bool has_grant_at_risk(const std::vector<json>& events) {
     std::vector<json> held;  // the "granted" events of the locks that are still held
     json leader;
@@ -97,8 +99,8 @@ TEST_CASE("risks: the exported events give both counts of a verdict") {
     const json counts = json::parse(folder.read("g.json")).at("counts");
     CHECK(counts.at("runs_with_late_write") == late_writes);
     CHECK(counts.at("runs_with_grant_at_risk") == grants_at_risk);
-    // `fencing_had_to_act` counts only runs with fencing. So it can be below `late_writes` in
-    // `chaos`, where many runs have a resource without tokens.
+    // `fencing_had_to_act` counts only the runs that use fencing. Many runs of the scenario `chaos`
+    // do not, so there the count can be lower than `late_writes`.
     const int acted =
         counts.at("promises").at("mutual_exclusion_under_fencing").at("fencing_had_to_act");
     if (scenario != "chaos") CHECK(acted == late_writes);

@@ -14,7 +14,7 @@ namespace {
 using program::Answer;
 using program::says;
 
-/// A folder with copies of the scenarios.
+/// A temporary folder with copies of the scenario files in tests/gate/files/verdicts.
 class Cases : public program::Folder {
 public:
     Cases() {
@@ -22,8 +22,8 @@ public:
                               path());
     }
 
-    /// Runs the command, and checks its exit code. The output must contain each of `words`. A
-    /// leading "!" inverts the check for that word.
+    /// Runs the command, and checks its exit code. The output must contain each of `words`. If a
+    /// word starts with "!", the output must not contain the text after the "!".
     void expect(const std::string& arguments, int code,
                 std::initializer_list<std::string> words) const {
         const Answer answer = lockstep_says(arguments);
@@ -64,7 +64,8 @@ TEST_CASE("verdicts: a length of the user that is too short gets a warning") {
 
 TEST_CASE("verdicts: a pause that ends within the lock delay gets a warning") {
     const Cases cases;
-    // In seed 2, the pause begins before the holder has learned of its grant.
+    // The warning must appear although, with seed 2, the pause begins before the holder knows that
+    // it has the lock.
     cases.gate("pause-within-lock-delay.toml", 0, {"before another client could get the lock"});
     cases.expect("run pause-within-lock-delay.toml --set 'fault[1].for=75s'", 1, {"FENCE-2"});
 }
@@ -222,9 +223,10 @@ TEST_CASE("verdicts: time limits allow for coarse timers and distant servers") {
         workload.kind = "many_locks"
         raft = { heartbeat = "30ms", election_timeout_min = "300ms", election_timeout_max = "600ms" })");
     cases.expect("run late.toml", 0, {});
-    // Lockstep raises `run.slack` for a slow network, but not if the user has set it below the
-    // default. So the first of these runs fails. In the second, the election timeouts differ enough
-    // to elect a leader, so Lockstep must not skip its check of progress.
+    // Lockstep normally allows more time (`run.slack`) on a slow network. If the user has lowered
+    // that value, it stays as given, so the first run fails.
+    // In the second run, the election timeouts differ enough to elect a leader. So Lockstep must
+    // check that the cluster makes progress.
     cases.expect("run distant-servers.toml --set run.slack=300ms", 1, {"AVAIL-1"});
     cases.expect("run coarse-timers-election.toml --set raft.election_timeout_max=600ms", 0,
                  {"!progress was not tested"});

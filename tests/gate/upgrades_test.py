@@ -20,7 +20,7 @@ def run(*command, code=0, **options):
 
 
 def setUpModule():
-    """Copies the working tree into the clone. Keeps the clone's build/ folder, so that builds are incremental."""
+    """Copies the working tree to CLONE. Keeps CLONE/build, so that builds are incremental."""
     (CLONE / "build/none").mkdir(parents=True, exist_ok=True)
     for old in CLONE.iterdir():
         if old.name != "build":

@@ -1,16 +1,16 @@
-// Tests that the settings which `lockstep lease` recommends are safe. Each setting runs on the
-// model of its lock service, with the round-trip times that the advice was given for. Two workers
-// must never hold the lock at once.
+// Tests that the settings which `lockstep lease` recommends are safe: two workers must never hold
+// the lock at once. Each setting runs on a simulation of its lock service, with the same round-trip
+// times that `lockstep lease` was given.
 //
 // Each setting is tested with three faults:
-// 1. The longest pause that the advice claims to survive.
-// 2. A network cut that the advice claims to survive. ReleaseOnCancel is turned off here, because
-//    no setting is safe if a cut heals while the leader tries to release.
-// 3. A network cut that lasts two leases. This is skipped for etcd, Consul, ZooKeeper and Redisson,
-//    whose libraries stop a cut-off holder too late or never. OpenShift runs without
-//    ReleaseOnCancel, because its settings leave no time for a release that hangs.
+// 1. The longest pause that the setting should survive.
+// 2. A network partition that the setting should survive. Kubernetes' ReleaseOnCancel is turned off
+//    here. With it, no setting is safe if the partition ends while the leader is releasing.
+// 3. A network partition that lasts twice as long as the lease. This is skipped for etcd, Consul,
+//    ZooKeeper and Redisson, whose clients stop a disconnected holder too late or never. OpenShift
+//    runs without ReleaseOnCancel, because its settings leave no time for a release that hangs.
 //
-// The advice must warn of each of these exceptions.
+// The test also checks that `lockstep lease` warns the user about each of these exceptions.
 #include "core/base/format.hpp"
 #include "tests/lease/advised_model.hpp"
 #include "tests/lease/drawn_question.hpp"
@@ -52,8 +52,8 @@ struct SlowLeader {
         const double cycle_s = setting.at("renew_s").get<double>() + round_trip_s;
         const double from_s = 15 + 2 * cycle_s;
         const double end_s = from_s + 2 * cycle_s + length_s + 20;
-        // The longest time that a write takes without a fault. The injected delay is shorter by
-        // this much, so that the total stays within `round_trip_s`.
+        // Without any fault, a write takes up to this long. Subtract it from the injected delay, so
+        // that the whole round trip takes at most `round_trip_s`.
         constexpr double usual_s = 0.03;
         in.write(
             "s.toml",

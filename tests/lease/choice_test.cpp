@@ -171,9 +171,9 @@ TEST_CASE("lease-choice: the search reaches as far as the inputs need") {
     if (wants_all_cases()) {
         const Advice coarse = cases.lease(outages + "--now 15s/10s/2s --points 10");
         CHECK(coarse.lease_s() == 194);
-        // Compared with 15 s, a lease of 194 s avoids 2 expiries a month. But it adds about 180 s
-        // to each takeover, and the advice assumes one a week (4.29 a month). So the longer lease
-        // pays off if an expiry costs more than 4.29 * 180 / 2, about 385 s.
+        // The longer lease (194 s instead of 15 s) avoids 2 expiries a month. But it makes each
+        // takeover about 180 s slower, and the default is 4.29 takeovers a month (one a week). So
+        // it pays off if an expiry costs more than 4.29 * 180 s / 2, or about 385 s.
         CHECK(coarse.report.at("break_even").at("from").at("loss_cost_s") ==
               Approx(385).margin(25));
         CHECK(cases.lease("--outages '2/month x 150s' --preset etcd").lease_s() ==

@@ -220,8 +220,8 @@ TEST_CASE("lease-recommendation: slow answers in an excerpt are one incident") {
         CHECK(advice.screen.starts_with("Too little data to choose."));
         CHECK(advice.says("answers slower than 1 s count as outages"));
         CHECK(advice.says("--want 'outage survived > 12s'"));
-        // In each log, the slow answers form one incident, which loses a 20 s lease once. Do not
-        // test a shorter lease: the missing pings 2 to 6 of ping.txt would add a second loss.
+        // The slow answers of each log count as one outage, so a 20 s lease expires once. A shorter
+        // lease would expire a second time in ping.txt, where pings 2 to 6 are missing.
         CHECK(advice.figure(20, "losses") == Approx(1));
         CHECK(advice.figure(60, "crash takeover mean") == Approx(62.4).margin(0.5));
     }

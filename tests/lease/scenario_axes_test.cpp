@@ -1,4 +1,5 @@
-// Tests of `lockstep lease SCENARIO`: shifted faults, --renew, and the counts beside each figure.
+// Tests how `lockstep lease SCENARIO` varies the times of faults, how it handles --renew, and which
+// sample sizes it prints next to its results.
 #include "core/base/format.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/services.hpp"
@@ -71,8 +72,8 @@ TEST_CASE("lease-axes: a pause and a crash at fixed times cost what arithmetic s
         "--set run.faults_for=20s --set run.budget=unlimited ",
         few_or_all(20, 400));
     constexpr double pause = 8.4;
-    // The simulator postpones about half of the pauses until the holder's next write. A short
-    // `workload.period` makes writes so frequent that the expected values can ignore this delay.
+    // The simulator postpones about half of the pauses until the holder's next write. Make the
+    // holder write often (`workload.period`), so that this delay is too small to matter.
     const json paused =
         sweep(in, question + "--set 'fault[1].for=8400ms' --set workload.period=230ms")
             .report.at("rows");

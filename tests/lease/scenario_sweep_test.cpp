@@ -149,8 +149,9 @@ TEST_CASE("leases: a broken promise gives exit code 1, and a command that breaks
             folder.lockstep_says(std::string("lease --lease 2s --json l.json ") + arguments);
         INFO(sweep.out);
         REQUIRE(sweep.code == 1);
-        // The etcd case breaks a promise. The `calm` case turns fencing off, so the promise about
-        // fencing does not apply, and its lost update is reported only as a failed run.
+        // The etcd case violates a guarantee, so the output says "BROKEN". The `calm` case loses an
+        // update, but has fencing turned off. The guarantee about fencing then does not apply, so
+        // the output only says "a run FAILED".
         CHECK(says(sweep, says(sweep, "etcd") ? "BROKEN" : "a run FAILED"));
         const json row = json::parse(folder.read("l.json")).at("rows").at(0);
         const std::string again = row.at("again");

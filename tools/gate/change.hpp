@@ -5,30 +5,32 @@
 #include <string>
 #include <vector>
 
-/// The results of comparing a change with its base commit.
+/// The results of comparing the changed code with an older commit.
 namespace lockstep::harness {
 
-struct ResultLine;  // harness/verdict/result_lines.hpp, which is not installed
+// Declared here, because its header, harness/verdict/result_lines.hpp, is not installed.
+struct ResultLine;
 
 /// Statistics of the mixed runs, in which old and new servers share a cluster.
 struct Upgrades {
     std::string base;  ///< the commit of the old version
     std::uint64_t planned = 0;
-    std::uint64_t least = 0;  ///< with fewer runs, the gate is undecided
+    /// The minimum number of runs. With fewer runs, the gate's result is UNDECIDED.
+    std::uint64_t least = 0;
     std::uint64_t runs = 0;
     std::uint64_t failed = 0;
-    // The runs, counted by the versions that the servers had at the end. A run that ended before
-    // any server changed its version is not counted here.
+    // These three counters classify the runs by the servers' versions at the end: all new, all old
+    // again, or some of each. They leave out runs in which no server ever ran the new version.
     std::uint64_t upgraded = 0;
     std::uint64_t rolled_back = 0;
     std::uint64_t left_mixed = 0;
     bool out_of_time = false;
-    std::string impossible = {};  ///< the reason, if mixed runs are impossible
+    std::string impossible = {};  ///< why upgrades cannot be tested; empty if they can
 
     std::uint64_t with_both() const { return upgraded + rolled_back + left_mixed; }
 };
 
-/// Adjacent changed statements that no run executed.
+/// A range of consecutive statements that were changed, but that no run executed.
 struct UnrunLines {
     std::string file;
     int first = 0;
@@ -44,21 +46,22 @@ struct ChangedCode {
     std::vector<std::string> not_measured = {};
 };
 
-/// A measurement whose mean differs clearly between the baseline program and this one.
+/// A metric, such as the takeover time, whose mean differs clearly between the old program and the
+/// new program.
 struct Shift {
     std::string scenario;
     std::string figure;
-    bool is_time = false;  ///< the means are in nanoseconds
+    bool is_time = false;  ///< if true, `before` and `after` are in nanoseconds
     std::int64_t before = 0;
     std::int64_t after = 0;
 };
 
 struct Comparison {
     std::uint64_t pairs = 0;      ///< seeds that both programs ran
-    std::uint64_t differing = 0;  ///< seeds for which the two programs gave different digests
+    std::uint64_t differing = 0;  ///< seeds for which the two programs behaved differently
     std::vector<std::string> scenarios = {};
     std::vector<Shift> shifts = {};
-    /// Skipped scenarios and figures, with the reasons.
+    /// The scenarios and metrics that could not be compared, each with the reason.
     std::vector<std::string> not_compared = {};
 };
 
@@ -69,7 +72,7 @@ struct ChangeReport {
     std::optional<Comparison> compared;
 };
 
-/// Lists the aspects of an upgrade that the mixed runs do not test.
+/// Returns a list, for the user, of what the upgrade tests do not cover.
 std::vector<std::string> left_out_of_upgrades();
 /// Formats the lines as in "core/server/handover.cpp:48-55".
 std::string place_of(const UnrunLines& lines);

@@ -45,7 +45,7 @@ std::optional<ChangedCode> changed_code() {
 ChangedCode changed_code(std::string_view list, std::span<const unsigned char> ran) {
     const auto json = nlohmann::json::parse(list);
     ChangedCode code{.not_measured = json.at("not_measured")};
-    bool continues = false;  // the previous statement never ran
+    bool continues = false;  // true if the previous statement was never executed
     std::size_t number = 0;
     for (const auto& statement : json.at("statements")) {
         const bool never_ran = ran[number++] == 0;

@@ -23,33 +23,35 @@
 namespace lockstep::harness {
 namespace {
 
-/// Keep this at 16 or more, so that the signed-rank test can reach `clear_z`. Without ties, 16
-/// pairs give at most z = (1 + ... + 16) / sqrt(1^2 + ... + 16^2) = 3.52.
+/// Use at least 16 seeds, so that the signed-rank test can reach the threshold `clear_z`. With 16
+/// seeds and no ties, the highest z-score is (1 + ... + 16) / sqrt(1^2 + ... + 16^2) = 3.52.
 constexpr std::uint64_t compared_seeds = 20;
 constexpr double clear_z = 3.5;
 constexpr std::size_t most_compared = 6;
-/// The scenarios to compare by default. They cover a crashed leader, a crashed holder, and no
-/// faults. With a short budget, only the first ones run.
+/// The scenarios to compare by default. They cover a leader crash, a lock holder crash, and runs
+/// without faults. If time runs out, the scenarios at the end of this list are skipped.
 constexpr std::array<std::string_view, 5> telling_scenarios{
     "leader-crash-after-grant", "holder-dies-at-the-end-of-trouble", "calm-on-lockstepd",
     "holder-dies-at-the-end-of-trouble-on-lockstepd", "calm"};
-/// Shortens the fault-free scenarios to 15 s, which is enough to measure their figures. Despite its
+/// Shortens the fault-free scenarios to 15 s, which is long enough for the comparison. Despite its
 /// name, `faults_for` also sets the length of a run without faults.
 constexpr const char* short_calm = "run.faults_for=15s";
 constexpr const char* unreadable = "the baseline cannot read the scenario";
 
 struct ComparedFigure {
     const char* name;
-    const char* path;  ///< where the figure is in the output of `run --json`; a list is averaged
+    /// A JSON pointer into the output of `run --json`. If it points to a list, the mean is used.
+    const char* path;
     bool is_time;
-    std::int64_t least;  ///< smaller shifts are ignored, even if they are statistically significant
+    /// The smallest difference to report, even if a smaller one is statistically significant.
+    std::int64_t least;
 };
 constexpr std::array<ComparedFigure, 4> compared_figures{
     {{"messages", "/messages", false, 20},
      {"median latency of an acquire", "/figures/acquire_p50_ns", true, milliseconds(2).ns},
      {"time without a leader", "/downtime/longest_ns", true, milliseconds(20).ns},
      {"takeover", "/takeovers_ns", true, milliseconds(20).ns}}};
-// Special values that mark a missing figure.
+// figure_in() returns these values if a measurement is missing.
 constexpr std::int64_t has_no_value = -1;  ///< the run had nothing to measure, such as no takeover
 constexpr std::int64_t has_no_key = -2;
 
@@ -57,7 +59,8 @@ std::int64_t figure_in(const nlohmann::json& run, const char* path) {
     const nlohmann::json::json_pointer pointer(path);
     if (!run.contains(pointer))
         return run.value("end", "") == "finished" ? has_no_key : has_no_value;
-    // The loop sees a single number as a list of one, and null as an empty list.
+    // nlohmann::json iterates over a single number like a list with one element, and over null like
+    // an empty list.
     std::int64_t sum = 0;
     std::int64_t count = 0;
     for (const nlohmann::json& value : run.at(pointer)) {
@@ -68,11 +71,11 @@ std::int64_t figure_in(const nlohmann::json& run, const char* path) {
     return count > 0 ? sum / count : has_no_value;
 }
 
-/// Runs one seed with the baseline program and with this one. Worker processes can return only an
-/// Outcome, so the results are packed into Outcome::measured:
-/// - first 1 if the digests differ, or else 0;
-/// - then, for each figure, the baseline's value and ours.
-/// If the baseline gave no result, `measured` is empty, and Outcome::end_detail has the reason.
+/// Runs one seed with the old program (`baseline`) and with this program. A worker process can
+/// return only an Outcome, so the results are packed into Outcome::measured:
+/// - element 0 is 1 if the hashes of the two runs differ, and otherwise 0;
+/// - then each entry of `compared_figures` adds the old value and the new value.
+/// If the old program gave no result, `measured` is empty, and Outcome::end_detail has the reason.
 Outcome run_pair(const scenario::Scenario& scenario, std::uint64_t seed, const Repeat& file,
                  const std::string& baseline, std::chrono::milliseconds patience) {
     Outcome pair;
@@ -130,8 +133,9 @@ public:
 
     void add(const scenario::Scenario& scenario, Repeat repeat) {
         std::string why = compare(scenario, {write_scenario(scenario, directory_), {}});
-        // The scenario file that we wrote may have keys that an older baseline does not know. Retry
-        // with the user's original file, or with the baseline's version of a built-in scenario.
+        // The scenario file that we wrote may have keys that the old program does not know. Retry
+        // with the user's original file. For a built-in scenario, retry with the old program's own
+        // copy.
         if (why == unreadable) {
             if (!is_scenario_path(repeat.scenario))
                 repeat.scenario = write_baselines_own(repeat.scenario, scenario);
@@ -172,8 +176,8 @@ private:
         return left().count() == 0 ? BaselineQuestion().patience : left();
     }
 
-    /// Writes the baseline's version of the scenario to a file. Returns the path, or "" if the
-    /// baseline lacks the scenario.
+    /// Asks the old program for its copy of the built-in scenario `name`, and writes that copy to a
+    /// file. Returns the path, or "" if the old program has no such scenario.
     std::string write_baselines_own(const std::string& name,
                                     const scenario::Scenario& scenario) const {
         const ProgramOutput shown = output_of({baseline_, "show", name}, patience());
@@ -229,11 +233,13 @@ private:
     const std::string& directory_;
     const std::chrono::steady_clock::time_point begin_ = std::chrono::steady_clock::now();
     Comparison result_;
-    std::set<std::string> lacking_;                            ///< the names of missing figures
+    /// The metrics that this program reports, but the old program does not.
+    std::set<std::string> lacking_;
     std::map<std::string, std::vector<std::string>> skipped_;  ///< reason -> skipped scenarios
 };
 
-/// Wilcoxon's signed-rank test, in its normal approximation. Ties share their ranks.
+/// Returns the z-score of Wilcoxon's signed-rank test (normal approximation). Tied values get the
+/// mean of their ranks.
 double signed_rank_z(std::span<const FigurePair> pairs) {
     std::vector<std::int64_t> changes;
     for (const auto& [before, after] : pairs)

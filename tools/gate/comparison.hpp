@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-/// Compares the figures of this program with those of another build.
+/// Compares metrics, such as latency and takeover time, between this program and another build.
 namespace lockstep::harness {
 
 /// Compares this program with the program `baseline`, by running a few scenarios with the same
@@ -18,10 +18,10 @@ namespace lockstep::harness {
 Comparison compare_with_baseline(const GatePlan& plan, bool are_named, const std::string& baseline,
                                  const std::string& directory, const GateProgress& on_progress);
 
-/// One measurement for one seed: {the baseline's value, this program's value}.
+/// One measurement for one seed: {value of the old program, value of this program}.
 using FigurePair = std::pair<std::int64_t, std::int64_t>;
-/// Returns {the baseline's mean, our mean} if they clearly differ. The difference must be
-/// statistically significant, at least 10%, and at least `least`.
+/// Returns {old mean, new mean} if the two means clearly differ. The difference must be
+/// statistically significant, at least 10% of the old mean, and at least `least`.
 std::optional<FigurePair> clear_shift(std::span<const FigurePair> pairs, std::int64_t least);
 
 }  // namespace lockstep::harness

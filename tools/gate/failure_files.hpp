@@ -24,9 +24,9 @@ std::vector<GateRegression> replay_regressions(const std::vector<RegressionFile>
 /// Without `searches`, it tries no other seeds and timings.
 std::vector<GateRegression> replay_regressions(const std::vector<RegressionFile>& files,
                                                bool searches);
-/// Replays the regression files. If a code change has altered a stored run, may look for its
-/// failure with other seeds and timings. Such a search takes seconds, so `before_search` is called
-/// first.
+/// Replays saved failing runs. After a code change, a saved seed may produce a different run. If
+/// `searches` is set, other seeds and timings are then tried as well. That search takes seconds, so
+/// `before_search` is called first.
 std::vector<GateRegression> replay_regressions(
     const std::vector<RegressionFile>& files, bool searches,
     const std::function<void(const RegressionFile&)>& before_search);

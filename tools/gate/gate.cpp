@@ -82,9 +82,9 @@ std::string missing_runs(const GateReport& report) {
         budget % 60 == 0 ? fmt::format("{}m", budget / 60) : fmt::format("{}s", budget));
 }
 
-/// Returns a warning if fewer than `Upgrades::least` / 2 mixed runs really tested an upgrade, or
-/// else "". A run does not count if no server changed its version, or if the run also fails with
-/// only old servers.
+/// Returns a warning if too few runs really tested an upgrade, or else "". The minimum is half of
+/// Upgrades::least. A run does not count if no server was upgraded, or if the run also fails when
+/// all servers are old.
 std::string doubt_about_upgrades(const GateReport& report) {
     const std::optional<Upgrades>& mixed = report.change.upgrades;
     if (!mixed || mixed->runs < std::max(mixed->least, enough_to_see) || report.stopped_at_failure)

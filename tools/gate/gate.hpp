@@ -68,12 +68,13 @@ struct GateFailure {
     /// An entry of known.toml for the same property that matches no failure: perhaps a mistyped
     /// one.
     std::string unmatched_known = {};
-    /// Says which server versions are needed to reproduce a failure of a mixed run.
+    /// An upgrade test that fails is repeated with only old servers and with only new servers. This
+    /// enum says which of these runs had the failure.
     enum class Versions : std::uint8_t {
         NotMixed,
-        Both,  ///< only with servers of both versions: the change breaks upgrades
-        Old,   ///< also with only old servers: an old bug, which the change may fix
-        New,   ///< also with only new servers: an ordinary failure
+        Both,  ///< needs old and new servers together, so the change breaks upgrades
+        Old,   ///< also fails if all servers are old, so the bug is older than the change
+        New,   ///< also fails if all servers are new, so the upgrade is not the cause
     } versions = Versions::NotMixed;
 };
 
@@ -187,9 +188,11 @@ struct GateReport {
     bool has_own_rates = false;
     std::vector<UnfiredKind> unfired = {};
     std::uint64_t further_fixed_runs = 0;  ///< planned for such faults, in `corpus`
-    ChangeReport change = {};  ///< mixed runs count in `all`, but not in `corpus` or `fresh`
+    /// The comparison with an older commit. Its upgrade tests are also counted in `all`, but not in
+    /// `corpus` or `fresh`.
+    ChangeReport change = {};
 
-    /// Returns the number of ordinary scenarios. In `all`, the scenarios of mixed runs follow them.
+    /// Returns the number of scenarios without the upgrade tests, which come last in `all.tallies`.
     std::size_t own_scenarios() const { return (change.upgrades ? corpus : all).tallies.size(); }
 };
 

@@ -82,7 +82,8 @@ JunitSuite regressions(const GateReport& report) {
     return suite;
 }
 
-/// True if the promise `name` was broken, but only by known or pre-existing failures.
+/// True if the guarantee `name` was violated, but only by failures that the gate tolerates: those
+/// that known.toml lists, and those that the old version has too.
 bool is_tolerated(const GateReport& report, const RunCounts& counts, const std::string& name) {
     const auto parts =
         std::ranges::find(properties::named_promises(), name, &properties::NamedPromise::words)

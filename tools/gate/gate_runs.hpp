@@ -39,7 +39,8 @@ struct GatePlan {
     /// The gate passes only after so many fresh runs of all swarms together, and of each scenario
     /// of the adversary, or after all planned ones. Zero: the corpus and `min_seeds` run first.
     std::uint64_t min_random_runs = 0;
-    bool has_failed = false;  ///< an upgrade test has already failed the gate, so skip all seeds
+    /// True if an upgrade test has already failed. The gate then skips its ordinary runs.
+    bool has_failed = false;
 };
 
 /// Returns GatePlan::swarm_seeds for a gate that names none: 5,000. The swarms of the whole

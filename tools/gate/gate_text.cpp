@@ -66,8 +66,8 @@ std::string verdict_block(const GateReport& report, const Printing& how) {
     return out;
 }
 
-/// Formats the gate's warnings. Always shows unfired_warnings() and review_warnings(). Shows only
-/// the first two of the other warnings, unless --verbose is set.
+/// Formats the gate's warnings. Those from unfired_warnings() and review_warnings() are always
+/// shown. Of the other warnings, only the first two are shown unless --verbose is set.
 std::string warning_lines(const GateReport& report, const Printing& how) {
     const std::vector<std::string> all = gate_warnings(report);
     const std::size_t first =

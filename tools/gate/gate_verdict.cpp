@@ -187,7 +187,7 @@ std::vector<std::string> gate_warnings(const GateReport& report) {
     std::vector<std::string> all = unfired_warnings(report.all);
     for (std::string& warning : review_warnings(report.all)) all.push_back(std::move(warning));
     for (std::string& warning : fencing_warnings(report)) all.push_back(std::move(warning));
-    // Skip the scenarios of mixed runs. They are generated, so the user has no file to fix.
+    // Skip the scenarios that test upgrades. They are generated, so the user has no file to fix.
     for (const Tally& tally : std::span(report.all.tallies).first(report.own_scenarios()))
         if (const std::string warning = warning_of(tally); !warning.empty())
             all.push_back(tally.scenario() + ": " + warning);

@@ -12,24 +12,26 @@ namespace lockstep::harness {
 /// "PASSED  70 runs (50 new seeds, 20 fixed) of your worker orders, 2.1 simulated hours"
 std::string verdict_headline(const GateReport& report);
 
-/// Returns the lines below the headline. A failed gate says what broke and what still held. An
-/// undecided or inconclusive gate never claims that a promise held. A user's worker, a user's
-/// service and Lockstep's core each get their own lines.
+/// Returns the details that are printed below the gate's headline. If the gate has failed, they say
+/// which guarantees were violated and which held. If it is undecided or inconclusive, they do not
+/// claim that any guarantee held. A user's worker, a user's service and Lockstep's core are
+/// reported separately.
 std::vector<ResultLine> verdict_lines(const GateReport& report);
 
-/// The headline and its lines as plain text. Empty unless the gate has passed or failed.
+/// Returns verdict_headline() and verdict_lines() as plain text. Returns an empty list unless the
+/// gate has passed or failed.
 std::vector<std::string> verdict_sentences(const GateReport& report);
 
-/// True if the verdict has separate lines for `counts.code`. Models of other lock services get such
-/// lines only if the gate has tested nothing else. All other code always gets them.
+/// True if the gate prints a verdict for the code that `counts` describes. False only for the
+/// built-in models of other lock services, and only if the gate has also tested other code.
 bool has_own_verdict(const GateReport& report, const RunCounts& counts);
 
 /// Returns the tallies of the scenarios that have tested this code.
 std::vector<Tally> tallies_of(const GateReport& report, const RunCounts& counts);
 
-/// Lists the main promises that held, apart from BELIEF-1 and GRANT-1: "no lost update, no herd",
-/// or "". Uses only the first entry of `report.run_counts`, and ignores runs that broke an
-/// assumption.
+/// Returns the guarantees to print after the label "also held", such as "no lost update". Leaves
+/// out "mutual exclusion" and "no lost grant". Uses only the first entry of `report.run_counts`,
+/// and ignores runs that broke an assumption. The result may be empty.
 std::string also_held_text(const GateReport& report);
 
 /// Returns the warnings about scenarios that have tested less than they seem to.

@@ -141,8 +141,8 @@ JunitCase demands_case(std::string name, const std::vector<std::string>& doubts,
     return one;
 }
 
-/// For each scenario that broke the promise `id`, lists the first such failure and the command that
-/// reproduces it.
+/// Returns one entry for each scenario that violated the guarantee `id`. An entry describes the
+/// first violation, and gives the command that reproduces it.
 std::string broken_by(properties::PromiseId id, std::span<const Tally> tallies,
                       std::span<const Repeat> repeats) {
     const auto is_part = [id](const properties::Report& report) {

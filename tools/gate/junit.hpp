@@ -20,7 +20,8 @@ std::string junit_case_of(const std::optional<properties::PropertyId>& property)
 /// their evidence and the commands that reproduce them. Doubts are errors. A group that no run
 /// exercised is skipped.
 std::vector<JunitSuite> junit_suites(const Batch& batch);
-/// Returns a JUnit suite with one test case for each promise. `repeats[i]` belongs to `tallies[i]`.
+/// Returns a JUnit suite with one test case for each guarantee, such as "no lost grant".
+/// `repeats[i]` has the command-line arguments that reproduce the runs in `tallies[i]`.
 JunitSuite promise_suite(std::span<const Tally> tallies, std::span<const Repeat> repeats,
                          bool of_worker);
 std::string batch_junit(const Batch& batch);

@@ -36,7 +36,8 @@ struct KnownFailure {
 /// An error gives the line. Errors are: a fingerprint or property that does not exist, an unknown
 /// or missing key, and an invalid date.
 Result<std::vector<KnownFailure>> load_known(const std::string& path);
-/// Returns the entries for an upgrade from `commit`. An empty `commit` gives the ordinary entries.
+/// Returns the known failures that are tolerated in an upgrade from `commit`. If `commit` is empty,
+/// returns the known failures that name no commit.
 std::vector<KnownFailure> known_of_base(std::vector<KnownFailure> known, std::string_view commit);
 /// Returns the known failure with this fingerprint, or null. An entry without a cause stands for
 /// failures with any cause. An entry with the same cause comes before it.

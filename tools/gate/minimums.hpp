@@ -10,15 +10,15 @@
 
 namespace lockstep::harness {
 
-/// Something that a run may achieve:
-/// - Mark: it reaches a required mark.
-/// - Fault: it fires a kind of fault.
-/// - Violation: it violates a property as expected.
-/// - Judged: it gives a property something to check.
-/// - Risk: a former holder writes late, or a lock is held across a leader change or a restart.
+/// The kinds of events that the gate counts, to check that its runs have tested enough:
+/// - Mark: the run reached a required coverage point.
+/// - Fault: a certain kind of fault was injected.
+/// - Violation: a property was violated, as the scenario expects.
+/// - Judged: the checker of a property had something to check.
+/// - Risk: a former holder wrote late, or a lock was held across a leader change or a restart.
 /// The .rates files store all of these except Risk.
 enum class Feat : std::uint8_t { Mark, Fault, Violation, Judged, Risk };
-/// "mark", "fault", "violation", "judged", "risk"
+/// Returns the enumerator's name in lower case.
 std::string_view to_string(Feat feat);
 
 /// The number of runs of a healthy build that achieved something.

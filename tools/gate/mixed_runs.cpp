@@ -31,7 +31,7 @@ scenario::Scenario with_versions(scenario::Scenario scenario, Versions versions)
     if (versions != Versions::Old && versions != Versions::New) return scenario;
     (void)scenario::set_value(scenario, "service_settings.versions",
                               versions == Versions::Old ? "old" : "new");
-    // A run with only new servers does not need the base commit, so remove that setting.
+    // Only a run with old servers needs the setting "base", which names their commit.
     if (versions == Versions::New)
         std::erase_if(scenario.service_settings,
                       [](const auto& setting) { return setting.first == "base"; });
@@ -83,8 +83,8 @@ public:
     void go(const GateProgress& on_progress) {
         const auto own_begin = std::chrono::steady_clock::now();
         Upgrades& upgrades = result_.upgrades;
-        // To test upgrades with a full lock table more often, give twice as many seeds to the
-        // scenarios that can fill the table: those that vary limits.waiters.
+        // Scenarios that vary limits.waiters can fill the lock table. Give them twice as many
+        // seeds, so that more upgrades happen while the table is full.
         SeedOrder order{{}, seed_of(plan_.base), upgrades.planned};
         for (std::size_t i = 0; i < result_.scenarios.size(); ++i) {
             const bool fills = std::ranges::count(result_.scenarios[i].draws, "limits.waiters",
@@ -120,7 +120,7 @@ private:
     void take_turn(const SeedOrder& order, std::uint64_t first, std::uint64_t runs) {
         std::vector<std::pair<std::size_t, Outcome>> failed;
         const Exploration ran = explore(
-            explore_plan(first, runs),  // explore() gets indexes into `order` in place of seeds
+            explore_plan(first, runs),  // the "seeds" of this plan are indexes into `order`
             [&](std::size_t, std::uint64_t place) {
                 const auto [subject, seed] = order[place];
                 VersionMeter meter(harness::resolve(result_.scenarios[subject], seed));
@@ -140,8 +140,8 @@ private:
         for (const GivenUp& one : ran.given_up)
             result_.exploration.given_up.push_back({order[one.seed].subject, order[one.seed].seed});
         result_.upgrades.failed += failed.size();
-        // Stop at the first failure that blocks the change. Analysing a failure is slow: it is
-        // rerun with a single version, and later shrunk.
+        // Stop at the first failure that makes the gate fail, because analysing a failure is slow.
+        // blame() repeats the run with each version alone, and the run is later minimized.
         for (const auto& [subject, outcome] : failed)
             if (!result_.blocks) blame(subject, outcome);
     }
@@ -152,7 +152,7 @@ private:
         count_run(result_.run_counts, result_.scenarios, subject, tally.demands(), outcome);
         Upgrades& upgrades = result_.upgrades;
         ++upgrades.runs;
-        if (outcome.measured.empty()) return;  // the worker died
+        if (outcome.measured.empty()) return;  // the worker process died before it sent a result
         if (outcome.measured[0] == VersionMeter::Upgraded) ++upgrades.upgraded;
         if (outcome.measured[0] == VersionMeter::RolledBack) ++upgrades.rolled_back;
         if (outcome.measured[0] == VersionMeter::LeftMixed) ++upgrades.left_mixed;
@@ -176,7 +176,8 @@ private:
     /// Finds out whether the new version, the old one, or only their mix makes this run fail.
     void blame(std::size_t subject, const Outcome& mixed) {
         std::vector<Fingerprint> open = fingerprints(mixed);
-        // Removes from `open` the failures that the control run has too, and returns them.
+        // Removes from `open` each failure that also occurred in `control`, a run with only one
+        // version. Returns the removed failures.
         const auto take = [&open](const Outcome& control) {
             const std::vector<Fingerprint> found = fingerprints(control);
             std::vector<Fingerprint> taken;
@@ -200,7 +201,8 @@ private:
         tally.add(outcome);
         const scenario::Scenario scenario =
             with_versions(result_.scenarios[subject], Versions::New);
-        // Finding the cause takes many runs, so do it only if an entry of known.toml depends on it.
+        // examine() needs many runs to find a failure's cause. Call it only if known.toml needs the
+        // cause to decide whether the failure is tolerated.
         const std::vector<Fingerprint> plain = fingerprints(outcome);
         std::vector<Fingerprint> found = plain;
         if (plan_.causes_decide)
@@ -248,14 +250,14 @@ private:
     }
 
     const GatePlan& plan_;
-    const std::vector<KnownFailure> known_;     ///< ordinary known failures
-    const std::vector<KnownFailure> intended_;  ///< intended incompatibilities with the base commit
+    const std::vector<KnownFailure> known_;     ///< tolerated failures that name no commit
+    const std::vector<KnownFailure> intended_;  ///< tolerated failures of this particular upgrade
     const std::chrono::steady_clock::time_point begin_;
     MixedRuns& result_;
 };
 
-/// Adds the counts of the mixed runs to those of the gate. The gate lists the mixed scenarios after
-/// its own, so their indexes rise by `first`.
+/// Adds the counts of the upgrade tests (`mixed`) to the gate's totals (`all`). `first` is the
+/// index of the first upgrade scenario in the gate's list of scenarios.
 void add_counts(const RunCounts& mixed, std::size_t first, std::vector<RunCounts>& all) {
     auto sum = std::ranges::lower_bound(all, mixed.code, {}, &RunCounts::code);
     if (sum == all.end() || sum->code != mixed.code)
@@ -291,7 +293,7 @@ void drop_echoes(Outcome& outcome, const std::vector<KnownFailure>& known) {
         report.violations = 0;
     }
     if (is_excused) return;
-    outcome.end = End::Finished;  // a crash after the replicas diverged is dropped, too
+    outcome.end = End::Finished;  // also ignore a crash that followed the divergence
     outcome.end_detail.clear();
 }
 
@@ -306,7 +308,8 @@ Result<MixedRuns> run_mixed(const GatePlan& plan, std::uint64_t runs,
     result.upgrades.least = std::min(runs, least_mixed_runs);
     std::vector<std::string> names{std::string(full_table_variant)};
     for (const CatalogueFile& file : catalogue_files()) {
-        // Skip files without a [swarm] table before parsing. Parsing them all would take a second.
+        // Only scenarios with random faults (a [swarm] table) are needed. Search the text first,
+        // because parsing all files would take a second.
         if (file.text.find("\n[swarm") == std::string_view::npos) continue;
         const auto plain = load_scenario(std::string(file.name), {});
         if (plain && has_mixed_variant(plain.value()))

@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <vector>
 
-/// Mixed runs test upgrades: some servers run the code of the base commit, and the others run the
-/// changed code. Only a program that script/gate has built contains both versions.
+/// A "mixed run" tests an upgrade: some servers run an older commit, and the others run the current
+/// code. This needs a program that contains both versions, which script/gate builds.
 namespace lockstep::harness {
 
 struct MixedRuns {
@@ -16,25 +16,25 @@ struct MixedRuns {
     std::vector<RunCounts> run_counts = {};
     std::vector<GateFailure> failures = {};
     Exploration exploration = {};
-    bool blocks = false;  ///< the verdict is certain, so the gate needs no further runs
+    bool blocks = false;  ///< true if a failure was found that makes the gate fail
 };
 
-/// Removes the violations that came after two replicas diverged. They may be false positives,
-/// because the checkers follow only one replica.
+/// Removes the violations that occurred after the states of two replicas diverged. Such violations
+/// may be false positives, because the checkers follow only one replica.
 ///
-/// If the divergence is listed in `known`, keeps a crash of the run, and also the violations that
-/// were seen at clients or stores. Neither depends on which replica the checkers follow.
+/// If `known` tolerates the divergence, two kinds of later failures are kept: crashes, and
+/// violations seen at clients or stores. They are real whichever replica the checkers follow.
 void drop_echoes(Outcome& outcome, const std::vector<KnownFailure>& known);
 
-/// Makes up to `runs` mixed runs, using the lockstepd scenarios with random faults. Stops early at
-/// a failure that blocks the change. Once the required runs are done, it also stops when it has
-/// used 1/4 of the plan's budget. `known` must not contain expired entries.
+/// Runs up to `runs` upgrade tests, using the lockstepd scenarios with random faults. Stops at the
+/// first failure that makes the gate fail. Also stops after a quarter of the plan's time budget, if
+/// the minimum number of runs is done. `known` must not contain expired entries.
 Result<MixedRuns> run_mixed(const GatePlan& plan, std::uint64_t runs,
                             const std::vector<KnownFailure>& known,
                             std::chrono::steady_clock::time_point begin,
                             const GateProgress& on_progress);
 
-/// Appends the scenarios to the plan, and their results to the report.
+/// Appends the scenarios of `mixed` to `plan`, and their results to `report`.
 void add_mixed_runs(MixedRuns mixed, GatePlan& plan, GateReport& report);
 
 /// Returns the scenario that reproduces the failure, with the server versions that it needs.

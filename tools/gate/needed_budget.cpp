@@ -8,7 +8,7 @@ namespace lockstep::harness {
 std::chrono::seconds needed_budget(const GateReport& report) {
     using Seconds = std::chrono::duration<double>;
     const auto real = [](std::uint64_t count) { return static_cast<double>(count); };
-    Seconds used{};  // `used`, `fixed` and `needed` are CPU times
+    Seconds used{};  // CPU time, summed over all worker processes
     for (const ServiceTime& one : report.service_times) used += one.time;
     const Seconds usual_run = used / real(std::max<std::uint64_t>(totals(report.all).runs, 1));
     Seconds needed{};

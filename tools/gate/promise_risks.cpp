@@ -27,8 +27,8 @@ std::vector<std::string> fencing_warnings(const GateReport& report) {
 
 void add_minimums_of_promises(GateReport& report) {
     using enum properties::PromiseId;
-    // At least 1 run in 50 must have each of the risky situations below. A healthy build has them
-    // several times as often, so it does not miss this minimum by chance.
+    // At least 1 run in 50 must have a late write, and 1 in 50 a lock that outlives its leader. A
+    // correct build reaches several times that rate, so it will not fall short by chance.
     constexpr std::uint64_t one_run_in = 50;
     const auto core = std::ranges::find(report.run_counts, TestedCode::Core, &RunCounts::code);
     if (!report.all.whole_catalogue || core == report.run_counts.end() ||

@@ -5,17 +5,18 @@
 #include <string>
 #include <vector>
 
-/// Checks that enough runs reach the two risky situations that test the main promises:
-/// - a late write, which reaches the store after a later holder's request;
-/// - a grant at risk, which is held across a leader change or a server restart.
+/// Checks that enough runs reach the two situations in which a lock service is put to the test:
+/// - A late write: a former holder's write reaches the store after a request of a newer holder.
+/// - A grant at risk: a client holds a lock while the leader changes or a server restarts.
 namespace lockstep::harness {
 
-/// Warns if no run had a late write for fencing to reject. Suggests a fault that causes late
-/// writes.
+/// Warns if fencing was never tested, because no former holder wrote late in any run. The warning
+/// suggests a fault that causes such writes.
 std::vector<std::string> fencing_warnings(const GateReport& report);
 
-/// Adds two minimums to the report: for runs with a late write, and for runs with a grant at risk.
-/// Does nothing if the gate has failed, is undecided, or ran only part of the catalogue.
+/// Adds two coverage requirements to the report. Enough runs must have a late write by a former
+/// holder, and enough runs must hold a lock across a leader change or a restart. Does nothing if
+/// the gate has failed, is undecided, or ran only some of the built-in scenarios.
 void add_minimums_of_promises(GateReport& report);
 
 }  // namespace lockstep::harness

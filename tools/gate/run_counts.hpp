@@ -57,8 +57,8 @@ struct RunCounts {
     std::set<BrokenOnPurpose> broken = {};           ///< by `beyond_assumptions`
     std::set<properties::PropertyId> violated = {};  ///< by `intended`
     std::set<std::size_t> scenarios = {};            ///< that had a run; places in the gate's plan
-    /// The time that a healthy service needs to replace a holder that has stopped renewing. This is
-    /// the maximum over `scenarios`.
+    /// The time that a healthy service needs to replace a holder that has stopped renewing. If it
+    /// differs between the scenarios, this is the longest time.
     Duration takeover = {};
 
     std::uint64_t sound_runs() const;

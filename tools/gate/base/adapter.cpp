@@ -1,6 +1,6 @@
-// Lets the simulator run a server of the base, the commit that a change is compared with.
-// script/gate compiles and links this file against the base's headers and libraries. It then hides
-// all symbols except the three functions at the end of this file.
+// Lets the simulator run the server code of an older commit (the "base"), to test upgrades.
+// script/gate compiles and links this file against that commit's headers and libraries. It then
+// hides all symbols except the three functions at the end of this file.
 #include "core/lock/order.hpp"
 #include "core/node/node.hpp"
 #include "core/raft/log_file.hpp"
@@ -20,7 +20,7 @@ std::string_view as_text(Bytes bytes) {
     return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
 }
 
-/// The base's log file, on the simulated disk.
+/// Connects the old version's Raft log file to the simulated disk.
 class Log final : raft::LogFile::Disk, raft::LogFile::Owner {
 public:
     Log(calls::Side simulator, const raft::Identity& identity)
@@ -75,8 +75,8 @@ private:
     std::uint32_t group_;
 };
 
-/// Sets the field of `config` that is called `name`. This is a template so that it also compiles if
-/// the base commit lacks one of the fields.
+/// Sets the field of `config` that is called `name`. This function is a template, so that it also
+/// compiles against an older commit that lacks some of the fields.
 void set(auto& config, std::string_view name, std::uint64_t value) {
     // NOLINTBEGIN(bugprone-macro-parentheses): the argument is a member's name
 #define SET(field)                            \
@@ -135,8 +135,8 @@ public:
 private:
     node::Node& node() { return *node_; }
 
-    /// Opens the log of the next Raft group. If `in` has an initial state, the base's own code
-    /// encodes it, because the file format may have changed since the base commit.
+    /// Opens the log of the next Raft group. `in` may hold an initial state for the log. The old
+    /// version must write that state itself, because it may use an older file format.
     void open_log(calls::Reading& in) {
         Log& log = logs_.emplace_back(simulator_,
                                       config_.identity(static_cast<std::uint32_t>(logs_.size())));
@@ -151,8 +151,8 @@ private:
                                               : node::restored_state(members, first, quiet));
     }
 
-    /// Passes one input from the simulator to the server. Returns "", or the reason if the server
-    /// has refused a frame.
+    /// Passes one input from the simulator to the server. If the input is a network frame that the
+    /// server rejects, returns the reason. Otherwise returns "".
     std::string step(calls::ToServer what, calls::Reading& in) {
         const node::Now now{LocalTime{in.signed_word()}, in.signed_word()};
         const std::uint64_t number = in.word();
@@ -180,7 +180,8 @@ private:
         return node().on_frame(std::as_bytes(std::span(frame)), now, effects_);
     }
 
-    /// Serializes the effects of the last step. BaseNode::step() parses the result.
+    /// Serializes the server's output from the last step, such as network frames and disk writes.
+    /// BaseNode::step() in the simulator parses these bytes.
     std::string results(const std::string& refusal) {
         calls::Words out;
         out.put(refusal, node().wake_at().ns, node().has_left(), node().open_calls());
@@ -200,7 +201,8 @@ private:
             const raft::Replica& replica = node().server(group).replica();
             out.put(replica.leader().value, replica.commit_index().value,
                     replica.last_index().value);
-            // The Raft group's members cannot change without a report, so do not send them again.
+            // The server reports an event whenever the group's members change. If there was no
+            // event, the simulator already has the current members.
             if (effects_.reports.empty()) continue;
             put_members(replica.members(), out);
             put_members(replica.members_at(replica.commit_index()), out);
@@ -209,8 +211,8 @@ private:
         return std::move(out.bytes);
     }
 
-    /// Appends the log entries of `write` to `out`, so that the checkers can match entries to
-    /// client calls. The entries are decoded here, because they are in the base's format.
+    /// Appends the log entries of `write` to `out`, so that the checkers can match them to client
+    /// calls. The entries must be decoded here, because they use the old version's format.
     static void put_orders(const node::Effects::Write& write, calls::Words& out) {
         out.put(write.group, write.persist.entries.size());
         for (const raft::Entry& entry : write.persist.entries) {
@@ -227,7 +229,8 @@ private:
     std::deque<Log> logs_;
     std::unique_ptr<node::Node> node_;
     node::Effects effects_;
-    std::deque<node::Effects::Write> writes_;  ///< pending; each WriteNext call takes one
+    /// Disk writes that have not started yet. Each calls::WriteNext starts the oldest.
+    std::deque<node::Effects::Write> writes_;
 };
 
 std::string serve(void* self, std::string_view request) {

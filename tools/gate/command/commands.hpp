@@ -46,7 +46,7 @@ struct GateArguments {
     std::string adversary_seeds = {};  ///< empty: as for `swarm_seeds`, like the next
     std::string min_random_runs = {};
     bool verbose = false;
-    std::string mixed_runs = {};  ///< empty: the default
+    std::string mixed_runs = {};  ///< the number of upgrade test runs; empty for the default
 };
 ExitCode gate(const GateArguments& arguments);
 

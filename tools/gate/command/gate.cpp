@@ -383,8 +383,8 @@ ExitCode gate(const GateArguments& arguments) {
         progress.enter(has_own_count ? stage : "running " + stage + "; in total");
         progress.show(p);
     };
-    // Drop the expired entries of known.toml, so that their failures block the change again. This
-    // also applies if the same run has a second failure, whose entry has not expired.
+    // known.toml lists failures that are tolerated until a given date. Remove the expired entries
+    // first. Otherwise a tolerated failure could hide an expired failure in the same run.
     auto known_still = in.known;
     std::erase_if(known_still,
                   [](const harness::KnownFailure& known) { return known.expires < today(); });

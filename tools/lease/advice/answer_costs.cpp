@@ -195,8 +195,9 @@ std::string comparison_table(const std::vector<const SettingResult*>& rows,
     return text;
 }
 
-/// Returns a note on the first row whose estimate of unseen expiries jumps up, or "". A jump needs
-/// explaining, because the estimate usually falls as the lease grows.
+/// "Unseen expiries" are an estimate of the expiries that the user's logs do not show. The estimate
+/// usually falls as the lease grows, so a sudden rise would puzzle the user. Returns a sentence
+/// that explains the first such rise in `rows`, or "".
 std::string unseen_jump_text(const std::vector<const SettingResult*>& rows,
                              const Chooser& chooser) {
     for (const SettingResult* row : rows) {

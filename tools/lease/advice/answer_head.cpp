@@ -60,7 +60,7 @@ std::string condition_text(const SettingResult& of, const Support& support, cons
     return text;
 }
 
-/// Says how the advice depends on the cost of an expiry, or returns "". Example:
+/// Returns the end of a sentence that says when another lease would be better, or "". Example:
 /// " if an expiry costs less than 55 min (otherwise 765 s)"
 std::string price_condition(const SettingResult& of, const Sweep& sweep,
                             const Conclusions& conclusions) {

@@ -11,7 +11,7 @@ namespace lockstep::lease {
 
 /// Formats lost time, or the cost of a loss: "7.5 s", "3.6 min", "4.5 h".
 std::string cost_text(double seconds);
-/// "21.7 expiries a month"
+/// Formats the expected number of lease expiries, as in "21.7 expiries a month".
 std::string monthly_losses_text(const Figures& figures);
 /// Formats the longest stop that is survived. Rounds down.
 std::string survived_text(double seconds);

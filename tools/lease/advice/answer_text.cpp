@@ -144,6 +144,7 @@ private:
         return sweep_.observed.ns > 0 ? fmt::format(", from {} of data", days_text(observed_days()))
                                       : "";
     }
+    /// Formats the expiry rate with its upper bound. Example:
     /// "0 expiries a month (at most 0.75, from 120 days of data)"
     std::string losses_text(const Figures& f) const {
         const double most = std::max(f.losses.data.high, f.losses.simulation.high);

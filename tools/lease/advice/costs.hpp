@@ -22,7 +22,9 @@ double lost_time(const SettingResult& result, const Sweep& sweep, const Prices& 
 
 /// True if the setting leaves enough time for the user's round trips and clock drift.
 bool fits_inputs(const Setting& setting, const Sweep& sweep);
-/// True if the setting works, fits the inputs, and provably meets all targets.
+/// True if the setting may be recommended: the holder can renew its lease, fits_inputs() is true,
+/// and all targets in `wants` are met. A target is met only if the whole confidence interval of the
+/// result meets it.
 bool qualifies(const SettingResult& result, const Sweep& sweep, const std::vector<Want>& wants);
 /// Returns the reason why today's setting is never recommended, or an empty text.
 std::string why_now_is_unsafe(const Sweep& sweep);

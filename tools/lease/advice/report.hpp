@@ -22,7 +22,8 @@ struct Conclusions {
     std::string emitted;  ///< the answer as settings of another system, if requested
     std::string command;  ///< reproduces the whole sweep
     std::string asked;    ///< options for the answer, such as " --want 'losses < 1/month'"
-    /// If no setting meets the targets: other changes that would meet them, each with its risk.
+    /// If no setting meets the user's targets, this lists changes that would help, such as
+    /// "--lock-delay 0s", with their risks.
     std::vector<std::string> levers = {};
 };
 

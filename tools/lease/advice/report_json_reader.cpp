@@ -223,8 +223,8 @@ Sweep parsed(const Json& json, std::string& command) {
     sweep.now_is_scaled = json.value("now_is_scaled", false);
     sweep.searched_for = json.value("searched_for", std::vector<std::string>{});
     sweep.drift = {json.value("drift_ppm", std::int64_t{0})};
-    // Reports from Lockstep 0.8.0 or earlier lack these keys. For them, take the slowest round trip
-    // from the inputs.
+    // Reports from Lockstep 0.8.0 or earlier have no keys for round trips. For such a report, take
+    // the slowest round trip from `sweep.inputs`.
     if (json.contains("slowest_round_trip_s"))
         sweep.round_trips = {duration(json.at("slow_round_trip_s")),
                              duration(json.at("slowest_round_trip_s"))};

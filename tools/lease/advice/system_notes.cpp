@@ -76,8 +76,8 @@ void add_notes_on_round_trips(const Sweep& sweep, std::vector<AnswerLine>& notes
             sweep.now->setting);
     for (const SettingResult& one : sweep.results)
         if (add("{} is ruled out: {}.", one.setting)) break;
-    // A report from Lockstep 0.8.0 or earlier has the slowest round trip, but lacks the 99.9th
-    // percentile (`slow`).
+    // Reports from Lockstep 0.8.0 or earlier do not store the 99.9th percentile of the round trips,
+    // so `slow` is zero in them.
     const bool is_old_report = sweep.round_trips.slow.ns == 0 && sweep.round_trips.slowest.ns > 0;
     if (is_old_report && std::ranges::any_of(sweep.results, [&](const SettingResult& one) {
             return !why_unfit(one.setting, sweep.round_trips).empty();
@@ -140,7 +140,8 @@ std::vector<AnswerLine> notes_on_less_room(const Sweep& sweep, const Setting& ad
     if (!sweep.now || system == nullptr || system->deadline != systems::Deadline::FromNextRenewal)
         return {};
     const auto room = [](const Setting& one) { return longest_safe_deadline(one) - one.deadline; };
-    // No warning is needed with --rtt, because the advice then allows for the slowest answer.
+    // If the user gave round trips with --rtt, the advised setting already leaves time for the
+    // slowest of them, so no warning is needed.
     if (sweep.round_trips.slowest.ns > 0 || room(advised) >= room(sweep.now->setting)) return {};
     return {
         warning_line("This leaves less room for a slow answer than your setting, and too slow an "

@@ -12,8 +12,9 @@ namespace lockstep::lease {
 /// limits, what no lease prevents, and how to fence. `command` is Conclusions::command. The result
 /// is empty for a sweep that was made without --preset and --emit.
 std::vector<AnswerLine> system_notes(const Sweep& sweep, std::string_view command);
-/// Warns if the advised setting leaves less time for a slow round trip than the user's current one.
-/// Does not warn with --rtt, because the advice then allows for the given round trips.
+/// Warns if the advised setting leaves less time for a slow round trip than the user's current
+/// setting. Returns no warning if the user gave --rtt, because the advice then takes the round
+/// trips into account.
 std::vector<AnswerLine> notes_on_less_room(const Sweep& sweep, const Setting& advised);
 
 /// Says which of Lockstep's two kinds of clients the figures are for, because their deadlines

@@ -155,9 +155,9 @@ private:
         // --now needs no margin if the best TTL of --lease is no longer than it.
         if (now.ttl_s < std::min(least_ttl_s(), cheapest(rivals).ttl_s)) return false;
         return std::ranges::none_of(rivals, [&](const TtlPrice& rival) {
-            // Be cautious about advising a shorter TTL: count twice the expiries that the data does
-            // not show (`unseen`). They are only a guess, and a job is not told when its lock
-            // expires.
+            // `unseen` estimates the expiries that the user's data does not show. `lost_s` already
+            // includes their cost. Count that cost twice before advising a shorter TTL, because the
+            // estimate is a guess, and a job does not notice when its lock expires.
             const double again_s = rival.ttl_s < now.ttl_s ? question_.prices.loss_cost_s : 0;
             return !is_too_short(rival) &&
                    rival.lost_s + rival.unseen * again_s <

@@ -66,8 +66,8 @@ Judged judge(const Want& want, const Figures& figures, Duration observed);
 /// Formats a value in the unit of the target: "3.5 s", "0.02%", "6 a year".
 std::string amount_text(const Want& want, double value);
 
-/// What crashes and expiries cost, in seconds per month without progress. A crash costs the time
-/// until the next holder starts. The user gives the cost of an expiry with --loss-cost.
+/// The inputs for computing how many seconds of work are lost per month. Each crash loses the time
+/// until the next holder starts. Each lease expiry loses `loss_cost_s` (--loss-cost).
 struct Prices {
     double crashes_a_month = 0;
     double loss_cost_s = 0;
@@ -101,7 +101,8 @@ struct Answer {
     Prices prices = {};  ///< those that the choice rests on
     /// Nothing is chosen, because the cheapest setting ran so briefly that it may only seem cheap.
     bool ended_too_early = false;
-    /// For each setting: estimated expiries a month that the data does not show.
+    /// For each setting, the estimated lease expiries per month from pauses and outages that are
+    /// too rare to appear in the user's logs.
     std::vector<double> unseen = {};
 };
 Answer answer(const Sweep& sweep, const std::vector<Want>& wants, const Prices& prices);

@@ -151,8 +151,9 @@ void complete_choices(const LeaseArguments& arguments, lease::Choices& choices) 
     choices.emit = arguments.emit;
 }
 
-/// The user's current setting (`now`) may be safer than the preset, for example by leaving time for
-/// a release that hangs. Restricts `choices`, so that the advice keeps such safeguards.
+/// Restricts `choices`, so that the advice keeps the safeguards of the user's current setting,
+/// `now`. For example, `now` may leave time for a release request that hangs, although the preset
+/// does not.
 void keep_safety_of_now(lease::Setting& now, lease::Choices& choices) {
     lease::Setting with_room = now;
     with_room.accepts_slow_release = false;
@@ -161,8 +162,8 @@ void keep_safety_of_now(lease::Setting& now, lease::Choices& choices) {
         choices.base.accepts_slow_release = false;
         choices.base.name.clear();
     }
-    // If `now` has a deadline although the client library has none, the user's own code enforces
-    // it. Then give the advised setting a deadline too.
+    // Some client libraries have no renewal deadline. If the user's current setting has a deadline
+    // anyway, the user's own code enforces it. So the advice needs a deadline too.
     if (choices.deadline.kind == lease::Choice::Kind::Unset && lease::has_own_deadline(now) &&
         lease::overlaps_after_cut(*lease::system_named(now.system)))
         choices.deadline = scaled(std::max(now.deadline, now.lease * 2 / 3), now);

@@ -21,7 +21,7 @@ struct Question {
 };
 
 struct Lever {
-    std::string change;  ///< "with --lock-delay 0s"
+    std::string change;  ///< the suggestion as shown to the user: "with --lock-delay 0s"
     std::string risk;
     std::function<void(Question&)> pull;
 };
@@ -114,7 +114,7 @@ public:
             Question question = asked;
             question.arguments.without_defaults = true;
             lever.pull(question);
-            // Skip the extra lease values of --points. Only plots need them.
+            // Skip the extra leases that --points adds, because only the plots need them.
             if (question.arguments.lease.empty()) question.arguments.points = 0;
             if (const auto setting = setting_for(question))
                 found.push_back(fmt::format("{}, {} meets all targets. The risk: {}.", lever.change,

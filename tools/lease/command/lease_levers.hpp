@@ -8,9 +8,9 @@
 
 namespace lockstep::cli {
 
-/// Suggests other changes, such as "--lock-delay 0s", if no setting meets the targets. Tests each
-/// change by repeating the search with the inputs in `world`. Pass null as `world` for a stored
-/// report, whose search cannot be repeated.
+/// If no setting meets the user's targets, suggests changes that would help, such as
+/// "--lock-delay 0s". Tests each change by repeating the search with the inputs in `world`.
+/// `world` is null for a report that was loaded from a file, because its search cannot be repeated.
 std::vector<std::string> levers_for(const LeaseArguments& arguments, const lease::Conditions* world,
                                     const lease::Sweep& sweep,
                                     const lease::Conclusions& conclusions);

@@ -78,8 +78,8 @@ bool is_replaced_by_renew(const LeaseArguments& arguments, const std::string& se
     return !arguments.renew.empty() && set.starts_with("lease.renew_every=");
 }
 
-/// Loads the scenario with the values of --set. If these conflict with the scenario's own lease,
-/// uses the shortest lease of the sweep that fits them.
+/// Loads the scenario and applies the --set options. The options may be invalid with the scenario's
+/// own lease. In that case, uses the shortest lease of the sweep with which they are valid.
 Result<scenario::Scenario> load_for_sweep(const LeaseArguments& arguments,
                                           const lease::SweepAxes& axes) {
     std::vector<std::string> sets = arguments.sets;
@@ -97,7 +97,8 @@ Result<scenario::Scenario> load_for_sweep(const LeaseArguments& arguments,
         if (other) return other;
         at_last_lease = other.error();
     }
-    // If another lease gives the same error, the lease is not the cause. Return the original error.
+    // If changing the lease did not change the error, the lease is not the cause. In that case,
+    // report the original error.
     const std::string& message = at_last_lease.message;
     if (own.error().message.ends_with(message.substr(message.rfind(':') + 1))) return own;
     return at_last_lease;
@@ -115,8 +116,8 @@ Result<scenario::Scenario> scenario_of_sweep(const LeaseArguments& arguments,
     return loaded;
 }
 
-/// Returns a command that reproduces the row's failing run. If --set options cannot express that
-/// run, writes it to a file, and returns a command that runs the file.
+/// Returns a command line that reproduces the failed run. If --set options are not enough to
+/// describe the run, saves its scenario to a file, and the command line uses that file.
 std::string command_for_failure(const LeaseArguments& arguments, const scenario::Scenario& original,
                                 const lease::LeaseRow& row, const harness::Outcome& failure) {
     const auto written_out = [&](const scenario::Scenario& scenario) {
@@ -138,7 +139,8 @@ std::string command_for_failure(const LeaseArguments& arguments, const scenario:
     std::filesystem::create_directories(folder_of_sweep_repros, code);
     auto file = OutputFile::open("the repro", path);
     if (!file) return "none, because " + harness::error_text(file.error());
-    // `prints` is empty if the run failed only because an expected violation did not occur.
+    // Each violation or crash has a fingerprint. So `prints` is empty if the run failed only
+    // because the scenario expected a violation, and none occurred.
     const auto prints = harness::fingerprints(failure);
     file.value().write(prints.empty() ? scenario::to_toml(ran)
                                       : to_toml(harness::make_repro(ran, failure, prints.front())));

@@ -74,8 +74,8 @@ Result<Emitted> kubernetes(const Setting& setting, Duration round_trip) {
         safe.release_on_cancel = setting.release_on_cancel;
         safe.accepts_slow_release = setting.accepts_slow_release;
         safe.deadline = std::min(asked, down(longest_safe_deadline(safe)));
-        // A deadline that was chosen for another system may leave no time for the round trip.
-        // Shorten it if needed.
+        // If the setting was made for a system other than Kubernetes, its deadline may leave no
+        // time for the round trip. Shorten the deadline if needed.
         if (setting.system != safe.system)
             safe.deadline = std::min(asked, down(longest_safe_deadline(safe, round_trip)));
         return safe;

@@ -11,8 +11,9 @@ inline constexpr double stop_margin = 1.25;
 
 /// Returns the mean round trip.
 Duration usual_answer(const Conditions& world);
-/// Returns the time that a holder may need to renew after a pause. That is three slow round trips
-/// in client-go: the write that times out, a read of the record, and a second write.
+/// Returns the time that a holder may need to renew its lease after a pause. Allows for three slow
+/// round trips, because client-go sends three requests: a write that times out, a read, and a
+/// second write.
 Duration recovery_from_pause(const Conditions& world);
 /// Returns how often an assumed stop begins in a month. Stops that fill the month overlap.
 double assumed_stops_a_month(const Source& source);

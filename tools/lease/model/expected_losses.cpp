@@ -18,7 +18,8 @@ struct LoggedLosses {
     double sum = 0;
     double squares = 0;  ///< of the losses of independent groups of events
     double largest = 1;  ///< of one group; an event that was not seen costs one lease
-    double open = 0;     ///< further expiries that events of unknown length may cause
+    /// Further expiries that are possible if a histogram's last bucket has no upper bound.
+    double open = 0;
 
     void add(double losses, double times = 1) {
         sum += losses * times;
@@ -87,8 +88,8 @@ struct MonthlyEffects {
     LossEffects logged;
 };
 
-/// Returns the expiries a month that pauses and outages cause together. The caller must fill in the
-/// confidence interval Figure::simulation.
+/// Returns the expected number of lease expiries per month from all pauses and outages. Leaves the
+/// confidence interval `simulation` of the result empty, for the caller to fill in.
 Figure losses_by_stops(const Setting& setting, const Conditions& world, MonthlyEffects& effects) {
     const Duration answer = usual_answer(world);
     double assumed = 0;

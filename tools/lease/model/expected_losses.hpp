@@ -5,15 +5,17 @@
 
 namespace lockstep::lease {
 
-/// Replaces the number of lost leases that the simulation counted by its expected value, which does
-/// not depend on the seed. Each pause or outage adds its rate times its chance to cost the lease
-/// (tolerance.hpp). Takeovers, refused writes and double belief are derived from the result
-/// (loss_effects.hpp). Expiries caused by slow round trips stay as counted. Call this function
-/// after fill_in().
+/// Replaces the simulated count of lease expiries by a computed expected value, which does not
+/// depend on the seed. Call this function after fill_in().
 ///
-/// Keeps the simulated count if it is too far from the expected value to be chance. The formula
-/// treats each event alone. So it is too low when many short outages hit one renewal attempt after
-/// the other, and too high when long stops overlap.
+/// The expected value is a sum over all pauses and outages: how often each occurs, times the
+/// probability that it makes the lease expire (tolerance.hpp). Expiries from slow round trips are
+/// added as simulated. The consequences of expiries, such as refused writes, are updated to match
+/// (loss_effects.hpp).
+///
+/// If the two numbers differ by more than chance can explain, the simulated count is kept. The
+/// reason is that the formula looks at each event alone. It is too low if many short outages hit
+/// consecutive renewal attempts, and too high if long pauses or outages overlap.
 void expect_losses(SettingResult& result, const RawResult& raw, const Conditions& conditions);
 
 /// Expected numbers add up stops that overlap. Limits them to what fits into their time.

@@ -325,8 +325,8 @@ Setting typed_setting(const Choices& choices, Duration lease, Duration deadline,
         Setting cut = setting;
         cut.deadline =
             typed_down(longest_safe_deadline(setting, choices.slowest_answer), seconds(3));
-        // Use the shorter deadline if it is valid. Otherwise keep the setting unchanged, and
-        // why_unfit() rejects it later.
+        // Use the shorter deadline only if the setting stays valid. Otherwise keep the longer
+        // deadline. why_unfit() then rejects this setting later.
         if (cut.deadline < setting.deadline && cut.deadline.ns > 0 && why_not(cut).empty())
             setting = cut;
     }

@@ -58,7 +58,8 @@ struct Setting {
     bool operator==(const Setting&) const = default;
 };
 
-/// The round trips that a setting must leave room for. Both are zero if the user gave none.
+/// The round-trip times to the lock service that a setting must tolerate. Both are zero if the user
+/// gave no round-trip times.
 struct RoundTrips {
     Duration slow;  ///< the 99.9th percentile
     Duration slowest;
@@ -132,8 +133,8 @@ struct Choices {
     /// Where the system has settings for both, a longer lease keeps the renewal of `base`, and
     /// only the deadline grows. For Patroni, this is always so.
     bool keeps_renewal = false;
-    /// The longest renewal interval to choose. Applies only if the user gave no interval, and the
-    /// system has a setting for it.
+    /// An upper limit for the renewal interval. It applies only if the user gave no interval and
+    /// the lock service lets users configure the interval.
     Duration rarest_renewal = Duration::max();
     /// The longest time that the service takes to answer a renewal. If the user gave no deadline,
     /// the chosen deadline is shortened to be safe with this delay.

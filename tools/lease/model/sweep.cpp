@@ -267,8 +267,8 @@ private:
         constexpr std::uint64_t fewest = 40'000;
         const std::uint64_t shared = 2'000'000 / sweep_.total;
         const auto renewals = static_cast<double>(is_searched ? fewest : std::max(shared, fewest));
-        // `gap` is the time between two renewal requests. If the service answers more slowly than
-        // the holder retries, the holder sends a request in every retry interval.
+        // `gap` is the time between two renewal requests, normally the renewal interval. If answers
+        // are slow, the holder retries before they arrive, which can shorten the gap.
         const Duration gap = slow_answer_ < setting.retry_every * 9 / 10
                                  ? setting.renew_every
                                  : std::min(setting.renew_every, setting.retry_every);
@@ -329,8 +329,8 @@ private:
     /// Deploys disturb the other figures, so the additional ones get a simulation of their own.
     void time_releases(SettingResult& result) const {
         const Setting setting = waiting_for_answers(result.setting, slow_answer_);
-        // If the simulation cannot skip quiet periods, long gaps between deploys cost much CPU
-        // time. In that case, leave only enough time for the holder to release the lock.
+        // Simulating the idle time between deploys is slow if FastForward cannot skip it. In that
+        // case, put the deploys close together: leave only enough time to release the lock.
         const bool hurries = releases_at_exit(setting) &&
                              !FastForward(setting, plan_.world, plan_.seed, bin_).possible();
         const Duration handover =

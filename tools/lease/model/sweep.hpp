@@ -62,8 +62,8 @@ struct Conditions {
     /// holds the lock, works for this time, and writes.
     Duration work = milliseconds(100);
     Source disk_stalls = {};  ///< sweep() takes them from a log in `disk`
-    /// The slowest round trip in the user's log. `round_trip` may no longer contain it, because the
-    /// slow answers of a short log are taken out and modelled as outages.
+    /// The slowest round trip in the user's log. It is stored separately, because very slow answers
+    /// may have been removed from `round_trip` and modelled as outages instead.
     Duration slowest_answer = {};
 };
 RoundTrips round_trips_of(const Conditions& world);

@@ -166,8 +166,9 @@ Duration longest_safe_deadline(const Setting& setting, Duration round_trip) {
     const Duration room = shrink(safe, own.drift_bound) - own.margin - setting.deadline_grace;
     // client-go tries to release for another renewDeadline, before it stops the leader's work.
     const std::int64_t deadlines = needs_room_for_release(setting) ? 2 : 1;
-    // Solve room = deadlines * deadline + wait, where `wait` is the round trip. The client waits
-    // for at most one deadline, so `wait` is at most room / (deadlines + 1).
+    // `room` must cover all deadlines plus the wait for one answer. That wait is `round_trip`, but
+    // at most one deadline, because the client then gives up. So the wait is at most room /
+    // (deadlines + 1).
     return (room - std::min(round_trip, std::max(room, Duration{}) / (deadlines + 1))) / deadlines;
 }
 

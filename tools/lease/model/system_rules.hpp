@@ -52,9 +52,9 @@ Setting defaults_of(const systems::System& system, Duration lease);
 /// Returns `base` with these three times, and with all values that follow from them.
 Setting with_times(const Setting& base, Duration lease, Duration deadline, Duration renew_every);
 
-/// Returns the setting with a retry interval longer than the round trip `answer`. Real clients of
-/// other systems wait for an answer before they retry. The simulated holder retries on a timer, so
-/// it needs the longer interval to behave like them. A setting for Lockstep is returned unchanged.
+/// Returns `setting` with a retry interval that is longer than the round-trip time `answer`. This
+/// makes the simulated holder, which retries on a timer, act like a real client that waits for the
+/// answer first. Settings for Lockstep's own clients are returned unchanged.
 Setting waiting_for_answers(Setting setting, Duration answer);
 
 /// Returns the reason why the system does not accept the setting, or an empty text.
@@ -71,12 +71,13 @@ bool unsafe_with_drift(const Setting& setting, Ppm drift, Duration round_trip = 
 /// answer arrives, but the lease began when the service stored the renewal, up to a round trip
 /// earlier.
 Duration longest_safe_deadline(const Setting& setting, Duration round_trip = {});
-/// Explains why the setting is unsafe at `round_trips.slowest`, or why requests would time out at
-/// `round_trips.slow`. Returns "" if the setting fits. An unfit setting is never recommended.
+/// Returns why the setting is unsuitable for these round trips, or "". Either the slowest round
+/// trip could lead to two leaders, or the 99.9th percentile could make requests time out. An
+/// unsuitable setting is never recommended.
 std::string why_unfit(const Setting& setting, const RoundTrips& round_trips);
 
-/// True if this system can have two holders, however it is configured: a holder that is cut off
-/// from the service may still be working when the next holder starts.
+/// True if a network partition can lead to two holders in this system, whatever its configuration:
+/// the disconnected holder may still be working when the next holder starts.
 bool overlaps_after_cut(const systems::System& system);
 /// True if the setting has a deadline that the library lacks, so that the program has to keep it.
 bool has_own_deadline(const Setting& setting);

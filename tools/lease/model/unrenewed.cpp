@@ -136,8 +136,9 @@ double JobTimes::chance_beyond(double ttl_s) const {
 
 double JobTimes::longest_s() const {
     const Sums& all = sums_.back();
-    // Upper bound = longest job + its mean pause time + 6 standard deviations of that pause time +
-    // 4 * longest pause. The last term covers rare long pauses, which are not normally distributed.
+    // Start with the longest job, and add the time that it may spend in pauses: the mean plus six
+    // standard deviations. Rare long pauses are not normally distributed, so also add four times
+    // the longest pause.
     return longest_s_ * (1 + all.lengths) + 6 * std::sqrt(all.squares * longest_s_) +
            4 * all.length_s;
 }

@@ -14,7 +14,7 @@ std::string sweep_page(const Sweep& sweep, const Conclusions& conclusions);
 /// A plot of the page, as a standalone SVG file.
 struct Plot {
     std::string name;   ///< file name: "losses", "takeover", "front", "stops", "map-losses"
-    std::string title;  ///< "Expiries a month"
+    std::string title;  ///< the heading, such as "Expiries a month"
     std::string svg;
 };
 /// Returns the plots that make sense for this sweep.

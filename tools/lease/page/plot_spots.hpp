@@ -55,8 +55,8 @@ std::vector<TableRow> table_rows(const Sweep& sweep, const Conclusions& conclusi
 std::string main_axis(const Sweep& sweep);
 /// Returns the other of two swept parameters, or an empty text if only one was swept.
 std::string other_axis(const Sweep& sweep);
-/// Returns the tooltip of a mark: "26.6/26.54/8.867 s (etcd): 3.00 expiries a month (simulation
-/// ..., data ...), ...".
+/// Returns the tooltip for one point of a plot. It shows the setting, its expiries per month and
+/// its p99 takeover time, with confidence intervals.
 std::string spot_title(const SettingResult& result);
 
 }  // namespace lockstep::lease

@@ -16,8 +16,8 @@ namespace {
 
 using harness::span_text;
 
-/// Returns the duration of the service's setting `name`, or its default. Returns zero if the
-/// service has no such setting.
+/// Returns the value of the service setting `name` as a duration. Returns the default if the
+/// scenario does not set it, and zero if the service has no such setting.
 Duration own_time(const scenario::Scenario& run, const world::ServiceFace& face,
                   const std::string& name) {
     const auto setting = std::ranges::find(face.settings, name, &world::SettingFace::name);
@@ -54,8 +54,8 @@ std::string about_deadline(const char* key, const LeaseRow& row) {
 
 std::string about_idle_workers(const harness::Effects& effects) {
     using enum harness::Effect;
-    // A takeover looks too slow if no worker was asking for the lock. Say nothing if that affects
-    // at most 1% of the takeovers, because so few hardly change the p99.
+    // A takeover looks too slow if no worker was waiting for the lock. Warn only if more than 1% of
+    // the takeovers are affected, because fewer hardly change the p99.
     if (effects[UnwantedTakeovers] * 100 <= effects[HolderCrashes]) return "";
     return fmt::format(
         "{} of the takeovers include time in which nobody asked for the lock. Raise "

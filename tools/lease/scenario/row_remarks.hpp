@@ -7,8 +7,8 @@
 
 namespace lockstep::lease {
 
-/// Returns remarks for this row. They name settings that affect the result more than the lease
-/// does, and any configuration that the real system needs to grant this lease.
+/// Returns notes for the user about one row of the results. A note names a setting that affects the
+/// result more than the lease does, or a server option that the real system needs for this lease.
 std::vector<std::string> row_remarks(const ScenarioSweep& sweep, const LeaseRow& row);
 
 }  // namespace lockstep::lease

@@ -16,8 +16,8 @@ using scenario::Scenario;
 
 /// Returns the renewal interval, or std::nullopt if the client derives it from the lease.
 std::optional<Duration> renewal_of(const Scenario& scenario, std::uint64_t seed) {
-    // A repro file always has an interval, even if the original scenario set none. So treat the
-    // default value, a third of the lease, as not set.
+    // A saved failing run (a repro) always stores a renewal interval, even if the original scenario
+    // set none. So treat the default value, a third of the lease, as not set.
     if (scenario.repro && scenario.lease.renew_every == scenario.lease.ttl.max / 3) return {};
     if (std::ranges::count(scenario.draws, "lease.renew_every", &scenario::Choice::key) == 0)
         return scenario.lease.renew_every;
@@ -25,14 +25,15 @@ std::optional<Duration> renewal_of(const Scenario& scenario, std::uint64_t seed)
     return scenario::choose(scenario, seed, notes).lease.renew_every;
 }
 
-/// Returns the delay of the faults, in renewal cycles. Over all seeds, it has a triangular
-/// distribution from 0 to 2.
+/// Returns how long to delay the faults of this seed, as a multiple of the renewal interval. The
+/// result has a triangular distribution from 0 to 2.
 ///
-/// Faults should hit each phase of the cycle equally often. A uniform delay from 0 to 1 would need
-/// the exact cycle length: if the real cycle is 5% shorter, the first 5% of it are hit twice as
-/// often. With the triangular distribution, that bias stays below 1%.
+/// Faults should hit every moment between two renewals equally often. A uniform delay from 0 to 1
+/// does that only if the interval is known exactly. If the real interval is 5% shorter, its first
+/// 5% are hit twice as often. With the triangular distribution, this error stays below 1%.
 double cycles_to_wait(std::uint64_t seed) {
-    // Multiples of the golden ratio cover 0..1 evenly, even with few seeds.
+    // Compute the fractional part of seed * golden ratio. These values cover the range from 0 to 1
+    // evenly, even with few seeds.
     const double even = std::ldexp(static_cast<double>(seed * 0x9e3779b97f4a7c15ULL >> 11), -53);
     return even < 0.5 ? std::sqrt(2 * even) : 2 - std::sqrt(2 - 2 * even);
 }
@@ -71,8 +72,8 @@ bool shifts_faults(const Scenario& scenario) {
 }
 
 void shift_faults(Scenario& pinned, std::uint64_t seed, Duration cycle) {
-    // Delay the faults until after the first grant. An earlier fault would wait for that grant, and
-    // so would always hit the very start of a lease.
+    // Delay the faults until after the lock is first granted. The simulator would postpone an
+    // earlier fault to that moment, so the fault would always hit the very start of a lease.
     const Duration first_grant = pinned.raft.election_max.max * 2;
     Duration first_fault = first_grant;
     for (const sim::Fault& fault : pinned.faults) first_fault = std::min(first_fault, fault.start);

@@ -9,31 +9,33 @@
 /// Makes the scenario for one run of a sweep.
 namespace lockstep::lease {
 
-/// What one row of a sweep changes in the scenario.
+/// The lease and the renewal interval that one row of the result table uses.
 struct RowSetting {
     Duration lease;
-    /// The service's setting for the renewal interval, and its value. Both are empty without
-    /// --renew.
+    /// The scenario key that sets the renewal interval, such as "lease.renew_every", and its value.
+    /// Both are empty unless the user gave --renew.
     std::string renewal_key = {};
     std::string renewal_value = {};
 
-    /// Returns these changes as arguments for --set.
+    /// Returns the settings as arguments for --set, such as "lease.ttl=15s".
     std::vector<std::string> sets() const;
 };
 
-/// Returns the scenario for one seed of a row. Draws the seed's random values first, and applies
-/// `setting` afterwards, so that all rows get the same faults. The order matters because the
-/// lengths of random faults are scaled to the lease.
+/// Returns `scenario` with the random values of `seed` filled in, and then with `setting` applied.
+/// The order matters, because the lengths of random faults depend on the lease. In this order,
+/// every setting is tested with the same faults.
 scenario::Scenario with_setting(const scenario::Scenario& scenario, std::uint64_t seed,
                                 const RowSetting& setting);
 
-/// True if the scenario has faults, and allows a sweep to delay them with shift_faults().
+/// True if the scenario has faults that shift_faults() may delay. False if the faults must keep
+/// their exact times, for example in a saved failing run.
 bool shifts_faults(const scenario::Scenario& scenario);
 
-/// Delays all faults and operations by the same amount, which depends on the seed.
+/// Delays all faults and operations by the same amount, which depends on the seed. `cycle` is the
+/// renewal interval.
 ///
-/// All sessions open right after the first election. Without the delay, a fault at a fixed time
-/// would hit the same point between two renewals in every run. `cycle` is the renewal interval.
+/// Without this delay, a fault with a fixed time would hit the same moment between two renewals in
+/// every run, because sessions always open right after the first election.
 void shift_faults(scenario::Scenario& pinned, std::uint64_t seed, Duration cycle);
 
 }  // namespace lockstep::lease

@@ -30,7 +30,7 @@ constexpr std::array both_promises{PromiseId::ExclusionUnderFencing, PromiseId::
 /// The p99 needs this many takeovers. With fewer, it would just be the maximum.
 constexpr std::size_t takeovers_for_p99 = 100;
 
-/// "15 s", or "15 s renewed every 2 s" if the sweep has several intervals.
+/// Returns "15 s", or "15 s renewed every 2 s" if the sweep has several renewal intervals.
 std::string row_name(const LeaseRow& row) {
     return harness::span_text(row.setting.lease) +
            (row.listed_renewal ? " renewed every " + harness::span_text(*row.listed_renewal) : "");

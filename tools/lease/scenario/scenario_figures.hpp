@@ -31,7 +31,7 @@ RowFigures figures_of(const ScenarioSweep& sweep, const LeaseRow& row);
 /// Returns the interval at which the row's client renewed. If the row did not run because its
 /// setting is invalid, returns the value of --renew.
 std::optional<Duration> renewal_shown(const LeaseRow& row);
-/// Says how many runs the counts come from, as in "in 400 runs".
+/// Returns the number of runs per row as text, such as "in 400 runs".
 std::string base_of_counts(const ScenarioSweep& sweep);
 
 /// Says what is missing from the table, and what to change for it.

@@ -47,8 +47,8 @@ std::string json_of(std::vector<std::string> texts) {
 
 std::string row_json(const ScenarioSweep& sweep, const LeaseRow& row) {
     const RowFigures figures = figures_of(sweep, row);
-    // Readers of this JSON expect a p99 wherever there is a median. If there are too few takeovers
-    // for a p99, write it as unbounded.
+    // Programs that read this JSON expect a p99 wherever there is a median. If there are too few
+    // takeovers to compute a p99, use infinity.
     std::optional<Estimate> p99 = figures.takeover_p99;
     if (!p99 && figures.takeover_median) p99 = Estimate{unbounded, {unbounded, unbounded}};
     return JsonObject()

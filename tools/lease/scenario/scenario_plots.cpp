@@ -17,8 +17,8 @@ namespace {
 
 /// The points of a curve, as pairs of x and y. Times are in seconds.
 using Curve = std::vector<std::pair<double, Estimate>>;
-/// The curves of a plot. The key is the setting that is not on the x axis: the renewal interval or
-/// the lease. Unless --renew gives several values, there is one curve, with the key 0.
+/// The curves of a plot. If the x axis shows the lease, the key is the curve's renewal interval,
+/// and vice versa. Unless --renew gives several values, there is only one curve, with the key 0.
 using Curves = std::map<double, Curve>;
 
 /// True if the sweep has more renewal intervals than leases. The x axis then shows the intervals.
@@ -77,8 +77,8 @@ public:
                   is_logarithmic ? y_title + " (log scale)" : y_title);
     }
 
-    /// Draws the curves. Returns true if it has also drawn their names, which leave no room for a
-    /// legend.
+    /// Draws the curves. Returns true if it has also drawn labels for them. The caller then has no
+    /// room for a legend.
     bool draw_lines(const Curves& curves) {
         constexpr std::array styles{"series", "limit", "graceful", "want", "second", "limit-soft"};
         const bool has_names = curves.begin()->first > 0;
@@ -101,8 +101,8 @@ public:
         return has_names;
     }
 
-    /// Draws each point with its interval. The point is a dot if `as_dots` is set, and otherwise a
-    /// short horizontal bar, which stays visible next to a dot.
+    /// Draws each point with its confidence interval. Uses dots if `as_dots` is set, and otherwise
+    /// short horizontal bars, which stay visible where they overlap a dot.
     void draw_marks(const Curves& curves, bool as_dots) {
         for (const auto& [other, curve] : curves)
             for (const auto& point : curve) {
@@ -134,8 +134,8 @@ private:
     void draw_interval(Place at, const Interval& interval) {
         if (std::isfinite(interval.high)) return draw_whisker(canvas_, frame_, at.x, interval);
         has_arrows_ = true;
-        // The interval has no upper end, so draw an arrow. Keep it short, so that it hides no
-        // curve.
+        // The confidence interval has no upper end, so draw an arrow. A long arrow could hide a
+        // curve, so keep it short.
         canvas_.line({at.x, frame_.y.at(interval.low)}, {at.x, at.y - 10}, "whisker");
         canvas_.polygon({{at.x, at.y - 16}, {at.x + 3, at.y - 9}, {at.x - 3, at.y - 9}}, "arrow");
     }

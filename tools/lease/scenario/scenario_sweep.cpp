@@ -28,8 +28,8 @@ void count_run(LeaseRow& row, const harness::Outcome& outcome) {
 Scenario run_of(const Scenario& scenario, const LeaseRow& row, std::uint64_t seed) {
     Scenario run = with_setting(scenario, seed, row.setting);
     if (!shifts_faults(scenario)) return run;
-    // If the renewal interval is random, use this seed's value. `row.client` has only the value
-    // that seed 1 drew.
+    // If each seed picks its own renewal interval, use the interval of this run.
+    // `row.client.renewal` would be wrong, because it was measured with seed 1.
     const bool is_drawn =
         std::ranges::count(scenario.draws, "lease.renew_every", &scenario::Choice::key) > 0;
     const auto renewal =
@@ -40,7 +40,8 @@ Scenario run_of(const Scenario& scenario, const LeaseRow& row, std::uint64_t see
 
 const properties::Report* broken_promise(const harness::Outcome& outcome) {
     using enum properties::PromiseId;
-    // If the run has no fencing, check plain mutual exclusion instead. The gate does the same.
+    // Without fencing, ExclusionUnderFencing does not apply. Check plain mutual exclusion instead,
+    // as `lockstep gate` does.
     const bool is_fenced =
         harness::result_of(ExclusionUnderFencing, outcome) != harness::PromiseResult::NoFencing;
     for (const auto id : {NoLostGrant, is_fenced ? ExclusionUnderFencing : Exclusion}) {

@@ -13,9 +13,9 @@
 #include <string>
 #include <vector>
 
-/// `lockstep lease SCENARIO` runs the whole simulator for several leases and renewal intervals,
-/// each with the same seeds and faults. The other folders of tools/lease use a model of the service
-/// instead.
+/// Implements `lockstep lease SCENARIO`, which runs the scenario with several leases and renewal
+/// intervals. All of them get the same seeds and faults. This folder uses the full simulator, while
+/// the rest of tools/lease uses a simplified model of the service.
 namespace lockstep::lease {
 
 /// The runs with one lease and one renewal interval.
@@ -35,13 +35,14 @@ struct LeaseRow : PlannedRow {
 struct ScenarioSweep {
     scenario::Scenario scenario;
     std::uint64_t seeds = 0;  ///< each row runs the seeds from 1 to this number
-    std::string left_out;     ///< see PlannedRows
+    /// A note for the user if invalid values of --lease or --renew were skipped, or "".
+    std::string left_out;
     std::vector<LeaseRow> rows = {};
     harness::Exploration exploration = {};
     std::string command = {};  ///< that repeats the sweep; its caller sets it
 };
 
-/// Returns the scenario for one seed of a row. `row.client` must already be filled in.
+/// Returns the scenario to run for this row and seed. The caller must have filled in `row.client`.
 scenario::Scenario run_of(const scenario::Scenario& scenario, const LeaseRow& row,
                           std::uint64_t seed);
 

@@ -25,7 +25,8 @@ using scenario::Scenario;
 constexpr std::size_t values_in_one_range = 9;
 constexpr std::size_t values_in_each_of_two_ranges = 5;
 
-/// True for a range such as 2s..60s. Unlike Choice::is_range(), false for a list of values.
+/// True for a range such as "2s..60s". False for a list such as "2s,5s", which Choice::is_range()
+/// also counts as a range.
 bool is_open_range(const Choice& choice) {
     return choice.is_range() && choice.listed.empty();
 }
@@ -37,13 +38,14 @@ std::size_t values_in_range(const SweepAxes& axes) {
                        : values_in_each_of_two_ranges;
 }
 
-/// Returns the real system that the service models, or null.
+/// Returns the real system, such as etcd, that the simulated service imitates, or null.
 const systems::System* system_behind(const harness::ServiceEntry& service) {
     return systems::find(service.built_in_as) != nullptr ? system_named(service.built_in_as)
                                                          : nullptr;
 }
 
-/// Returns why the real client-go would refuse these times, or "". The model would accept them.
+/// Returns why Kubernetes' client-go would reject the scenario's lease settings, or "". This check
+/// is needed because the simulated client would accept such settings.
 std::string refusal_of_client_go(const Scenario& pinned) {
     Setting setting = defaults_of(systems::kubernetes, pinned.lease.ttl.max);
     for (const auto& [key, time] : {std::pair{"service_settings.renew_deadline", &setting.deadline},
@@ -61,7 +63,8 @@ public:
           axes_(axes),
           service_(*harness::find_service(scenario.service)),
           system_(system_behind(service_)),
-          // All rows must run the same seeds, so a row is refused if it is invalid for any seed.
+          // If the seeds pick random client settings, validate every seed. All rows must run the
+          // same seeds, so one invalid seed rules out the row.
           seeds_to_check_(std::ranges::any_of(scenario.draws, draws_client_times) ? seeds : 1) {}
 
     std::optional<Error> objection() const {
@@ -130,7 +133,7 @@ private:
     }
 
     std::string refusal_of(const RowSetting& setting) const {
-        // Refuse a lease that the real system would not grant, because its figures would mislead.
+        // Reject a lease that the real system would not grant, because the results would mislead.
         if (const Duration nearest = granted(setting.lease); nearest != setting.lease) {
             if (setting.lease >= system_->shortest_lease && setting.lease <= system_->longest_lease)
                 return fmt::format("{} grants only whole seconds", system_->title);
@@ -183,8 +186,9 @@ private:
         return rows;
     }
 
-    /// Returns the values of `choice` to try. A range is narrowed to the valid values, for which
-    /// `refusal` returns "". `rounded` returns the nearest value that the system supports.
+    /// Returns the values of `choice` to try. Narrows a range so that both of its ends are valid.
+    /// `refusal(value)` returns why a value is invalid, or "".
+    /// `rounded(value)` returns the nearest value that the lock service supports.
     std::vector<Duration> values_of(Choice choice, const std::function<Duration(Duration)>& rounded,
                                     const std::function<std::string(Duration)>& refusal) {
         if (!is_open_range(choice)) return choice.values({}, 1);
@@ -203,7 +207,7 @@ private:
         fine = within_range(fine);
         const auto is_accepted = [&](Duration value) { return refusal(value).empty(); };
         const auto low = std::ranges::find_if(fine, is_accepted);
-        // If no value of the range is valid, keep one, so that its row shows the user why.
+        // If the whole range is invalid, keep one value, so that the user sees the reason.
         if (low == fine.end()) return {choice.high};
         const Duration high = *std::find_if(fine.rbegin(), fine.rend(), is_accepted);
         for (const auto& [end, kept] : {std::pair{choice.low, *low}, {choice.high, high}})
@@ -211,7 +215,7 @@ private:
         choice.low = *low;
         choice.high = high;
         std::vector<Duration> values = choice.round_values({}, values_in_range(axes_));
-        // Restore the exact ends of the range, which were rounded to three digits.
+        // round_values() has rounded the ends of the range to three digits. Restore them.
         values.front() = choice.low;
         values.back() = choice.high;
         return within_range(values);
@@ -223,8 +227,8 @@ private:
                                     example, refusal);
     }
 
-    /// Removes the rows whose setting is invalid, if they come from a range such as 2s..60s. Each
-    /// value that the user has listed explicitly keeps at least one row.
+    /// Removes the invalid rows that come from a range such as "2s..60s". Keeps at least one row
+    /// for each value that the user has typed explicitly, even if that row is invalid.
     std::vector<PlannedRow> without_refused_of_ranges(const std::vector<PlannedRow>& all) {
         if (!is_open_range(axes_.lease) && !is_open_range(axes_.renew)) return all;
         const auto is_in_same_line = [this](const PlannedRow& a, const PlannedRow& b) {

@@ -29,19 +29,19 @@ struct PlannedRow {
     /// This row's renewal interval. Set only if --renew gives several values. Rows with the same
     /// interval form one curve in the plots.
     std::optional<Duration> listed_renewal;
-    std::string refusal;  ///< why this row has no runs
+    std::string refusal;  ///< why the setting is invalid and does not run; empty if it is valid
 };
 
 struct PlannedRows {
-    std::vector<PlannedRow> rows;  ///< by lease, and then by renewal
+    std::vector<PlannedRow> rows;  ///< sorted by lease, then by renewal interval
     /// Tells the user that invalid values in the range of --lease or --renew were skipped, with one
     /// example and its reason. Empty if none were skipped.
     std::string left_out;
 };
 
-/// Returns the rows of the sweep. Invalid values within a range are left out. An invalid value that
-/// the user has listed gets a row with a `refusal`. Returns an error if the service has no lease,
-/// or if no row can run.
+/// Returns one row for each combination of lease and renewal interval. Skips invalid values within
+/// a range. If the user has typed an invalid value explicitly, its row stays, and `refusal` has the
+/// reason. Fails if the service has no lease, or if all rows are invalid.
 Result<PlannedRows> plan_rows(const scenario::Scenario& scenario, const SweepAxes& axes,
                               std::uint64_t seeds);
 

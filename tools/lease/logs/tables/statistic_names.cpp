@@ -104,8 +104,9 @@ bool is_other_word(const std::string& word) {
                       "rolling min weighted hourly daily weekly");
 }
 
-/// True if the word `all[at]` stands between a word like "max" and an event like "pause", as "avg"
-/// does in "max_node_avg_pause". Such a column may hold the largest average, not the longest pause.
+/// True if the word `all[at]` comes after a word like "max" and before a word like "pause". An
+/// example is "avg" in the column name "max_node_avg_pause". Such a column may hold the largest
+/// average instead of the longest pause.
 bool follows_longest(const std::vector<std::string>& all, std::size_t at) {
     const auto word = all.begin() + static_cast<std::ptrdiff_t>(at);
     const std::vector<std::string> before(all.begin(), word);
@@ -113,9 +114,9 @@ bool follows_longest(const std::vector<std::string>& all, std::size_t at) {
            has_any({word, all.end()}, words_for_events);
 }
 
-/// Masks words that look like a statistic but belong to a service's name, such as "rate" in
-/// "exchange-rate-api". `all` has the words of the whole header, and the identifier starts at
-/// `all[first]`. With `only_if_sure`, ambiguous words are not masked.
+/// Replaces a word by "x" if it only looks like a statistic, such as "rate" in the service name
+/// "exchange-rate-api". If `only_if_sure` is set, keeps ambiguous words.
+/// `all` holds the words of the whole column header. `identifier` starts at `all[first]`.
 std::string without_name_words(const std::string& identifier, const std::vector<std::string>& all,
                                std::size_t first, bool only_if_sure) {
     const auto words = words_of_name(identifier);
