@@ -130,8 +130,6 @@ scenario::Resolved with_possible_audits(scenario::Resolved settings) {
     return settings;
 }
 
-/// Before `lockstepd` tells a waiter of its grant, it renews the lease. That takes five messages
-/// between servers, so on a slow network a prompt notice looks like a late one.
 bool can_be_judged(const scenario::Resolved& settings, properties::PropertyId id) {
     const ServiceEntry& service = *find_service(settings.service);
     if (!settings.workload.worker.empty() && !is_judged_in(properties::JudgedIn::Worker, id))
@@ -150,16 +148,12 @@ bool can_be_judged(const scenario::Resolved& settings, properties::PropertyId id
     // Skip WAKE-2 (a waiter learns of its grant at once) if the setting `crowds` is on. Other
     // clients then flood the server with calls, which can delay the notification.
     if (services::lockstepd::crowds.in(settings)) return false;
-    // If `checkpoint_every` is set, a renewal may need a log entry, and so wait for disk syncs.
-    const Duration logged =
-        settings.checkpoint_every ? settings.disk.sync_max * 3 - properties::prompt : Duration();
-    const Duration notice = std::max(logged, Duration()) + settings.server_link.delay.max * 5 +
-                            settings.client_link.delay.max + settings.disk.sync_max +
-                            settings.timer_resolution + settings.longest_queue();
     // No event reports a short tail.
     const std::int64_t tails =
         std::int64_t{settings.server_link.delay.tail_ppm} * 5 + settings.client_link.delay.tail_ppm;
-    return notice <= properties::prompt + settings.renew_every / 10 && tails <= million / 10;
+    // If a notice may take much of a renewal interval, a missing notice looks like a slow one.
+    return longest_notice(settings) <= properties::prompt + settings.renew_every / 4 &&
+           tails <= million / 10;
 }
 
 bool suspends_holds(const world::Service& service) {
@@ -340,7 +334,7 @@ properties::Setup Simulation::setup() const {
     setup.large_table = settings_.large_table;
     setup.leaders_make_way = bound_raft(settings_.service) == nullptr &&
                              (settings_.service != "raft" || services::pre_vote.in(settings_));
-    setup.client_delay = settings_.client_link.delay.max + settings_.longest_queue();
+    setup.client_delay = longest_notice(settings_);
     setup.vote_time =
         settings_.server_link.delay.max * 2 + settings_.disk.sync_max + settings_.longest_queue();
     setup.entry_bytes_time = (settings_.server_link.per_kib + settings_.disk.per_kib) / 8;

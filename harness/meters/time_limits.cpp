@@ -5,6 +5,7 @@
 #include "harness/services.hpp"
 #include "harness/unused_settings.hpp"
 #include "properties/facts/property_traits.hpp"
+#include "properties/facts/setup.hpp"
 #include "scenarios/services/lockstepd/settings.hpp"
 
 #include <algorithm>
@@ -94,6 +95,19 @@ Duration longest_request(const scenario::Resolved& settings) {
     // Add the time to connect to a server, and for that server to forward the call to the leader.
     return at_leader + settings.client_link.delay.max * 4 +
            settings.server_link.delay.max * 2 * reordered + settings.timer_resolution;
+}
+
+Duration longest_notice(const scenario::Resolved& settings) {
+    const Duration to_client = settings.client_link.delay.max + settings.longest_queue();
+    if (!is_lockstepd(settings.service)) return to_client;
+    // `lockstepd` renews the lease before it answers a waiter. That takes five messages between
+    // servers, and two more if the leader's previous round of heartbeats is still unanswered.
+    constexpr std::int64_t hops = 7;
+    // If `checkpoint_every` is set, the renewal may need a log entry, and so wait for disk syncs.
+    const Duration logged =
+        settings.checkpoint_every ? settings.disk.sync_max * 3 - properties::prompt : Duration();
+    return settings.server_link.delay.max * hops + std::max(logged, Duration()) +
+           settings.disk.sync_max + settings.timer_resolution + to_client;
 }
 
 /// An outage may last live1_bound() (ten election timeouts), plus extra time for clients to time

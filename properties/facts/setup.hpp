@@ -104,7 +104,7 @@ struct Setup {
     bool leaders_make_way = true;
     /// Each link between two servers may have heartbeats of its own, also between followers.
     bool link_heartbeats = false;
-    /// The longest time for a message to a client, without faults, losses and tails.
+    /// The longest time until a client learns of its grant, if no message is lost or delayed.
     Duration client_delay{};
     /// The longest time without service beside a healthy majority, whatever the other servers do.
     /// `slack` comes on top. Zero if the service and its clients promise none.

@@ -232,6 +232,15 @@ TEST_CASE("verdicts: time limits allow for coarse timers and distant servers") {
                  {"!progress was not tested"});
 }
 
+TEST_CASE("verdicts: the notice of a grant gets the time that a slow network needs") {
+    const Cases cases;
+    cases.write("s.toml", R"(service = "lockstepd"
+        network.delay = "59ms"
+        fault = [{ kind = "crash-loop", aim = "worker-a", down = "680ms", for = "330ms", period = "1100ms" }])");
+    cases.expect("run s.toml --seed 786 --verbose", 0, {"held WAKE-2"});
+    cases.expect("run s.toml --verbose --set network.delay=100ms", 0, {"held WAKE-2"});
+}
+
 TEST_CASE("verdicts: timeouts that are too alike excuse no run without a tie") {
     const Cases cases;
     cases.write("s.toml", R"(run.slack = "1ms"
