@@ -17,7 +17,7 @@ struct Provenance {
 };
 
 /// Returns the results of an exploration as one JSON object, followed by a newline. Contains all
-/// that batch_text prints, and more. docs/command-line.md describes the format. Times are integers,
+/// that batch_text prints, and more. docs/json.md describes the format. Times are integers,
 /// and each key ends with the unit. Digests are strings of sixteen hex digits. Seeds are numbers of
 /// up to 64 bits.
 std::string batch_json(const Batch& batch, const Provenance& provenance);

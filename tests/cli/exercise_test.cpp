@@ -158,7 +158,7 @@ TEST_CASE("exercise: an outage that the lock survives gets no warning") {
 }
 
 TEST_CASE("exercise: a harmless fault gets its warning, whatever its kind is called") {
-    constexpr const char* idle_outage = "no holder kept its lock through the outage";
+    constexpr const char* idle_outage = "began before any worker had the lock";
     constexpr const char* short_cut = "the longest pause or cut ended after";
     constexpr const char* small_step = "the largest clock step was 10 ms, and ended no lease";
     constexpr const char* small_delay = "the longest delay was 1 ms";
@@ -193,12 +193,27 @@ TEST_CASE("exercise: a harmless fault gets its warning, whatever its kind is cal
 }
 
 TEST_CASE("exercise: a crash at a sync is an outage, and a crash of all clients is none") {
-    const std::string outage = "no holder kept its lock through the outage";
+    const std::string outage = "To test whether the lock survives";
     CHECK(says(with_file("cluster.servers=1\nfault=[{kind='crash-at-sync', aim='n1', for='3s'}]",
                          "run s.toml"),
                outage));
     CHECK_FALSE(says(
         with_file("fault=[{kind='restart-all', aim='clients', for='3s'}]", "run s.toml"), outage));
+}
+
+TEST_CASE("exercise: the advice for an outage without a holder works") {
+    const std::string cron = R"(service = "redis"
+        cluster.servers = 1
+        workload = { kind = "cron", period = "1m", hold = "20s" }
+        fault = [{ kind = "crash-kill", aim = "n1", at = "10s", for = "2s" }])";
+    const Answer early = with_file(cron, "run s.toml");
+    CHECK(says(early, "let the fault begin at 61 s or later"));
+    CHECK_FALSE(says(early, "(workload.hold)"));
+    CHECK_FALSE(says(with_file(cron, "run s.toml --set 'fault[1].at=61s'"), "whether the lock"));
+    // If the outage comes between two ticks, longer work does help.
+    const std::string between = "run s.toml --set 'fault[1].at=85s' ";
+    CHECK(says(with_file(cron, between), "let the holder work for more than"));
+    CHECK_FALSE(says(with_file(cron, between + "--set workload.hold=100s"), "whether the lock"));
 }
 
 TEST_CASE("exercise: only drawn faults are made longer for Consul") {

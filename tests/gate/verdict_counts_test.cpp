@@ -152,8 +152,9 @@ TEST_CASE("counts: copies of a write are no further late writes") {
 
 TEST_CASE("counts: a lease that a pause costs is counted, and that of a dead holder is not") {
     const std::string paused = file("pause-14s");
-    CHECK(says(gate_of_three(paused),
-               "0 leases expired while their holders were alive, with the default client"));
+    CHECK(
+        says(gate_of_three(paused),
+             "0 leases expired while their holders were alive, with its built-in client library"));
     CHECK(says(gate_of_three(paused + " --set lease.ttl=10s"), "cost       3 leases"));
     CHECK(says(gate_of_three(paused + " --set lease.ttl=10s --set 'fault[1].kind=crash-kill'"),
                "cost       0 leases"));

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "harness/explore/explore.hpp"
-#include "tools/cli/status_line.hpp"
+#include "support/text/status_line.hpp"
 
 #include <cstdint>
 #include <set>

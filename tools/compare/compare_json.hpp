@@ -7,7 +7,7 @@
 
 namespace lockstep::compare {
 
-/// Returns all numbers of the comparison as JSON (docs/command-line.md).
+/// Returns all numbers of the comparison as JSON (docs/json.md).
 std::string comparison_json(const Comparison& comparison, const harness::Provenance& provenance);
 
 }  // namespace lockstep::compare

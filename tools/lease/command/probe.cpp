@@ -3,10 +3,10 @@
 #include "harness/services.hpp"
 #include "support/text/paths.hpp"
 #include "support/text/program_word.hpp"
+#include "support/text/status_line.hpp"
 #include "support/text/text.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/cli/output.hpp"
-#include "tools/cli/status_line.hpp"
 #include "tools/lease/command/commands.hpp"
 #include "tools/lease/logs/formats/probe_text.hpp"
 

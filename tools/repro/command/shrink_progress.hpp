@@ -1,6 +1,6 @@
 #pragma once
 
-#include "tools/cli/status_line.hpp"
+#include "support/text/status_line.hpp"
 #include "tools/repro/shrink/shrink.hpp"
 
 namespace lockstep::cli {

@@ -317,9 +317,13 @@ void Storyteller::tell(const events::MayActAsked& e) {
         important(fmt::format("still holds {}? NO, its deadline has passed", names_.lock(e.lock)));
 }
 void Storyteller::tell(const events::LossTold& e) {
-    beliefs_.erase({process_, e.token});
+    const auto belief = beliefs_.extract({process_, e.token});
     const char* why = "a server says that its session is over";
-    if (e.reason == events::LossReason::DeadlinePassed) why = "by its clock, the lease expired";
+    // Some libraries stop before any deadline, as ZooKeeper's does when its connection breaks.
+    if (e.reason == events::LossReason::DeadlinePassed)
+        why = belief && belief.mapped().is_overdue
+                  ? "by its clock, the lease expired"
+                  : "its client library no longer trusts the lease";
     if (e.reason == events::LossReason::HoldEnded) why = "it has held the lock for too long";
     important(fmt::format("learns that it no longer holds {}{}: {}", names_.lock(e.lock),
                           with_token(e.token), why));
@@ -473,9 +477,10 @@ void Storyteller::tell(const sim::Resumed& e) {
 void Storyteller::tell(const sim::DeadlinePassed& e) {
     // The key is the session's number. Most sessions hold no lock any more when their deadline
     // passes.
-    for (const auto& [key, belief] : beliefs_) {
+    for (auto& [key, belief] : beliefs_) {
         const auto& [client, token] = key;
         if (client != process_ || belief.session.value != e.key) continue;
+        belief.is_overdue = true;
         promote(token);
         important(fmt::format("its deadline for {} passes{}", names_.lock(belief.lock),
                               paused_.contains(process_) ? " while it is paused" : ""));

@@ -125,6 +125,7 @@ private:
     struct Belief {
         LockId lock;
         SessionId session;
+        bool is_overdue = false;  ///< the session's deadline has passed
     };
     /// The tokens that a resource has accepted.
     struct Store {

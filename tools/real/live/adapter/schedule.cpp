@@ -3,6 +3,7 @@
 #include "core/base/assert.hpp"
 #include "core/base/format.hpp"
 #include "harness/explore/stop_signals.hpp"
+#include "support/text/status_line.hpp"
 #include "tools/real/engine/common/work_folder.hpp"
 #include "tools/real/engine/drivers/child_run.hpp"
 #include "tools/real/engine/drivers/own_bug.hpp"
@@ -14,7 +15,6 @@
 #include <deque>
 #include <memory>
 #include <thread>
-#include <unistd.h>
 #include <utility>
 
 namespace lockstep::adapter {
@@ -268,6 +268,7 @@ private:
         // A command that has never worked is more likely wrong than unlucky.
         if (!plan_.seed && result.may_be_chance &&
             slot.tries < (has_worked_ ? most_tries : most_tries - 1)) {
+            status_.finish();
             fmt::print(stderr, "live: trying {} again: {}\n",
                        std::filesystem::path(slot.work.trial.stem).filename().string(),
                        result.error.empty() ? result.verdict.text
@@ -382,10 +383,12 @@ private:
     void print_progress(std::size_t choice) {
         const std::string count =
             fmt::format("live: {} of {} done", ++choices_done_, plan_.choices.size());
-        if (plan_.is_verbose)
+        if (plan_.is_verbose) {
             fmt::print(stderr, "{}: {}\n", count, plan_.choices[choice].situation->name);
-        else if (::isatty(STDERR_FILENO) == 1)  // the next line overwrites it
-            fmt::print(stderr, "{}\r", count);
+        } else if (status_.on_terminal()) {
+            status_.hurry();
+            status_.show(count);
+        }
     }
 
     const Plan& plan_;
@@ -396,6 +399,7 @@ private:
     std::deque<Slot> slots_;
     std::vector<std::size_t> cut_short_;
     std::size_t choices_done_ = 0;
+    cli::StatusLine status_;
     std::optional<Survey> survey_;
     bool lease_is_unknown_ = false;
     bool has_worked_ = false;  ///< some trial has come to a verdict

@@ -1,4 +1,4 @@
-#include "tools/cli/status_line.hpp"
+#include "support/text/status_line.hpp"
 
 #include "core/base/format.hpp"
 
