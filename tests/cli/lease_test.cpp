@@ -202,6 +202,21 @@ TEST_CASE("lease command: Ctrl-C ends it, and leaves what was there") {
     CHECK(folder.read("old.json") == "old");
 }
 
+TEST_CASE("lease command: probe draws its progress only on a terminal that can do it") {
+    if (shell("script -qec true /dev/null </dev/null").code != 0)
+        return skipped("the command script cannot open a terminal");
+    const Folder folder;
+    const auto has_escapes = [&](const std::string& terminal) {
+        const Answer answer = shell(
+            "cd " + folder.path() + " && TERM=" + terminal + " script -qec '" + places::program +
+            " probe --for 400ms --out " + terminal + "' /dev/null </dev/null");
+        CHECK(answer.code == 0);
+        return says(answer, "\x1b[");
+    };
+    CHECK(has_escapes("xterm"));
+    CHECK_FALSE(has_escapes("dumb"));
+}
+
 TEST_CASE("lease command: bad input is refused with what is wrong") {
     const Folder folder;
     const std::string empty = folder.write("empty.log", "");

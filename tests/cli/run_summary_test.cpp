@@ -35,6 +35,29 @@ TEST_CASE("run-summary: what does the loss of a zone cost") {
                {"is elected leader, term 2", "s without a leader that could commit (from 10."});
 }
 
+TEST_CASE("run-summary: the short story explains a late write and a slow failover") {
+    const Answer answer = lockstep_says("run four-faults");
+    INFO(answer.out);
+    std::size_t place = 0;
+    for (const char* step :
+         {"sends its write", "by its clock, the lease expired", "REFUSES worker-b's late write",
+          "fault over  cut between", "a failover from", "has survived the failover"}) {
+        INFO(step);
+        place = answer.out.find(step, place);
+        REQUIRE(place != std::string::npos);
+    }
+    CHECK_FALSE(says(answer, "fault over  clock"));
+}
+
+TEST_CASE("run-summary: a client that gives up at a disconnect has no expired lease") {
+    const std::string scenario =
+        std::string(places::test_dir) + "/scenarios/services/cases/zookeeper-disconnected.toml";
+    expect(lockstep_says("run " + scenario + " --story --set workload.hold=70s"), 1,
+           {"its client library no longer trusts the lease"}, {"lease expired"});
+    expect(lockstep_says("explore " + scenario + " --seeds 1 --set workload.must_survive=false"), 0,
+           {"1 lease expired or was dropped"});
+}
+
 TEST_CASE("run-summary: other shards do not hide the outage of one") {
     const std::string json = lockstep_says("run one-shard-stops --json -").out;
     const std::string key = R"("longest_ns":)";

@@ -204,6 +204,23 @@ TEST_CASE("timeline-page: late times fit their column, and the headline stands o
     }
 }
 
+TEST_CASE("timeline-page: no label of a fault crosses the edge of a bar", "[long]") {
+    const program::Folder folder;
+    folder.lockstep_says("run four-faults --html run.html");
+    std::string page = folder.read("run.html");
+    page.insert(page.find("<script type"), R"(<script>setTimeout(() => {
+        const boxes = (name) => [...document.querySelectorAll(name)].map((e) => e.getBoundingClientRect());
+        const crosses = (label, bar) => label.top < bar.bottom - 4 && label.bottom > bar.top + 4 &&
+            [bar.left, bar.right].some((edge) => label.left < edge - 1 && label.right > edge + 1);
+        const labels = boxes('text.fault-text');
+        const crossing = labels.filter((label) => boxes('rect.fault').some((bar) => crosses(label, bar)));
+        document.title = `${labels.length > 2} ${crossing.length} cross`;
+    }, 2000)</script>)");
+    const std::string dom = in_browser(folder.write("run.html", page));
+    if (dom.empty()) return skipped("install chromium to look at the timeline");
+    CHECK(dom.find("<title>true 0 cross</title>") != std::string::npos);
+}
+
 TEST_CASE("timeline-page: its script runs without an error where there is a browser", "[long]") {
     if (program::shell("command -v chromium").code != 0) return;
     const program::Folder folder;
