@@ -151,8 +151,9 @@ bool can_be_judged(const scenario::Resolved& settings, properties::PropertyId id
     // No event reports a short tail.
     const std::int64_t tails =
         std::int64_t{settings.server_link.delay.tail_ppm} * 5 + settings.client_link.delay.tail_ppm;
-    // If a notice may take much of a renewal interval, a missing notice looks like a slow one.
-    return longest_notice(settings) <= properties::prompt + settings.renew_every / 4 &&
+    // A waiter that is never told learns of its grant at its next renewal. If a correct notice may
+    // take almost as long, WAKE-2 cannot tell the two apart.
+    return time_for_notice(settings) <= properties::prompt + settings.renew_every / 2 &&
            tails <= million / 10;
 }
 
@@ -334,7 +335,7 @@ properties::Setup Simulation::setup() const {
     setup.large_table = settings_.large_table;
     setup.leaders_make_way = bound_raft(settings_.service) == nullptr &&
                              (settings_.service != "raft" || services::pre_vote.in(settings_));
-    setup.client_delay = longest_notice(settings_);
+    setup.client_delay = time_for_notice(settings_);
     setup.vote_time =
         settings_.server_link.delay.max * 2 + settings_.disk.sync_max + settings_.longest_queue();
     setup.entry_bytes_time = (settings_.server_link.per_kib + settings_.disk.per_kib) / 8;

@@ -5,8 +5,8 @@
 #include "harness/services.hpp"
 #include "harness/unused_settings.hpp"
 #include "properties/facts/property_traits.hpp"
-#include "properties/facts/setup.hpp"
 #include "scenarios/services/lockstepd/settings.hpp"
+#include "scenarios/services/raft/rewrite_time.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -15,11 +15,16 @@ namespace lockstep::harness {
 namespace {
 
 /// Returns the longest time that a healthy, idle service needs to commit and answer one request.
-Duration plain_call(const scenario::Resolved& settings) {
+Duration plain_call(const scenario::Resolved& settings, Duration to_client, Duration to_server,
+                    Duration sync) {
     // lockstepd forwards calls to its leader, which adds two hops.
     const std::int64_t hops = is_lockstepd(settings.service) ? 4 : 2;
-    return settings.client_link.delay.max * 2 + settings.server_link.delay.max * hops +
-           settings.disk.sync_max * 2 + settings.timer_resolution;
+    return to_client * 2 + to_server * hops + sync * 2 + settings.timer_resolution;
+}
+
+Duration slowest_call(const scenario::Resolved& settings) {
+    return plain_call(settings, settings.client_link.delay.max, settings.server_link.delay.max,
+                      settings.disk.sync_max);
 }
 
 std::optional<Effect> obstacle_to_elections(const scenario::Resolved& settings,
@@ -37,6 +42,15 @@ std::optional<Effect> obstacle_to_elections(const scenario::Resolved& settings,
     return std::nullopt;
 }
 
+/// True for the real clients of lockstepd. They refuse a grant whose answer has taken two fifths of
+/// the lease (docs/server/client.md).
+bool needs_quick_grants(const scenario::Resolved& settings) {
+    using services::lockstepd::Style;
+    if (!is_lockstepd(settings.service)) return false;
+    const Style style = services::lockstepd::style.in(settings);
+    return style == Style::Wrapper || style == Style::Library;
+}
+
 std::optional<Effect> obstacle_of(const scenario::Resolved& settings, bool may_have_tied) {
     const ServiceEntry& service = *find_service(settings.service);
     // We do not know how much time a user's own service needs.
@@ -52,7 +66,10 @@ std::optional<Effect> obstacle_of(const scenario::Resolved& settings, bool may_h
     if (is_lockstepd(settings.service) &&
         services::lockstepd::name_bytes.in(settings) < name_of_one_client)
         return Effect::RunsWithoutRoomForNames;
-    const Duration call = plain_call(settings);
+    const Duration call = slowest_call(settings);
+    // An acquire of lockstepd includes a renewal, and so counts as two calls.
+    if (needs_quick_grants(settings) && call * 2 > settings.ttl * 2 / 5)
+        return Effect::RunsWithShortLease;
     if (settings.usable_ttl() < settings.renew_every + call * 2 ||
         (settings.hold_max.ns > 0 &&
          shrink(settings.hold_max, settings.drift_bound) - settings.margin < call))
@@ -97,17 +114,17 @@ Duration longest_request(const scenario::Resolved& settings) {
            settings.server_link.delay.max * 2 * reordered + settings.timer_resolution;
 }
 
-Duration longest_notice(const scenario::Resolved& settings) {
-    const Duration to_client = settings.client_link.delay.max + settings.longest_queue();
-    if (!is_lockstepd(settings.service)) return to_client;
-    // `lockstepd` renews the lease before it answers a waiter. That takes five messages between
-    // servers, and two more if the leader's previous round of heartbeats is still unanswered.
-    constexpr std::int64_t hops = 7;
-    // If `checkpoint_every` is set, the renewal may need a log entry, and so wait for disk syncs.
-    const Duration logged =
-        settings.checkpoint_every ? settings.disk.sync_max * 3 - properties::prompt : Duration();
-    return settings.server_link.delay.max * hops + std::max(logged, Duration()) +
-           settings.disk.sync_max + settings.timer_resolution + to_client;
+Duration time_for_notice(const scenario::Resolved& settings) {
+    if (!is_lockstepd(settings.service))
+        return settings.client_link.delay.max + settings.longest_queue();
+    // Allow three calls. The server renews the lease before it answers a waiter. The client may
+    // repeat its acquire meanwhile, and after a long wait it renews once more before it uses the
+    // lock. WAKE-2 tolerates a few late notices, so average delays are enough.
+    const auto mean = [](const sim::DelayModel& delay) { return (delay.min + delay.max) / 2; };
+    const Duration call =
+        plain_call(settings, mean(settings.client_link.delay), mean(settings.server_link.delay),
+                   (settings.disk.sync_min + settings.disk.sync_max) / 2);
+    return call * 3 + services::time_for_rewrites(settings) + settings.longest_queue();
 }
 
 /// An outage may last live1_bound() (ten election timeouts), plus extra time for clients to time
@@ -123,7 +140,11 @@ Duration slack_of(const scenario::Resolved& settings) {
     // Allow time for three calls: an earlier call in the queue, the call itself, and one retry.
     // With `lockstepd`, allow two more, because an acquire may also open a session and renew it.
     const std::int64_t calls = is_lockstepd(settings.service) ? 5 : 3;
-    return std::max(settings.slack, plain_call(settings) * calls);
+    // A call can arrive just behind one batch of snapshots, and then wait for a second one.
+    const Duration rewrites = is_raft_or_lockstepd(settings.service)
+                                  ? services::time_for_rewrites(settings) * 2
+                                  : Duration();
+    return std::max(settings.slack, slowest_call(settings) * calls + rewrites);
 }
 
 void excuse_unworkable_settings(const scenario::Resolved& settings, bool may_have_tied,

@@ -9,8 +9,8 @@ namespace lockstep::harness {
 /// Returns the longest time that a request to a healthy service may take, if no message is lost.
 /// Zero means that no limit is known.
 Duration longest_request(const scenario::Resolved& settings);
-/// Returns the longest time from a grant until its waiter learns of it, if no message is lost.
-Duration longest_notice(const scenario::Resolved& settings);
+/// Returns how long after its grant a waiter may learn of it, if no message is lost (WAKE-2).
+Duration time_for_notice(const scenario::Resolved& settings);
 /// Returns how long the service may be unavailable while a majority of its servers is healthy
 /// (AVAIL-1 in docs/properties.md). Zero means that the service promises no limit.
 Duration longest_outage(const scenario::Resolved& settings);

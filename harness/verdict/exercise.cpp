@@ -93,7 +93,8 @@ std::string progress_doubt(const ExerciseTally& tally, const Demands& demands) {
     if (tally.no_grant == 0 || tally.no_grant * 2 < tally.runs || expects_standstill(demands))
         return "";
     return no_grant_text(tally) +
-           ". Compare the client's timeouts with network.delay, and leave time without faults";
+           ". Compare workload.wait_max and the client's timeouts with network.delay and "
+           "disk.sync, and leave time without faults";
 }
 
 std::string weakness_text(const ExerciseTally& tally) {

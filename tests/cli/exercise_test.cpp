@@ -204,16 +204,19 @@ TEST_CASE("exercise: a crash at a sync is an outage, and a crash of all clients 
 TEST_CASE("exercise: the advice for an outage without a holder works") {
     const std::string cron = R"(service = "redis"
         cluster.servers = 1
+        resource.kind = "mailer"
         workload = { kind = "cron", period = "1m", hold = "20s" }
         fault = [{ kind = "crash-kill", aim = "n1", at = "10s", for = "2s" }])";
     const Answer early = with_file(cron, "run s.toml");
-    CHECK(says(early, "let the fault begin at 61 s or later"));
     CHECK_FALSE(says(early, "(workload.hold)"));
-    CHECK_FALSE(says(with_file(cron, "run s.toml --set 'fault[1].at=61s'"), "whether the lock"));
+    const PatternMatch advice = first_match(early.out, "let the fault begin at ([0-9]+) s");
+    REQUIRE(advice.size() == 2);
+    // Redis forgets the lock in its crash, which the advised time shows.
+    CHECK(with_file(cron, "run s.toml --set 'fault[1].at=" + advice[1] + "s'").code == 1);
     // If the outage comes between two ticks, longer work does help.
     const std::string between = "run s.toml --set 'fault[1].at=85s' ";
     CHECK(says(with_file(cron, between), "let the holder work for more than"));
-    CHECK_FALSE(says(with_file(cron, between + "--set workload.hold=100s"), "whether the lock"));
+    CHECK(with_file(cron, between + "--set workload.hold=100s").code == 1);
 }
 
 TEST_CASE("exercise: only drawn faults are made longer for Consul") {

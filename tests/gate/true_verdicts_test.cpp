@@ -237,8 +237,44 @@ TEST_CASE("verdicts: the notice of a grant gets the time that a slow network nee
     cases.write("s.toml", R"(service = "lockstepd"
         network.delay = "59ms"
         fault = [{ kind = "crash-loop", aim = "worker-a", down = "680ms", for = "330ms", period = "1100ms" }])");
-    cases.expect("run s.toml --seed 786 --verbose", 0, {"held WAKE-2"});
-    cases.expect("run s.toml --verbose --set network.delay=100ms", 0, {"held WAKE-2"});
+    // After a wait that outlasts the lease, the client renews once more before it uses the lock.
+    cases.write("long-waits.toml", R"(service = "lockstepd"
+        network.delay = "4ms"
+        lease = { ttl = "1s", drift_bound = "20%" }
+        cluster = { clients = 2, sessions = 4 }
+        workload.hold = "3s")");
+    for (const std::string run : {"s.toml --seed 786", "long-waits.toml"}) {
+        INFO(run);
+        const auto report = nlohmann::json::parse(cases.lockstep_says("run --json - " + run).out);
+        const auto is_held_notice = [](const nlohmann::json& one) {
+            return one.at("property") == "WAKE-2" && one.at("verdict") == "held";
+        };
+        CHECK(std::ranges::any_of(report.at("properties"), is_held_notice));
+    }
+}
+
+TEST_CASE("verdicts: time limits allow for frequent snapshots on a slow disk") {
+    const Cases cases;
+    cases.write("s.toml", R"(service = "lockstepd"
+        service_settings.client = "wrapper"
+        run.faults_for = "20s"
+        disk.sync = "100ms"
+        raft = { snapshot_every = 5, election_timeout_min = "525ms", election_timeout_max = "787ms" }
+        lease.ttl = "5s"
+        cluster = { clients = 3, sessions = 4, shards = 3 }
+        workload = { kind = "election", think = "50ms", wait_max = "0s" })");
+    cases.expect("run s.toml", 0, {"!progress was not tested"});
+}
+
+TEST_CASE("verdicts: a lease that is too short for the real client is no failure of the core") {
+    const Cases cases;
+    cases.write("s.toml", R"(service = "lockstepd"
+        service_settings.client = "wrapper"
+        network.delay = "45ms"
+        lease.ttl = "1s"
+        workload.wait_max = "0s")");
+    cases.expect("run s.toml", 0, {"progress was not tested", "Raise lease.ttl"});
+    cases.expect("run s.toml --set lease.ttl=3s", 0, {"!progress was not tested"});
 }
 
 TEST_CASE("verdicts: timeouts that are too alike excuse no run without a tie") {

@@ -100,7 +100,7 @@ std::string CutOffClients::summary(sim::ProcessId client, const Attempts& attemp
     std::vector<std::string> results;
     const auto is_own = [&](const auto& hold) { return hold.second.client == client; };
     if (attempts.lost_lock)
-        results.emplace_back("lost its lock");
+        results.emplace_back("had to give up its lock");
     else if (attempts.grants == 0 && std::ranges::any_of(holders_, is_own))
         results.emplace_back("kept its lock");
     if (attempts.waited || attempts.acquires + attempts.openings + attempts.grants > 0)
