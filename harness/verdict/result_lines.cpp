@@ -312,7 +312,7 @@ std::vector<scenario::Scenario> those_that_ran(std::span<const scenario::Scenari
 std::string client_text(const scenario::Scenario& scenario) {
     const ServiceEntry* service = find_service(scenario.service);
     if (service == nullptr) return "";
-    if (service->built_in_as == "raft") return "its built-in client library";
+    if (service->built_in_as == "raft") return "the built-in client library";
     if (service->built_in_as != "lockstepd") return "";
     constexpr const char* key = "service_settings.client";
     if (std::ranges::count(scenario.draws, key, &scenario::Choice::key) > 0)

@@ -154,7 +154,7 @@ TEST_CASE("counts: a lease that a pause costs is counted, and that of a dead hol
     const std::string paused = file("pause-14s");
     CHECK(
         says(gate_of_three(paused),
-             "0 leases expired while their holders were alive, with its built-in client library"));
+             "0 leases expired while their holders were alive, with the built-in client library"));
     CHECK(says(gate_of_three(paused + " --set lease.ttl=10s"), "cost       3 leases"));
     CHECK(says(gate_of_three(paused + " --set lease.ttl=10s --set 'fault[1].kind=crash-kill'"),
                "cost       0 leases"));

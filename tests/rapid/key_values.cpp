@@ -93,8 +93,8 @@ bool KeyValues::makes_trigger() const {
     return scenario.faults[0].trigger.value_or(sim::Trigger()).what == "?";
 }
 
-/// Returns the valid names for a free-text key such as `service`. The parser accepts any text for
-/// such a key, so the names cannot be taken from a parser error, as they are for enum keys.
+/// Returns the values to draw for a key that the parser stores as plain text, such as `service`.
+/// For other keys, find_words() reads the values from the parser's error message.
 Words KeyValues::names_for_free_text() const {
     Words all;
     if (key_ == "service") {

@@ -18,8 +18,8 @@ std::string verdict_headline(const GateReport& report);
 /// reported separately.
 std::vector<ResultLine> verdict_lines(const GateReport& report);
 
-/// Returns verdict_headline() and verdict_lines() as plain text. Returns an empty list unless the
-/// gate has passed or failed.
+/// Returns verdict_headline() and verdict_lines() as plain text. Returns an empty list for a gate
+/// without a clear result, such as one that ran out of time.
 std::vector<std::string> verdict_sentences(const GateReport& report);
 
 /// True if the gate prints a verdict for the code that `counts` describes. False only for the

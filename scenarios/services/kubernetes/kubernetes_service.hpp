@@ -17,13 +17,14 @@
 /// tokens. It has three more gaps, and `stops_by_clock` closes them:
 /// * The 10 s begin with the first renewal that fails, not with the last one that succeeded.
 /// * They also begin anew after a pause of the process, even if there is another leader by then.
-///   If that one has released the lease, the old leader takes it again and is never told.
+///   If the new leader has released the lease, the old leader takes it again and is never told.
 /// * With ReleaseOnCancel, the leader first waits for the answer to its release, and only then
 ///   stops its work.
 ///
-/// That release can also free the lease of the next leader (`release_compares`). In client-go, only
-/// a lock from NewFromKubeconfig has a request timeout. To model another lock, set
-/// `request_timeout` to the renew deadline.
+/// A late ReleaseOnCancel can also free the lease of the next leader (`release_compares`).
+///
+/// client-go sets a request timeout only if the program creates its lock with NewFromKubeconfig. To
+/// model a program that does not, set `request_timeout` to the renew deadline.
 ///
 /// A client sends all requests over one HTTP/2 connection, and keeps it even if a request times
 /// out. So the elected client loses its lease if its API server hangs, even if the other servers

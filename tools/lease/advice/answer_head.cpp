@@ -61,7 +61,7 @@ std::string condition_text(const SettingResult& of, const Support& support, cons
 }
 
 /// Returns the end of a sentence that says when another lease would be better, or "". Example:
-/// " if an expiry costs less than 55 min (otherwise 765 s)"
+/// " if an expiry costs less than 55 min (otherwise 765 s)", where 765 s is the other lease.
 std::string price_condition(const SettingResult& of, const Sweep& sweep,
                             const Conclusions& conclusions) {
     const std::optional<BreakEven> even = deciding_price(of, sweep, conclusions);

@@ -18,7 +18,8 @@ struct LoggedLosses {
     double sum = 0;
     double squares = 0;  ///< of the losses of independent groups of events
     double largest = 1;  ///< of one group; an event that was not seen costs one lease
-    /// Further expiries that are possible if a histogram's last bucket has no upper bound.
+    /// Expiries that may be missing from `sum`, because a histogram does not say how long the
+    /// events in its last bucket were.
     double open = 0;
 
     void add(double losses, double times = 1) {
