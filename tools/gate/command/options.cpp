@@ -166,9 +166,11 @@ void add_gate(CommandLine& line) {
            "Fixed seeds per scenario (default 20; 2 if you give neither scenarios nor --seeds)")
         ->each([&arguments](const std::string&) { arguments.corpus_given = true; });
     number("--min-seeds", arguments.min_seeds,
-           "New seeds that each scenario must finish (default: a tenth of --seeds)");
+           "Passes only if each scenario finishes N new seeds within --budget (default: a tenth of "
+           "--seeds)");
     number("--min-random-runs", arguments.min_random_runs,
-           "Runs with random faults that must finish (default up to 1000, or 0 with --seeds)");
+           "Passes only if N runs with random faults finish within --budget (default up to 1000, "
+           "or 0 with --seeds)");
     number("--mixed-runs", arguments.mixed_runs,
            "Runs that test an upgrade; needs script/gate (default 2000, or 200 with --seeds)");
     add_jobs(command, arguments.jobs);

@@ -91,7 +91,9 @@ void add_probe(CommandLine& line) {
     command->add_option("--for", arguments.span, "Length of the measurement (default 10m)")
         ->type_name("SPAN")
         ->check(wall_time());
-    command->add_option("--every", arguments.every, "Length of each sleep (default 1ms)")
+    command
+        ->add_option("--every", arguments.every,
+                     "Time between two looks at the clock (default 1ms)")
         ->type_name("SPAN")
         ->check(wall_time());
     command
@@ -228,8 +230,9 @@ private:
                               "Assumes that the Kubernetes leader releases its lease on shutdown"));
         number("--points", arguments_.points, "Number of values to try in a range (default 20)")
             ->check(CLI::Range(2, 1'000).description(""));
-        grouped(command_.add_flag("--without-defaults", arguments_.without_defaults,
-                                  "Does not compare with the default settings of known systems"));
+        grouped(command_.add_flag(
+            "--without-defaults", arguments_.without_defaults,
+            "Skips the comparison with the usual leases of etcd, Kubernetes and others"));
     }
 
     void add_former_options() {
@@ -248,7 +251,7 @@ private:
              "SPAN")
             ->check(wall_time());
         grouped(command_.add_flag("--every-renewal", arguments_.every_renewal,
-                                  "Also simulates renewals that cannot fail; slow"));
+                                  "Simulates every renewal, even in calm periods; this is slow"));
         text("--shard", arguments_.shard,
              "Simulates only part I of N of the settings; --from combines the parts", "I/N");
         of_the_sweep_ = false;

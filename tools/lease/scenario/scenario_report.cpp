@@ -34,7 +34,7 @@ std::array<Cells, 2> headings(const ScenarioSweep& sweep) {
 constexpr std::array legend{
     "A holder that cannot renew stops at its deadline. \"Expired\" counts only living holders.",
     "A takeover lasts from a holder's crash to the next grant. Some runs may have no takeover.",
-    "Renewals are those of all workers, and include retries.",
+    "Renewals include retries, and those of workers that wait for the lock.",
     "The promises are mutual exclusion under fencing, and no lost grant."};
 
 std::string hundredths(double seconds) {

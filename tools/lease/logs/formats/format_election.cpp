@@ -215,7 +215,8 @@ bool is_election_line(std::string_view line) {
 }  // namespace
 
 const FormatEntry election_format{
-    {"leader-election", "Kubernetes controllers: leader election lost", Measure::LeadershipLost},
+    {"leader-election", "a Kubernetes controller's log with 'leader election lost'",
+     Measure::LeadershipLost},
     is_election_line,
     nullptr,
     [](const ReadOptions&, Measure measure) -> std::unique_ptr<Format> {

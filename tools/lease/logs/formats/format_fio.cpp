@@ -169,7 +169,7 @@ bool is_fio_line(std::string_view line) {
 }  // namespace
 
 const FormatEntry fio_format{
-    {"fio", "fio's percentiles of syncs: --fdatasync=1", Measure::DiskSync},
+    {"fio", "the output of fio, run with --fdatasync=1", Measure::DiskSync},
     is_fio_line,
     nullptr,
     [](const ReadOptions&, Measure measure) -> std::unique_ptr<Format> {

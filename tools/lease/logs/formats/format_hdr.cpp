@@ -191,7 +191,7 @@ const FormatEntry hdr_log_format{
     "no interval has a value"};
 
 const FormatEntry hdr_percentiles_format{
-    {"hdr-percentiles", "HdrHistogram's percentiles as text (wrk2); needs --unit",
+    {"hdr-percentiles", "HdrHistogram's table of percentiles, as wrk2 prints it; needs --unit",
      Measure::RoundTrip},
     is_percentiles,
     nullptr,

@@ -171,7 +171,7 @@ private:
 }  // namespace
 
 const FormatEntry jdk8_format{
-    {"jdk8", "JDK 8 and earlier: stopped times, or collections", Measure::Pause},
+    {"jdk8", "a GC log of JDK 8 or earlier", Measure::Pause},
     is_jdk8_line,
     nullptr,
     [](const ReadOptions&, Measure measure) -> std::unique_ptr<Format> {

@@ -292,7 +292,7 @@ bool is_jdk_unified_line(std::string_view line) {
 }  // namespace
 
 const FormatEntry jdk_unified_format{
-    {"jdk-unified", "JDK 9 and later: -Xlog:safepoint or -Xlog:gc", Measure::Pause},
+    {"jdk-unified", "a log of JDK 9 or later, from -Xlog:safepoint or -Xlog:gc", Measure::Pause},
     is_jdk_unified_line,
     nullptr,
     [](const ReadOptions&, Measure measure) -> std::unique_ptr<Format> {

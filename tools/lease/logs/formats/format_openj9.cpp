@@ -88,12 +88,13 @@ bool is_openj9_line(std::string_view line) {
 
 }  // namespace
 
-const FormatEntry openj9_format{{"openj9", "OpenJ9: -verbose:gc or -Xverbosegclog", Measure::Pause},
-                                is_openj9_line,
-                                nullptr,
-                                [](const ReadOptions&, Measure measure) -> std::unique_ptr<Format> {
-                                    return std::make_unique<OpenJ9>(measure);
-                                },
-                                "OpenJ9 logged no <exclusive-end> with a length"};
+const FormatEntry openj9_format{
+    {"openj9", "a GC log from -verbose:gc or -Xverbosegclog", Measure::Pause},
+    is_openj9_line,
+    nullptr,
+    [](const ReadOptions&, Measure measure) -> std::unique_ptr<Format> {
+        return std::make_unique<OpenJ9>(measure);
+    },
+    "OpenJ9 logged no <exclusive-end> with a length"};
 
 }  // namespace lockstep::data

@@ -228,7 +228,7 @@ private:
 }  // namespace
 
 const FormatEntry pattern_format{
-    {"pattern", "any other log: --pattern 'stalled for (\\d+ms)'", Measure::Pause},
+    {"pattern", "any other log, read with --pattern 'stalled for (\\d+ms)'", Measure::Pause},
     nullptr,
     nullptr,
     [](const ReadOptions& options, Measure measure) -> std::unique_ptr<Format> {

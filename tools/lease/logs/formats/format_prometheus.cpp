@@ -258,7 +258,7 @@ bool is_prometheus_line(std::string_view line) {
 }  // namespace
 
 const FormatEntry prometheus_format{
-    {"prometheus", "histograms of etcd, the API server and GCs, one scrape", Measure::RoundTrip},
+    {"prometheus", "one scrape of /metrics, with latency or GC histograms", Measure::RoundTrip},
     is_prometheus_line,
     nullptr,
     [](const ReadOptions& options, Measure) -> std::unique_ptr<Format> {

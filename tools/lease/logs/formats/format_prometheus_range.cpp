@@ -172,7 +172,7 @@ bool is_query_answer(std::string_view line) {
 }  // namespace
 
 const FormatEntry prometheus_range_format{
-    {"prometheus-range", "the JSON answer to a range query", Measure::Pause},
+    {"prometheus-range", "the JSON answer to a range query of Prometheus", Measure::Pause},
     is_query_answer,
     nullptr,
     [](const ReadOptions& options, Measure measure) -> std::unique_ptr<Format> {

@@ -266,7 +266,8 @@ const FormatEntry* warning_format_of_server(std::string_view line) {
 }
 
 const FormatEntry pause_monitor_format = warnings_entry<pause_monitor>(
-    {"pause-monitor", "JvmPauseMonitor of Hadoop, HBase and ZooKeeper", Measure::Pause},
+    {"pause-monitor", "a log of Hadoop, HBase or ZooKeeper with JvmPauseMonitor lines",
+     Measure::Pause},
     "no line says 'Detected pause in JVM or host machine'");
 
 const FormatEntry cassandra_format =
@@ -274,15 +275,17 @@ const FormatEntry cassandra_format =
                                  "no line of GCInspector reports a pause");
 
 const FormatEntry elasticsearch_format = warnings_entry<gc_monitor_service>(
-    {"elasticsearch", "Elasticsearch's GC monitor, as text or JSON", Measure::Pause},
+    {"elasticsearch", "a server log with warnings about GC pauses, as text or JSON",
+     Measure::Pause},
     "no line of JvmGcMonitorService reports a pause");
 
 const FormatEntry zookeeper_format = warnings_entry<zookeeper_syncs>(
-    {"zookeeper", "ZooKeeper's warnings about slow syncs", Measure::DiskSync},
+    {"zookeeper", "a server log with warnings about slow disk syncs", Measure::DiskSync},
     "no line says 'fsync-ing the write ahead log'");
 
 const FormatEntry etcd_format = warnings_entry<etcd_syncs>(
-    {"etcd", "etcd's warnings about slow syncs, as text or JSON", Measure::DiskSync},
+    {"etcd", "a server log with warnings about slow disk syncs, as text or JSON",
+     Measure::DiskSync},
     "no line says 'slow fdatasync' or 'sync duration of'");
 
 }  // namespace lockstep::data

@@ -194,7 +194,7 @@ std::optional<Error> table_beyond_limits(std::string_view beginning) {
 }
 
 const FormatEntry csv_format{
-    {"csv", "a table with lengths, or starts and ends: --column, --unit", Measure::Pause},
+    {"csv", "a table of durations, or of start and end times", Measure::Pause},
     nullptr,
     [](std::string_view beginning) { return width_of_table(beginning) > 1; },
     [](const ReadOptions& options, Measure measure) -> std::unique_ptr<Format> {
@@ -203,7 +203,8 @@ const FormatEntry csv_format{
     "no field of the column is a length; choose another with --column"};
 
 const FormatEntry numbers_format{
-    {"numbers", "one number on each line: 12.5ms, or with --unit", Measure::Pause},
+    {"numbers", "one duration on each line, such as 12.5ms; bare numbers need --unit",
+     Measure::Pause},
     nullptr,
     [](std::string_view beginning) { return width_of_table(beginning) == 1; },
     [](const ReadOptions& options, Measure measure) -> std::unique_ptr<Format> {
