@@ -177,7 +177,8 @@ Duration time_for_checks(const Scenario& scenario) {
     Duration needed;
     // A worker may learn of a loss one lease after the last fault. It rests, and then asks again.
     if (workload.served_within)
-        needed = scenario.lease.ttl.max + longest_rest(workload) + *workload.served_within + scenario.run.slack;
+        needed = scenario.lease.ttl.max + longest_rest(workload) + *workload.served_within +
+                 scenario.run.slack;
     // An idle holder shows only when its next write is overdue.
     if (workload.must_survive)
         needed = std::max(needed, shortest_quiet(scenario) +

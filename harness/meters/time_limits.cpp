@@ -5,8 +5,9 @@
 #include "harness/services.hpp"
 #include "harness/unused_settings.hpp"
 #include "properties/facts/property_traits.hpp"
+#include "properties/facts/setup.hpp"
+#include "scenarios/services/lockstepd/rewrite_time.hpp"
 #include "scenarios/services/lockstepd/settings.hpp"
-#include "scenarios/services/raft/rewrite_time.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -25,6 +26,12 @@ Duration plain_call(const scenario::Resolved& settings, Duration to_client, Dura
 Duration slowest_call(const scenario::Resolved& settings) {
     return plain_call(settings, settings.client_link.delay.max, settings.server_link.delay.max,
                       settings.disk.sync_max);
+}
+
+Duration average_call(const scenario::Resolved& settings) {
+    const auto mean = [](const sim::DelayModel& delay) { return (delay.min + delay.max) / 2; };
+    return plain_call(settings, mean(settings.client_link.delay), mean(settings.server_link.delay),
+                      (settings.disk.sync_min + settings.disk.sync_max) / 2);
 }
 
 std::optional<Effect> obstacle_to_elections(const scenario::Resolved& settings,
@@ -68,7 +75,7 @@ std::optional<Effect> obstacle_of(const scenario::Resolved& settings, bool may_h
         return Effect::RunsWithoutRoomForNames;
     const Duration call = slowest_call(settings);
     // An acquire of lockstepd includes a renewal, and so counts as two calls.
-    if (needs_quick_grants(settings) && call * 2 > settings.ttl * 2 / 5)
+    if (needs_quick_grants(settings) && average_call(settings) * 2 > settings.ttl * 2 / 5)
         return Effect::RunsWithShortLease;
     if (settings.usable_ttl() < settings.renew_every + call * 2 ||
         (settings.hold_max.ns > 0 &&
@@ -120,11 +127,9 @@ Duration time_for_notice(const scenario::Resolved& settings) {
     // Allow three calls. The server renews the lease before it answers a waiter. The client may
     // repeat its acquire meanwhile, and after a long wait it renews once more before it uses the
     // lock. WAKE-2 tolerates a few late notices, so average delays are enough.
-    const auto mean = [](const sim::DelayModel& delay) { return (delay.min + delay.max) / 2; };
-    const Duration call =
-        plain_call(settings, mean(settings.client_link.delay), mean(settings.server_link.delay),
-                   (settings.disk.sync_min + settings.disk.sync_max) / 2);
-    return call * 3 + services::time_for_rewrites(settings) + settings.longest_queue();
+    // The checker adds `prompt` to this time, so subtract it here.
+    return average_call(settings) * 3 + services::lockstepd::time_for_rewrites(settings) +
+           settings.longest_queue() - properties::prompt;
 }
 
 /// An outage may last live1_bound() (ten election timeouts), plus extra time for clients to time
@@ -138,13 +143,12 @@ Duration longest_outage(const scenario::Resolved& settings) {
 Duration slack_of(const scenario::Resolved& settings) {
     if (settings.slack < scenario::RunSettings().slack) return settings.slack;
     // Allow time for three calls: an earlier call in the queue, the call itself, and one retry.
+    if (!is_lockstepd(settings.service))
+        return std::max(settings.slack, slowest_call(settings) * 3);
     // With `lockstepd`, allow two more, because an acquire may also open a session and renew it.
-    const std::int64_t calls = is_lockstepd(settings.service) ? 5 : 3;
-    // A call can arrive just behind one batch of snapshots, and then wait for a second one.
-    const Duration rewrites = is_raft_or_lockstepd(settings.service)
-                                  ? services::time_for_rewrites(settings) * 2
-                                  : Duration();
-    return std::max(settings.slack, slowest_call(settings) * calls + rewrites);
+    // Opening the session and acquiring may each wait for snapshots.
+    return std::max(settings.slack, slowest_call(settings) * 5 +
+                                        services::lockstepd::time_for_rewrites(settings) * 2);
 }
 
 void excuse_unworkable_settings(const scenario::Resolved& settings, bool may_have_tied,

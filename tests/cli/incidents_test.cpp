@@ -137,7 +137,7 @@ TEST_CASE("incidents: a healthy holder that loses its lock is counted, and can b
     in.expect("shrink leader-gives-up.toml --set workload.must_survive=true --for 2s --out r.toml",
               0, {"cause .*No renewal succeeded in time", "!does not know"});
     in.expect(gate + " --set workload.must_survive=true --set 'fault[1].for=5s'", 0,
-              {"!lost its lock"});
+              {"!had to give up its lock"});
     in.expect("gate long-lease-long-pause.toml --set resource.fencing=fenced" + seeds, 0,
               {"!healthy holder"});
 }

@@ -53,7 +53,9 @@ TEST_CASE("run-summary: a client that gives up at a disconnect has no expired le
     const std::string scenario =
         std::string(places::test_dir) + "/scenarios/services/cases/zookeeper-disconnected.toml";
     expect(lockstep_says("run " + scenario + " --story --set workload.hold=70s"), 1,
-           {"its client library no longer trusts the lease"}, {"lease expired"});
+           {"is disconnected", "learns that it no longer holds job"}, {"lease expired"});
+    expect(lockstep_says("run holder-cut-from-service --story"), 0,
+           {"by its clock, the lease expired"});
     expect(lockstep_says("explore " + scenario + " --seeds 1 --set workload.must_survive=false"), 0,
            {"1 lease expired or was dropped"});
 }

@@ -45,7 +45,7 @@ TEST_CASE("reports: a client that was cut off kept its lock, lost it, or got non
     const std::string run = "run cut-off-holder.toml --story";
     in.expect(run + " --set 'fault[1].for=2s'", 0,
               {"kept its lock while cut off", "!no grant while"});
-    in.expect(run, 0, {"lost its lock", "!kept its lock"});
+    in.expect(run, 0, {"had to give up its lock", "!kept its lock"});
     in.expect(run + " --set 'fault[1].aim=next-waiter' --set 'fault[1].for=4s'", 0,
               {"got no grant while cut off", "!its lock while"});
 }

@@ -54,6 +54,7 @@ void Storyteller::note(const MessageLine& line) {
         eviction_ = line.text;
         return;
     }
+    last_note_ = {process_, at_};
     if (line.note != world::NoteKind::Milestone) return ordinary("notes", line.text);
     important(line.text);
     lines_.back().point = StoryPoint::Milestone;
@@ -317,15 +318,14 @@ void Storyteller::tell(const events::MayActAsked& e) {
         important(fmt::format("still holds {}? NO, its deadline has passed", names_.lock(e.lock)));
 }
 void Storyteller::tell(const events::LossTold& e) {
-    const auto belief = beliefs_.extract({process_, e.token});
-    const char* why = "a server says that its session is over";
-    // Some libraries stop before any deadline, as ZooKeeper's does when its connection breaks.
+    beliefs_.erase({process_, e.token});
+    const char* why = ": a server says that its session is over";
+    // If a library gives up for a reason of its own, such as a broken connection, it has just said
+    // so in a note. Its lease need not have expired then.
     if (e.reason == events::LossReason::DeadlinePassed)
-        why = belief && belief.mapped().is_overdue
-                  ? "by its clock, the lease expired"
-                  : "its client library no longer trusts the lease";
-    if (e.reason == events::LossReason::HoldEnded) why = "it has held the lock for too long";
-    important(fmt::format("learns that it no longer holds {}{}: {}", names_.lock(e.lock),
+        why = last_note_ == std::pair(process_, at_) ? "" : ": by its clock, the lease expired";
+    if (e.reason == events::LossReason::HoldEnded) why = ": it has held the lock for too long";
+    important(fmt::format("learns that it no longer holds {}{}{}", names_.lock(e.lock),
                           with_token(e.token), why));
     lines_.back().topic = LineTopic::Loss;
 }
@@ -477,10 +477,9 @@ void Storyteller::tell(const sim::Resumed& e) {
 void Storyteller::tell(const sim::DeadlinePassed& e) {
     // The key is the session's number. Most sessions hold no lock any more when their deadline
     // passes.
-    for (auto& [key, belief] : beliefs_) {
+    for (const auto& [key, belief] : beliefs_) {
         const auto& [client, token] = key;
         if (client != process_ || belief.session.value != e.key) continue;
-        belief.is_overdue = true;
         promote(token);
         important(fmt::format("its deadline for {} passes{}", names_.lock(belief.lock),
                               paused_.contains(process_) ? " while it is paused" : ""));

@@ -125,7 +125,6 @@ private:
     struct Belief {
         LockId lock;
         SessionId session;
-        bool is_overdue = false;  ///< the session's deadline has passed
     };
     /// The tokens that a resource has accepted.
     struct Store {
@@ -235,6 +234,7 @@ private:
     std::map<SessionId, std::map<LockId, FencingToken>> held_;  ///< as the servers applied it
     std::map<sim::ProcessId, Store> stores_;
     std::set<sim::ProcessId> paused_;
+    std::pair<sim::ProcessId, sim::SimTime> last_note_;  ///< who wrote the latest note, and when
     std::size_t expired_line_ = 0;  ///< number of the line about the last ended session
     bool finishing_ = false;        ///< the run ends: servers restart to check their disks
     CutOffClients cut_off_;
