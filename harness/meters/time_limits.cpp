@@ -84,6 +84,16 @@ std::optional<Effect> obstacle_of(const scenario::Resolved& settings, bool may_h
     return std::nullopt;
 }
 
+/// True if a follower of lockstepd may forward a call twice, because the leader's answer takes an
+/// election timeout. The follower then cannot tell whether a release has failed, or its first copy
+/// has succeeded. It answers "outcome unknown", until the client happens to ask the leader.
+bool may_hide_releases(const scenario::Resolved& settings) {
+    return is_lockstepd(settings.service) && settings.servers.size() > 1 &&
+           settings.server_link.delay.max * 4 + settings.disk.sync_max * 2 +
+                   settings.timer_resolution >=
+               settings.election_min;
+}
+
 /// True if a stalled service could be the cause of this violation. For example, clients that get no
 /// answer keep retrying, and so exceed a limit on cost.
 ///
@@ -154,18 +164,21 @@ Duration slack_of(const scenario::Resolved& settings) {
 void excuse_unworkable_settings(const scenario::Resolved& settings, bool may_have_tied,
                                 Outcome& outcome) {
     const std::optional<Effect> obstacle = obstacle_of(settings, may_have_tied);
-    if (!obstacle) return;
-    bool has_hindered = outcome.exercise.no_grant;
+    if (!obstacle && !may_hide_releases(settings)) return;
+    const auto is_explained = [&](const properties::Violation& violation) {
+        return obstacle ? needs_progress(violation) : violation.kind == "release-unanswered";
+    };
+    bool has_hindered = obstacle && outcome.exercise.no_grant;
     for (properties::Report& report : outcome.reports) {
         if (report.verdict != properties::Verdict::Violated || !report.first ||
-            !needs_progress(*report.first) ||
+            !is_explained(*report.first) ||
             std::ranges::count(settings.expected_violations, properties::code_of(report.id)) > 0)
             continue;
         report = {report.id, properties::Verdict::NotExercised, {}, 0, 0, report.needs, false};
         has_hindered = true;
     }
     if (!has_hindered) return;
-    outcome.effects.add(*obstacle);
+    outcome.effects.add(obstacle.value_or(Effect::RunsWithLateHeartbeats));
     // Nearly equal election timeouts can keep Raft from ever electing a leader. The user gets a
     // warning about the timeouts, so drop the redundant warning that the run tested too little.
     if (obstacle == Effect::RunsWithTiedTimeouts) outcome.exercise = {};

@@ -28,7 +28,7 @@ std::vector<std::string> unworkable_settings(const Effects& effects) {
         "the timers leave too few different election timeouts to break a tie",
         "Raise raft.election_timeout_max, or lower cluster.timer_resolution or network.delay");
     add(Effect::RunsWithLateHeartbeats,
-        "a heartbeat and its answer can take longer than an election timeout",
+        "the answer to a heartbeat or a forwarded call can take longer than an election timeout",
         "Raise raft.election_timeout_min, or lower raft.heartbeat, cluster.timer_resolution, "
         "network.delay or disk.sync");
     add(Effect::RunsWithShortConnections, "connections time out before a message is acknowledged",

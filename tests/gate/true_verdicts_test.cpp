@@ -277,6 +277,17 @@ TEST_CASE("verdicts: a lease that is too short for the real client is no failure
     cases.expect("run s.toml --set lease.ttl=3s", 0, {"!progress was not tested"});
 }
 
+TEST_CASE("verdicts: a forwarded release that outlasts an election timeout gets a warning") {
+    const Cases cases;
+    cases.write("s.toml", R"(service = "lockstepd"
+        lease.renew_every = "900us"
+        network.delay = "250ms"
+        raft.election_timeout_max = "23s")");
+    const std::string run = "run s.toml --seed 2147";
+    cases.expect(run, 0, {"a forwarded call", "Raise raft.election_timeout_min"});
+    cases.expect(run + " --set raft.election_timeout_min=2s", 0, {"!progress was not tested"});
+}
+
 TEST_CASE("verdicts: timeouts that are too alike excuse no run without a tie") {
     const Cases cases;
     cases.write("s.toml", R"(run.slack = "1ms"
