@@ -265,6 +265,24 @@ TEST_CASE("any-scenario: the settings of the catalogue excuse no lack of progres
     }
 }
 
+TEST_CASE("any-scenario: no service spins if one of its own times is tiny") {
+    add_own_services();
+    std::size_t runs = 0;
+    for (const harness::ServiceEntry& service : harness::services())
+        for (const world::SettingFace& setting : service.face.settings) {
+            if (harness::is_own_service(service.name) || setting.objection("7ns")) continue;
+            INFO(service.name << " " << setting.name);
+            const auto loaded = harness::load_scenario(
+                "calm", {"service=" + service.name, "service_settings." + setting.name + "=7ns",
+                         "cluster.servers=1", "run.faults_for=2s", "run.budget=unlimited"});
+            if (!loaded) continue;
+            ++runs;
+            CHECK(harness::run(loaded.value(), 1, {.step_limit = affordable_steps * 3}).end ==
+                  End::Finished);
+        }
+    CHECK(runs >= 5);
+}
+
 TEST_CASE("any-scenario: a drawn file is refused with advice, or gets a true verdict") {
     check_files(from_environment("LOCKSTEP_SCENARIOS", few_or_all(20U, 100U)));
 }

@@ -158,7 +158,7 @@ ScenarioFile FileDrawer::draw() {
     for (std::uint64_t n = luck_.below(4); n > 0; --n)
         add_fault(file, fmt::format("fault[{}].", n));
     if (luck_.below(10) == 0) add_operation(file, "operation[1].");
-    return file;
+    return file.values.empty() ? draw() : file;
 }
 
 std::set<std::string> table_entries() {

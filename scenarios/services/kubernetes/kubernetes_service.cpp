@@ -82,7 +82,9 @@ protected:
         return keep_trying(ask, attempt, [&](LocalTime until) {
             const Duration longest =
                 times_.retry_period * (100 + systems::kubernetes.poll_jitter_percent) / 100;
-            const Duration span = process().prng().between(times_.retry_period, longest);
+            Duration span = process().prng().between(times_.retry_period, longest);
+            // The model sends no message for a refused attempt, but a real one would take time.
+            if (refused) span = std::max(span, milliseconds(1));
             process().sleep(std::min(span, until - process().now()));
         });
     }

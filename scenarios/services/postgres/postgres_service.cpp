@@ -134,6 +134,8 @@ public:
              std::uint64_t shared_sessions)
         : InspectedService(settings, recorder), options_{keepalive.in(settings), shared_sessions} {
         if (options_.keepalive == Duration{}) options_.keepalive = system_keepalive;
+        // A kernel's timers are no finer than this. Faster probes would flood the simulation.
+        options_.keepalive = std::max(options_.keepalive, milliseconds(1));
     }
 
     std::unique_ptr<sim::Program> make_server(sim::Process& process, std::size_t) override {
