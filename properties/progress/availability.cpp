@@ -224,6 +224,13 @@ void Availability::finished(const Stamp& stamp, sim::ProcessId id, Which&& which
     if (found == client.open.end()) return;
     judge(stamp, id, client, *found, true);
     client.open.erase(found);
+    // If the client was still looking for the leader, its other calls could not be answered before.
+    if (!client.open.empty())
+        if (const auto owed = owed_to(id); owed && (!client.served || *client.served < owed->from))
+            for (Operation& other : client.open) {
+                judge(stamp, id, client, other, false);
+                other.leader_found = stamp.at;
+            }
     client.served = stamp.at;
 }
 
@@ -298,7 +305,9 @@ void Availability::judge(const Stamp& stamp, sim::ProcessId id, Client& client,
                                 majority_.hindrances().hiccuped_since(
                                     operation.called - setup.live1_bound(), on_its_way);
         const sim::SimTime due = context_.due(
-            "AVAIL-1 answer", std::max({operation.called, operation.queued_until, owed->from}),
+            "AVAIL-1 answer",
+            std::max(
+                {operation.called, operation.queued_until, operation.leader_found, owed->from}),
             may_search ? setup.slack + setup.live1_bound() : setup.slack, stamp.at, on_its_way);
         if (stamp.at > due) return late(stamp, id, operation, majority_.since(), due);
     }

@@ -103,6 +103,7 @@ private:
         sim::SimTime queued_until{};  ///< when an entry that was ahead of it was last committed
         Duration behind_copies{};     ///< how much of that wait went into copies of requests
         sim::SimTime copies_since{};  ///< the start of the wait to which `behind_copies` belongs
+        sim::SimTime leader_found{};  ///< when an answer to another call ended the client's search
     };
     struct Client {
         std::vector<Operation> open;

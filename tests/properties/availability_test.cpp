@@ -53,6 +53,22 @@ TEST_CASE("properties: AVAIL-1 demands an answer within slack of a client that w
     }
 }
 
+TEST_CASE("properties: AVAIL-1 starts a call's time when its client has found the leader") {
+    const bool late = GENERATE(false, true);
+    Story story = served();
+    story.by(n1, opened(5, bob));
+    // Bob has not been served yet, so he may search for a while. His renewal gets through first.
+    story.by(bob, ReleaseCalled{lock, SessionId(5), FencingToken(7)});
+    for (const Duration at : {seconds(60) + slack * 2, seconds(60) + slack * 5 / 2}) {
+        story.at(at).by(bob, RenewalSent{SessionId(5), SendingNo(3)});
+        story.by(bob, DeadlineMoved{SessionId(5), LocalTime{}});
+    }
+    // The second renewal must not extend the time of the release again.
+    story.at(seconds(60) + slack * 3 + Duration{late ? 1 : 0});
+    story.by(bob, ReleaseReturned{lock, SessionId(5), FencingToken(7), AnswerStatus::Ok});
+    CHECK(story.end(Avail1).verdict == (late ? Verdict::Violated : Verdict::Held));
+}
+
 TEST_CASE("properties: AVAIL-1 judges each kind of operation") {
     struct Kind {
         std::function<void(Story&)> begins;
