@@ -68,7 +68,8 @@ private:
     void stall(Duration earliest, Duration latest) {
         std::vector<sim::FaultKind> kinds{Pause, Pause};
         if (takeover_ - run_.renew_every < patience_ * 9 / 10) kinds.push_back(Cut);
-        if (takeover_ * 5 / 4 <= longest_delay) kinds.insert(kinds.end(), {Delay, Delay});
+        if (takeover_ * 5 / 4 <= longest_delay)
+            for (const sim::FaultKind delay : {Delay, Delay}) kinds.push_back(delay);
         const auto kind = one_of(std::move(kinds));
         if (!kind) return;
         const Duration start = between(earliest, latest);
