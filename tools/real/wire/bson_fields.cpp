@@ -9,7 +9,8 @@
 #ifdef LOCKSTEP_HAS_BSON
 #include <array>
 #include <bson/bson.h>
-#include <charconv>
+#include <cstdlib>
+#include <string>
 #endif
 
 namespace lockstep::verify {
@@ -36,11 +37,12 @@ Wording object_id_text(const bson_oid_t* id) {
 /// "null". The log puts such strings in quotes.
 bool looks_like_other_type(std::string_view text) {
     constexpr std::size_t digits_of_object_id = 24;
-    double number = 0;
-    return std::from_chars(text.data(), text.data() + text.size(), number).ptr ==
-               text.data() + text.size() ||
-           text == "true" || text == "false" || text == "null" || text == "{}" || text == "[]" ||
-           text.starts_with("Date(") ||
+    // libc++ 19 has no std::from_chars for floating-point numbers.
+    const std::string terminated(text);
+    char* end_of_number = nullptr;
+    (void)std::strtod(terminated.c_str(), &end_of_number);
+    return end_of_number == terminated.c_str() + text.size() || text == "true" || text == "false" ||
+           text == "null" || text == "{}" || text == "[]" || text.starts_with("Date(") ||
            (text.size() == digits_of_object_id &&
             text.find_first_not_of("0123456789abcdef") == text.npos);
 }
