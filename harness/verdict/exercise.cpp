@@ -113,10 +113,9 @@ std::string weakness_text(const ExerciseTally& tally) {
                 "survives, let the holder work for more than {} (workload.hold)",
                 needed);
         case Weakness::EarlyOutage:
-            return fmt::format(
-                "the outage of a server began before any worker had the lock. To test whether the "
-                "lock survives, let the fault begin at {} or later",
-                needed);
+            return "the outage of a server began before any worker had the lock. To test whether "
+                   "the lock survives, let the fault begin at " +
+                   needed + " or later";
         case Weakness::TooShort:
             return too_short_text(tally.extremes.found, needed);
         case Weakness::TooSmall:
