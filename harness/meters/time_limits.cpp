@@ -15,7 +15,7 @@
 namespace lockstep::harness {
 namespace {
 
-/// Returns the longest time that a healthy, idle service needs to commit and answer one request.
+/// Returns how long a healthy, idle service needs to commit and answer a request, at these delays.
 Duration plain_call(const scenario::Resolved& settings, Duration to_client, Duration to_server,
                     Duration sync) {
     // lockstepd forwards calls to its leader, which adds two hops.

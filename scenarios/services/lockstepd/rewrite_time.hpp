@@ -12,7 +12,7 @@ namespace lockstep::services::lockstepd {
 inline Duration time_for_rewrites(const scenario::Resolved& settings) {
     // A worker may need four log entries: to open a session, acquire, release and close.
     const std::uint64_t entries = 4 * settings.clients.size() * settings.sessions;
-    // With many workers, entries are committed in batches, and one snapshot covers a whole batch.
+    // Without a cap, many workers would stretch the time limits so far that they test nothing.
     constexpr std::uint64_t most_snapshots = 8;
     const std::uint64_t snapshots =
         std::min(most_snapshots, entries / std::max<std::uint64_t>(settings.snapshot_every, 1));
