@@ -266,6 +266,16 @@ TEST_CASE("lease-choice: a Kubernetes leader that releases has quick deploys, an
                      "tries to release");
 }
 
+TEST_CASE("lease-choice: a deadline in whole seconds does not lengthen a short lease") {
+    // An election needs a deadline above 4 s. Two of those and a renewal fit into 11 s.
+    for (const std::string system : {"--preset kubernetes", "--emit kubernetes"}) {
+        const Advice advice = Cases().lease(
+            system + " --release-on-cancel --pauses '3/month x 16s' --crashes 230/month");
+        CHECK(advice.lease_s() == 11);
+        CHECK(advice.advised().at("outage_borne_s") >= 4);
+    }
+}
+
 TEST_CASE("lease-choice: OpenShift's leader releases, and keeps its times") {
     const Cases cases;
     for (const char* flag : first_or_all(1, {"", " --release-on-cancel"})) {

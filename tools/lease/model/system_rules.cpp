@@ -83,6 +83,10 @@ bool needs_room_for_release(const Setting& setting) {
     return setting.release_on_cancel && !setting.accepts_slow_release;
 }
 
+Duration whole_deadlines_from(const Setting& setting) {
+    return seconds(needs_room_for_release(setting) ? 10 : 3);
+}
+
 Setting defaults_of(const System& system, Duration lease) {
     Setting setting;
     setting.system = system.name;

@@ -46,6 +46,9 @@ bool releases_at_exit(const Setting& setting);
 inline constexpr Duration slowest_harmless_release = milliseconds(100);
 /// True if the lease must also cover the time for which a cut-off leader tries to release.
 bool needs_room_for_release(const Setting& setting);
+/// Returns the length from which an advised deadline is rounded down to whole seconds. If the
+/// deadline must fit into the lease twice, rounding wastes twice as much, and so starts later.
+Duration whole_deadlines_from(const Setting& setting);
 
 /// Returns what a user of the system gets who chooses nothing but the lease.
 Setting defaults_of(const systems::System& system, Duration lease);
