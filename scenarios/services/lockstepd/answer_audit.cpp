@@ -244,7 +244,9 @@ void HttpAudit::check_shown(const Record& record, const Answer& answer) {
     std::vector<std::string> waiters;
     std::ranges::transform(lock.queue, std::back_inserter(waiters),
                            [&](const Claim* claim) { return claims[claim->ask].client; });
-    const bool shows_the_table = shown == lock.holder() && answer.waiters == waiters;
+    const bool shows_the_table =
+        shown == lock.holder() && answer.waiter_count == waiters.size() &&
+        std::equal(answer.waiters.begin(), answer.waiters.end(), waiters.begin());
     LOCKSTEP_DEMAND("reads-show-table", shows_the_table, "{}, with another holder or queue",
                     told(record, answer));
 }

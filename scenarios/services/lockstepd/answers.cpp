@@ -109,7 +109,9 @@ void read_lock(Element body, Answer& answer) {
         answer.valid_for = span_in(member_in<Element>(body, "holder"), "leaseDurationMs");
     for (const Element waiter : member_in<Elements>(body, "waiters"))
         answer.waiters.push_back(text_in(waiter, "clientId"));
-    if (member_in<std::uint64_t>(body, "waiterCount") != answer.waiters.size() ||
+    answer.waiter_count = member_in<std::uint64_t>(body, "waiterCount");
+    constexpr std::size_t most_listed = 1'000;  // docs/server/openapi.yaml
+    if (std::min(answer.waiter_count, most_listed) != answer.waiters.size() ||
         has_member(body, "holder") != answer.held)
         answer.flaw = "the description of the lock contradicts itself";
 }

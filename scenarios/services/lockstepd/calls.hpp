@@ -111,7 +111,8 @@ struct Answer {
     std::string session{};
     std::string holder{};
     std::vector<std::pair<std::string, FencingToken>> locks{};  ///< that are held
-    std::vector<std::string> waiters{};
+    std::vector<std::string> waiters{};                         ///< the front of the queue
+    std::size_t waiter_count = 0;
     std::vector<std::string> listed{};  ///< also locks that are blocked
     std::vector<Shown> shown{};
     bool more = false;
