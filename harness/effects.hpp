@@ -52,6 +52,7 @@ enum class Effect : std::uint8_t {
     RunsWithShortConnections,
     RunsWithoutRoomForNames,
     RunsWithShortLease,
+    RunsWithHiddenRefusals,
     RunsOfOtherService,  ///< 1 if the run's service does not use Lockstep's core
 };
 inline constexpr std::size_t effect_count =

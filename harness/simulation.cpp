@@ -153,7 +153,7 @@ bool can_be_judged(const scenario::Resolved& settings, properties::PropertyId id
         std::int64_t{settings.server_link.delay.tail_ppm} * 5 + settings.client_link.delay.tail_ppm;
     // A waiter that is never told learns of its grant at its next renewal. If a correct notice may
     // take almost as long, WAKE-2 cannot tell the two apart.
-    return time_for_notice(settings) <= properties::prompt + settings.renew_every / 2 &&
+    return time_for_notice(settings) + properties::prompt <= settings.renew_every / 2 &&
            tails <= million / 10;
 }
 
@@ -331,6 +331,7 @@ properties::Setup Simulation::setup() const {
     if (is_regular(settings_.server_link) && is_regular(settings_.client_link))
         setup.request_time = longest_request(settings_);
     setup.longest_outage = longest_outage(settings_);
+    setup.may_hide_refusals = may_hide_refusals(settings_);
     setup.tail_entries = settings_.tail_entries;
     setup.large_table = settings_.large_table;
     setup.leaders_make_way = bound_raft(settings_.service) == nullptr &&

@@ -19,7 +19,8 @@ namespace {
 Duration plain_call(const scenario::Resolved& settings, Duration to_client, Duration to_server,
                     Duration sync) {
     // lockstepd forwards calls to its leader, which adds two hops.
-    const std::int64_t hops = is_lockstepd(settings.service) ? 4 : 2;
+    std::int64_t hops = is_lockstepd(settings.service) ? 4 : 2;
+    if (is_own_service(settings.service) && settings.servers.size() == 1) hops = 0;
     return to_client * 2 + to_server * hops + sync * 2 + settings.timer_resolution;
 }
 
@@ -84,16 +85,6 @@ std::optional<Effect> obstacle_of(const scenario::Resolved& settings, bool may_h
     return std::nullopt;
 }
 
-/// True if a follower of lockstepd may forward a call twice, because the leader's answer takes an
-/// election timeout. The follower then cannot tell whether a release has failed, or its first copy
-/// has succeeded. It answers "outcome unknown", until the client happens to ask the leader.
-bool may_hide_releases(const scenario::Resolved& settings) {
-    return is_lockstepd(settings.service) && settings.servers.size() > 1 &&
-           settings.server_link.delay.max * 4 + settings.disk.sync_max * 2 +
-                   settings.timer_resolution >=
-               settings.election_min;
-}
-
 /// True if a stalled service could be the cause of this violation. For example, clients that get no
 /// answer keep retrying, and so exceed a limit on cost.
 ///
@@ -107,6 +98,10 @@ bool needs_progress(const properties::Violation& violation) {
            (traits.concern == properties::Concern::Availability ||
             traits.concern == properties::Concern::Liveness ||
             traits.concern == properties::Concern::Cost);
+}
+
+bool expects_violation(const scenario::Resolved& settings, properties::PropertyId id) {
+    return std::ranges::count(settings.expected_violations, properties::code_of(id)) > 0;
 }
 
 }  // namespace
@@ -161,24 +156,35 @@ Duration slack_of(const scenario::Resolved& settings) {
                                         services::lockstepd::time_for_rewrites(settings) * 2);
 }
 
+/// A follower forwards a call again if the leader's answer takes an election timeout. It cannot
+/// pass on a refusal while another copy may still succeed, so it answers "outcome unknown" until
+/// the client asks the leader (docs/server/service.md). With a shorter slack, the call is late
+/// anyway.
+bool may_hide_refusals(const scenario::Resolved& settings) {
+    const Duration answer =
+        plain_call(settings, {}, settings.server_link.delay.max, settings.disk.sync_max);
+    return is_lockstepd(settings.service) && settings.servers.size() > 1 &&
+           std::min(answer, slack_of(settings)) >= settings.election_min &&
+           !expects_violation(settings, properties::PropertyId::Avail1);
+}
+
 void excuse_unworkable_settings(const scenario::Resolved& settings, bool may_have_tied,
                                 Outcome& outcome) {
     const std::optional<Effect> obstacle = obstacle_of(settings, may_have_tied);
-    if (!obstacle && !may_hide_releases(settings)) return;
-    const auto is_explained = [&](const properties::Violation& violation) {
-        return obstacle ? needs_progress(violation) : violation.kind == "release-unanswered";
-    };
-    bool has_hindered = obstacle && outcome.exercise.no_grant;
+    for (const properties::Report& report : outcome.reports)
+        if (report.id == properties::PropertyId::Avail1 && report.forgone)
+            outcome.effects.add(Effect::RunsWithHiddenRefusals);
+    if (!obstacle) return;
+    bool has_hindered = outcome.exercise.no_grant;
     for (properties::Report& report : outcome.reports) {
         if (report.verdict != properties::Verdict::Violated || !report.first ||
-            !is_explained(*report.first) ||
-            std::ranges::count(settings.expected_violations, properties::code_of(report.id)) > 0)
+            !needs_progress(*report.first) || expects_violation(settings, report.id))
             continue;
         report = {report.id, properties::Verdict::NotExercised, {}, 0, 0, report.needs, false};
         has_hindered = true;
     }
     if (!has_hindered) return;
-    outcome.effects.add(obstacle.value_or(Effect::RunsWithLateHeartbeats));
+    outcome.effects.add(*obstacle);
     // Nearly equal election timeouts can keep Raft from ever electing a leader. The user gets a
     // warning about the timeouts, so drop the redundant warning that the run tested too little.
     if (obstacle == Effect::RunsWithTiedTimeouts) outcome.exercise = {};

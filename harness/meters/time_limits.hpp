@@ -19,6 +19,10 @@ Duration longest_outage(const scenario::Resolved& settings);
 /// disks or timers are slow. If the user set `run.slack` below its default, it is never raised.
 Duration slack_of(const scenario::Resolved& settings);
 
+/// True if the settings can keep a correct service from refusing a call in time. AVAIL-1 then gives
+/// no verdict on a late release or acquire, and still judges the other calls.
+bool may_hide_refusals(const scenario::Resolved& settings);
+
 /// Removes violations of time limits from `outcome` if the settings made it impossible for the
 /// service to work. An example is a lease that is shorter than a round trip. Records the cause in
 /// `outcome.effects`.

@@ -28,9 +28,13 @@ std::vector<std::string> unworkable_settings(const Effects& effects) {
         "the timers leave too few different election timeouts to break a tie",
         "Raise raft.election_timeout_max, or lower cluster.timer_resolution or network.delay");
     add(Effect::RunsWithLateHeartbeats,
-        "the answer to a heartbeat or a forwarded call can take longer than an election timeout",
+        "the answer to a heartbeat can take longer than an election timeout",
         "Raise raft.election_timeout_min, or lower raft.heartbeat, cluster.timer_resolution, "
         "network.delay or disk.sync");
+    add(Effect::RunsWithHiddenRefusals,
+        "a call that a server forwards to the leader can take longer than an election timeout",
+        "Raise raft.election_timeout_min, or lower cluster.timer_resolution, network.delay or "
+        "disk.sync");
     add(Effect::RunsWithShortConnections, "connections time out before a message is acknowledged",
         "Raise network.connection_timeout");
     add(Effect::RunsWithoutRoomForNames, "the name of one client fills a shard",

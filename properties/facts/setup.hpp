@@ -117,6 +117,8 @@ struct Setup {
     /// The timer resolution: a timer may fire up to this much late. `election_timeout_max` already
     /// includes this delay.
     Duration timer_tick{};
+    /// A correct service may need any time for the final answer to a release or an acquire.
+    bool may_hide_refusals = false;
 
     /// The longest allowed delay between a timer's due time and the process acting on it.
     Duration timer_delay() const { return prompt + timer_tick; }

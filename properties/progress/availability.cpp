@@ -324,6 +324,9 @@ void Availability::judge(const Stamp& stamp, sim::ProcessId id, Client& client,
 void Availability::late(const Stamp& stamp, sim::ProcessId client, Operation& operation,
                         sim::SimTime steady, sim::SimTime due) {
     operation.late = true;
+    const bool may_be_refused = operation.kind == Kind::Release || operation.kind == Kind::Attempt;
+    if (may_be_refused && context_.setup.may_hide_refusals)
+        return context_.ledger.forgo(PropertyId::Avail1);
     context_.ledger.checked(PropertyId::Avail1);
     context_.ledger.object(PropertyId::Avail1, unanswered[static_cast<std::size_t>(operation.kind)],
                            {due, client, stamp.ordinal}, [&] {

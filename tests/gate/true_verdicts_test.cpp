@@ -243,14 +243,19 @@ TEST_CASE("verdicts: the notice of a grant gets the time that a slow network nee
         lease = { ttl = "1s", drift_bound = "20%" }
         cluster = { clients = 2, sessions = 4 }
         workload.hold = "3s")");
-    for (const std::string run : {"s.toml --seed 786", "long-waits.toml"}) {
-        INFO(run);
+    const auto holds = [&](const std::string& run) {
         const auto report = nlohmann::json::parse(cases.lockstep_says("run --json - " + run).out);
         const auto is_held_notice = [](const nlohmann::json& one) {
             return one.at("property") == "WAKE-2" && one.at("verdict") == "held";
         };
-        CHECK(std::ranges::any_of(report.at("properties"), is_held_notice));
-    }
+        return std::ranges::any_of(report.at("properties"), is_held_notice);
+    };
+    CHECK(holds("s.toml --seed 786"));
+    CHECK(holds("long-waits.toml"));
+    // With such frequent renewals, a waiter that is never told would be in time, too.
+    cases.write("calm.toml", R"(service = "lockstepd")");
+    CHECK(holds("calm.toml"));
+    CHECK_FALSE(holds("calm.toml --set lease.renew_every=15ms"));
 }
 
 TEST_CASE("verdicts: time limits allow for frequent snapshots on a slow disk") {
@@ -275,17 +280,34 @@ TEST_CASE("verdicts: a lease that is too short for the real client is no failure
         workload.wait_max = "0s")");
     cases.expect("run s.toml", 0, {"progress was not tested", "Raise lease.ttl"});
     cases.expect("run s.toml --set lease.ttl=3s", 0, {"!progress was not tested"});
+    // A single server is quick enough, so a late call is not excused.
+    cases.expect("run s.toml --set cluster.servers=1 --set run.slack=20ms", 1, {"AVAIL-1"});
 }
 
-TEST_CASE("verdicts: a forwarded release that outlasts an election timeout gets a warning") {
+TEST_CASE("verdicts: a forwarded call that outlasts an election timeout gets a warning") {
     const Cases cases;
     cases.write("s.toml", R"(service = "lockstepd"
         lease.renew_every = "900us"
         network.delay = "250ms"
         raft.election_timeout_max = "23s")");
     const std::string run = "run s.toml --seed 2147";
-    cases.expect(run, 0, {"a forwarded call", "Raise raft.election_timeout_min"});
+    cases.expect(run, 0,
+                 {"a server forwards", "Raise raft.election_timeout_min", "!raft.heartbeat"});
     cases.expect(run + " --set raft.election_timeout_min=2s", 0, {"!progress was not tested"});
+    cases.expect(run + " --set run.slack=300ms", 1, {"AVAIL-1"});
+    cases.write("attempts.toml", R"(service = "lockstepd"
+        service_settings.client = "wrapper"
+        network.delay = "250ms..300ms"
+        workload.wait_max = "0s")");
+    cases.expect("run attempts.toml --seed 3", 0, {"a server forwards"});
+}
+
+TEST_CASE("verdicts: a queue may be longer than the list of waiters that a server shows") {
+    const Cases cases;
+    cases.write("s.toml", R"(service = "lockstepd"
+        cluster = { clients = 6, sessions = 200 }
+        run.faults_for = "5s")");
+    cases.expect("run s.toml --until 3s", 3, {"stopped early", "!HTTP-1"});
 }
 
 TEST_CASE("verdicts: timeouts that are too alike excuse no run without a tie") {

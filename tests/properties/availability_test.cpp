@@ -11,8 +11,8 @@ const Duration steady = cast().live1_bound();
 const Duration slack = cast().slack;
 
 /// Everybody is up from the start and has been served; it is second 60.
-Story served() {
-    Story story;
+Story served(const Setup& setup = cast()) {
+    Story story(setup);
     all_up(story);
     story.at(seconds(59)).by(alice, acquires(5, 1, Duration()));
     story.by(alice, returns(5, 1, AcquireOutcome::Held)).at(seconds(60));
@@ -50,6 +50,25 @@ TEST_CASE("properties: AVAIL-1 demands an answer within slack of a client that w
     SECTION("an acquire that waits may take its time") {
         story.by(alice, acquires(5, 2, Duration::max())).at(seconds(900));
         CHECK(story.end(Avail1).verdict == Verdict::Held);
+    }
+}
+
+TEST_CASE("properties: AVAIL-1 excuses hidden refusals, and no other late call") {
+    Setup setup = cast();
+    setup.may_hide_refusals = GENERATE(false, true);
+    Story story = served(setup);
+    story.by(n1, opened(5, alice));
+    story.by(alice, ReleaseCalled{lock, SessionId(5), FencingToken(7)});
+    story.by(alice, acquires(5, 2, Duration())).at(seconds(70));
+    story.by(alice, ReleaseReturned{lock, SessionId(5), FencingToken(7), AnswerStatus::Ok});
+    story.by(alice, returns(5, 2, AcquireOutcome::Held));
+    SECTION("nothing else is late") {
+        CHECK(story.end(Avail1).verdict ==
+              (setup.may_hide_refusals ? Verdict::NotExercised : Verdict::Violated));
+    }
+    SECTION("a later renewal is late, too") {
+        story.by(alice, RenewalSent{SessionId(5), SendingNo(3)}).at(seconds(70) + slack * 2);
+        CHECK(story.end(Avail1).verdict == Verdict::Violated);
     }
 }
 
