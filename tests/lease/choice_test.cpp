@@ -276,6 +276,21 @@ TEST_CASE("lease-choice: a deadline in whole seconds does not lengthen a short l
     }
 }
 
+TEST_CASE("lease-choice: an attempt to renew that is too late for its answer saves nothing") {
+    const Cases cases;
+    cases.write("outage.csv", "time,duration_s\n1700000000,\n1701296000,29\n1702592000,\n");
+    const auto unseen = [&cases](const std::string& options) -> double {
+        return cases.lease("--preset dynamodb --outages outage.csv --lease 121s " + options)
+            .report.at("unseen_losses_a_month")
+            .at(0);
+    };
+    // The second attempt comes 1 ms, 100 ms or 1 s before the deadline, or after it.
+    const double with_one_attempt = unseen("--renew 40.4s");
+    CHECK(unseen("--renew 40.333s") == Approx(with_one_attempt).epsilon(0.05));
+    CHECK(unseen("--renew 40.3s --rtt 200ms") == Approx(with_one_attempt).epsilon(0.05));
+    CHECK(unseen("--renew 40s") < with_one_attempt / 2);
+}
+
 TEST_CASE("lease-choice: OpenShift's leader releases, and keeps its times") {
     const Cases cases;
     for (const char* flag : first_or_all(1, {"", " --release-on-cancel"})) {

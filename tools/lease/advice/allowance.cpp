@@ -2,6 +2,7 @@
 
 #include "tools/lease/model/disk_stalls.hpp"
 #include "tools/lease/model/excerpts.hpp"
+#include "tools/lease/model/expectation.hpp"
 #include "tools/lease/model/statistics.hpp"
 #include "tools/lease/model/tolerance.hpp"
 
@@ -37,9 +38,12 @@ double chance_of_longer(const std::vector<double>& fatal, double least_s, int po
 }  // namespace
 
 double unseen_losses(const Setting& setting, const Sweep& sweep) {
-    return unseen_losses(Tolerance(setting, Harm::Kind::Pause, sweep.drift).fatal_lengths(),
-                         Tolerance(setting, Harm::Kind::Outage, sweep.drift).fatal_lengths(),
-                         in_seconds(setting.lease), sweep);
+    // A last attempt to renew saves the lease only if its answer comes before the deadline.
+    const Duration answer = std::max(sweep.round_trips.slow, usual_answer({}));
+    return unseen_losses(
+        Tolerance(setting, Harm::Kind::Pause, sweep.drift).fatal_lengths(),
+        Tolerance(setting, Harm::Kind::Outage, sweep.drift, answer).fatal_lengths(),
+        in_seconds(setting.lease), sweep);
 }
 
 double unseen_by_margin(double losses, double losses_with_margin) {
