@@ -72,6 +72,13 @@ std::string rivals_of(const Json& advised, const Question& question) {
     return is_fixed ? options : options + fmt::format(" --renew {}s", time_of(advised, "renew_s"));
 }
 
+/// The search passes over a takeover within 3% of its limit, which the next seed may miss. So a
+/// rival has to stay that far below the limit.
+std::string with_room_for_chance(const std::string& want) {
+    const PatternMatch limit = first_match(want, R"((crash takeover \w+) < ([\d.]+)s)");
+    return limit.empty() ? want : fmt::format("{} < {:.3f}s", limit[1], 0.97 * std::stod(limit[2]));
+}
+
 }  // namespace
 
 TEST_CASE("lease-laws: nothing beats the advice") {
@@ -82,6 +89,7 @@ TEST_CASE("lease-laws: nothing beats the advice") {
         RC_PRE(advice.report.contains("keep_now"));
         const std::string rivals = rivals_of(advice.advised(), question);
         question.now.clear();
+        std::ranges::transform(question.wants, question.wants.begin(), with_room_for_chance);
         const Advice rival = ask(cases, question.options(cases) + rivals);
         RC_PRE(rival.report.contains("keep_now"));
         // A list that has no setting with enough room gets one without.
@@ -100,8 +108,10 @@ TEST_CASE("lease-price: the choice uses the figures and the price that the answe
         question.wants.clear();
         question.deploys_a_month.reset();
         const Advice advice = ask(cases, question.options(cases));
-        const PatternMatch price =
-            first_match(advice.screen, R"(assumed an expiry costs ([\d.]+) (\w+))");
+        // On a full screen, only a price that the user gave may be left to --verbose.
+        const std::string told =
+            question.loss_cost_s ? advice.report.at("answer").get<std::string>() : advice.screen;
+        const PatternMatch price = first_match(told, R"(assumed +an expiry costs ([\d.]+) (\w+))");
         RC_ASSERT(!price.empty());
         const double loss_s = in_seconds(price[1], price[2]);
         RC_ASSERT(question.crashes_a_month || advice.says("the holder crashes once a week"));
