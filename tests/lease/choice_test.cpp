@@ -291,6 +291,13 @@ TEST_CASE("lease-choice: an attempt to renew that is too late for its answer sav
     CHECK(unseen("--renew 40s") < with_one_attempt / 2);
 }
 
+TEST_CASE("lease-choice: a full screen still names the prices that it assumed") {
+    const Advice advice = Cases().lease("--preset openshift --pauses '3/month x 300s' --now 1300s");
+    CHECK(advice.says("less room for a slow answer"));
+    CHECK(advice.says("assumed the holder crashes once a week"));
+    CHECK(advice.says("assumed an expiry costs 10 min"));
+}
+
 TEST_CASE("lease-choice: OpenShift's leader releases, and keeps its times") {
     const Cases cases;
     for (const char* flag : first_or_all(1, {"", " --release-on-cancel"})) {

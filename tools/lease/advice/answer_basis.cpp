@@ -125,10 +125,14 @@ std::vector<AnswerLine> basis_lines(const Sweep& sweep, const Conclusions& concl
     std::vector<AnswerLine> lines;
     if (priced) {
         const Prices& prices = conclusions.answer.prices;
-        for (std::string text : {rates_text(prices), loss_cost_text(prices)}) {
-            lines.push_back(basis_line("assumed", std::move(text), Rank::Comparison));
+        const auto add_price = [&lines](std::string text, bool is_stated) {
+            // A default decides the choice without the user's knowing, so it outranks the table.
+            lines.push_back(basis_line("assumed", std::move(text),
+                                       is_stated ? Rank::Comparison : Rank::Caveat));
             lines.back().kind = AnswerLine::Kind::Prices;
-        }
+        };
+        add_price(rates_text(prices), prices.crashes_stated);
+        add_price(loss_cost_text(prices), prices.loss_cost_stated);
     }
     if (sweep.now && sweep.now_is_scaled)
         lines.push_back(basis_line(

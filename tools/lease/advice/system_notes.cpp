@@ -143,10 +143,9 @@ std::vector<AnswerLine> notes_on_less_room(const Sweep& sweep, const Setting& ad
     // If the user gave round trips with --rtt, the advised setting already leaves time for the
     // slowest of them, so no warning is needed.
     if (sweep.round_trips.slowest.ns > 0 || room(advised) >= room(sweep.now->setting)) return {};
-    return {
-        warning_line("This leaves less room for a slow answer than your setting, and too slow an "
-                     "answer can give two leaders. Give your slowest with --rtt.",
-                     AnswerLine::Rank::Caveat)};
+    return {warning_line(
+        "This leaves less room for a slow answer, which can give two leaders. Add --rtt.",
+        AnswerLine::Rank::Caveat)};
 }
 
 std::vector<AnswerLine> system_notes(const Sweep& sweep, std::string_view command) {
