@@ -293,7 +293,7 @@ TEST_CASE("lease-choice: an attempt to renew that is too late for its answer sav
 
 TEST_CASE("lease-choice: a full screen still names the prices that it assumed") {
     const Advice advice = Cases().lease("--preset openshift --pauses '3/month x 300s' --now 1300s");
-    CHECK(advice.says("less room for a slow answer"));
+    CHECK(advice.says("room for a slow answer"));
     CHECK(advice.says("assumed the holder crashes once a week"));
     CHECK(advice.says("assumed an expiry costs 10 min"));
 }

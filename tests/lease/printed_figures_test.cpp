@@ -72,8 +72,8 @@ std::string rivals_of(const Json& advised, const Question& question) {
     return is_fixed ? options : options + fmt::format(" --renew {}s", time_of(advised, "renew_s"));
 }
 
-/// The search passes over a takeover within 3% of its limit, which the next seed may miss. So a
-/// rival has to stay that far below the limit.
+/// The search passes over a takeover so close to its limit that the next seed may miss it. So a
+/// rival has to stay 3% below the limit.
 std::string with_room_for_chance(const std::string& want) {
     const PatternMatch limit = first_match(want, R"((crash takeover \w+) < ([\d.]+)s)");
     return limit.empty() ? want : fmt::format("{} < {:.3f}s", limit[1], 0.97 * std::stod(limit[2]));

@@ -126,12 +126,11 @@ std::vector<AnswerLine> basis_lines(const Sweep& sweep, const Conclusions& concl
     if (priced) {
         const Prices& prices = conclusions.answer.prices;
         const auto add_price = [&lines](std::string text, bool is_stated) {
-            // A default decides the choice without the user's knowing, so it outranks the table.
             lines.push_back(basis_line("assumed", std::move(text),
-                                       is_stated ? Rank::Comparison : Rank::Caveat));
+                                       is_stated ? Rank::Comparison : Rank::Default));
             lines.back().kind = AnswerLine::Kind::Prices;
         };
-        add_price(rates_text(prices), prices.crashes_stated);
+        add_price(rates_text(prices), prices.crashes_stated && prices.deploys_stated);
         add_price(loss_cost_text(prices), prices.loss_cost_stated);
     }
     if (sweep.now && sweep.now_is_scaled)

@@ -39,8 +39,8 @@ std::vector<bool> lines_that_fit(const std::vector<AnswerLine>& lines, std::size
     using Rank = AnswerLine::Rank;
     std::vector<bool> fits(lines.size());
     std::size_t used = 0;
-    for (const Rank rank : {Rank::Essential, Rank::Caveat, Rank::Comparison, Rank::Warning,
-                            Rank::Basis, Rank::Spacing, Rank::Detail})
+    for (const Rank rank : {Rank::Essential, Rank::Caveat, Rank::Default, Rank::Comparison,
+                            Rank::Warning, Rank::Basis, Rank::Spacing, Rank::Detail})
         for (std::size_t i = 0; i < lines.size(); ++i) {
             if (lines[i].rank != rank) continue;
             const auto needed = static_cast<std::size_t>(std::ranges::count(

@@ -70,7 +70,8 @@ struct AnswerLine {
     /// If the answer does not fit on one screen, lines of the later ranks are left out first.
     enum class Rank {
         Essential,
-        Caveat,  ///< weakens the verdict
+        Caveat,   ///< weakens the verdict
+        Default,  ///< a price or a rate that decides the choice, and that the user did not give
         Comparison,
         Warning,
         Basis,
