@@ -1,5 +1,8 @@
 lockstep_library(plain_text NO_PRECOMPILED FILES text/lengths.cpp text/text.cpp text/utf8.cpp
   LINKS lockstep::assertions)
+# Programs that copied the first release's command line define StatusLine themselves. It stays out
+# of `text`, because quick builds link all of that library.
+lockstep_library(status_line COLD FILES text/status_line.cpp LINKS lockstep::base)
 lockstep_library(text NO_PRECOMPILED FOLDERS text LINKS lockstep::base lockstep::plain_text)
 lockstep_library(plot COLD FOLDERS text/plot LINKS lockstep::text)
 lockstep_library(posix COLD FOLDERS posix LINKS lockstep::base)
