@@ -284,7 +284,9 @@ TEST_CASE("lease-choice: an attempt to renew that is too late for its answer sav
             .report.at("unseen_losses_a_month")
             .at(0);
     };
-    // The second attempt comes 1 ms, 100 ms or 1 s before the deadline, or after it.
+    // The holder renews about three times per lease, so it may retry once before its deadline.
+    // With 40.4 s, the retry is too late. With 40.333 s, 40.3 s and 40 s, its answer has 1 ms,
+    // 100 ms and 1 s to arrive.
     const double with_one_attempt = unseen("--renew 40.4s");
     CHECK(unseen("--renew 40.333s") == Approx(with_one_attempt).epsilon(0.05));
     CHECK(unseen("--renew 40.3s --rtt 200ms") == Approx(with_one_attempt).epsilon(0.05));
@@ -293,7 +295,7 @@ TEST_CASE("lease-choice: an attempt to renew that is too late for its answer sav
 
 TEST_CASE("lease-choice: a full screen still names the prices that it assumed") {
     const Advice advice = Cases().lease("--preset openshift --pauses '3/month x 300s' --now 1300s");
-    CHECK(advice.says("room for a slow answer"));
+    CHECK(advice.says("risk of two leaders if replies are slow"));
     CHECK(advice.says("assumed the holder crashes once a week"));
     CHECK(advice.says("assumed an expiry costs 10 min"));
 }

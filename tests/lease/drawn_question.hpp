@@ -12,6 +12,10 @@
 /// Draws questions for `lockstep lease`: presets, troubles, prices and targets.
 namespace lockstep::test::drawn_question {
 
+/// A takeover time within 3% of its limit may meet the limit with one seed, and miss it with the
+/// next. So a setting counts against the advice only if it stays below this share of the limit.
+inline constexpr double clear_share_of_limit = 0.97;
+
 /// Returns a number with two digits. Each decade is equally likely.
 inline double drawn_between(double low, double high) {
     const double share = *rc::gen::resize(100, rc::gen::inRange(0, 1'000)) / 1'000.0;

@@ -161,11 +161,10 @@ private:
         });
     }
 
-    /// A takeover within 3% of its limit may meet it with one seed, and miss it with the next.
     bool clearly_meets_targets(const lease::SettingResult& result) const {
         std::vector<lease::Want> strict = wants_;
         for (lease::Want& want : strict)
-            if (want.metric->unit == "s") want.at_most *= 0.97;
+            if (want.metric->unit == "s") want.at_most *= drawn_question::clear_share_of_limit;
         return lease::qualifies(result, inputs_, strict);
     }
 

@@ -72,11 +72,12 @@ std::string rivals_of(const Json& advised, const Question& question) {
     return is_fixed ? options : options + fmt::format(" --renew {}s", time_of(advised, "renew_s"));
 }
 
-/// The search passes over a takeover so close to its limit that the next seed may miss it. So a
-/// rival has to stay 3% below the limit.
+/// Tightens a target for takeovers, so that no rival of the advice meets it only by chance.
 std::string with_room_for_chance(const std::string& want) {
     const PatternMatch limit = first_match(want, R"((crash takeover \w+) < ([\d.]+)s)");
-    return limit.empty() ? want : fmt::format("{} < {:.3f}s", limit[1], 0.97 * std::stod(limit[2]));
+    if (limit.empty()) return want;
+    return fmt::format("{} < {:.3f}s", limit[1],
+                       drawn_question::clear_share_of_limit * std::stod(limit[2]));
 }
 
 }  // namespace
@@ -108,7 +109,8 @@ TEST_CASE("lease-price: the choice uses the figures and the price that the answe
         question.wants.clear();
         question.deploys_a_month.reset();
         const Advice advice = ask(cases, question.options(cases));
-        // On a full screen, only a price that the user gave may be left to --verbose.
+        // The screen must show a default price. If the user gave the price, it is enough that the
+        // full answer repeats it.
         const std::string told =
             question.loss_cost_s ? advice.report.at("answer").get<std::string>() : advice.screen;
         const PatternMatch price = first_match(told, R"(assumed +an expiry costs ([\d.]+) (\w+))");

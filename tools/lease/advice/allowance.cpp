@@ -38,7 +38,8 @@ double chance_of_longer(const std::vector<double>& fatal, double least_s, int po
 }  // namespace
 
 double unseen_losses(const Setting& setting, const Sweep& sweep) {
-    // A last attempt to renew saves the lease only if its answer comes before the deadline.
+    // A renewal that is sent as an outage ends helps only if its answer arrives before the
+    // holder's deadline. So the time for that answer shortens the outage that the holder survives.
     const Duration answer = std::max(sweep.round_trips.slow, usual_answer({}));
     return unseen_losses(
         Tolerance(setting, Harm::Kind::Pause, sweep.drift).fatal_lengths(),

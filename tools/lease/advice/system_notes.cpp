@@ -144,7 +144,7 @@ std::vector<AnswerLine> notes_on_less_room(const Sweep& sweep, const Setting& ad
     // slowest of them, so no warning is needed.
     if (sweep.round_trips.slowest.ns > 0 || room(advised) >= room(sweep.now->setting)) return {};
     return {warning_line(
-        "Less room for a slow answer than today risks two leaders. Give your slowest with --rtt.",
+        "The change adds a risk of two leaders if replies are slow. Give your slowest with --rtt.",
         AnswerLine::Rank::Caveat)};
 }
 
