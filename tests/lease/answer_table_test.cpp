@@ -62,4 +62,10 @@ TEST_CASE("answer-table: a range has round steps from end to end") {
     for (const char* row : {"23.7/1 s", "23.7/5 s", "23.7/10 s"}) CHECK(renewals.says(row));
 }
 
+TEST_CASE("answer-table: a note on the page reads well if it is about no file") {
+    const Cases cases;
+    cases.lease("--preset kubernetes --pauses '9/day x 14s' --lease 15s,20s --html page.html");
+    CHECK_THAT(cases.read("page.html"), Catch::Contains("<li>note: Expiries by pauses"));
+}
+
 }  // namespace lockstep::test::answer_table

@@ -168,7 +168,7 @@ private:
             ++(at_once ? shown : hidden);
             (at_once ? first : rest) += fmt::format(
                 "<li>{}{}</li>\n",
-                line.label == "warning" || line.label == "next" ? "" : line.label + " in ",
+                line.label == "warning" || line.label == "next" ? "" : line.label + ": ",
                 escaped(line.text));
         }
         if (!first.empty()) out_ += "<ul class=\"warnings\">\n" + first + "</ul>\n";
