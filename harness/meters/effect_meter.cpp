@@ -135,9 +135,14 @@ void EffectMeter::count_loss(sim::SimTime held_since) {
     if (held_since.ns <= settings_.faults_for.ns) effects_.add(Effect::LeasesLostOfFaultTime);
 }
 
+bool EffectMeter::was_accepted(const Write& write) const {
+    const auto block = accepted_.find({write.first, write.second / block_size});
+    return block != accepted_.end() && block->second[write.second % block_size];
+}
+
 std::uint64_t EffectMeter::late_writes() const {
     std::set<Write> late(refused_.begin(), refused_.end());
-    for (const Write& write : accepted_) late.erase(write);
+    std::erase_if(late, [this](const Write& write) { return was_accepted(write); });
     return late.size();
 }
 
@@ -163,7 +168,7 @@ void EffectMeter::on_event(const world::Stamp& stamp, const events::Event& event
     } else if (const auto* call = std::get_if<events::AcquireCalled>(&event)) {
         on_called(stamp, *call);
     } else if (const auto* write = std::get_if<events::WriteAccepted>(&event)) {
-        accepted_.emplace_back(stamp.process, write->op);
+        accepted_[{stamp.process, write->op / block_size}].set(write->op % block_size);
         on_write(stamp.process, write->token);
     } else if (const auto* read = std::get_if<events::ReadAccepted>(&event)) {
         on_token(stamp.process, read->token);
@@ -174,7 +179,7 @@ void EffectMeter::on_event(const world::Stamp& stamp, const events::Event& event
         // holders the same token. So also count a refused write as late, unless it is a duplicate
         // of an accepted write.
         if (settings_.resource == scenario::ResourceKind::Store &&
-            std::ranges::count(accepted_, Write(stamp.process, refusal->op)) == 0)
+            !was_accepted({stamp.process, refusal->op}))
             count_once(effects_, Effect::RunsWithLateWrite);
     } else if (std::holds_alternative<events::RenewalSent>(event)) {
         if (!stopping_ && is_worker(stamp.process)) effects_.add(Effect::Renewals);

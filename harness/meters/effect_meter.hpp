@@ -6,8 +6,10 @@
 #include "scenarios/resolve.hpp"
 #include "scenarios/world/recorder.hpp"
 
+#include <bitset>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -64,6 +66,7 @@ private:
     void end_hold(LockId lock, SessionId session);
     void end_holds(SessionId session, std::uint32_t group, bool is_lost);
     void count_loss(sim::SimTime held_since);
+    bool was_accepted(const Write& write) const;
     std::uint64_t late_writes() const;
     void count_partitions_once(std::vector<FaultCount>& counts) const;
 
@@ -77,7 +80,10 @@ private:
     std::vector<bool> missed_;  ///< `missed_[i]` is true if fault i of the plan could not start
     /// The highest token that each store has seen.
     FlatMap<sim::ProcessId, FencingToken> highest_tokens_;
-    std::vector<Write> accepted_;
+    /// One bit for each accepted write, in blocks of consecutive numbers. A simulated day has
+    /// millions of writes, and each client numbers its own in sequence.
+    static constexpr std::size_t block_size = 512;
+    std::map<Write, std::bitset<block_size>> accepted_;
     std::vector<Write> refused_;
     bool stopping_ = false;
     Effects effects_;
