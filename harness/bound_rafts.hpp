@@ -38,8 +38,9 @@ const CatalogueFile* bound_scenario(std::string_view name);
 class JudgingService {
 public:
     virtual ~JudgingService() = default;
-    /// `reports` has one element for each property.
-    virtual void amend(std::vector<properties::Report>& reports) const = 0;
+    /// Adds its records to `reports`, which has one element for each property, and its excuses.
+    virtual void amend(std::vector<properties::Report>& reports,
+                       std::vector<properties::Excuse>& excuses) const = 0;
     /// The operator could not finish. Notes the state of each server, and returns a few words for
     /// the state of the group.
     virtual std::string tell_standstill() const = 0;

@@ -1,9 +1,13 @@
 #pragma once
 
 #include "harness/run.hpp"
+#include "properties/facts/excuses.hpp"
 
+#include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 
 namespace lockstep::harness {
 
@@ -45,8 +49,8 @@ enum class Effect : std::uint8_t {
     /// Runs in which a lock was still held when the server that granted it restarted, or when
     /// another server became the leader.
     RunsWithGrantAtRisk,
-    // Each counter below counts the runs in which one kind of bad setting kept the service from
-    // working. See excuse_unworkable_settings().
+    // Each counter below counts the runs in which one kind of bad setting may have kept all
+    // workers from getting a lock. See effect_of().
     RunsWithTiedTimeouts,
     RunsWithLateHeartbeats,
     RunsWithShortConnections,
@@ -54,8 +58,25 @@ enum class Effect : std::uint8_t {
     RunsWithShortLease,
     RunsWithHiddenRefusals,
     RunsOfOtherService,  ///< 1 if the run's service does not use Lockstep's core
+    RunsWithAcceptedLateWrite,
 };
 inline constexpr std::size_t effect_count =
-    static_cast<std::size_t>(Effect::RunsOfOtherService) + 1;
+    static_cast<std::size_t>(Effect::RunsWithAcceptedLateWrite) + 1;
+
+/// The counters of bad settings, with the rows that describe them.
+inline constexpr std::array<std::pair<Effect, properties::ExcuseId>, 6> obstacles{{
+    {Effect::RunsWithTiedTimeouts, properties::ExcuseId::AlikeTimeouts},
+    {Effect::RunsWithLateHeartbeats, properties::ExcuseId::LateHeartbeats},
+    {Effect::RunsWithHiddenRefusals, properties::ExcuseId::SlowForwarding},
+    {Effect::RunsWithShortConnections, properties::ExcuseId::ShortConnections},
+    {Effect::RunsWithoutRoomForNames, properties::ExcuseId::NoRoomForNames},
+    {Effect::RunsWithShortLease, properties::ExcuseId::ShortLease},
+}};
+
+/// `obstacle` must be among `obstacles`.
+inline Effect effect_of(properties::ExcuseId obstacle) {
+    return std::ranges::find(obstacles, obstacle, [](const auto& one) { return one.second; })
+        ->first;
+}
 
 }  // namespace lockstep::harness

@@ -2,11 +2,14 @@
 
 #include "core/base/format.hpp"
 #include "harness/simulation.hpp"
+#include "properties/facts/testimony.hpp"
+#include "sim/process.hpp"
 
 #include <map>
 #include <string>
 #include <tuple>
 #include <utility>
+#include <variant>
 #include <vector>
 
 /// The observers that a simulation attaches to its run.
@@ -64,6 +67,37 @@ private:
     const sim::World& world_;
     std::uint64_t messages_ = 0;
     std::map<Key, std::uint64_t> sent_;
+};
+
+/// Tells the checkers when a lease began, as far as its client's deadline shows that. Only the
+/// simulator can turn a reading of that client's clock into simulated time.
+class Simulation::Deadlines final : public world::Observer {
+public:
+    Deadlines(const sim::World& world, world::Recorder& recorder, Duration usable_ttl)
+        : world_(world), recorder_(recorder), usable_ttl_(usable_ttl) {}
+    bool ignores_kind(std::size_t kind) const override {
+        return kind != events::Event(events::DeadlineMoved{}).index() &&
+               kind != events::Event(events::GrantTold{}).index();
+    }
+    void on_event(const world::Stamp& s, const events::Event& event) override {
+        if (const auto* moved = std::get_if<events::DeadlineMoved>(&event))
+            tell(s.process, moved->session, moved->deadline);
+        if (const auto* told = std::get_if<events::GrantTold>(&event))
+            tell(s.process, told->session, told->deadline);
+    }
+    void on_world_event(const world::Stamp&, const sim::WorldEvent&) override {}
+
+private:
+    void tell(sim::ProcessId client, SessionId session, LocalTime deadline) {
+        using properties::LeaseCounts;
+        if (const auto since = world_.process(client).when_clock_read(deadline - usable_ttl_))
+            recorder_.testify(client,
+                              {LeaseCounts{session, *since, LeaseCounts::Source::Deadline}});
+    }
+
+    const sim::World& world_;
+    world::Recorder& recorder_;
+    const Duration usable_ttl_;
 };
 
 /// Tells the fault injector about events that trigger faults and about changed roles. Must be the

@@ -25,7 +25,7 @@ public:
     virtual bool wants_more_time() { return false; }
     /// After the workers were told to stop, the run calls this until it returns true.
     virtual bool wind_down() = 0;
-    /// Adds verdicts, marks and the names of the locks.
+    /// Adds checks, violations, excuses, marks and the names of the locks.
     virtual void report(Outcome& outcome) const = 0;
 };
 

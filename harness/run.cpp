@@ -2,12 +2,13 @@
 
 #include "harness/crash_trap.hpp"
 #include "harness/debugger.hpp"
+#include "harness/effects.hpp"
 #include "harness/meters/downtime_meter.hpp"
 #include "harness/meters/effect_meter.hpp"
 #include "harness/meters/exercise_meter.hpp"
 #include "harness/meters/figure_meter.hpp"
+#include "harness/meters/run_excuses.hpp"
 #include "harness/meters/survival_check.hpp"
-#include "harness/meters/time_limits.hpp"
 #include "harness/meters/wait_meter.hpp"
 #include "harness/run_witness.hpp"
 #include "harness/services.hpp"
@@ -68,19 +69,25 @@ Outcome build_and_run(const scenario::Scenario& scenario, std::uint64_t seed,
         outcome.end_detail = failure.what();
     }
     watched.stop_following();
-    simulation.report(outcome);
+    if (has_downtime && outcome.end != End::Crashed && !simulation.is_scheduled())
+        outcome.downtime = downtime.finish(simulation.simulated_world().now());
+    const bool may_have_tied = !downtime.has_kept_first_leaders();
+    simulation.report(outcome, may_have_tied);
     if (simulation.is_scheduled()) return outcome;
     meter.stalls().amend(outcome.reports);
     if (outcome.end == End::Finished) outcome.exercise = meter.exercise();
     if (draws_hasty_workers(scenario, settings)) outcome.exercise.idle = {};
-    if (outcome.end == End::Crashed) return outcome;
-    outcome.figures = figures->finish();
-    effects.report(scenario, outcome);
-    if (!meter.had_rivals()) outcome.effects.add(Effect::RunsWithoutRival);
-    survival->amend(outcome);
-    waits.report(outcome);
-    if (has_downtime) outcome.downtime = downtime.finish(sim::SimTime{} + outcome.simulated);
-    excuse_unworkable_settings(settings, !downtime.has_kept_first_leaders(), outcome);
+    if (outcome.end != End::Crashed) {
+        outcome.figures = figures->finish();
+        effects.report(scenario, outcome);
+        if (!meter.had_rivals()) outcome.effects.add(Effect::RunsWithoutRival);
+        survival->amend(outcome);
+        waits.report(outcome);
+    }
+    if (outcome.exercise.no_grant)
+        if (const auto obstacle = obstacle_of(settings, may_have_tied))
+            outcome.effects.add(effect_of(*obstacle));
+    simulation.give_verdicts(outcome);
     return outcome;
 }
 

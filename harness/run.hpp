@@ -196,6 +196,8 @@ struct Outcome {
     /// True if the run got stuck because too many messages were in flight. This field is not saved
     /// in results files.
     bool is_flooded = false;
+    /// What the verdicts rest on, besides broken assumptions and ties. Results do not store these.
+    std::vector<properties::Excuse> excuses = {};
 };
 
 /// True for a run of the adversary, which schedules its steps outside of the simulated world.

@@ -7,16 +7,15 @@
 #include "harness/meters/findings.hpp"
 #include "harness/meters/group_properties.hpp"
 #include "harness/meters/node_properties.hpp"
+#include "harness/meters/run_excuses.hpp"
 #include "harness/meters/time_limits.hpp"
 #include "harness/observers.hpp"
 #include "harness/own_worker.hpp"
 #include "harness/services.hpp"
 #include "properties/facts/hindrances.hpp"
-#include "properties/facts/property_traits.hpp"
+#include "scenarios/call_times.hpp"
 #include "scenarios/operations.hpp"
 #include "scenarios/services/adversary/scheduler.hpp"
-#include "scenarios/services/lockstepd/rude_settings.hpp"
-#include "scenarios/services/lockstepd/settings.hpp"
 #include "scenarios/services/raft/operator.hpp"
 #include "scenarios/services/raft/server_settings.hpp"
 #include "scenarios/workloads/client_program.hpp"
@@ -120,41 +119,10 @@ std::optional<std::uint32_t> trigger_number(const std::string& service, sim::Tri
     LOCKSTEP_ASSERT(false, "trigger {}", static_cast<int>(on));
 }
 
-bool restores(const scenario::Resolved& settings) {
-    return is_lockstepd(settings.service) && services::lockstepd::lost_at.in(settings).ns > 0;
-}
-
 /// Audits follow a single cluster.
 scenario::Resolved with_possible_audits(scenario::Resolved settings) {
     if (restores(settings)) settings.audits = false;
     return settings;
-}
-
-bool can_be_judged(const scenario::Resolved& settings, properties::PropertyId id) {
-    const ServiceEntry& service = *find_service(settings.service);
-    if (!settings.workload.worker.empty() && !is_judged_in(properties::JudgedIn::Worker, id))
-        return false;
-    if (restores(settings)) return is_judged_in(properties::JudgedIn::Restore, id);
-    // Without pre-votes, any server that comes back may depose the leader.
-    if (id == properties::PropertyId::Avail2 && service.name == "raft")
-        return services::pre_vote.in(settings);
-    // A shard that is nearly full of names logs each time that it fills up, and no event shows
-    // that.
-    using services::lockstepd::name_bytes;
-    if (id == properties::PropertyId::Cost3 && is_lockstepd(service.name))
-        return name_bytes.in(settings) >= name_bytes.by_default;
-    if (id != properties::PropertyId::Wake2 || !is_lockstepd(service.name))
-        return has_evidence(service, id);
-    // Skip WAKE-2 (a waiter learns of its grant at once) if the setting `crowds` is on. Other
-    // clients then flood the server with calls, which can delay the notification.
-    if (services::lockstepd::crowds.in(settings)) return false;
-    // No event reports a short tail.
-    const std::int64_t tails =
-        std::int64_t{settings.server_link.delay.tail_ppm} * 5 + settings.client_link.delay.tail_ppm;
-    // A waiter that is never told learns of its grant at its next renewal. If a correct notice may
-    // take almost as long, WAKE-2 cannot tell the two apart.
-    return time_for_notice(settings) + properties::prompt <= settings.renew_every / 2 &&
-           tails <= million / 10;
 }
 
 bool suspends_holds(const world::Service& service) {
@@ -204,6 +172,10 @@ Simulation::Simulation(scenario::Resolved settings, const RunOptions& options)
     properties_ = std::make_unique<GroupProperties>(setup(), settings_);
     triggers_ = std::make_unique<Triggers>(*injector_);
     recorder_.add(*service_);
+    if (settings_.service != "raft") {
+        deadlines_ = std::make_unique<Deadlines>(world_, recorder_, settings_.usable_ttl());
+        recorder_.add(*deadlines_);
+    }
     recorder_.add(*properties_);
     if (auto* source = dynamic_cast<properties::EvidenceSource*>(service_.get())) {
         node_properties_ = std::make_unique<NodeProperties>(setup(), settings_, world_, recorder_);
@@ -331,14 +303,16 @@ properties::Setup Simulation::setup() const {
     if (is_regular(settings_.server_link) && is_regular(settings_.client_link))
         setup.request_time = longest_request(settings_);
     setup.longest_outage = longest_outage(settings_);
-    setup.may_hide_refusals = may_hide_refusals(settings_);
+    const world::ServiceFace& face = find_service(settings_.service)->face;
+    setup.judges_ends = face.reports_grants;
+    setup.shares_leases = face.has_sessions || is_lockstepd(settings_.service);
     setup.tail_entries = settings_.tail_entries;
     setup.large_table = settings_.large_table;
     setup.leaders_make_way = bound_raft(settings_.service) == nullptr &&
                              (settings_.service != "raft" || services::pre_vote.in(settings_));
     setup.client_delay = time_for_notice(settings_);
-    setup.vote_time =
-        settings_.server_link.delay.max * 2 + settings_.disk.sync_max + settings_.longest_queue();
+    setup.vote_time = scenario::CallTimes(settings_).round();
+    setup.call_time = scenario::CallTimes(settings_).slow_call();
     setup.entry_bytes_time = (settings_.server_link.per_kib + settings_.disk.per_kib) / 8;
     // AVAIL-4 in docs/properties.md: an append that was overtaken may wait for the next heartbeat.
     const Duration overtaken =
@@ -541,6 +515,10 @@ std::vector<MarkCount> Simulation::count_marks() const {
 }
 
 void Simulation::report(Outcome& outcome) const {
+    report(outcome, true);
+}
+
+void Simulation::report(Outcome& outcome, bool may_have_tied) const {
     outcome.digest = world_.digest();
     outcome.steps = world_.steps();
     outcome.events = recorder_.events();
@@ -573,10 +551,8 @@ void Simulation::report(Outcome& outcome) const {
     outcome.reports = properties_->reports();
     if (node_properties_) node_properties_->report(outcome.reports);
     add_findings(recorder_, outcome.reports);
-    if (judge != nullptr) judge->amend(outcome.reports);
-    for (properties::Report& report : outcome.reports)
-        if (!can_be_judged(settings_, report.id))
-            report = {report.id, properties::Verdict::NotExercised, {}, 0, 0, report.needs, false};
+    if (scheduler_ == nullptr) outcome.excuses = excuses_of(settings_, may_have_tied);
+    if (judge != nullptr) judge->amend(outcome.reports, outcome.excuses);
     if (scheduler_ != nullptr) {
         scheduler_->report(outcome.reports);
         outcome.digest = scheduler_->digest();
@@ -607,9 +583,17 @@ void Simulation::report(Outcome& outcome) const {
     outcome.point_names.assign(scenario::point_names.begin(), scenario::point_names.end());
     outcome.resolved_lines = settings_.drawn;
     if (log_) outcome.log = log_->events;
-    if (application_) application_->report(outcome);
-    drop_needless_warnings(recorder_, settings_.expected_violations, outcome.end == End::Stuck,
-                           outcome.reports);
+    if (application_) {
+        // The application judges some properties that do not apply to its service.
+        decide(outcome.reports, outcome.excuses);
+        application_->report(outcome);
+    }
+    give_verdicts(outcome);
+}
+
+void Simulation::give_verdicts(Outcome& outcome) const {
+    decide(outcome.reports, outcome.excuses);
+    mark_early_warnings(settings_.expected_violations, outcome.end == End::Stuck, outcome.reports);
 }
 
 }  // namespace lockstep::harness

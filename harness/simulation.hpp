@@ -41,6 +41,10 @@ public:
     void run();
     /// Writes the results so far into `outcome`.
     void report(Outcome& outcome) const;
+    /// The same for a caller that knows whether an election may have been tied.
+    void report(Outcome& outcome, bool may_have_tied) const;
+    /// Call this after you have added violations to the reports.
+    void give_verdicts(Outcome& outcome) const;
     /// Returns the records that the log has gained since the last call, and removes them from it.
     std::vector<LoggedEvent> take_log();
     /// Adds an observer behind all others. Call this before `run`.
@@ -54,6 +58,7 @@ public:
 private:
     class Log;
     class Triggers;
+    class Deadlines;
 
     void add_processes();
     void set_links();
@@ -91,6 +96,7 @@ private:
     std::unique_ptr<services::Operator> operator_;     ///< null without operations
     std::unique_ptr<Log> log_;
     std::unique_ptr<Triggers> triggers_;
+    std::unique_ptr<Deadlines> deadlines_;  ///< null if the service reports its sessions
     Marks marks_;
     std::vector<MarkCount> final_marks_;  ///< empty until the power cuts at the end of the run
     bool healed_ = false;

@@ -1,11 +1,14 @@
 #include "properties/suite.hpp"
 
 #include "core/base/assert.hpp"
+#include "properties/facts/excuses.hpp"
+#include "properties/facts/testimony.hpp"
 #include "properties/linearizable/linearizable.hpp"
 #include "properties/locks/beliefs.hpp"
 #include "properties/locks/endings.hpp"
 #include "properties/locks/expiry.hpp"
 #include "properties/locks/fencing.hpp"
+#include "properties/locks/grant_ends.hpp"
 #include "properties/locks/grants.hpp"
 #include "properties/locks/lock_table.hpp"
 #include "properties/locks/orphans.hpp"
@@ -31,6 +34,7 @@
 #include "properties/raft/state_machine.hpp"
 #include "properties/raft/storage.hpp"
 
+#include <array>
 #include <tuple>
 #include <variant>
 
@@ -45,7 +49,8 @@ struct Suite::Checkers {
           all(context, context, context, context, context, context, context, context, context,
               context, context, context, context, context, context, context, context, context,
               context, context, context, context, context, context, context, context, context,
-              context, context, context) {}
+              context, context, context),
+          ends(context, std::get<Expiry>(all)) {}
 
     template <class E>
     void feed(const Stamp& stamp, const E& event) {
@@ -60,6 +65,7 @@ struct Suite::Checkers {
                 follow_members(stamp, event);
         if constexpr (requires { context.sessions.begin(event); }) context.sessions.begin(event);
         std::apply([&](auto&... checker) { (feed_one(checker, stamp, event), ...); }, all);
+        feed_one(ends, stamp, event);
         if constexpr (requires { context.sessions.end(event); }) context.sessions.end(event);
     }
     template <class E>
@@ -82,6 +88,7 @@ struct Suite::Checkers {
                SteadyMajority, Availability, LeaderReturns, WaitersServed, Probe, Served, Survival,
                ServiceTimers, LoneLeaders, Effort, Promptness, SnapshotCosts, Linearizable>
         all;
+    GrantEnds ends;
     std::uint64_t last_ordinal = 0;
     bool finished = false;
 };
@@ -101,6 +108,10 @@ void Suite::on(const Stamp& stamp, const sim::WorldEvent& event) {
     std::visit([&](const auto& e) { checkers_->feed(stamp, e); }, event);
 }
 
+void Suite::on(const Stamp& stamp, const Testimony& testimony) {
+    std::visit([&](const auto& e) { checkers_->feed(stamp, e); }, testimony.what);
+}
+
 void Suite::finish(sim::SimTime end) {
     LOCKSTEP_ASSERT(!checkers_->finished, "finish() was called twice, the second time at {} ns",
                     end.ns);
@@ -113,6 +124,8 @@ void Suite::finish(sim::SimTime end) {
 std::vector<Report> Suite::reports() const {
     std::vector<Report> reports = checkers_->context.ledger.reports();
     std::get<SteadyMajority>(checkers_->all).luck().amend(reports);
+    if (checkers_->context.setup.may_hide_refusals)
+        decide(reports, std::array{Excuse{ExcuseId::SlowForwarding}});
     return reports;
 }
 

@@ -11,6 +11,7 @@
 namespace lockstep::properties {
 
 class Hindrances;
+struct Testimony;
 
 /// Checks all properties on one run. Pass every event in the order of the run, then call `finish`.
 ///
@@ -31,6 +32,7 @@ public:
 
     void on(const Stamp& stamp, const events::Event& event);
     void on(const Stamp& stamp, const sim::WorldEvent& event);
+    void on(const Stamp& stamp, const Testimony& testimony);
 
     /// Ends the run. Everything that is overdue by now is a violation. Call this once.
     void finish(sim::SimTime end);

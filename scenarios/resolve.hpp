@@ -63,7 +63,7 @@ struct Resolved {
     std::vector<std::string> expected_violations;  ///< only those whose condition is met
 
     /// LIVE-1: there must be a leader within ten election timeouts after healing.
-    Duration live1_bound() const { return election_max * 10; }
+    Duration live1_bound() const { return election_max * sim::timeouts_to_recover; }
     /// How long a client may rely on a lease that was just renewed, by its own clock.
     Duration usable_ttl() const { return shrink(ttl, drift_bound) - margin; }
     /// How long a new client may wait for a lock after healing. There must be a leader first. Then

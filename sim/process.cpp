@@ -100,6 +100,13 @@ std::exception_ptr Process::end() {
 LocalTime Process::now() const {
     return clock_.read(world_.now_);
 }
+
+std::optional<SimTime> Process::when_clock_read(LocalTime reading) const {
+    if (reading > now()) return std::nullopt;
+    const SimTime when = clock_.when(reading);
+    // The clock gives the time of its last change for all readings before that change.
+    return clock_.read(when) - reading < microseconds(1) ? std::optional(when) : std::nullopt;
+}
 WallTime Process::wall() const {
     return wall_.read(world_.now_);
 }

@@ -97,6 +97,9 @@ public:
     LocalTime now() const;     ///< monotonic; starts at a random value drawn from the seed
     WallTime wall() const;     ///< time of day; drifts, can be stepped; starts up to 100 ms off
     SimTime true_now() const;  ///< simulated time, for drivers that report; not for programs
+    /// Returns the simulated time at which now() had this reading. Returns std::nullopt if that is
+    /// still to come, or if the clock has changed its rate since.
+    std::optional<SimTime> when_clock_read(LocalTime reading) const;
     Prng& prng() { return prng_; }  ///< seeded by seed, process and life
 
     void send(ProcessId to, Payload&& payload);

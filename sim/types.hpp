@@ -24,4 +24,7 @@ enum class LinkMode : std::uint8_t { Datagram, Ordered };
 /// Number of a program's timer. Each program numbers its own timers from 0.
 using TimerId = std::uint32_t;
 
+/// After healing, a service must have a leader within this many election timeouts (LIVE-1).
+inline constexpr std::int64_t timeouts_to_recover = 10;
+
 }  // namespace lockstep::sim

@@ -18,8 +18,9 @@ enum class ResultsLayout : std::uint8_t {
     Fifth,    ///< version 5: adds Outcome::figures and Demands::held
     Sixth,    ///< version 6: adds Outcome::effects, takeovers and written_faults
     Seventh,  ///< version 7: adds the Effect counters from RunsWithRiskCounts onwards
+    Eighth,   ///< version 8: adds the names of excuses, Report::forgone and Violation::gives_way
 };
-inline constexpr ResultsLayout current_layout = ResultsLayout::Seventh;
+inline constexpr ResultsLayout current_layout = ResultsLayout::Eighth;
 
 /// Writes a number for the property that stays the same when PropertyId gets more members.
 void put_property(Writer& out, properties::PropertyId id);

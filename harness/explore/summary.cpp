@@ -1,6 +1,7 @@
 #include "harness/explore/summary.hpp"
 
 #include "harness/effects.hpp"
+#include "properties/facts/excuses.hpp"
 
 #include <algorithm>
 #include <span>
@@ -38,6 +39,17 @@ Need get_need(Reader& in) {
     return need;
 }
 
+void put(Writer& out, std::optional<properties::ExcuseId> excuse) {
+    out.text(excuse ? row_of(*excuse).name : "");
+}
+
+std::optional<properties::ExcuseId> get_excuse(Reader& in) {
+    const std::string name(in.text());
+    const auto excuse = properties::excuse_called(name);
+    if (!excuse && !name.empty()) in.fail();
+    return excuse;
+}
+
 void put(Writer& out, const Report& report) {
     put_property(out, report.id);
     put_enumerator(out, report.verdict);
@@ -46,6 +58,8 @@ void put(Writer& out, const Report& report) {
     out.boolean(report.excusable);
     out.varint(report.needs.size());
     for (const Need& need : report.needs) put(out, need);
+    out.boolean(report.forgone);
+    put(out, report.not_judged);
     out.boolean(report.first.has_value());
     if (!report.first) return;
     put_property(out, report.first->id);
@@ -55,6 +69,8 @@ void put(Writer& out, const Report& report) {
     out.text(report.first->kind);
     out.boolean(report.first->excused_by.has_value());
     if (report.first->excused_by) put(out, *report.first->excused_by);
+    put(out, report.first->excuse);
+    out.boolean(report.first->gives_way);
 }
 
 Report get_report(Reader& in, ResultsLayout layout) {
@@ -65,6 +81,10 @@ Report get_report(Reader& in, ResultsLayout layout) {
     report.checks = in.varint();
     report.excusable = in.boolean();
     for (auto n = in.count(); n > 0 && !in.failed(); --n) report.needs.push_back(get_need(in));
+    if (layout >= ResultsLayout::Eighth) {
+        report.forgone = in.boolean();
+        report.not_judged = get_excuse(in);
+    }
     if (!in.boolean()) return report;
     Violation violation{};
     violation.id = get_property(in, layout);
@@ -73,6 +93,10 @@ Report get_report(Reader& in, ResultsLayout layout) {
     violation.evidence = in.text();
     if (layout >= ResultsLayout::Third) violation.kind = in.text();
     if (in.boolean()) violation.excused_by = get_need(in);
+    if (layout >= ResultsLayout::Eighth) {
+        violation.excuse = get_excuse(in);
+        violation.gives_way = in.boolean();
+    }
     report.first = violation;
     return report;
 }

@@ -169,6 +169,9 @@ void EffectMeter::on_event(const world::Stamp& stamp, const events::Event& event
         on_called(stamp, *call);
     } else if (const auto* write = std::get_if<events::WriteAccepted>(&event)) {
         accepted_[{stamp.process, write->op / block_size}].set(write->op % block_size);
+        if (settings_.resource == scenario::ResourceKind::Store &&
+            write->token < highest_tokens_[stamp.process])
+            count_once(effects_, Effect::RunsWithAcceptedLateWrite);
         on_write(stamp.process, write->token);
     } else if (const auto* read = std::get_if<events::ReadAccepted>(&event)) {
         on_token(stamp.process, read->token);

@@ -3,21 +3,15 @@
 #include "core/base/format.hpp"
 #include "harness/built_in.hpp"
 #include "harness/services.hpp"
+#include "properties/facts/excuses.hpp"
 #include "properties/facts/property_traits.hpp"
 #include "scenarios/services/lockstepd/hosts.hpp"
 #include "scenarios/services/raft/groups.hpp"
 
 #include <memory>
-#include <tuple>
 
 namespace lockstep::harness {
 namespace {
-
-/// Violations without an excuse come first, and of those the earliest.
-bool matters_more(const properties::Violation& a, const properties::Violation& b) {
-    return std::tuple(a.excused_by.has_value(), a.at, a.ordinal) <
-           std::tuple(b.excused_by.has_value(), b.at, b.ordinal);
-}
 
 /// Returns null if bytes take no time.
 std::unique_ptr<properties::Transfers> transfers_of(const scenario::Resolved& settings) {
@@ -32,21 +26,6 @@ std::unique_ptr<properties::Transfers> transfers_of(const scenario::Resolved& se
 }
 
 }  // namespace
-
-void add_report(properties::Report& sum, const properties::Report& more) {
-    sum.violations += more.violations;
-    sum.checks += more.checks;
-    const bool worse = more.first ? !sum.first || matters_more(*more.first, *sum.first)
-                                  : sum.verdict == properties::Verdict::NotExercised;
-    if (worse) {
-        sum.first = more.first;
-        sum.verdict = more.verdict;
-    }
-    // A property has not held if the checker of one group gave up.
-    sum.forgone = sum.forgone || more.forgone;
-    if (sum.forgone) sum.checks = 0;
-    if (sum.forgone && !sum.first) sum.verdict = properties::Verdict::NotExercised;
-}
 
 GroupProperties::GroupProperties(const properties::Setup& setup, const scenario::Resolved& settings)
     : transfers_(transfers_of(settings)) {
@@ -85,10 +64,14 @@ std::vector<properties::Report> GroupProperties::reports() const {
                 properties::traits_of(report.id).topic == properties::Topic::Resource;
             const bool of_all_groups = report.id == properties::PropertyId::Cost4;
             if (!report.first || of_resource || of_all_groups) continue;
-            report.first->group = group;
-            report.first->evidence = fmt::format("in group {}, {}", group, report.first->evidence);
+            const auto name_group = [group](properties::Violation& violation) {
+                violation.group = group;
+                violation.evidence = fmt::format("in group {}, {}", group, violation.evidence);
+            };
+            name_group(*report.first);
+            for (properties::Violation& other : report.others) name_group(other);
         }
-        for (std::size_t i = 0; i < all.size(); ++i) add_report(all[i], own[i]);
+        for (std::size_t i = 0; i < all.size(); ++i) add_records(all[i], own[i]);
         if (all.empty()) all = std::move(own);
     }
     return all;

@@ -10,9 +10,6 @@
 
 namespace lockstep::harness {
 
-/// Adds another report of the same property. The worse verdict counts.
-void add_report(properties::Report& sum, const properties::Report& more);
-
 /// Judges each Raft group of a run by itself. All groups see what happens to processes and links.
 /// Events of resources concern no group, and go to the first.
 class GroupProperties final : public world::Observer {
@@ -30,9 +27,12 @@ public:
         if (transfers_) transfers_->on(event);
         for (properties::Suite& suite : suites_) suite.on({s.at, s.process, s.ordinal}, event);
     }
+    void on_testimony(const world::Stamp& s, const properties::Testimony& testimony) override {
+        for (properties::Suite& suite : suites_) suite.on({s.at, s.process, s.ordinal}, testimony);
+    }
     void finish(sim::SimTime end);
     const properties::Hindrances& hindrances() const { return suites_.front().hindrances(); }
-    /// One report for each property, with the worst verdict of any group.
+    /// One report for each property, with the records of all groups.
     std::vector<properties::Report> reports() const;
 
 private:

@@ -138,8 +138,8 @@ constexpr std::array<Text, mark_count> texts{{
     {"http-watch-woken", "a watch that was waiting told of a lock's next holder"},
     {"healthy-holder-lost", "a holder lost its lock, although its process was not paused"},
     {"grant-at-risk",
-     "a lock was held across a change of the leader, or a restart of the server that had granted "
-     "it"},
+     "the service still had a grant after a change of the leader, or a restart of the server that "
+     "had made it"},
 }};
 
 }  // namespace
@@ -243,7 +243,32 @@ void Marks::on(const world::Stamp&, const events::Queued& e) {
     waiters_.push_back({e.lock, e.session, e.seq});
 }
 
-void Marks::on(const world::Stamp&, const events::Released& e) {
+/// The service has done something with the session's grants, so it still has them. The report of an
+/// expiry shows nothing: a server that has forgotten a holder reports the same.
+void Marks::show_survival(const world::Stamp& stamp, SessionId session, LockId lock) {
+    if (!any_at_risk_) return;
+    for (auto& [id, held] : locks_) {
+        if (held.at_risk_since >= stamp.at || held.session != session || !held.is_held() ||
+            held.group != stamp.group || (lock && lock != id))
+            continue;
+        held.at_risk_since = sim::SimTime::never();
+        hit(Mark::GrantAtRisk);
+    }
+    any_at_risk_ = std::ranges::any_of(locks_, [](const auto& one) {
+        return one.second.is_held() && one.second.at_risk_since != sim::SimTime::never();
+    });
+}
+
+void Marks::on(const world::Stamp& stamp, const events::RenewalAnswered& e) {
+    if (e.term >= group_of(stamp).highest_term) show_survival(stamp, e.session);
+}
+
+void Marks::on(const world::Stamp& stamp, const events::ExpiryProposed& e) {
+    if (e.term >= group_of(stamp).highest_term) show_survival(stamp, e.session);
+}
+
+void Marks::on(const world::Stamp& stamp, const events::Released& e) {
+    show_survival(stamp, e.session, e.lock);
     Holding& lock = locks_[e.lock];
     if (lock.token == e.token) lock.session = SessionId();
 }
@@ -259,6 +284,7 @@ void Marks::on(const world::Stamp&, const events::Cancelled& e) {
 }
 
 void Marks::on(const world::Stamp& stamp, const events::SessionEnded& e) {
+    if (e.reason == events::EndReason::Closed) show_survival(stamp, e.session);
     for (auto& [id, lock] : locks_)
         if (lock.session == e.session && lock.group == stamp.group) lock.granted_by = {};
     const bool expired = e.reason == events::EndReason::Expired;
@@ -295,7 +321,8 @@ void Marks::waiters_leave(SessionId session) {
     std::erase_if(waiters_, [&](const Waiter& w) { return w.session == session; });
 }
 
-void Marks::on(const world::Stamp&, const events::HoldEnded& e) {
+void Marks::on(const world::Stamp& stamp, const events::HoldEnded& e) {
+    show_survival(stamp, e.session, e.lock);
     hit(Mark::HoldEnded);
     Holding& lock = locks_[e.lock];
     if (lock.token == e.token) lock.session = SessionId();
@@ -417,9 +444,12 @@ void Marks::on(const world::Stamp& stamp, const events::BecameLeader& e) {
     Group& group = group_of(stamp);
     if (group.highest_term && e.term > group.highest_term) hit(Mark::LeaderChanged);
     if (!group.leaders.empty()) hit(Mark::TwoLeaders);
-    for (const auto& [id, lock] : locks_)
-        if (lock.is_held() && lock.group == stamp.group && lock.granted_by != stamp.process)
-            hit(Mark::GrantAtRisk);
+    for (auto& [id, lock] : locks_) {
+        if (!lock.is_held() || lock.group != stamp.group || lock.granted_by == stamp.process)
+            continue;
+        lock.at_risk_since = stamp.at;
+        any_at_risk_ = true;
+    }
     group.highest_term = std::max(group.highest_term, e.term);
     group.leaders[stamp.process] = e.term;
 }
@@ -461,8 +491,11 @@ void Marks::on(const world::Stamp& stamp, const sim::ProcessStarted& e) {
     ++servers_up_;
     down_.value &= ~events::only(stamp.process).value;
     if (e.life > 1) hit(Mark::ServerRestarted);
-    for (const auto& [id, lock] : locks_)
-        if (lock.is_held() && lock.granted_by == stamp.process) hit(Mark::GrantAtRisk);
+    for (auto& [id, lock] : locks_) {
+        if (!lock.is_held() || lock.granted_by != stamp.process) continue;
+        lock.at_risk_since = stamp.at;
+        any_at_risk_ = true;
+    }
 }
 
 void Marks::on(const world::Stamp& stamp, const sim::ProcessStopped& e) {

@@ -166,6 +166,8 @@ private:
         sim::ProcessId granted_by = {};  ///< zero once the session has ended
         /// The session's Raft group. Session ids are unique only within a group.
         std::uint32_t group = world::no_group;
+        /// When the lock's server restarted, or another one became the leader.
+        sim::SimTime at_risk_since = sim::SimTime::never();
 
         bool is_held() const { return session && granted_by; }
     };
@@ -218,6 +220,7 @@ private:
     /// Remember this many of a client's latest releases.
     static constexpr std::size_t released_kept = 16;
 
+    void show_survival(const world::Stamp& stamp, SessionId session, LockId lock = {});
     void waiters_leave(SessionId session);
     void session_gone(sim::ProcessId client, SessionId session);
     void hit(Mark mark) { ++counts_[static_cast<std::size_t>(mark)]; }
@@ -256,6 +259,8 @@ private:
     void on(const world::Stamp& stamp, const events::CheckpointCleared& e);
     void on(const world::Stamp& stamp, const events::LimitMet& e);
     void on(const world::Stamp& stamp, const events::RenewalReceived& e);
+    void on(const world::Stamp& stamp, const events::RenewalAnswered& e);
+    void on(const world::Stamp& stamp, const events::ExpiryProposed& e);
     void on(const world::Stamp& stamp, const events::Answered& e);
     void on(const world::Stamp& stamp, const events::StorageFailed& e);
     void on(const world::Stamp& stamp, const events::CallAccepted& e);
@@ -283,6 +288,7 @@ private:
     const sim::ProcessId probe_;
     properties::HealthyHolders holders_;
     std::size_t servers_up_ = 0;
+    bool any_at_risk_ = false;  ///< some held lock may have Holding::at_risk_since
     FlatMap<SessionId, bool> inherited_;
     /// The latest answered requests, to detect repeated answers.
     static constexpr std::size_t answered_kept = 64;

@@ -1,6 +1,7 @@
 #include "harness/meters/node_properties.hpp"
 
 #include "core/base/format.hpp"
+#include "properties/facts/excuses.hpp"
 #include "properties/facts/margins.hpp"
 #include "properties/facts/property_traits.hpp"
 #include "scenarios/services/lockstepd/hosts.hpp"
@@ -64,7 +65,7 @@ void NodeProperties::report(std::vector<properties::Report>& reports) const {
         const properties::AtNode source = properties::traits_of(servers[i].id).at_node;
         if (source == Servers || source == ServersAndCallers) reports[i] = servers[i];
         if (source == Callers) reports[i] = callers[i];
-        if (source == ServersAndCallers) add_report(reports[i], callers[i]);
+        if (source == ServersAndCallers) add_records(reports[i], callers[i]);
     }
 }
 

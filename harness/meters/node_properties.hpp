@@ -35,7 +35,7 @@ public:
                 const std::string& evidence) override;
 
     void finish();
-    /// Replaces the reports of the properties that this class judges.
+    /// Puts in what this class has recorded, for the properties that it judges.
     void report(std::vector<properties::Report>& reports) const;
 
 private:

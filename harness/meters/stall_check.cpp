@@ -2,10 +2,11 @@
 
 #include "core/base/format.hpp"
 #include "harness/built_in.hpp"
-#include "harness/meters/group_properties.hpp"
 #include "harness/meters/time_limits.hpp"
 #include "harness/services.hpp"
 #include "properties/facts/context.hpp"
+#include "properties/facts/excuses.hpp"
+#include "scenarios/call_times.hpp"
 #include "scenarios/world/hindrances_of.hpp"
 
 #include <algorithm>
@@ -26,11 +27,7 @@ bool is_any_of(const Variant& event) {
 
 /// The time that delays and syncs allow for a few requests in a row.
 Duration few_requests(const scenario::Resolved& settings) {
-    const auto message = [](const sim::LinkModel& link) { return link.delay.max + link.per_kib; };
-    const Duration request = (message(settings.client_link) + message(settings.server_link) +
-                              settings.disk.sync_max + settings.disk.per_kib) *
-                             2;
-    return (request + settings.timer_resolution + settings.longest_queue()) * 3;
+    return scenario::CallTimes(settings).loaded_call() * 3;
 }
 
 /// Models may stall by design, and so may workers that make a mistake or give up too soon.
@@ -251,11 +248,7 @@ void StallCheck::judge_gap(const world::Stamp& stamp, sim::SimTime from) {
 }
 
 void StallCheck::amend(std::vector<properties::Report>& reports) const {
-    if (!stall_) return;
-    properties::Report& report = reports.at(static_cast<std::size_t>(stall_->id));
-    // Known failures keep their fingerprints.
-    if (report.verdict == properties::Verdict::Violated) return;
-    add_report(report, {stall_->id, properties::Verdict::Violated, stall_, 1, 1, report.needs});
+    if (stall_) add_violation(reports.at(static_cast<std::size_t>(stall_->id)), *stall_);
 }
 
 }  // namespace lockstep::harness

@@ -2,10 +2,10 @@
 
 #include "core/base/format.hpp"
 #include "harness/effects.hpp"
-#include "harness/meters/group_properties.hpp"
 #include "harness/meters/marks.hpp"
 #include "harness/services.hpp"
 #include "properties/facts/context.hpp"
+#include "properties/facts/excuses.hpp"
 #include "scenarios/run_length.hpp"
 #include "scenarios/world/hindrances_of.hpp"
 #include "sim/fault_traits.hpp"
@@ -223,11 +223,9 @@ void SurvivalCheck::amend(Outcome& outcome) const {
     counted = std::max(counted, losses_);
     properties::Report& report =
         outcome.reports.at(static_cast<std::size_t>(properties::PropertyId::Live5));
-    // Known failures keep their fingerprints.
-    if (!settings_.workload.must_survive || report.verdict == properties::Verdict::Violated) return;
+    if (!settings_.workload.must_survive || report.first) return;
     if (violation_)
-        add_report(report,
-                   {report.id, properties::Verdict::Violated, violation_, 1, 1, report.needs});
+        add_violation(report, *violation_);
     else if (!find_service(settings_.service)->face.excludes)
         outcome.effects.add(Effect::HoldsWithoutLock);
     else if (!opposed_ && outcome.end == End::Finished)

@@ -1,6 +1,5 @@
 #pragma once
 
-#include "harness/run.hpp"
 #include "scenarios/resolve.hpp"
 
 /// Derives the time limits of a run from its settings.
@@ -19,17 +18,7 @@ Duration longest_outage(const scenario::Resolved& settings);
 /// disks or timers are slow. If the user set `run.slack` below its default, it is never raised.
 Duration slack_of(const scenario::Resolved& settings);
 
-/// True if the settings can keep a correct service from refusing a call in time. AVAIL-1 then gives
-/// no verdict on a late release or acquire, and still judges the other calls.
-bool may_hide_refusals(const scenario::Resolved& settings);
-
-/// Removes violations of time limits from `outcome` if the settings made it impossible for the
-/// service to work. An example is a lease that is shorter than a round trip. Records the cause in
-/// `outcome.effects`.
-///
-/// Pass true for `may_have_tied` if the run may have had a split vote. If it is false, nearly equal
-/// election timeouts are not accepted as a cause.
-void excuse_unworkable_settings(const scenario::Resolved& settings, bool may_have_tied,
-                                Outcome& outcome);
+/// Returns how many messages between servers a call needs.
+std::int64_t hops_of(const scenario::Resolved& settings);
 
 }  // namespace lockstep::harness

@@ -1,6 +1,7 @@
 #include "harness/meters/wait_meter.hpp"
 
 #include "harness/effects.hpp"
+#include "properties/facts/testimony.hpp"
 
 #include <algorithm>
 #include <variant>
@@ -29,12 +30,17 @@ void WaitMeter::on_world_event(const world::Stamp& stamp, const sim::WorldEvent&
         cut_short_ = !waits_.empty() || stamp.at.ns <= limit_.ns;
 }
 
+void WaitMeter::on_testimony(const world::Stamp& stamp, const properties::Testimony& testimony) {
+    const auto* wait = std::get_if<properties::Waiting>(&testimony.what);
+    if (wait != nullptr &&
+        stamp.process.value <= settings_.servers.size() + settings_.clients.size())
+        longest_timeout_ = std::max(longest_timeout_, wait->limit);
+}
+
 void WaitMeter::report(Outcome& outcome) const {
     const properties::Report& found =
         outcome.reports.at(static_cast<std::size_t>(properties::PropertyId::Live5));
-    if (!applies() || outcome.end != End::Finished ||
-        found.verdict == properties::Verdict::Violated)
-        return;
+    if (!applies() || outcome.end != End::Finished || found.first) return;
     if (cut_short_)
         outcome.effects.add(Effect::WaitsCutShort);
     else if (longest_timeout_ <= limit_)

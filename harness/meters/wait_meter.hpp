@@ -18,6 +18,7 @@ public:
 
     void on_event(const world::Stamp& stamp, const events::Event& event) override;
     void on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) override;
+    void on_testimony(const world::Stamp& stamp, const properties::Testimony& testimony) override;
     bool ignores_kind(std::size_t kind) const override { return world::is_routine(kind); }
 
     /// If no wait could, adds the reason to Outcome::effects.

@@ -10,6 +10,7 @@
 #include "harness/verdict/describe.hpp"
 #include "harness/verdict/failure_kinds.hpp"
 #include "harness/verdict/promises.hpp"
+#include "properties/facts/excuses.hpp"
 #include "scenarios/resolve.hpp"
 #include "scenarios/world/recorder.hpp"
 
@@ -122,11 +123,13 @@ Json violation_json(const properties::Report& report) {
     Json json{{"property", properties::code_of(report.id)},
               {"name", properties::describe(report.id).name},
               {"violations", report.violations}};
+    if (report.not_judged) json["not_judged"] = row_of(*report.not_judged).reason;
     if (!report.first) return json;
     json["at_ns"] = report.first->at.ns;
     json["evidence"] = report.first->evidence;
     if (!report.first->kind.empty()) json["kind"] = report.first->kind;
-    if (report.first->excused_by) json["excused_by"] = need_text(*report.first->excused_by);
+    if (report.first->is_excused()) json["excused_by"] = excuse_name(*report.first);
+    if (doubt_about(report) != nullptr) json["inconclusive"] = true;
     return json;
 }
 
@@ -331,7 +334,7 @@ std::string outcome_json(const Outcome& outcome, const Demands& demands, const R
               {"end_detail", outcome.end_detail},
               {"as_expected", judgement.as_expected() &&
                                   judgement.as_intended.size() == demands.violated.size() &&
-                                  held_doubts(tally).empty()},
+                                  held_doubts(tally).empty() && tally.doubtful().empty()},
               {"expects_violated", codes_json(demands.violated)},
               {"steps", outcome.steps},
               {"events", outcome.events},

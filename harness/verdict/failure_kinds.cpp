@@ -23,6 +23,7 @@ std::vector<std::string> kind_names(const Failure& failure) {
         names.push_back(failure.end == End::Crashed ? "end/" + crash_kind(failure.end_detail)
                                                     : "end/" + stuck_kind(failure.end_detail));
     for (const properties::Report& report : failure.violated) {
+        if (report.first && report.first->gives_way) continue;
         std::string kind = report.first ? report.first->kind : "";
         if (kind.empty() && report.first) kind = dashed(report.first->evidence);
         names.push_back(fmt::format("{}/{}", properties::code_of(report.id), kind));

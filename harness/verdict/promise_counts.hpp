@@ -24,20 +24,21 @@ inline constexpr std::array counted_promises{
 enum class PromiseResult : std::uint8_t {
     Held,
     Broken,
-    Excused,  ///< broken after a fault had broken one of its assumptions
+    Excused,  ///< broken, but only within the span of an excuse
     // The reasons why the run has not tested the promise.
     LeftOut,  ///< of the matcher of a user's worker
     NoFencing,
     NoRival,
     WouldBeExcused,
     NotExercised,
-    Spoilt,  ///< inconclusive, because a property in NamedPromise::spoilt_by was violated
+    Spoilt,    ///< inconclusive, because a property in NamedPromise::spoilt_by was violated
+    Unjudged,  ///< a checker could not judge all that the run did
 };
 PromiseResult result_of(properties::PromiseId id, const Outcome& outcome);
 
 struct PromiseCounts {
     /// By PromiseResult.
-    std::array<std::uint64_t, static_cast<std::size_t>(PromiseResult::Spoilt) + 1> runs{};
+    std::array<std::uint64_t, static_cast<std::size_t>(PromiseResult::Unjudged) + 1> runs{};
     Effects of_held;  ///< of the runs in which it held
     /// The number of runs that broke the promise, excluding runs that were expected to break it.
     std::uint64_t failures = 0;

@@ -30,7 +30,8 @@ std::string evidence_for(std::span<const Tally> tallies, PromiseId id, bool is_f
     if (id == PromiseId::Exclusion) return "never two holders at once";
     if (id != PromiseId::NoLostUpdate) return risk_text(tallies, id);
     const std::uint64_t late = promise_counts(tallies, id).of_held[Effect::LateWritesRefused];
-    return late == 0 || is_fenced ? "" : counted(late, "late write") + " refused";
+    const bool accepts = effects_of(tallies)[Effect::RunsWithAcceptedLateWrite] > 0;
+    return late == 0 || is_fenced || accepts ? "" : counted(late, "late write") + " refused";
 }
 
 PromiseLine line_of(std::span<const Tally> tallies, PromiseId id, bool is_fenced) {

@@ -76,6 +76,9 @@ std::uint64_t runs_that_broke(const Tally& tally, PropertyId id) {
 
 bool is_spoilt(const Tally& tally, const properties::NamedPromise& promise) {
     const auto broke = [&](PropertyId id) { return runs_that_broke(tally, id) > 0; };
+    if (promise.shown_by == PropertyId::Fence1 &&
+        tally.effects()[Effect::RunsWithAcceptedLateWrite] > 0)
+        return true;
     return std::ranges::any_of(promise.parts, broke) ||
            std::ranges::any_of(promise.spoilt_by, broke);
 }
@@ -91,6 +94,10 @@ bool had_rivals(const Outcome& outcome) {
 bool shows_promise(const Outcome& outcome, const properties::Report& report) {
     if (outcome.end != End::Finished || report.verdict != properties::Verdict::Held ||
         report.excusable)
+        return false;
+    // A store that fences only writes keeps FENCE-1, although it accepts a write after a newer
+    // read.
+    if (report.id == PropertyId::Fence1 && outcome.effects[Effect::RunsWithAcceptedLateWrite] > 0)
         return false;
     const PromiseRisk risk = risk_to(report.id);
     return risk.arose == nullptr || risk.arose(outcome);
@@ -151,7 +158,7 @@ std::vector<std::string> held_doubts(const Tally& tally) {
         if (verdicts.violated > 0)
             why = "it was violated, as another [[expect]] intends";
         else if (verdicts.excused > 0)
-            why = "it was violated after a fault broke one of its assumptions";
+            why = "it was violated, although with an excuse";
         else if (verdicts.held > 0 && verdicts.judged == 0)
             why = "a fault broke one of its assumptions";
         else if (verdicts.judged > 0 && risk_to(id).arose != nullptr)
@@ -171,7 +178,10 @@ Tally tally_of_run(const Outcome& outcome, const Demands& demands) {
 std::string doubt_of_run(const Outcome& outcome, const Demands& demands) {
     std::string doubt = progress_doubt(exercise_of(outcome), demands);
     if (!doubt.empty() || outcome.end != End::Finished) return doubt;
-    return joined(held_doubts(tally_of_run(outcome, demands)), "; ");
+    const Tally tally = tally_of_run(outcome, demands);
+    std::vector<std::string> doubts = held_doubts(tally);
+    for (const DoubtfulKind& kind : tally.doubtful()) doubts.push_back(doubt_text(kind, tally));
+    return joined(doubts, "; ");
 }
 
 ExitCode exit_code_of_run(const Outcome& outcome, const Demands& demands) {
@@ -183,8 +193,10 @@ ExitCode exit_code_of_run(const Outcome& outcome, const Demands& demands) {
         // else can be demanded of such a run.
         const bool shown =
             !demands.violated.empty() && judgement.as_intended.size() == demands.violated.size();
-        return outcome.end == End::Cut && shown && demands.held.empty() ? ExitCode::AsExpected
-                                                                        : ExitCode::Undecided;
+        const bool has_doubt = !tally_of_run(outcome, demands).doubtful().empty();
+        return outcome.end == End::Cut && shown && demands.held.empty() && !has_doubt
+                   ? ExitCode::AsExpected
+                   : ExitCode::Undecided;
     }
     if (!judgement.as_expected()) return ExitCode::Violated;
     if (judgement.as_intended.size() < demands.violated.size()) return ExitCode::Inconclusive;

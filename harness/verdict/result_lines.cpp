@@ -7,6 +7,7 @@
 #include "harness/services.hpp"
 #include "harness/verdict/promise_lines.hpp"
 #include "harness/verdict/promises.hpp"
+#include "properties/facts/excuses.hpp"
 #include "properties/facts/named_promises.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "sim/fault_traits.hpp"
@@ -225,6 +226,9 @@ std::string further_promises(std::span<const Tally> tallies) {
         const Showing showing = showing_of(tallies, ids[i]);
         if (ids[i] == PropertyId::Belief1 || ids[i] == PropertyId::Grant1 || !showing.held())
             continue;
+        if (ids[i] == PropertyId::Fence1 &&
+            effects_of(tallies)[Effect::RunsWithAcceptedLateWrite] > 0)
+            continue;
         parts.emplace_back(promise_words(ids[i]));
         if (i >= main) parts.back() += fmt::format(" ({})", properties::code_of(ids[i]));
         has_excuses = has_excuses || showing.has_excuses;
@@ -266,13 +270,10 @@ std::string unproven_text(std::span<const Tally> tallies) {
                                          : fmt::format(", including \"{}\"", promise_words(*main)));
 }
 
-/// Tallies know an assumption only by its need_text().
-std::string what_broke(const std::string& need) {
-    using enum sim::Assumption;
-    for (const auto assumption : {DiskHonest, ClockRate, ClockRuns, MajorityLives})
-        if (need.starts_with(properties::to_string(assumption)))
-            return broken_text({assumption, sim::ProcessKind::Server});
-    return "a fault broke " + need;
+/// Tallies know an excuse only by its excuse_name(). Returns null for a name of a later version.
+const properties::ExcuseRow* row_called(const std::string& name) {
+    const auto excuse = properties::excuse_called(name.substr(0, name.find('(')));
+    return excuse ? &row_of(*excuse) : nullptr;
 }
 
 }  // namespace
@@ -381,6 +382,25 @@ std::vector<ResultLine> held_lines(std::span<const Tally> tallies) {
         lines.push_back({"note", std::move(text)});
     if (fencing_never_acted(promise_counts(tallies, PromiseId::ExclusionUnderFencing)))
         lines.push_back({"note", "no write came too late, so fencing had none to refuse"});
+    for (ResultLine& line : not_judged_lines(tallies, false)) lines.push_back(std::move(line));
+    return lines;
+}
+
+std::vector<ResultLine> not_judged_lines(std::span<const Tally> tallies, bool are_routine) {
+    using enum properties::ExcuseId;
+    std::map<properties::ExcuseId, std::vector<std::string>> codes;
+    for (const PropertyId id : properties::all_properties()) {
+        const PropertyTally sum = sum_of(tallies, id);
+        if (!sum.not_judged || sum.held + sum.violated + sum.excused > 0) continue;
+        const properties::ExcuseId why = *sum.not_judged;
+        if (are_routine == (why == NotReported || why == OwnWorker || why == LeftOut))
+            codes[why].emplace_back(properties::code_of(id));
+    }
+    std::vector<ResultLine> lines;
+    lines.reserve(codes.size());
+    for (const auto& [why, ids] : codes)
+        lines.push_back({"note", fmt::format("{} {} not apply: {}", in_a_sentence(ids),
+                                             ids.size() == 1 ? "does" : "do", row_of(why).reason)});
     return lines;
 }
 
@@ -391,9 +411,16 @@ ResultLine excused_line(std::span<const Tally> tallies) {
     std::ptrdiff_t of_exclusion = 0;  // these come first among the others
     std::vector<std::string> reasons;
     for (const PropertyId id : properties::all_properties()) {
-        const PropertyTally sum = sum_of(tallies, id);
+        PropertyTally sum = sum_of(tallies, id);
+        for (const auto& [name, count] : sum.excused_by) {
+            const properties::ExcuseRow* row = row_called(name);
+            // Tight settings are among the doubts.
+            if (row != nullptr && row->kind == properties::ExcuseKind::TightSettings)
+                sum.excused -= count;
+            else
+                add_once(reasons, row != nullptr ? std::string(row->reason) : name);
+        }
         if (sum.excused == 0) continue;
-        for (const auto& reason : sum.excused_by) add_once(reasons, what_broke(reason.first));
         const std::string runs = count_of(sum.excused, "run", "runs");
         if (id == PropertyId::Grant1)
             parts.push_back("lost grant in " + runs);

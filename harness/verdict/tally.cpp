@@ -7,6 +7,8 @@
 #include "harness/verdict/failure_kinds.hpp"
 #include "harness/verdict/harms.hpp"
 #include "harness/verdict/promises.hpp"
+#include "properties/facts/excuses.hpp"
+#include "support/text/text.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -35,6 +37,7 @@ PropertyTally& PropertyTally::operator+=(const PropertyTally& other) {
     checks += other.checks;
     violations += other.violations;
     for (const auto& [assumption, runs] : other.excused_by) excused_by[assumption] += runs;
+    if (!not_judged) not_judged = other.not_judged;
     return *this;
 }
 
@@ -92,7 +95,10 @@ void Tally::add(const Outcome& outcome) {
         PropertyTally one;
         one.checks = report.checks;
         one.violations = report.violations;
-        one.judged = report.verdict != Verdict::NotExercised && !report.excusable ? 1 : 0;
+        const bool is_plain =
+            report.verdict == Verdict::Held || report.verdict == Verdict::Violated;
+        one.judged = is_plain && !report.excusable ? 1 : 0;
+        one.not_judged = report.not_judged;
         one.shown = shows_promise(outcome, report) ? 1 : 0;
         switch (report.verdict) {
             case Verdict::Held:
@@ -103,8 +109,9 @@ void Tally::add(const Outcome& outcome) {
                 break;
             case Verdict::Excused:
                 one.excused = 1;
-                if (report.first && report.first->excused_by)
-                    one.excused_by[need_text(*report.first->excused_by)] = 1;
+                if (!report.first || !report.first->is_excused()) break;
+                one.excused_by[excuse_name(*report.first)] = 1;
+                if (doubt_about(report) != nullptr) add_doubtful(*report.first, outcome.seed);
                 break;
             case Verdict::NotExercised:
                 one.not_exercised = 1;
@@ -150,6 +157,16 @@ void Tally::add_stray_crash(const std::string& end_detail) {
     ++same->times;
 }
 
+void Tally::add_doubtful(const properties::Violation& violation, std::uint64_t seed) {
+    const DoubtfulKind one{fmt::format("{}/{}", properties::code_of(violation.id), violation.kind),
+                           *violation.excuse, seed};
+    auto same = std::ranges::find_if(doubtful_, [&](const DoubtfulKind& known) {
+        return known.fingerprint == one.fingerprint && known.excuse == one.excuse;
+    });
+    if (same == doubtful_.end()) same = doubtful_.insert(same, one);
+    ++same->runs;
+}
+
 std::uint64_t Tally::marks_required() const {
     return demands_.required_marks.size();
 }
@@ -166,6 +183,7 @@ std::vector<std::string> Tally::doubts() const {
     for (const StrayCrash& crash : stray_crashes_) doubts.push_back(stray_crash_text(crash));
     if (auto doubt = progress_doubt(exercise_, demands_); !doubt.empty())
         doubts.push_back(std::move(doubt));
+    for (const DoubtfulKind& kind : doubtful_) doubts.push_back(doubt_text(kind, *this));
     for (std::string& doubt : held_doubts(*this)) doubts.push_back(std::move(doubt));
     for (const auto& mark : demands_.required_marks)
         if (marks_.at(mark).runs == 0)
@@ -199,19 +217,30 @@ std::string need_text(const properties::Need& need) {
 }
 
 std::string broken_text(const properties::Need& need) {
-    const std::string_view kind = properties::to_string(need.kind);
-    switch (need.assumption) {
-        case sim::Assumption::DiskHonest:
-            return "a disk lost or changed what it had stored";
-        case sim::Assumption::ClockRate:
-            return "clocks ran outside the declared bound";
-        case sim::Assumption::ClockRuns:
-            return "a clock stopped";
-        case sim::Assumption::MajorityLives:
-            return "no majority of the servers was running";
-        default:
-            return fmt::format("the assumption {} was broken for a {}", need_text(need), kind);
-    }
+    if (const auto row = properties::excuse_called(properties::to_string(need.assumption)))
+        return std::string(row_of(*row).reason);
+    return fmt::format("the assumption {} was broken for a {}", need_text(need),
+                       properties::to_string(need.kind));
+}
+
+std::string excuse_name(const properties::Violation& violation) {
+    if (violation.excused_by) return need_text(*violation.excused_by);
+    return violation.excuse ? std::string(row_of(*violation.excuse).name) : "";
+}
+
+std::string excuse_text(const properties::Violation& violation) {
+    if (violation.excused_by) return broken_text(*violation.excused_by);
+    return violation.excuse ? std::string(row_of(*violation.excuse).reason) : "";
+}
+
+std::string doubt_text(const DoubtfulKind& kind, const Tally& tally) {
+    const std::string runs =
+        tally.runs() == 1 ? ""
+                          : fmt::format(" in {} of {} runs (first: seed {})", grouped(kind.runs),
+                                        grouped(tally.runs()), kind.first_seed);
+    return fmt::format(
+        "{} was violated{}. That may be a bug, or the settings may be too tight: {}. {}",
+        kind.fingerprint, runs, row_of(kind.excuse).reason, row_of(kind.excuse).advice);
 }
 
 }  // namespace lockstep::harness

@@ -26,11 +26,12 @@ struct PropertyTally {
     std::uint64_t judged = 0;
     std::uint64_t checks = 0;      ///< comparisons in all runs
     std::uint64_t violations = 0;  ///< in all runs; a run can have several
-    /// Excused runs by the broken assumption: "clock-rate(server)".
+    /// Excused runs by the broken assumption or the name of the excuse: "clock-rate(server)".
     std::map<std::string, std::uint64_t> excused_by;
     std::uint64_t idle = 0;       ///< `not_exercised` under its name in release d62095c
     std::uint64_t shown = 0;      ///< runs for which shows_promise() is true
     std::string first_kind = {};  ///< Violation::kind in the first run that violated it
+    std::optional<properties::ExcuseId> not_judged = {};  ///< in the first run with such a reason
 
     PropertyTally& operator+=(const PropertyTally& other);
 };
@@ -78,6 +79,14 @@ struct Harm {
 struct StrayCrash {
     std::string end_detail;  ///< of the first one
     std::uint64_t times = 0;
+};
+
+/// The runs that missed one time limit in one way, under settings that may be too tight for it.
+struct DoubtfulKind {
+    std::string fingerprint;
+    properties::ExcuseId excuse = {};
+    std::uint64_t first_seed = 0;
+    std::uint64_t runs = 0;
 };
 
 /// Sums up Outcome::exercise over several runs.
@@ -151,6 +160,7 @@ public:
     /// The failed runs, grouped by what went wrong. Each run is in exactly one group.
     const std::vector<Harm>& harms() const { return harms_; }
     const std::vector<StrayCrash>& stray_crashes() const { return stray_crashes_; }
+    const std::vector<DoubtfulKind>& doubtful() const { return doubtful_; }
     const ExerciseTally& exercise() const { return exercise_; }
     const Figures& figures() const { return figures_; }
     bool has_adversary() const { return has_adversary_; }
@@ -171,6 +181,7 @@ public:
 private:
     void add_failure(Failure failure);
     void add_stray_crash(const std::string& end_detail);
+    void add_doubtful(const properties::Violation& violation, std::uint64_t seed);
 
     std::string scenario_;
     Demands demands_;
@@ -198,12 +209,18 @@ private:
     std::vector<Harm> harms_;
     std::vector<std::pair<std::uint64_t, std::uint64_t>> sample_;
     Review review_;
+    std::vector<DoubtfulKind> doubtful_;
 };
 
 /// "clock-rate(server)"
 std::string need_text(const properties::Need& need);
 /// "clocks ran outside the declared bound"
 std::string broken_text(const properties::Need& need);
+/// The same two texts for a violation with any excuse.
+std::string excuse_name(const properties::Violation& violation);
+std::string excuse_text(const properties::Violation& violation);
+/// Says which limit the runs missed, which settings may be too tight, and what to do.
+std::string doubt_text(const DoubtfulKind& kind, const Tally& tally);
 
 /// With fewer runs or planned faults than this, an event may be missing by chance.
 inline constexpr std::uint64_t enough_to_see = 20;

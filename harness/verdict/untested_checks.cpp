@@ -5,7 +5,6 @@
 #include "harness/effects.hpp"
 #include "support/text/text.hpp"
 
-#include <string_view>
 #include <vector>
 
 namespace lockstep::harness {
@@ -14,33 +13,16 @@ namespace {
 
 std::vector<std::string> unworkable_settings(const Effects& effects) {
     std::vector<std::string> parts;
-    const auto add = [&](Effect effect, std::string_view reason, std::string_view repair) {
-        if (effects[effect] == 0) return;
+    for (const auto& [effect, excuse] : obstacles) {
+        if (effects[effect] == 0) continue;
         const std::string runs = effects[Effect::Runs] == 1
                                      ? ""
                                      : fmt::format(" in {} of {} runs", grouped(effects[effect]),
                                                    grouped(effects[Effect::Runs]));
         parts.push_back(fmt::format("progress was not tested{}{}, because {}. {}", runs,
                                     effects[Effect::Grants] == 0 ? ", and nobody got a lock" : "",
-                                    reason, repair));
-    };
-    add(Effect::RunsWithTiedTimeouts,
-        "the timers leave too few different election timeouts to break a tie",
-        "Raise raft.election_timeout_max, or lower cluster.timer_resolution or network.delay");
-    add(Effect::RunsWithLateHeartbeats,
-        "the answer to a heartbeat can take longer than an election timeout",
-        "Raise raft.election_timeout_min, or lower raft.heartbeat, cluster.timer_resolution, "
-        "network.delay or disk.sync");
-    add(Effect::RunsWithHiddenRefusals,
-        "a call that a server forwards to the leader can take longer than an election timeout",
-        "Raise raft.election_timeout_min, or lower cluster.timer_resolution, network.delay or "
-        "disk.sync");
-    add(Effect::RunsWithShortConnections, "connections time out before a message is acknowledged",
-        "Raise network.connection_timeout");
-    add(Effect::RunsWithoutRoomForNames, "the name of one client fills a shard",
-        "Raise service_settings.name_bytes");
-    add(Effect::RunsWithShortLease, "a lease or a hold can end before its requests are answered",
-        "Raise lease.ttl or lease.hold_max, or lower lease.margin, network.delay or disk.sync");
+                                    row_of(excuse).reason, row_of(excuse).advice));
+    }
     return parts;
 }
 
@@ -58,8 +40,7 @@ std::string with_untested_checks(const Effects& effects, const std::string& warn
     if (in_all_runs(Effect::WaitsGivenUp))
         parts.emplace_back(
             "workload.served_within could not fail, because the workers give up each wait before "
-            "that limit. Lower it, or choose another workload.kind. With lockstepd, set "
-            "service_settings.client = \"library\"");
+            "that limit. Lower it, or choose another workload.kind");
     if (in_all_runs(Effect::WaitsUnopposed))
         parts.emplace_back(
             "workload.served_within was not tested, because no rival and no fault made a worker "

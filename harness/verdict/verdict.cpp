@@ -10,6 +10,7 @@
 #include "harness/verdict/result_lines.hpp"
 #include "harness/verdict/set_options.hpp"
 #include "harness/verdict/untested_checks.hpp"
+#include "properties/facts/excuses.hpp"
 #include "support/text/paths.hpp"
 #include "support/text/program_word.hpp"
 
@@ -44,12 +45,19 @@ std::string labelled(std::string_view label, std::string_view text, const Printi
                        wrapped(text, text_column, how.width));
 }
 
+std::string_view label_of(const Report& report) {
+    return doubt_about(report) != nullptr ? "in doubt" : properties::to_string(report.verdict);
+}
+
 std::string violation_text(const Report& report, bool intended, const Printing& how) {
     const auto& property = properties::describe(report.id);
     const bool excused = report.verdict == Verdict::Excused;
+    const bool gives_way = report.first && report.first->gives_way;
+    const char* remark = intended    ? ", as this scenario intends"
+                         : gives_way ? ", an early warning that adds no fingerprint"
+                                     : "";
     const std::string head =
-        fmt::format("{:<9}  {} {}{}", properties::to_string(report.verdict), property.code,
-                    property.name, intended ? ", as this scenario intends" : "");
+        fmt::format("{:<9}  {} {}{}", label_of(report), property.code, property.name, remark);
     std::string out = "  " + how.paint(excused || intended ? Tone::Warn : Tone::Bad, head) + "\n";
     if (report.first) {
         const std::string text =
@@ -58,6 +66,8 @@ std::string violation_text(const Report& report, bool intended, const Printing& 
         if (const auto& need = report.first->excused_by)
             out += fmt::format("{:{}}excused: {}{}\n", "", text_column, broken_text(*need),
                                how.verbose ? "; the property needs " + need_text(*need) : "");
+        else if (excused && doubt_about(report) == nullptr)
+            out += fmt::format("{:{}}excused: {}\n", "", text_column, excuse_text(*report.first));
     }
     if (how.verbose && report.violations > 1)
         out += fmt::format("{:{}}further violations of this property: {}\n", "", text_column,
@@ -72,21 +82,21 @@ std::string violations_text(const Outcome& outcome, const Demands& demands, cons
         if (report.verdict == Verdict::Violated || report.verdict == Verdict::Excused)
             all.push_back(&report);
     std::ranges::stable_sort(all, {}, [&](const Report* report) {
-        return std::tuple(report->verdict == Verdict::Excused, demands.expects(report->id),
+        return std::tuple(label_of(*report) == "excused", report->verdict == Verdict::Excused,
+                          demands.expects(report->id), report->first && report->first->gives_way,
                           report->first ? report->first->at : sim::SimTime::never());
     });
     const std::size_t told = how.verbose ? all.size() : std::min(all.size(), violations_told);
     std::string out;
     for (const Report* report : std::span(all).first(told))
         out += violation_text(*report, demands.expects(report->id), how);
-    for (const Verdict verdict : {Verdict::Violated, Verdict::Excused}) {
+    for (const std::string_view label : {"violated", "in doubt", "excused"}) {
         std::vector<std::string> names;
         for (const Report* report : std::span(all).subspan(told))
-            if (report->verdict == verdict)
+            if (label_of(*report) == label)
                 names.push_back(fmt::format("{} {}", properties::code_of(report->id),
                                             properties::describe(report->id).name));
-        if (!names.empty())
-            out += labelled(properties::to_string(verdict), joined(names), how, Tone::Warn);
+        if (!names.empty()) out += labelled(label, joined(names), how, Tone::Warn);
     }
     return out;
 }
@@ -103,7 +113,7 @@ std::string checked_text(const Outcome& outcome, const Demands& demands, const P
     std::vector<std::string> not_shown;
     for (const Report& report : outcome.reports) {
         checks += report.checks;
-        if (report.verdict == Verdict::NotExercised)
+        if (report.verdict == Verdict::NotExercised && !report.not_judged)
             not_exercised.push_back(properties::code_of(report.id));
         if (demands.expects(report.id) && report.verdict != Verdict::Violated)
             not_shown.push_back(
@@ -115,7 +125,11 @@ std::string checked_text(const Outcome& outcome, const Demands& demands, const P
     const Tally tally = tally_of_run(outcome, demands);
     for (const ResultLine& line : held_lines(std::span(&tally, 1)))
         out += labelled(line.label, line.text, how, line.tone);
-    if (how.verbose) out += labelled("checks", text, how);
+    if (how.verbose) {
+        for (const ResultLine& line : not_judged_lines(std::span(&tally, 1), true))
+            out += labelled(line.label, line.text, how);
+        out += labelled("checks", text, how);
+    }
     if (!not_shown.empty())
         out += labelled("missing",
                         "not reproduced, although this scenario intends it: " + joined(not_shown),

@@ -1,5 +1,7 @@
 #include "properties/facts/ledger.hpp"
 
+#include "properties/facts/excuses.hpp"
+
 #include <algorithm>
 #include <tuple>
 
@@ -41,14 +43,25 @@ Ledger::Ledger() {
     }
 }
 
-void Ledger::keep(PropertyId id, const char* kind, const Stamp& stamp,
-                  const std::function<std::string()>& evidence) {
+/// Whether an excuse covers a violation may be known only at the end of the run, so the first
+/// violation is not enough.
+void Ledger::record(PropertyId id, const char* kind, const Stamp& stamp,
+                    const std::function<std::string()>& evidence) {
+    constexpr std::ptrdiff_t kept_of_a_kind = 32;
     Entry& entry = entries_[index(id)];
-    Violation violation{
-        id, stamp.at, stamp.ordinal, "", assumptions_.broken_by(stamp, entry.needs), kind};
+    ++violations_;
+    ++entry.violations;
+    const std::optional<Need> broken = assumptions_.broken_by(stamp, entry.needs);
+    if (broken && !entry.kept.empty()) return;
+    const auto is_alike = [&](const Violation& one) { return one.kind == kind && !one.excused_by; };
+    if (std::ranges::count_if(entry.kept, is_alike) == kept_of_a_kind) {
+        std::find_if(entry.kept.rbegin(), entry.kept.rend(), is_alike)->stands_for_more = true;
+        return;
+    }
+    Violation violation{id, stamp.at, stamp.ordinal, "", broken, kind};
     const Citing citing(violation.mentions);
     violation.evidence = evidence();
-    entry.first = violation;
+    entry.kept.push_back(violation);
 }
 
 void Ledger::object_despite_disks(PropertyId id, const char* kind, const Stamp& stamp,
@@ -65,15 +78,16 @@ std::vector<Report> Ledger::reports() const {
     all.reserve(entries_.size());
     for (const PropertyId id : all_properties()) {
         const Entry& entry = entries_[index(id)];
-        Verdict verdict = Verdict::Held;
-        if (entry.first)
-            verdict = entry.first->excused_by ? Verdict::Excused : Verdict::Violated;
-        else if (entry.checks == 0 || entry.forgone)
-            verdict = Verdict::NotExercised;
-        const std::uint64_t checks = entry.forgone ? 0 : entry.checks;
-        all.push_back({id, verdict, entry.first, entry.violations, checks, entry.needs,
-                       assumptions_.any_broken(entry.needs), entry.forgone});
+        Report& report = all.emplace_back();
+        report.id = id;
+        for (const Violation& violation : entry.kept) add_violation(report, violation);
+        report.violations = entry.violations;
+        report.checks = entry.checks;
+        report.needs = entry.needs;
+        report.excusable = assumptions_.any_broken(entry.needs);
+        report.forgone = entry.forgone;
     }
+    decide(all);
     return all;
 }
 

@@ -30,8 +30,7 @@ private:
     std::vector<Break> breaks_;
 };
 
-/// Collects checks and violations and decides the verdict of each property. Only this class knows
-/// about verdicts and excuses.
+/// Records the checks and violations of each property, and which assumptions were broken before.
 class Ledger {
 public:
     Ledger();
@@ -41,17 +40,11 @@ public:
     /// Counts one check: the property compared something that could have been wrong.
     void checked(PropertyId id) { ++entries_[index(id)].checks; }
     /// Records a violation of the property. `evidence()` returns the sentence that explains it. It
-    /// is called for the first violation only, with one exception: if the first violation is
-    /// excused, it is called again for the first violation without an excuse. That one may be
-    /// reported later and still have an earlier stamp. `kind` becomes Violation::kind, and
-    /// what `evidence()` passes to cite() becomes Violation::mentions.
+    /// is called only if the violation could become the one that decides the verdict. `kind`
+    /// becomes Violation::kind, and what `evidence()` passes to cite() becomes Violation::mentions.
     template <class Evidence>
     void object(PropertyId id, const char* kind, const Stamp& stamp, Evidence&& evidence) {
-        ++violations_;
-        Entry& entry = entries_[index(id)];
-        const bool first = entry.violations++ == 0;
-        if (first || (entry.first->excused_by && !assumptions_.broken_by(stamp, entry.needs)))
-            keep(id, kind, stamp, std::ref(evidence));
+        record(id, kind, stamp, std::ref(evidence));
     }
     /// The same for a promise that holds even if the disks of servers lose or damage data.
     void object_despite_disks(PropertyId id, const char* kind, const Stamp& stamp,
@@ -73,6 +66,7 @@ public:
     void forgo(PropertyId id) { entries_[index(id)].forgone = true; }
     void broken(const Stamp& stamp, Need need) { assumptions_.broken(stamp, need); }
 
+    /// The verdicts follow from the broken assumptions alone.
     std::vector<Report> reports() const;
     std::uint64_t violations() const { return violations_; }
 
@@ -81,12 +75,12 @@ private:
         std::uint64_t checks = 0;
         std::uint64_t violations = 0;
         bool forgone = false;
-        std::optional<Violation> first;
+        std::vector<Violation> kept;
         std::vector<Need> needs;
     };
     static constexpr std::size_t index(PropertyId id) { return static_cast<std::size_t>(id); }
-    void keep(PropertyId id, const char* kind, const Stamp& stamp,
-              const std::function<std::string()>& evidence);
+    void record(PropertyId id, const char* kind, const Stamp& stamp,
+                const std::function<std::string()>& evidence);
 
     std::array<Entry, property_count> entries_;
     Assumptions assumptions_;

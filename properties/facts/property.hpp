@@ -118,9 +118,19 @@ struct Stamp {
 enum class Verdict : std::uint8_t {
     Held,
     Violated,
-    Excused,       ///< violated, but only after an assumption that the property needs was broken
-    NotExercised,  ///< the run gave the property nothing to check
+    Excused,              ///< violated, but only within the span of an excuse
+    NotExercised,         ///< the run gave the property nothing to check
     Idle = NotExercised,  ///< its name in release d62095c
+};
+
+enum class ExcuseId : std::uint8_t;  // properties/facts/excuses.hpp
+
+/// A row of the table of excuses applies in this part of a run.
+struct Excuse {
+    ExcuseId id = {};
+    std::optional<PropertyId> only = {};  ///< absent: all properties of the row
+    Stamp from = {};
+    sim::SimTime to = sim::SimTime::never();
 };
 
 struct Violation {
@@ -136,20 +146,30 @@ struct Violation {
     std::optional<std::uint32_t> group = {};
     /// Empty if the evidence is only text. Results do not store it.
     Mentions mentions = {};
+    /// The row that covers the violation. With `excused_by`, it is the row of that assumption.
+    std::optional<ExcuseId> excuse = {};
+    /// Later violations of this kind were only counted. Results do not store it.
+    bool stands_for_more = false;
+    /// It only announces or repeats another failure of its run, and so adds no fingerprint.
+    bool gives_way = false;
+
+    bool is_excused() const { return excused_by || excuse; }
 };
 
 /// A property's state at some moment of a run, or at its end.
 struct Report {
     PropertyId id;
     Verdict verdict = Verdict::NotExercised;
-    std::optional<Violation> first;  ///< the first violation, excused or not
+    std::optional<Violation> first;  ///< the first one without an excuse, or else the first one
     std::uint64_t violations = 0;    ///< number of violations, including the first
     std::uint64_t checks = 0;        ///< how often the property really compared something
     std::vector<Need> needs;
     /// An assumption that the property needs was broken during the run. From then on, its checks
     /// prove nothing.
     bool excusable = false;
-    bool forgone = false;  ///< the checker gave up; results do not store this
+    bool forgone = false;                     ///< the checker could not judge all that the run did
+    std::optional<ExcuseId> not_judged = {};  ///< why the property does not apply to the run
+    std::vector<Violation> others = {};       ///< results do not store these
 };
 
 /// The spelling in scenarios and output: "held", "disk-honest", "server".

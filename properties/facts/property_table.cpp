@@ -100,7 +100,7 @@ constexpr std::array rows{
             "sent the last answered renewal",
             server_rates, server_disks),
         {Concern::Safety, Topic::EarlyEnd, Requires::Nothing, Offer::Grants, AtNode::Run,
-         InHistory::Judged, Adversary | Kit | ServerEvents | Worker}},
+         InHistory::Judged, Adversary | Kit | ServerEvents | Restore | Worker}},
     Row{promise(Lock4, "LOCK-4", "Fifo",
                 "clients get a lock in the order of their requests in the log", server_disks),
         {Concern::Safety, Topic::Answers, Requires::Waiters, Offer::Grants, AtNode::Run,

@@ -78,7 +78,7 @@ enum class JudgedIn : std::uint8_t {
     Adversary = 1,     ///< some layer of the adversary
     Kit = 2,           ///< somebody else's Raft
     ServerEvents = 4,  ///< the events of real servers: no clients, no resources, unknown faults
-    Restore = 8,       ///< a restored cluster, which forgets its log and its holders on purpose
+    Restore = 8,       ///< also after a restore, which forgets the log on purpose
     Worker = 16,       ///< a user's worker. Limits on time and effort assume Lockstep's workloads
 };
 

@@ -119,6 +119,12 @@ struct Setup {
     Duration timer_tick{};
     /// A correct service may need any time for the final answer to a release or an acquire.
     bool may_hide_refusals = false;
+    /// False if the events do not show when a holder gives a grant up, or no server reports grants.
+    bool judges_ends = true;
+    /// A lease may be older than the acquire, because one session holds all locks of a client.
+    bool shares_leases = false;
+    /// How long network and disks alone can keep a call of a healthy service waiting.
+    Duration call_time{};
 
     /// The longest allowed delay between a timer's due time and the process acting on it.
     Duration timer_delay() const { return prompt + timer_tick; }
@@ -129,7 +135,7 @@ struct Setup {
         return election_timeout_max - election_timeout_min - timer_tick * 2;
     }
     /// How long after healing there must be a leader again.
-    Duration live1_bound() const { return election_timeout_max * 10; }
+    Duration live1_bound() const { return election_timeout_max * sim::timeouts_to_recover; }
 
     /// The name of a process, or "#7" if the process is not in the roster.
     std::string name_of(sim::ProcessId id) const;

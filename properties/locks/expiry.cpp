@@ -19,8 +19,6 @@ void Expiry::on(const Stamp& stamp, const events::OpenSent& e) {
 
 void Expiry::on(const Stamp& stamp, const events::RenewalSent& e) {
     Session* session = find(e.session);
-    if (!session && !reports_openings())
-        session = &begin(e.session, stamp.process, context_.setup.ttl);
     if (!session) return;
     session->sendings[session->sent++ % Session::kept] = {e.sending, stamp.at};
     if (!session->asked) return;
@@ -80,6 +78,14 @@ void Expiry::forget(SessionId id) {
     if (!place) return;
     unused_.push_back(*place);
     places_.erase(id);
+    for (auto it = proposals_.lower_bound({id, Term()});
+         it != proposals_.end() && it->first.first == id;)
+        it = proposals_.erase(it);
+}
+
+void Expiry::counts_from(SessionId id, NodeId client, sim::SimTime anchor) {
+    if (find(id) == nullptr) begin(id, client, context_.setup.ttl);
+    find(id)->anchor = anchor;
 }
 
 void Expiry::on(const Stamp& stamp, const events::ExpiryProposed& e) {
@@ -97,13 +103,8 @@ void Expiry::on(const Stamp& stamp, const events::SessionEnded& e) {
             not_early(stamp, e, *session, *proposal);
         else if (reports_openings())
             unproposed(stamp, e, session->client);
-        else
-            not_early(stamp, e, *session, {stamp.at, stamp.process, session->anchor});
     }
     forget(e.session);
-    for (auto it = proposals_.lower_bound({e.session, Term()});
-         it != proposals_.end() && it->first.first == e.session;)
-        it = proposals_.erase(it);
 }
 
 void Expiry::unproposed(const Stamp& stamp, const events::SessionEnded& e, NodeId client) {
@@ -177,8 +178,6 @@ void Expiry::on(const Stamp& stamp, const events::SessionTold& e) {
 void Expiry::on(const Stamp& stamp, const events::DeadlineMoved& e) {
     Session* session = find(e.session);
     if (!session || session->client != stamp.process) return;
-    if (!reports_openings())
-        session->anchor = session->sendings[(session->sent - 1) % Session::kept].at;
     if (!session->anchor) return;
     sim::SimTime earliest = *session->anchor;
     const std::size_t kept = std::min(session->sent, Session::kept);

@@ -18,10 +18,8 @@ namespace lockstep::properties {
 /// (1 - drift bound) of simulated time after the anchor that was valid at that moment. Expiries
 /// without effect are not judged.
 ///
-/// Your own service reports no opened sessions, no proposals, and not which renewal it answered.
-/// There, a session is the life of one grant. Its anchor is the time at which the client sent the
-/// last renewal before its deadline moved. Without such a renewal, nothing is judged: the lease may
-/// be older than the grant.
+/// Other services report no opened sessions. GrantEnds then finds the anchors and judges the ends,
+/// and this class judges only what their leaders propose.
 ///
 /// TIME-5 RenewsInTime and TIME-6 DeadlineFits: the client renews its session in time and relies on
 /// it for the right time. Both use the same sending times, so they are checked here.
@@ -45,6 +43,10 @@ public:
     void on(const Stamp&, const events::CloseCalled& e) { left(e.session); }
     void on(const Stamp&, const events::SessionOverTold& e) { left(e.session); }
     void on(const Stamp&, const sim::DeadlinePassed&);
+
+    /// Sets the anchor of a session whose opening the service does not report.
+    void counts_from(SessionId, NodeId client, sim::SimTime anchor);
+    void forget(SessionId);
 
 private:
     struct Opening {
@@ -87,7 +89,6 @@ private:
 
     bool reports_openings() const { return static_cast<bool>(context_.sessions.latest()); }
     Session& begin(SessionId, NodeId client, Duration ttl);
-    void forget(SessionId);
     void not_early(const Stamp&, const events::SessionEnded&, const Session&, const Proposal&);
     void left(SessionId);
     void asked_in_time(const Stamp&, const Session&, SessionId);

@@ -50,6 +50,13 @@ void Grants::on(const Stamp&, const events::HoldEnded& e) {
     if (grant && grant->session == e.session) grant->ended = true;
 }
 
+/// GrantEnds judges whether the new cluster waits for the old leases.
+void Grants::on(const Stamp&, const Restored&) {
+    locks_.for_each([](Lock& lock) {
+        if (Grant* grant = lock.latest()) grant->ended = true;
+    });
+}
+
 void Grants::on(const Stamp& stamp, const events::GrantTold& e) {
     Lock& lock = locks_[e.lock];
     if (lock.forgot(e.token)) return;

@@ -8,6 +8,8 @@
 
 namespace lockstep::properties {
 
+struct Restored;
+
 /// GRANT-1 NoLostGrant: if a client learned of a grant, servers have applied this grant. The lock
 /// is granted to nobody else before the end of this grant is applied. (RAFT-5 checks that all
 /// servers agree on their state.)
@@ -21,6 +23,7 @@ public:
     void on(const Stamp&, const events::SessionEnded&);
     void on(const Stamp&, const events::HoldEnded&);
     void on(const Stamp&, const events::GrantTold&);
+    void on(const Stamp&, const Restored&);
 
 private:
     struct Grant {

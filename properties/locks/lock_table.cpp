@@ -54,6 +54,14 @@ void LockTable::on(const Stamp&, const events::DelayEnded& e) {
     locks_[e.lock].delayed = false;
 }
 
+void LockTable::on(const Stamp&, const Restored&) {
+    locks_.for_each([](Lock& lock) {
+        lock.holder = {};
+        lock.delayed = false;
+        lock.queue.clear();
+    });
+}
+
 void LockTable::free_is_granted(const Stamp& stamp, const events::Granted& e, const Lock& lock) {
     context_.ledger.checked(PropertyId::Lock1);
     if (!lock.holder.session && !lock.delayed) return;

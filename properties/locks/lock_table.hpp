@@ -7,6 +7,8 @@
 
 namespace lockstep::properties {
 
+struct Restored;
+
 /// LOCK-1 SingleHolder, LOCK-2 TokenIncreases and LOCK-4 Fifo. Follows the holder and the queue of
 /// each lock through the applied log entries. The events of each index come once, in the order of
 /// the indices.
@@ -22,6 +24,7 @@ public:
     void on(const Stamp&, const events::HoldEnded&);
     void on(const Stamp&, const events::DelayStarted&);
     void on(const Stamp&, const events::DelayEnded&);
+    void on(const Stamp&, const Restored&);
 
 private:
     struct Request {

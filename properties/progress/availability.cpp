@@ -17,13 +17,12 @@ constexpr std::uint64_t opener(Nonce nonce) {
     return nonce.value >> 24;
 }
 
-/// Returns advice if even a healthy call, of up to four round trips, can take longer than `waited`.
+/// Returns advice if even a healthy call can take longer than `waited`.
 std::string doubt_about_slack(const Setup& setup, Duration waited) {
-    const Duration call = setup.vote_time * 4;
-    if (call <= waited) return "";
+    if (setup.call_time <= waited) return "";
     return fmt::format(
         "; run.slack allows {}, but network and disks alone can take {}, so raise it first",
-        say(setup.slack), say(call));
+        say(setup.slack), say(setup.call_time));
 }
 
 }  // namespace
@@ -324,9 +323,6 @@ void Availability::judge(const Stamp& stamp, sim::ProcessId id, Client& client,
 void Availability::late(const Stamp& stamp, sim::ProcessId client, Operation& operation,
                         sim::SimTime steady, sim::SimTime due) {
     operation.late = true;
-    const bool may_be_refused = operation.kind == Kind::Release || operation.kind == Kind::Attempt;
-    if (may_be_refused && context_.setup.may_hide_refusals)
-        return context_.ledger.forgo(PropertyId::Avail1);
     context_.ledger.checked(PropertyId::Avail1);
     context_.ledger.object(PropertyId::Avail1, unanswered[static_cast<std::size_t>(operation.kind)],
                            {due, client, stamp.ordinal}, [&] {

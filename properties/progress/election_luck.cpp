@@ -1,5 +1,7 @@
 #include "properties/progress/election_luck.hpp"
 
+#include "properties/facts/excuses.hpp"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdlib>
@@ -95,24 +97,25 @@ void ElectionLuck::vacancy_ends(sim::SimTime since, sim::SimTime now, bool elect
         spells_.push_back({since, now, elected});
 }
 
-void ElectionLuck::amend(std::vector<Report>& reports) const {
-    using enum PropertyId;
+std::vector<Excuse> ElectionLuck::excuses() const {
     const Setup& setup = context_.setup;
     const Duration aftermath = setup.live1_bound() + stretch(setup.ttl, setup.drift_bound) +
                                setup.lock_delay + setup.recovery + setup.slack;
+    std::vector<Excuse> all;
     for (const Spell& spell : spells_) {
-        for (const PropertyId id : {Avail1, Live1, Live2, Live3, Live4, Lock5}) {
-            // Only a leader proves that it was bad luck. But a fault may end the vacancy first, and
-            // AVAIL-1 alone has limits that end during faults.
-            if (!spell.elected && id != Avail1) continue;
-            Report& report = reports.at(static_cast<std::size_t>(id));
-            if (!report.first || (id == Lock5 && report.first->kind != "release-not-applied"))
-                continue;
-            if (report.first->at >= spell.from &&
-                report.first->at <= later(spell.to, spell.elected ? aftermath : Duration()))
-                report = {id, Verdict::NotExercised, {}, 0, 0, report.needs, false};
-        }
+        const Stamp from{spell.from, {}, 0};
+        // Only a leader proves that it was bad luck. But a fault may end the vacancy first, and
+        // AVAIL-1 alone has limits that end during faults.
+        if (spell.elected)
+            all.push_back({ExcuseId::TiedElection, {}, from, later(spell.to, aftermath)});
+        else
+            all.push_back({ExcuseId::TiedElection, PropertyId::Avail1, from, spell.to});
     }
+    return all;
+}
+
+void ElectionLuck::amend(std::vector<Report>& reports) const {
+    decide(reports, excuses());
 }
 
 }  // namespace lockstep::properties

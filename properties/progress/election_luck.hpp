@@ -36,8 +36,10 @@ public:
     /// Call this if AVAIL-3 holds when a leader is elected, or when the majority may change.
     void vacancy_ends(sim::SimTime since, sim::SimTime now, bool elected);
 
-    /// Other time limits allow for an election of ordinary length. Withdraws the violations that
-    /// an unlucky one may have caused. Their properties count as not exercised.
+    /// Other time limits allow for an election of ordinary length. Returns the spans in which an
+    /// unlucky one may have broken them.
+    std::vector<Excuse> excuses() const;
+    /// Applies these excuses to the reports.
     void amend(std::vector<Report>& reports) const;
 
 private:

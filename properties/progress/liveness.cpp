@@ -310,7 +310,10 @@ void WaitersServed::noticed(const Stamp& stamp, const Wait& wait) {
 void WaitersServed::finish(const Stamp& stamp) {
     for (auto& [key, wait] : waits_) overdue(stamp, wait);
     if (notices_ == 0) return;
-    context_.ledger.checked(PropertyId::Wake2);
+    // A waiter that is never told learns of its grant at its next renewal. If a notice may take
+    // almost as long, the comparison could not have failed.
+    if (prompt + context_.setup.client_delay <= context_.setup.renew_every / 2)
+        context_.ledger.checked(PropertyId::Wake2);
     // Message delays have long tails, so a few notices may be late.
     if (late_notices_ <= 2 + notices_ / 5) return;
     context_.ledger.object(PropertyId::Wake2, "waiters-told-late", last_late_, [&] {

@@ -1,26 +1,49 @@
 #include "properties/progress/served.hpp"
 
+#include "properties/facts/testimony.hpp"
+
 #include <algorithm>
 
 namespace lockstep::properties {
+
+void Served::on(const Stamp& stamp, const Waiting& e) {
+    const std::pair key(SessionId(UINT64_MAX),
+                        RequestSeq(std::uint64_t{stamp.process.value} << 32 | e.waiter));
+    if (e.phase == Waiting::Phase::Asks && !waits_.contains(key))
+        waits_[key] = {e.lock, stamp.process, stamp.at};
+    Wait* wait = waits_.find(key);
+    if (wait == nullptr) return;
+    if (e.lock) wait->lock = e.lock;
+    ended(stamp, *wait);
+    // Only the rests after the client's last pause matter, because the wait starts again then.
+    const sim::SimTime resumed = context_.stalls.resumed(stamp.process);
+    if (resumed > wait->called) *wait = {wait->lock, wait->client, resumed, {}, wait->rests_since};
+    if (wait->rests_since != sim::SimTime::never())
+        wait->rested += stamp.at - std::max(wait->rests_since, wait->called);
+    wait->rests_since = e.phase == Waiting::Phase::Rests ? stamp.at : sim::SimTime::never();
+    if (e.phase == Waiting::Phase::Ends) waits_.erase(key);
+}
 
 void Served::ended(const Stamp& stamp, const Wait& wait) {
     if (!context_.stalls.stalled(wait.client)) judge(stamp, wait);
 }
 
 void Served::judge(const Stamp& stamp, const Wait& wait) {
+    if (wait.rests_since != sim::SimTime::never()) return;
     context_.ledger.checked(PropertyId::Live5);
     const Duration allowed = context_.setup.served_within;
+    const sim::SimTime resumed = context_.stalls.resumed(wait.client);
     const sim::SimTime due =
-        later(std::max(wait.called, context_.stalls.resumed(wait.client)), allowed);
+        later(resumed > wait.called ? resumed : wait.called + wait.rested, allowed);
     if (stamp.at <= due) return;
     context_.ledger.object(PropertyId::Live5, "wait-too-long", {due, wait.client, stamp.ordinal},
                            [&] {
                                return fmt::format(
-                                   "client {} asked for lock {} at {} and was still waiting at {}; "
+                                   "client {} asked for {} at {} and was still waiting at {}; "
                                    "the scenario allows a "
                                    "wait of {}",
-                                   context_.name(wait.client), context_.name(wait.lock),
+                                   context_.name(wait.client),
+                                   wait.lock ? "lock " + context_.name(wait.lock) : "a session",
                                    say(wait.called), say(due), say(allowed));
                            });
 }

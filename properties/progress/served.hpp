@@ -7,6 +7,8 @@
 
 namespace lockstep::properties {
 
+struct Waiting;
+
 /// LIVE-5 ServedInTime: no client waits for a lock longer than the scenario allows. This holds
 /// during faults, too. The time during which the client itself was stopped or paused does not
 /// count.
@@ -34,6 +36,8 @@ public:
         if (const Wait* wait = waits_.find({e.session, e.seq})) ended(stamp, *wait);
         waits_.erase({e.session, e.seq});
     }
+    /// One wait of a worker may take many acquires, and the openings of sessions between them.
+    void on(const Stamp& stamp, const Waiting& e);
     void on(const Stamp& stamp, const sim::ProcessStopped&) {
         waits_.erase_if([&](const auto& item) {
             if (item.second.client != stamp.process) return false;
@@ -59,6 +63,8 @@ private:
         LockId lock;
         sim::ProcessId client;
         sim::SimTime called;
+        Duration rested = {};  ///< since `called`; the worker chose that, so it does not count
+        sim::SimTime rests_since = sim::SimTime::never();
     };
     void ended(const Stamp&, const Wait&);
     void judge(const Stamp&, const Wait&);

@@ -1,5 +1,7 @@
 #include "scenarios/workloads/worker.hpp"
 
+#include "properties/facts/testimony.hpp"
+
 #include <string>
 
 // Public reports of the mistakes:
@@ -21,6 +23,16 @@ namespace {
 /// How long a worker waits after it was refused because of a limit.
 constexpr Duration turned_away = milliseconds(100);
 
+using Phase = properties::Waiting::Phase;
+
+/// A user's worker reports its waits itself, because it decides whether to ask again.
+void report_wait(const Worker& worker, Phase phase, LockId lock = {}, Duration limit = {}) {
+    const scenario::Workload& workload = worker.settings.workload;
+    if (workload.served_within && workload.worker.empty())
+        worker.recorder.testify(worker.process.id(),
+                                {properties::Waiting{worker.slot, phase, lock, limit}});
+}
+
 }  // namespace
 
 void Worker::rest(const scenario::DurationRange& range) {
@@ -36,7 +48,10 @@ LockId Worker::draw_lock() {
 }
 
 void Worker::have_session() {
-    if (!locks.has_session()) locks.open();
+    if (locks.has_session()) return;
+    report_wait(*this, Phase::Asks);
+    locks.open();
+    report_wait(*this, Phase::Rests);
 }
 
 bool Worker::next_turn() {
@@ -68,7 +83,14 @@ world::Acquired Worker::acquire(LockId lock, Duration wait_max) {
 
 world::Acquired Worker::ask(LockId lock, Duration wait_max) {
     at(Point::BeforeAcquire);
+    report_wait(*this, Phase::Asks, lock, wait_max);
+    const LocalTime asked = process.now();
     const world::Acquired acquired = locks.acquire(lock, wait_max);
+    // A worker that has lost its session, or was turned away, still wants a lock.
+    const bool is_unanswered = acquired.outcome == events::AcquireOutcome::SessionOver ||
+                               acquired.outcome == events::AcquireOutcome::LimitReached;
+    report_wait(*this,
+                is_unanswered && process.now() - asked < wait_max ? Phase::Rests : Phase::Ends);
     if (acquired.granted()) {
         held[lock] = disconnections;
         at(Point::AfterGrant);

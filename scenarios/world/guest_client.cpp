@@ -1,6 +1,7 @@
 #include "scenarios/world/guest_client.hpp"
 
 #include "core/base/assert.hpp"
+#include "properties/facts/testimony.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -30,6 +31,7 @@ Acquired GuestClient::acquire(LockId lock, Duration wait_max) {
         return {events::AcquireOutcome::AlreadyHeld, token};
     }
     lost_grants_.erase(lock);
+    attempted_.reset();
     Answer answer = ask({lock, session, wait_max});
     // Do not tell the application about a grant that has already expired, because it would act on
     // it.
@@ -50,6 +52,12 @@ void GuestClient::begin(LockId lock, SessionId session, const Grant& grant) {
                     lock.value);
     const FencingToken name = reporter_.tell(session, grant.token);
     held_[lock] = {session, grant, name};
+    using properties::LeaseCounts;
+    if (lease_since_)
+        reporter_.testify(process_.id(), {LeaseCounts{session, *lease_since_}});
+    else if (attempted_)
+        reporter_.testify(process_.id(),
+                          {LeaseCounts{session, *attempted_, LeaseCounts::Source::Attempt}});
     if (grant.deadline != LocalTime::never()) {
         report(events::DeadlineMoved{session, grant.deadline});
         process_.watch_deadline(session.value, grant.deadline);
@@ -198,6 +206,13 @@ void GuestClient::report_renewal() {
 
 void GuestClient::report_renewal(SessionId session) {
     report(events::RenewalSent{session, reporter_.new_sending()});
+}
+
+void GuestClient::report_lease(LocalTime sent) {
+    lease_since_ = std::max(lease_since_, process_.when_clock_read(sent));
+    if (!lease_since_) return;
+    for (const auto& [lock, held] : held_)
+        reporter_.testify(process_.id(), {properties::LeaseCounts{held.session, *lease_since_}});
 }
 
 void GuestClient::extend(LockId lock, LocalTime deadline) {

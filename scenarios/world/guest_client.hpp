@@ -130,6 +130,7 @@ protected:
     Answer keep_trying(const Ask& ask, Attempt&& attempt, Wait&& wait) {
         const LocalTime until = after(ask.wait_max);
         for (;;) {
+            attempted_ = process_.true_now();
             if (const std::optional<Answer> answer = attempt()) return *answer;
             if (process_.now() >= until) return timed_out();
             wait(until);
@@ -143,6 +144,9 @@ protected:
     /// Call this just before you send a renewal that concerns all locks of the client. LOCK-3 then
     /// judges whether the service ends a lease too early. keep_renewing does this by itself.
     void report_renewal();
+    /// For a client whose session holds all its locks. Call this when the service has confirmed the
+    /// session, with the time at which the client sent that request.
+    void report_lease(LocalTime sent);
     /// Call this when a renewal was answered. The client then relies on the grant until `deadline`.
     /// Does nothing if the lock was lost in the meantime: a grant cannot be renewed after its
     /// deadline and Habits::grace.
@@ -196,6 +200,8 @@ private:
     Habits habits_;
     FlatMap<LockId, Held> lost_grants_;  ///< with Habits::releases_late: lost and not released yet
     sim::Condition decided_;             ///< a suspended grant was saved or lost
+    std::optional<sim::SimTime> attempted_;    ///< when keep_trying began its last attempt
+    std::optional<sim::SimTime> lease_since_;  ///< see report_lease
 };
 
 }  // namespace lockstep::world

@@ -89,6 +89,11 @@ void Recorder::on_world_event(sim::SimTime at, sim::ProcessId process,
     for (Observer* observer : observers_) observer->on_world_event(stamped, event);
 }
 
+void Recorder::testify(sim::ProcessId process, const properties::Testimony& testimony) {
+    const Stamp stamped{world_->now(), process, ordinal_};
+    for (Observer* observer : observers_) observer->on_testimony(stamped, testimony);
+}
+
 void Recorder::on_point(sim::SimTime, sim::ProcessId process, std::uint32_t point) {
     emit(process, events::PointReached{point});
 }

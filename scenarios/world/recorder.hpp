@@ -13,6 +13,10 @@
 #include <utility>
 #include <vector>
 
+namespace lockstep::properties {
+struct Testimony;
+}
+
 namespace lockstep::world {
 
 /// In place of a Raft group: the run has no shards, or the event concerns no single group.
@@ -51,6 +55,7 @@ public:
     }
     /// True if on_event need not be called for this kind of event. Recorder::add asks once.
     virtual bool ignores_kind(std::size_t /*kind*/) const { return false; }
+    virtual void on_testimony(const Stamp& /*stamp*/, const properties::Testimony& /*testimony*/) {}
 };
 
 /// True for the kinds that every replica reports for every log entry. Most events are of these.
@@ -92,6 +97,8 @@ public:
         emit(process, event, no_group);
     }
     void emit(sim::ProcessId process, const events::Event& event, std::uint32_t group);
+    /// Tells the checkers what no event shows. This does not change the run or its digest.
+    void testify(sim::ProcessId process, const properties::Testimony& testimony);
 
     /// Notes are for logs that people read. They are not events and not part of the digest. A run
     /// must not depend on whether they are kept.

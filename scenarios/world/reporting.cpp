@@ -1,5 +1,7 @@
 #include "scenarios/world/reporting.hpp"
 
+#include "properties/facts/testimony.hpp"
+
 namespace lockstep::world {
 
 FencingToken Reporter::name_of(SessionId session, FencingToken token) {
@@ -13,6 +15,11 @@ FencingToken Reporter::tell(SessionId session, FencingToken token) {
     const FencingToken name = name_of(session, token);
     if (!has_tokens_) names_[session].told = true;
     return name;
+}
+
+void Reporter::evicts(sim::ProcessId server, std::string_view reason) {
+    recorder_.note_as(NoteKind::Eviction, server, "{}", reason);
+    testify(server, {properties::Evicts{reason}});
 }
 
 void Reporter::leads(sim::ProcessId server, Term term) {

@@ -44,9 +44,7 @@ public:
 
     /// Call this just before expired() if the session ends for another reason than its lease. The
     /// story then gives this reason, such as "its agent failed the health check".
-    void evicts(sim::ProcessId server, std::string_view reason) {
-        recorder_.note_as(NoteKind::Eviction, server, "{}", reason);
-    }
+    void evicts(sim::ProcessId server, std::string_view reason);
 
     /// Checks a promise of your own, such as "applied-is-committed". If it does not hold, the run
     /// violates OWN-1 and goes on. The name is a part of the failure's fingerprint, so keep it
@@ -70,6 +68,9 @@ public:
     // Clients.
     SessionId new_session() { return SessionId(++sessions_); }
     SendingNo new_sending() { return SendingNo(++sendings_); }
+    void testify(sim::ProcessId process, const properties::Testimony& testimony) {
+        recorder_.testify(process, testimony);
+    }
     void emit(sim::ProcessId process, const events::Event& event) {
         recorder_.emit(process, event);
     }

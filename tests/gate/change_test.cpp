@@ -123,8 +123,9 @@ TEST_CASE("change: an intended difference does not excuse two holders or a crash
     using enum properties::PropertyId;
     using Ids = std::vector<properties::PropertyId>;
     harness::Outcome run;
-    // Make up four violations at times 1 to 4. The second, RAFT-5, means that the replicas differ.
-    for (const auto& [id, moment] : {std::pair(Raft1, 1), {Raft5, 2}, {Lock1, 3}, {Belief1, 4}})
+    // Make up five violations at times 1 to 5. The second, RAFT-5, means that the replicas differ.
+    for (const auto& [id, moment] :
+         {std::pair(Raft1, 1), {Raft5, 2}, {Lock1, 3}, {Belief1, 4}, {Act1, 5}})
         run.reports.push_back({id,
                                properties::Verdict::Violated,
                                properties::Violation{id, sim::SimTime{moment}, 0, "", {}, "kind"},
@@ -134,8 +135,10 @@ TEST_CASE("change: an intended difference does not excuse two holders or a crash
     run.end = harness::End::Crashed;
     const auto left = [](const harness::Outcome& outcome) {
         Ids ids;
-        for (const properties::Report& report : outcome.reports)
-            if (report.first) ids.push_back(report.id);
+        for (const harness::Fingerprint& why : harness::fingerprints(outcome))
+            if (why.property) ids.push_back(*why.property);
+        CHECK(std::ranges::all_of(outcome.reports,
+                                  [](const auto& one) { return one.first.has_value(); }));
         return ids;
     };
     harness::Outcome unknown = run;
@@ -144,7 +147,8 @@ TEST_CASE("change: an intended difference does not excuse two holders or a crash
     CHECK((unknown.end == harness::End::Finished));
 
     harness::drop_echoes(run, {{.fingerprint = {Raft5, "kind"}, .link = "", .owner = ""}});
-    CHECK((left(run) == Ids{Raft1, Raft5, Belief1}));
+    CHECK((left(run) == Ids{Raft1, Raft5, Belief1, Act1}));
+    CHECK((run.reports.at(2).verdict == properties::Verdict::Excused));
     CHECK((run.end == harness::End::Crashed));
 }
 

@@ -64,7 +64,7 @@ TEST_CASE("properties: AVAIL-1 excuses hidden refusals, and no other late call")
     story.by(alice, returns(5, 2, AcquireOutcome::Held));
     SECTION("nothing else is late") {
         CHECK(story.end(Avail1).verdict ==
-              (setup.may_hide_refusals ? Verdict::NotExercised : Verdict::Violated));
+              (setup.may_hide_refusals ? Verdict::Excused : Verdict::Violated));
     }
     SECTION("a later renewal is late, too") {
         story.by(alice, RenewalSent{SessionId(5), SendingNo(3)}).at(seconds(70) + slack * 2);

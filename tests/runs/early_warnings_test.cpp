@@ -1,4 +1,5 @@
 #include "harness/meters/findings.hpp"
+#include "properties/facts/excuses.hpp"
 #include "scenarios/world/audited.hpp"
 #include "sim/fiber.hpp"
 #include "tests/support/catch.hpp"
@@ -26,15 +27,18 @@ struct WarnedRun {
     void object(Judge judge, const char* promise) {
         world::audited(recorder, judge, {}, [&] { throw audit::Objection(promise, "wrong"); });
     }
-    /// Returns the verdict of AUDIT-1.
-    Verdict verdict_beside(Verdict of_time6, const std::vector<std::string>& intended = {},
-                           bool is_stuck = false) const {
+    /// Returns true if AUDIT-1 adds its fingerprint. It must be violated in any case.
+    bool counts_beside(Verdict of_time6, const std::vector<std::string>& intended = {},
+                       bool is_stuck = false) const {
         std::vector<properties::Report> reports;
         for (const PropertyId id : properties::all_properties()) reports.emplace_back().id = id;
-        reports.at(static_cast<std::size_t>(PropertyId::Time6)).verdict = of_time6;
         harness::add_findings(recorder, reports);
-        harness::drop_needless_warnings(recorder, intended, is_stuck, reports);
-        return reports.at(static_cast<std::size_t>(PropertyId::Audit1)).verdict;
+        properties::decide(reports);
+        reports.at(static_cast<std::size_t>(PropertyId::Time6)).verdict = of_time6;
+        harness::mark_early_warnings(intended, is_stuck, reports);
+        const properties::Report& audit = reports.at(static_cast<std::size_t>(PropertyId::Audit1));
+        REQUIRE(audit.verdict == Verdict::Violated);
+        return !audit.first->gives_way;
     }
 
     sim::StackPool stacks;
@@ -52,15 +56,15 @@ TEST_CASE("audit: the first other objection replaces an early warning, and stays
     CHECK(run.recorder.findings(judge).violations == 1);
 }
 
-TEST_CASE("audit: an early warning is dropped only if the run fails without it") {
+TEST_CASE("audit: an early warning adds no fingerprint if the run fails without it") {
     WarnedRun run;
-    CHECK(run.verdict_beside(Verdict::Held) == Verdict::Violated);
-    CHECK(run.verdict_beside(Verdict::Excused) == Verdict::Violated);
-    CHECK(run.verdict_beside(Verdict::Violated, {"TIME-6"}) == Verdict::Violated);
-    CHECK(run.verdict_beside(Verdict::Violated) == Verdict::NotExercised);
-    CHECK(run.verdict_beside(Verdict::Held, {}, true) == Verdict::NotExercised);
+    CHECK(run.counts_beside(Verdict::Held));
+    CHECK(run.counts_beside(Verdict::Excused));
+    CHECK(run.counts_beside(Verdict::Violated, {"TIME-6"}));
+    CHECK_FALSE(run.counts_beside(Verdict::Violated));
+    CHECK_FALSE(run.counts_beside(Verdict::Held, {}, true));
     run.object(Judge::Audits, "other");
-    CHECK(run.verdict_beside(Verdict::Violated) == Verdict::Violated);
+    CHECK(run.counts_beside(Verdict::Violated));
 }
 
 }  // namespace lockstep::test::early_warnings

@@ -3,6 +3,7 @@
 #include "harness/catalogue.hpp"
 #include "harness/judge.hpp"
 #include "harness/services.hpp"
+#include "properties/facts/excuses.hpp"
 #include "properties/facts/ledger.hpp"
 #include "tests/support/catch.hpp"
 
@@ -56,6 +57,7 @@ struct Story {
         Outcome outcome;
         outcome.reports = properties::Ledger().reports();
         check.amend(outcome.reports);
+        properties::decide(outcome.reports);
         return outcome;
     }
     bool stalls(std::int64_t second = 90) { return !judge({}, end(second)).as_expected(); }

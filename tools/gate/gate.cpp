@@ -209,6 +209,13 @@ void set_standings(GateReport& report, const std::vector<KnownFailure>& all_know
         if (failure.standing == Standing::Blocks)
             failure.unmatched_known = unmatched_known(report, entries, failure.why);
     }
+    for (const Tally& tally : report.all.tallies)
+        for (const DoubtfulKind& kind : tally.doubtful()) {
+            const std::optional<Fingerprint> why = parse_fingerprint(kind.fingerprint);
+            const KnownFailure* found = why ? find_known(known, *why) : nullptr;
+            if (standing_of(found, today, false) == Standing::Known)
+                report.accepted_doubts[kind.fingerprint] = about(*found);
+        }
     for (GateRegression& regression : report.regressions) {
         if (!failed(regression)) continue;
         // The regression passes only if all reasons for its failure are known.
@@ -290,6 +297,11 @@ std::vector<std::string> gate_doubts(const GateReport& report) {
     for (const Tally& tally : report.all.tallies)
         if (const auto doubt = progress_doubt(tally.exercise(), tally.demands()); !doubt.empty())
             all.push_back(tally.scenario() + ": " + doubt);
+    for (const Tally& tally : report.all.tallies)
+        for (const DoubtfulKind& kind : tally.doubtful())
+            if (!report.accepted_doubts.contains(kind.fingerprint))
+                all.push_back(fmt::format("{}: {}, or accept the fingerprint in known.toml",
+                                          tally.scenario(), doubt_text(kind, tally)));
     for (const Tally& tally : report.all.tallies)
         for (const std::string& doubt : held_doubts(tally))
             all.push_back(tally.scenario() + ": " + doubt);

@@ -9,6 +9,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -191,6 +192,8 @@ struct GateReport {
     /// The comparison with an older commit. Its upgrade tests are also counted in `all`, but not in
     /// `corpus` or `fresh`.
     ChangeReport change = {};
+    /// The fingerprints in Tally::doubtful() that known.toml accepts, each with its entry's text.
+    std::map<std::string, std::string> accepted_doubts = {};
 
     /// Returns the number of scenarios without the upgrade tests, which come last in `all.tallies`.
     std::size_t own_scenarios() const { return (change.upgrades ? corpus : all).tallies.size(); }

@@ -32,6 +32,19 @@ void add_harms(std::span<const Tally> tallies, std::vector<ResultLine>& lines) {
         lines.push_back({"failed", std::move(text), Tone::Bad});
 }
 
+/// A gate passes if faults have excused a promise in every run, but it must say so at once.
+std::string untested_promises(const GateReport& report) {
+    std::vector<std::string> names;
+    if (report.run_counts.empty()) return "";
+    const std::vector<Tally> tallies = tallies_of(report, report.run_counts.front());
+    for (const PromiseId id : {PromiseId::ExclusionUnderFencing, PromiseId::NoLostGrant}) {
+        const PromiseResult result = promise_counts(tallies, id).result();
+        if (result == PromiseResult::Excused || result == PromiseResult::WouldBeExcused)
+            names.push_back(fmt::format("\"{}\"", properties::named_promise(id).words));
+    }
+    return names.empty() ? "" : "; but no run could test " + joined(names, " or ");
+}
+
 /// Writes the verdict on one piece of code.
 class SubjectVerdict {
 public:
@@ -60,6 +73,9 @@ public:
         }
         add_assumptions(has_passed);
         lines_.push_back(excused_line(tallies_));
+        if (has_passed)
+            for (ResultLine& line : not_judged_lines(tallies_, false))
+                lines_.push_back(std::move(line));
     }
 
 private:
@@ -131,10 +147,11 @@ std::string verdict_headline(const GateReport& report) {
     subjects.reserve(report.run_counts.size());
     for (const RunCounts& counts : report.run_counts) subjects.push_back(counts.subject);
     const std::uint64_t fixed = totals(report.corpus).runs;
-    return fmt::format("{}{} ({}, {} fixed){}{}{}", result, runs_text(all.runs),
+    return fmt::format("{}{} ({}, {} fixed){}{}{}{}", result, runs_text(all.runs),
                        counted(all.runs - fixed, "new seed"), grouped(fixed),
                        subjects.empty() ? "" : " of ", joined(subjects, " and "),
-                       all.simulated > Duration() ? ", " + simulated_text(all.simulated) : "");
+                       all.simulated > Duration() ? ", " + simulated_text(all.simulated) : "",
+                       code == ExitCode::AsExpected ? untested_promises(report) : "");
 }
 
 std::vector<ResultLine> verdict_lines(const GateReport& report) {
@@ -158,6 +175,11 @@ std::vector<ResultLine> verdict_lines(const GateReport& report) {
                                                         "the failure is known or pre-existing",
                              Tone::Warn});
     }
+    for (const auto& [fingerprint, entry] : report.accepted_doubts)
+        lines.push_back({"known",
+                         fmt::format("{} was violated under settings that may be too tight ({})",
+                                     fingerprint, entry),
+                         Tone::Warn});
     std::erase_if(lines, [](const ResultLine& line) { return line.text.empty(); });
     return lines;
 }
@@ -176,8 +198,12 @@ std::string also_held_text(const GateReport& report) {
     using properties::PropertyId;
     std::vector<std::string_view> parts;
     if (report.run_counts.empty() || report.run_counts.front().failed > 0) return "";
+    const bool accepts_late_writes =
+        effects_of(
+            tallies_of(report, report.run_counts.front()))[Effect::RunsWithAcceptedLateWrite] > 0;
     for (const PropertyId id : main_promise_ids())
         if (id != PropertyId::Belief1 && id != PropertyId::Grant1 &&
+            (id != PropertyId::Fence1 || !accepts_late_writes) &&
             report.run_counts.front().held.contains(id))
             parts.push_back(promise_words(id));
     return joined(parts);

@@ -5,6 +5,7 @@
 #include "harness/explore/stop_signals.hpp"
 #include "harness/mixed_variants.hpp"
 #include "harness/services.hpp"
+#include "properties/facts/excuses.hpp"
 #include "properties/facts/property_traits.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "scenarios/world/upgrade_plan.hpp"
@@ -281,18 +282,15 @@ void drop_echoes(Outcome& outcome, const std::vector<KnownFailure>& known) {
     const std::optional<properties::Violation> difference = differs->first;
     if (!difference) return;
     const auto when = std::pair(difference->at, difference->ordinal);
-    const bool is_excused = find_known(known, fingerprint_of(outcome, *difference)) != nullptr;
-    for (properties::Report& report : outcome.reports) {
-        const properties::Topic topic = properties::traits_of(report.id).topic;
-        if (is_excused &&
-            (topic == properties::Topic::Beliefs || topic == properties::Topic::Resource))
-            continue;
-        if (!report.first || std::pair(report.first->at, report.first->ordinal) <= when) continue;
-        report.verdict = Verdict::NotExercised;
-        report.first.reset();
-        report.violations = 0;
+    if (find_known(known, fingerprint_of(outcome, *difference)) != nullptr) {
+        outcome.excuses.push_back({properties::ExcuseId::KnownDifference,
+                                   {},
+                                   {difference->at, {}, difference->ordinal + 1}});
+        return decide(outcome.reports, outcome.excuses);
     }
-    if (is_excused) return;
+    for (properties::Report& report : outcome.reports)
+        if (report.first && std::pair(report.first->at, report.first->ordinal) > when)
+            report.first->gives_way = true;
     outcome.end = End::Finished;  // also ignore a crash that followed the divergence
     outcome.end_detail.clear();
 }

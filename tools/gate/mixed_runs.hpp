@@ -19,11 +19,11 @@ struct MixedRuns {
     bool blocks = false;  ///< true if a failure was found that makes the gate fail
 };
 
-/// Removes the violations that occurred after the states of two replicas diverged. Such violations
-/// may be false positives, because the checkers follow only one replica.
+/// Keeps the violations after a difference of two replicas from counting as failures of their own.
+/// They may be false positives, because the checkers follow only one replica.
 ///
-/// If `known` tolerates the divergence, two kinds of later failures are kept: crashes, and
-/// violations seen at clients or stores. They are real whichever replica the checkers follow.
+/// If `known` accepts the difference, they are excused, except for crashes and for violations seen
+/// at clients or stores. Those are real whichever replica the checkers follow.
 void drop_echoes(Outcome& outcome, const std::vector<KnownFailure>& known);
 
 /// Runs up to `runs` upgrade tests, using the lockstepd scenarios with random faults. Stops at the

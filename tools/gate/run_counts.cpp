@@ -41,7 +41,7 @@ BrokenOnPurpose broken_kind(sim::Assumption assumption) {
 std::set<BrokenOnPurpose> assumptions_broken_in(const Outcome& outcome) {
     std::set<BrokenOnPurpose> broken;
     for (const properties::Report& report : outcome.reports) {
-        if (!report.excusable && report.verdict != properties::Verdict::Excused) continue;
+        if (!report.excusable && !(report.first && report.first->excused_by)) continue;
         const auto is_intact = [&](const properties::Need& need) {
             return std::ranges::any_of(outcome.reports, [&](const properties::Report& other) {
                 return other.verdict == properties::Verdict::Held && !other.excusable &&

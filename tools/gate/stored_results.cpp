@@ -78,6 +78,7 @@ Result<StoredResults> StoredResults::open(const std::string& directory) {
     if (version == 4) results.layout_ = ResultsLayout::Fourth;
     if (version == 5) results.layout_ = ResultsLayout::Fifth;
     if (version == 6) results.layout_ = ResultsLayout::Sixth;
+    if (version == 7) results.layout_ = ResultsLayout::Seventh;
     results.salt_ = hash_bytes(body);
     results.begin_ = at;
     results.subjects_.resize(results.identity_.scenarios.size());

@@ -1,6 +1,7 @@
 #include "tools/history/timeline.hpp"
 
 #include "core/base/format.hpp"
+#include "properties/facts/excuses.hpp"
 #include "support/text/text.hpp"
 #include "tools/history/read/merged_records.hpp"
 #include "tools/history/tracks.hpp"
@@ -114,12 +115,12 @@ void add_reports(harness::Outcome& outcome, const HistoryReport& report, const T
         if (finding.violations == 0) continue;
         properties::Report out;
         out.id = finding.id;
-        out.verdict = properties::Verdict::Violated;
         out.violations = finding.violations;
         out.checks = finding.checks;
         out.first = {finding.id, tracks.at(finding.violation.time), 0, finding.violation.text, {}};
         outcome.reports.push_back(std::move(out));
     }
+    decide(outcome.reports);
 }
 
 std::string title_of(const std::vector<std::string>& files) {

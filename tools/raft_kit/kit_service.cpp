@@ -1,6 +1,6 @@
 #include "tools/raft_kit/kit_service.hpp"
 
-#include "properties/facts/property_traits.hpp"
+#include "properties/facts/excuses.hpp"
 #include "tools/raft_kit/hosted_server.hpp"
 
 #include <cstddef>
@@ -32,20 +32,13 @@ std::string KitService::tell_standstill() const {
     return name_standstill(run_.running, run_.referee);
 }
 
-void KitService::amend(std::vector<properties::Report>& reports) const {
-    using enum properties::PropertyId;
-    const auto leave_unjudged = [&](properties::PropertyId id) {
-        properties::Report& report = reports.at(static_cast<std::size_t>(id));
-        report = {id, properties::Verdict::NotExercised, {}, 0, 0, report.needs, false};
-    };
-    if (!pre_vote.in(run_.settings)) leave_unjudged(Avail2);
+void KitService::amend(std::vector<properties::Report>& reports,
+                       std::vector<properties::Excuse>& excuses) const {
+    using enum properties::ExcuseId;
+    if (!pre_vote.in(run_.settings)) excuses.push_back({NoPreVotes});
     // Their bounds need timeouts that fit network and disk. Runs that never heal draw any.
-    if (!run_.settings.recoverable)
-        for (const auto id : {Avail2, Avail3, Avail4}) leave_unjudged(id);
-    if (!run_.referee.leaders_showed_changes())
-        for (const properties::PropertyId id : properties::all_properties())
-            if (properties::traits_of(id).concern == properties::Concern::Availability)
-                leave_unjudged(id);
+    if (!run_.settings.recoverable) excuses.push_back({NoHealing});
+    if (!run_.referee.leaders_showed_changes()) excuses.push_back({UnseenChanges});
     run_.referee.amend(reports);
 }
 

@@ -1,6 +1,7 @@
 #include "tools/raft_kit/referee.hpp"
 
 #include "core/base/format.hpp"
+#include "properties/facts/excuses.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -25,11 +26,6 @@ const Node& last_change_of_voters(const Node& log) {
            have_same_voters(*change->members, *change->parent->members))
         change = change->parent->change;
     return *change;
-}
-
-/// Violations without an excuse come first, and of those the earliest.
-auto rank_of(const properties::Violation& violation) {
-    return std::tuple(violation.excused_by.has_value(), violation.at, violation.ordinal);
 }
 
 }  // namespace
@@ -252,19 +248,11 @@ void Referee::assumption_broken(const Stamp& stamp, properties::Need need) {
 void Referee::amend(std::vector<properties::Report>& reports) const {
     for (const properties::Report& own : ledger_.reports()) {
         properties::Report& report = reports.at(static_cast<std::size_t>(own.id));
-        if (own.id == PropertyId::Raft8 || own.id == PropertyId::Raft9 ||
-            own.id == PropertyId::Quorum1) {
-            report = own;
-            continue;
-        }
-        report.checks += own.checks;
-        report.violations += own.violations;
-        const bool prevails = own.first
-                                  ? !report.first || rank_of(*own.first) <= rank_of(*report.first)
-                                  : report.verdict == properties::Verdict::NotExercised;
-        if (!prevails) continue;
-        report.first = own.first;
-        report.verdict = own.verdict;
+        // The usual checkers of these three know only the design of Lockstep's own Raft.
+        const bool judges_alone = own.id == PropertyId::Raft8 || own.id == PropertyId::Raft9 ||
+                                  own.id == PropertyId::Quorum1;
+        const properties::Report usual = std::exchange(report, own);
+        if (!judges_alone) add_records(report, usual);
     }
 }
 

@@ -78,7 +78,7 @@ public:
     }
     void assumption_broken(const Stamp& stamp, properties::Need need);
     bool disks_are_honest() const { return disks_are_honest_; }
-    /// Joins these verdicts with those of the other checkers.
+    /// Joins these records with those of the other checkers.
     void amend(std::vector<properties::Report>& reports) const;
 
     std::string name(ServerId server) const;

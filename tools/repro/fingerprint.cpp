@@ -74,7 +74,7 @@ std::vector<Fingerprint> fingerprints(const Outcome& outcome) {
     if (outcome.end == End::Crashed) all.push_back({std::nullopt, crash_kind(outcome.end_detail)});
     std::vector<const properties::Violation*> violations;
     for (const auto& report : outcome.reports)
-        if (report.verdict == Verdict::Violated && report.first)
+        if (report.verdict == Verdict::Violated && report.first && !report.first->gives_way)
             violations.push_back(&*report.first);
     std::stable_sort(violations.begin(), violations.end(), [](const auto* a, const auto* b) {
         return a->at != b->at ? a->at < b->at : a->ordinal < b->ordinal;

@@ -59,8 +59,8 @@ public:
     /// from a newer holder. Use this on the results of explore() and run(). On the result of
     /// verify(), it throws std::logic_error.
     bool had_late_write() const;
-    /// True if, in any run, a client held a lock while the leader changed or the lock's server
-    /// restarted.
+    /// True if, in any run, the service still had a grant after the leader had changed or the
+    /// lock's server had restarted.
     bool had_grant_at_risk() const;
     friend std::ostream& operator<<(std::ostream& out, const Runs& runs);
 
@@ -94,7 +94,8 @@ inline namespace promises {
 struct MutualExclusion : Promise {
     MutualExclusion();
 };
-/// The service keeps each grant that it has told a worker about, until the grant ends.
+/// The service keeps each grant that it has told a worker about, until the worker gives it up, or
+/// its lease or a limit on holds is over.
 struct NoLostGrant : Promise {
     NoLostGrant();
 };

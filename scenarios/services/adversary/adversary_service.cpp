@@ -54,12 +54,9 @@ void Adversary::play(const Advance& advance) {
 }
 
 void Adversary::report(std::vector<properties::Report>& reports) const {
-    using properties::Verdict;
     for (properties::Report& report : reports) {
         report.checks = stage_.checks.at(static_cast<std::size_t>(report.id));
-        report.verdict = report.checks > 0 ? Verdict::Held : Verdict::NotExercised;
         if (!violation_ || violation_->id != report.id) continue;
-        report.verdict = Verdict::Violated;
         report.first = violation_;
         report.violations = 1;
     }

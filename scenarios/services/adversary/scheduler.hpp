@@ -44,7 +44,7 @@ public:
     virtual ~Scheduler() = default;
     /// Plays the whole run, or up to the first broken promise.
     virtual void play(const Advance& advance) = 0;
-    /// `reports` has one element for each property.
+    /// Records its checks and its violation. `reports` has one element for each property.
     virtual void report(std::vector<properties::Report>& reports) const = 0;
     virtual std::uint64_t digest() const = 0;
     virtual std::uint64_t steps() const = 0;

@@ -93,6 +93,7 @@ std::optional<std::string> SessionClient::session(LocalTime until) {
         }
         session_ = key;
         if (stream_) stream_->open(store_.server());
+        report_lease(sent);
         deadline_ = deadline_of(sent);
         answered_ = process().now();
         begins_.notify_all();
@@ -163,6 +164,7 @@ bool SessionClient::refresh_session() {
         end_session();
         return true;
     }
+    report_lease(got->sent);
     deadline_ = deadline_of(got->sent);
     answered_ = process().now();
     was_reset_ = false;

@@ -85,8 +85,8 @@ void HolderLink::send(const holder::Call& call) {
     const std::vector<NodeId>& voters = scene_.groups[0].directory.servers;
     const sim::ProcessId server = voters[(first_server_ + call.server) % voters.size()];
     const node::CallId id = scene_.audit.sent(process_.id(), http);
-    connections_.emplace(id,
-                         Connection{call.id, http.verb, server, process_.now() + call.patience});
+    connections_.emplace(id, Connection{call.id, http.verb, server, process_.now() + call.patience,
+                                        process_.true_now()});
     process_.send_value(server,
                         HttpRequest{id, http.verb, text_of(http, call.lock, process_.prng())});
 }
@@ -100,8 +100,14 @@ void HolderLink::finish(node::CallId id, const holder::Answer& answer) {
 bool HolderLink::on_response(const HttpResponse& response) {
     const auto found = connections_.find(response.id);
     if (found == connections_.end()) return false;
-    finish(response.id,
-           for_holder(scene_.answers.read(found->second.verb, response.status, response.body)));
+    const Connection& call = found->second;
+    const Answer answer = scene_.answers.read(call.verb, response.status, response.body);
+    if (answer.ok() && answer.valid_for.ns > 0) {
+        // An acquire may get only the rest of its session's lease.
+        const Duration used = std::max(scene_.times.lease - answer.valid_for, Duration());
+        lease_since_ = call.verb == Verb::Acquire ? call.sent - used : call.sent;
+    }
+    finish(response.id, for_holder(answer));
     return true;
 }
 

@@ -37,6 +37,8 @@ public:
     /// Returns false if the response is for somebody else.
     bool on_response(const HttpResponse& response);
     void on_reset(sim::ProcessId peer);
+    /// The lease that the last answer has confirmed counts from this time.
+    sim::SimTime lease_since() const { return lease_since_; }
 
     holder::Effects effects;
 
@@ -46,6 +48,7 @@ private:
         Verb verb;
         sim::ProcessId server;
         LocalTime timeout;
+        sim::SimTime sent;
     };
 
     void send(const holder::Call& call);
@@ -60,6 +63,7 @@ private:
     const std::size_t first_server_;
     std::map<node::CallId, Connection> connections_;
     std::map<std::string, AskId> asks_;  ///< by key
+    sim::SimTime lease_since_;
 };
 
 }  // namespace lockstep::services::lockstepd

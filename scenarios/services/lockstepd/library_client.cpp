@@ -133,8 +133,10 @@ void LibraryClient::on(const holder::News& news) {
     using Kind = holder::News::Kind;
     Request& request = *active_.at(news.ticket);
     RequestReport& report = request.report;
-    if (news.kind == Kind::Granted) return report.granted(news.token, news.schedule.terminate);
-    if (news.kind == Kind::Extended) return report.move_deadline(news.schedule.terminate);
+    if (news.kind == Kind::Granted)
+        return report.granted(news.token, news.schedule.terminate, link_.lease_since());
+    if (news.kind == Kind::Extended)
+        return report.move_deadline(news.schedule.terminate, link_.lease_since());
     if (news.kind == Kind::Refused) {
         report.failed(news.setback == holder::Setback::Busy);
         return end(request);

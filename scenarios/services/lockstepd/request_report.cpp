@@ -1,6 +1,7 @@
 #include "scenarios/services/lockstepd/request_report.hpp"
 
 #include "core/base/in_seconds.hpp"
+#include "properties/facts/testimony.hpp"
 #include "scenarios/audit/objection.hpp"
 
 #include <algorithm>
@@ -37,10 +38,10 @@ void RequestReport::on_call(Call& call) {
     acquire_ = call;
 }
 
-void RequestReport::granted(FencingToken token, LocalTime deadline) {
+void RequestReport::granted(FencingToken token, LocalTime deadline, sim::SimTime since) {
     token_ = token;
     number_ = scene_.claims.number_of(acquire_.ask, token_);
-    move_deadline(deadline);
+    move_deadline(deadline, since);
     report(events::GrantTold{lock(), number_, only_seq, token_, deadline_});
     outcome_ = scene_.claims.end(acquire_, {.status = 200, .token = token_}, true);
 }
@@ -49,7 +50,8 @@ void RequestReport::failed(bool busy) {
     outcome_ = scene_.claims.end(acquire_, {busy ? 409 : 0}, false);
 }
 
-void RequestReport::move_deadline(LocalTime deadline) {
+void RequestReport::move_deadline(LocalTime deadline, sim::SimTime since) {
+    scene_.recorder.testify(process_.id(), {properties::LeaseCounts{number_, since}});
     deadline_ = deadline;
     report(events::DeadlineMoved{number_, deadline_});
     process_.watch_deadline(number_.value, deadline_);

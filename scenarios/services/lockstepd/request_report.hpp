@@ -19,10 +19,11 @@ public:
 
     /// See HolderLink::Owner::on_call.
     void on_call(Call& call);
-    void granted(FencingToken token, LocalTime deadline);
+    /// `since` is HolderLink::lease_since(), also below.
+    void granted(FencingToken token, LocalTime deadline, sim::SimTime since);
     /// The request ends without a grant.
     void failed(bool busy);
-    void move_deadline(LocalTime deadline);
+    void move_deadline(LocalTime deadline, sim::SimTime since);
     bool may_act();
     /// Unless `releases`, the holder stops working but wants the lock to stay taken.
     void given_up(bool releases);

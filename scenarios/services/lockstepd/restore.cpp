@@ -3,6 +3,7 @@
 #include "core/base/assert.hpp"
 #include "core/base/in_seconds.hpp"
 #include "core/raft/wal.hpp"
+#include "properties/facts/testimony.hpp"
 #include "scenarios/audit/backup_audit.hpp"
 #include "scenarios/services/lockstepd/http_client.hpp"
 #include "scenarios/services/lockstepd/messages.hpp"
@@ -190,7 +191,10 @@ void Restore::check_backup(const node::Backup& backup, sim::SimTime asked) const
 /// A power loss may bring a removed log back, so this looks for old logs at each start.
 void Restore::begin_new_life(sim::Process& process) {
     renewed_.emplace(process.id(), process.true_now());
-    if (!plan_) plan_ = plan(process);
+    if (!plan_) {
+        plan_ = plan(process);
+        scene_.recorder.testify(process.id(), {properties::Restored{}});
+    }
     sim::Disk& disk = process.disk();
     for (const std::string& file : disk.files())
         if (raft::wal::recover(disk.read(file)).head.identity.cluster != new_cluster())

@@ -34,8 +34,10 @@ void WrapperRun::on_step() {
     if (process_.now() >= request_.deadline()) lose(events::LossReason::DeadlinePassed);
     for (const Notice notice : std::exchange(link_.effects.notices, {})) {
         const LocalTime kill = holder_.schedule().kill;
-        if (notice == Notice::StartJob) request_.granted(holder_.token(), kill);
-        if (notice == Notice::Extended && request_.holds()) request_.move_deadline(kill);
+        if (notice == Notice::StartJob)
+            request_.granted(holder_.token(), kill, link_.lease_since());
+        if (notice == Notice::Extended && request_.holds())
+            request_.move_deadline(kill, link_.lease_since());
         if (notice == Notice::KillJob && request_.holds()) lose(events::LossReason::SessionOver);
     }
     if (!request_.outcome() && holder_.phase() != Phase::Asking)

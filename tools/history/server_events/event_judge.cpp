@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
+#include "properties/facts/excuses.hpp"
 #include "support/text/text.hpp"
 #include "tools/history/server_events/event_reader.hpp"
 #include "tools/history/server_events/group_judge.hpp"
@@ -98,10 +99,7 @@ void add_group(std::vector<properties::Report>& sum, std::vector<properties::Rep
         group[i].violations += sum[i].violations;
         if (sum[i].first) group[i].first = sum[i].first;
     }
-    for (properties::Report& report : group)
-        report.verdict = report.first        ? properties::Verdict::Violated
-                         : report.checks > 0 ? properties::Verdict::Held
-                                             : properties::Verdict::NotExercised;
+    decide(group);
     sum = std::move(group);
 }
 

@@ -21,6 +21,7 @@ properties::Setup setup_for(const std::vector<NodeId>& members) {
     setup.drift_bound = {};  // all servers read the same clock
     setup.lossy = true;      // the faults are not known
     setup.recoverable = false;
+    setup.judges_ends = false;  // the events of callers are missing
     return setup;
 }
 

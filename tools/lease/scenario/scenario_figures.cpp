@@ -113,6 +113,7 @@ void add_notes_on(const LeaseRow& row, std::vector<std::string>& notes) {
             notes.push_back(fmt::format("With a lease of {}: {}.", row_name(row), what));
     };
     add(progress_doubt(row.tally.exercise(), row.tally.demands()));
+    for (const harness::DoubtfulKind& kind : row.tally.doubtful()) add(doubt_text(kind, row.tally));
     for (const harness::StrayCrash& crash : row.tally.stray_crashes()) add(stray_crash_text(crash));
     if (const auto open = std::ranges::count(row.takeovers, unbounded); open > 0)
         add(fmt::format("after {} of {} crashes, no worker got the lock before the run ended", open,

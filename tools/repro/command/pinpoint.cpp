@@ -48,9 +48,8 @@ const properties::Violation* violation_of(const Outcome& outcome,
     for (const auto& report : outcome.reports) {
         if (!report.first || (property && report.id != *property)) continue;
         const auto& candidate = *report.first;
-        const bool worse = found != nullptr && found->excused_by && !candidate.excused_by;
-        const bool same =
-            found != nullptr && found->excused_by.has_value() == candidate.excused_by.has_value();
+        const bool worse = found != nullptr && found->is_excused() && !candidate.is_excused();
+        const bool same = found != nullptr && found->is_excused() == candidate.is_excused();
         if (found == nullptr || worse || (same && candidate.at < found->at)) found = &candidate;
     }
     return found;

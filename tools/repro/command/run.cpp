@@ -157,7 +157,9 @@ Result<std::optional<sim::SimTime>> until_of(const std::string& text) {
 const properties::Violation* first_violation(const Outcome& outcome) {
     const properties::Violation* first = nullptr;
     for (const auto& report : outcome.reports) {
-        if (report.verdict != properties::Verdict::Violated || !report.first) continue;
+        if (report.verdict != properties::Verdict::Violated || !report.first ||
+            report.first->gives_way)
+            continue;
         if (first == nullptr || report.first->at < first->at) first = &*report.first;
     }
     return first;

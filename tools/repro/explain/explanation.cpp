@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "harness/built_in.hpp"
+#include "harness/verdict/tally.hpp"
 #include "properties/facts/property_traits.hpp"
 #include "sim/fault_parts.hpp"
 #include "tools/repro/explain/causality.hpp"
@@ -318,11 +319,11 @@ std::string sentence(std::string text) {
     return last == '.' ? text : text + ".";
 }
 
-/// Says which broken assumption excuses the violation, what broke it, and when. Returns an empty
+/// Says what excuses the violation, and for an assumption what broke it, and when. Returns an empty
 /// string if nothing excuses the violation.
 std::string excuse(const Telling& t) {
     const auto& need = t.violation.excused_by;
-    if (!need) return "";
+    if (!need) return excuse_text(t.violation);
     std::string text =
         fmt::format("the assumption {} for {}s, which {} needs, was broken",
                     properties::to_string(need->assumption), properties::to_string(need->kind),
@@ -377,7 +378,7 @@ std::string cause_of(const Telling& t) {
                            : "";
     if (!t.pivot.empty()) text += (text.empty() ? "" : " ") + sentence(t.pivot);
     std::string next;
-    if (t.violation.excused_by)
+    if (t.violation.is_excused())
         next = "The violation is excused: " + sentence(excuse(t));
     else if (t.delay_explains)
         next = "That delay can explain the failure.";
@@ -490,7 +491,7 @@ Explanation explain(const Outcome& outcome, const scenario::Resolved& settings,
     out.begins = out.story.front().at;
     out.harm = t.harm.empty() ? violation.evidence : t.harm;
     out.cause = of_worker != nullptr ? of_worker->cause : cause_of(t);
-    out.looks_like = violation.excused_by ? excuse(t) : t.looks_like;
+    out.looks_like = violation.is_excused() ? excuse(t) : t.looks_like;
     // No event tells what the store of a user's worker did.
     if (settings.workload.worker.empty()) out.fencing = t.fencing;
     out.processes = t.focus.processes;

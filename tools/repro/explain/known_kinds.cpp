@@ -34,6 +34,7 @@ constexpr std::pair<properties::PropertyId, std::string_view> known_kinds[] = {
     {Lock1, "granted-while-held"},
     {Lock2, "token-not-higher"},
     {Lock3, "expired-early"},
+    {Lock3, "ended-early"},
     {Lock3, "expiry-not-proposed"},
     {Lock5, "release-not-applied"},
     {Grant1, "grant-lost"},

@@ -131,7 +131,7 @@ private:
     bool fails(const Outcome& outcome) const {
         for (const auto& report : outcome.reports)
             if (report.id == violation_.id && report.first)
-                return report.first->excused_by.has_value() == violation_.excused_by.has_value();
+                return report.first->is_excused() == violation_.is_excused();
         return false;
     }
 

@@ -65,7 +65,7 @@ void Storyteller::violation(const properties::Violation& violation) {
     at_ = violation.at;
     process_ = {};
     const auto& property = properties::describe(violation.id);
-    const bool excused = violation.excused_by.has_value();
+    const bool excused = violation.is_excused();
     say(excused ? "EXCUSED" : "VIOLATED",
         fmt::format("{} {}: {}", property.code, property.name, violation.evidence),
         excused ? Tone::Warn : Tone::Bad, Weight::Important, "");

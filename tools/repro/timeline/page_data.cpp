@@ -3,6 +3,7 @@
 #include "core/base/assert.hpp"
 #include "core/base/format.hpp"
 #include "harness/verdict/describe.hpp"
+#include "harness/verdict/tally.hpp"
 #include "properties/facts/property.hpp"
 #include "support/text/base64.hpp"
 #include "tools/repro/explain/chronicle.hpp"
@@ -135,9 +136,8 @@ const properties::Violation* main_violation(const Outcome& outcome,
         if (options.explanation && options.explanation->property == report.id)
             return &*report.first;
         // Prefer violations that are not excused, then the earliest.
-        if (found == nullptr || (found->excused_by && !report.first->excused_by) ||
-            (found->excused_by.has_value() == report.first->excused_by.has_value() &&
-             report.first->at < found->at))
+        if (found == nullptr || (found->is_excused() && !report.first->is_excused()) ||
+            (found->is_excused() == report.first->is_excused() && report.first->at < found->at))
             found = &*report.first;
     }
     return found;
@@ -300,14 +300,10 @@ private:
             if (!report.first) continue;
             const std::string code(properties::code_of(report.id));
             const auto& expected = settings_.expected_violations;
-            std::string excuse;
-            if (const auto& need = report.first->excused_by)
-                excuse = fmt::format("{}({})", properties::to_string(need->assumption),
-                                     properties::to_string(need->kind));
             all.push_back({{"id", code},
                            {"name", properties::describe(report.id).name},
                            {"at", us(report.first->at)},
-                           {"excused", excuse},
+                           {"excused", excuse_name(*report.first)},
                            {"text", shortened(report.first->evidence, 1'000)},
                            {"times", report.violations},
                            {"expected", std::ranges::find(expected, code) != expected.end()}});

@@ -272,7 +272,7 @@ private:
             TraceRecord& record =
                 add(report.first->at, Phase::Instant,
                     fmt::format("{} {} {}", property.code, property.name,
-                                report.first->excused_by ? "excused" : "violated"),
+                                report.first->is_excused() ? "excused" : "violated"),
                     "violation", world);
             record.track = track_of(TroubleFamily, 0);
             record.global = true;

@@ -4,6 +4,7 @@
 #include "harness/effects.hpp"
 #include "harness/meters/marks.hpp"
 #include "harness/worker_run.hpp"
+#include "properties/facts/excuses.hpp"
 #include "properties/facts/named_promises.hpp"
 #include "scenarios/world/fingerprint_words.hpp"
 #include "scenarios/world/payloads.hpp"
@@ -94,13 +95,12 @@ void add_marks(const Run& run, harness::Outcome& outcome) {
         marks.push_back({mark_of_promise(run.plan.promises[promise].name), 1});
 }
 
-/// A violation of a property that the matcher does not ask for would be dropped. So the run has
-/// not tested that property, and no report may say that it held.
-void drop_undemanded(const std::vector<std::string>& demands, const Evidence& evidence,
-                     harness::Outcome& outcome) {
-    for (properties::Report& one : outcome.reports)
+/// A property that the matcher does not ask for is not judged, so no report may say that it held.
+void leave_out_undemanded(const std::vector<std::string>& demands, const Evidence& evidence,
+                          harness::Outcome& outcome) {
+    for (const properties::Report& one : outcome.reports)
         if (!is_demanded(demands, one.id, one.first ? one.first->kind : "", evidence))
-            one = {one.id, properties::Verdict::NotExercised, {}, 0, 0, one.needs, false};
+            outcome.excuses.push_back({properties::ExcuseId::LeftOut, one.id});
     using harness::Effect, properties::PromiseId;
     for (const auto& [promise, left_out] :
          {std::pair{PromiseId::ExclusionUnderFencing, Effect::ExclusionLeftOut},
@@ -198,25 +198,26 @@ bool Application::wind_down() {
 }
 
 void Application::report_objections(harness::Outcome& outcome) const {
-    using enum properties::Verdict;
     const std::array was_judged{
         evidence.has(Evidence::JudgedExclusion), evidence.has(Evidence::JudgedUpdate),
         !evidence.promises.empty() || !evidence.checks.empty(), end.has_judged_end()};
     for (std::size_t rule = 0; rule < properties_of_rules.size(); ++rule) {
         const PropertyId id = properties_of_rules.at(rule);
-        properties::Report& verdict = outcome.reports.at(static_cast<std::size_t>(id));
-        if (verdict.verdict == Violated) continue;  // a user's service has its own promises, too
+        properties::Report& report = outcome.reports.at(static_cast<std::size_t>(id));
+        // A user's service has its own promises, too.
+        if (report.verdict == properties::Verdict::Violated) continue;
         const auto found =
             std::ranges::find(objections(), static_cast<Rule>(rule), &Objection::rule);
-        if (found == objections().end()) {
-            if (was_judged.at(rule) && would_hear(static_cast<Rule>(rule)))
-                verdict = {id, Held, std::nullopt, 0, 1, {}};
+        const bool has_objected = found != objections().end();
+        if (!has_objected && !(was_judged.at(rule) && would_hear(static_cast<Rule>(rule))))
             continue;
-        }
+        // The application has judged this by itself, and has assumed nothing.
+        std::erase_if(outcome.excuses, [id](const auto& excuse) { return excuse.only == id; });
+        report = {.id = id, .first = {}, .checks = has_objected ? 0U : 1U, .needs = {}};
+        if (!has_objected) continue;
         const Moment& moment = moments_.at(static_cast<std::size_t>(found - objections().begin()));
-        const properties::Violation first{id,          moment.at,    moment.events,
-                                          found->harm, std::nullopt, kind_of(*found)};
-        verdict = {id, Violated, first, 1, 1, {}};
+        add_violation(report,
+                      {id, moment.at, moment.events, found->harm, std::nullopt, kind_of(*found)});
         harness::WorkerFailure failure{id, found->cause, {}};
         for (const Note note : found->notes)
             failure.notes.push_back({sim::SimTime() + line(note).at, process_of(line(note).actor),
@@ -235,7 +236,7 @@ void Application::report(harness::Outcome& outcome) const {
             name_locks_in(text->text, outcome.lock_names);
     add_marks(*this, outcome);
     report_objections(outcome);
-    if (!job_->demands.empty()) drop_undemanded(job_->demands, evidence, outcome);
+    if (!job_->demands.empty()) leave_out_undemanded(job_->demands, evidence, outcome);
     if (!evidence.has(Evidence::UsedToken))
         outcome.effects.add(harness::Effect::RunsWithoutFencing);
     job_->evidence.add(evidence);

@@ -1,10 +1,13 @@
 // Test::explore and Test::run: the seeds of a test, and their verdict.
 #include "core/base/format.hpp"
+#include "harness/built_in.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/debugger.hpp"
 #include "harness/effects.hpp"
 #include "harness/judge.hpp"
+#include "harness/services.hpp"
 #include "harness/verdict/promises.hpp"
+#include "properties/facts/excuses.hpp"
 #include "scenarios/scenario_values.hpp"
 #include "support/text/text.hpp"
 #include "tools/repro/fingerprint.hpp"
@@ -14,6 +17,7 @@
 #include "tools/testing/common/search.hpp"
 #include "tools/testing/common/test_framework.hpp"
 #include "tools/testing/explore/known_plan.hpp"
+#include "tools/testing/explore/late_write.hpp"
 #include "tools/testing/explore/stretch.hpp"
 
 #include <algorithm>
@@ -54,6 +58,9 @@ private:
         std::uint64_t seed = 0;  ///< the first one that fails in this way
         bool expected = false;   ///< by the scenario
         std::string report = {};
+        /// A store without full fencing has accepted a late write. That violates no property,
+        /// because the store has promised nothing else. But it breaks MutualExclusion().
+        bool is_unfenced_write = false;
     };
 
     void take_seed_from_environment();
@@ -90,6 +97,7 @@ private:
     std::uint64_t runs_ = 0;
     Evidence evidence_;
     std::set<PropertyId> judged_;
+    std::vector<std::pair<PropertyId, std::string>> doubts_;  ///< of settings that are too tight
     std::set<std::string> marks_;
     bool faults_fired_ = false;
     Risks risks_;
@@ -154,6 +162,8 @@ void Exploration::run_next() {
         const auto same = [&](const Failure& f) { return f.why == why && f.expected == expected; };
         if (std::ranges::none_of(failures_, same)) failures_.push_back({why, seed, expected});
     }
+    if (has_unfenced_write(outcome) && std::ranges::none_of(failures_, &Failure::is_unfenced_write))
+        failures_.push_back({{PropertyId::Fence1, ""}, seed, false, "", true});
     for (const properties::Report& report : outcome.reports)
         if (report.first && report.first->kind == wrong_test) invalid_ = report.first->evidence;
     if (!job_->story_of_assertion.empty()) {
@@ -165,6 +175,9 @@ void Exploration::run_next() {
              job_->story_of_assertion + (line.empty() ? "" : "reproduce\n" + line)});
         return;
     }
+    // Only a user's code can keep a run from repeating.
+    if (plan_.turns.empty() && !harness::find_service(scenario_.service)->built_in_as.empty())
+        return;
     if (runs_ == 1) first_digest_ = outcome.digest;
     const bool news = failures_.size() > known;
     if (news || runs_ % seeds_for_a_repeat == 2) require_repeat(seed, outcome.digest);
@@ -174,8 +187,15 @@ void Exploration::run_next() {
 
 void Exploration::count(const harness::Outcome& outcome) {
     evidence_.add(job_->evidence);
-    for (const properties::Report& report : outcome.reports)
-        if (harness::shows_promise(outcome, report)) judged_.insert(report.id);
+    for (const properties::Report& report : outcome.reports) {
+        // An adversary measures no risks. It counts a check only if that could have failed.
+        if (harness::is_of_adversary(outcome) ? report.verdict == properties::Verdict::Held
+                                              : harness::shows_promise(outcome, report))
+            judged_.insert(report.id);
+        if (doubt_about(report) != nullptr)
+            doubts_.emplace_back(report.id, fmt::format("seed {}: {}", outcome.seed,
+                                                        harness::doubt_of_run(outcome, {})));
+    }
     for (const harness::MarkCount& mark : outcome.marks)
         if (mark.reached > 0) marks_.insert(mark.mark);
     for (const harness::FaultCount& fault : outcome.faults) faults_fired_ |= fault.started > 0;
@@ -197,6 +217,7 @@ CheckResult Exploration::check(std::vector<std::string> names) {
     using enum CheckResult::Kind;
     for (const auto id : must_hold_) names.emplace_back(properties::code_of(id));
     Failure* failure = find([&](const Failure& one) {
+        if (one.is_unfenced_write) return std::ranges::count(names, mutual_exclusion) > 0;
         return !one.why.property ||
                is_demanded(names, *one.why.property, one.why.kind, evidence_, one.expected);
     });
@@ -215,6 +236,8 @@ CheckResult Exploration::check(std::vector<std::string> names) {
 
 /// Returns why the runs prove too little, or "".
 std::string Exploration::doubt(const std::vector<std::string>& names) const {
+    for (const auto& [id, why] : doubts_)
+        if (is_demanded(names, id, "", evidence_)) return why;
     if (seed_was_given_) return "";  // one seed only shows whether its failure is gone
     if (!evidence_.has(Evidence::Granted)) return "no worker ever got a lock";
     if (!scenario_.faults.empty() && !faults_fired_)
@@ -235,7 +258,9 @@ std::string Exploration::doubt(const std::string& name) const {
     if (ids.empty() || name == mutual_exclusion || ids.front() == PropertyId::Fence2) {
         std::string why = doubt_about(plan_, evidence_, name);
         if (!why.empty() || name != mutual_exclusion) return why;
-        if (judged_.contains(PropertyId::Fence1)) return "";
+        // An adversary has no store, and judges the tokens that a store would rely on.
+        const bool has_store = !harness::is_adversary(scenario_.service);
+        if (judged_.contains(has_store ? PropertyId::Fence1 : PropertyId::Lock2)) return "";
     }
     if (judged_.contains(ids.front())) return "";
     return fmt::format(
@@ -327,6 +352,11 @@ std::string Exploration::tell(const Failure& failure) const {
 
 const std::string& Exploration::report_of(Failure& failure) {
     const KnownPlan known(job_);
+    if (failure.report.empty() && failure.is_unfenced_write) {
+        const std::string line = repeat_line(failure.seed);
+        failure.report = unfenced_write_report(scenario_, failure.seed) +
+                         (line.empty() ? "" : "reproduce\n" + line);
+    }
     if (failure.report.empty()) failure.report = lack_of_time(failure);
     if (failure.report.empty()) failure.report = tell(failure);
     return failure.report;

@@ -8,6 +8,7 @@
 #include "harness/services.hpp"
 #include "properties/facts/named_promises.hpp"
 #include "scenarios/scenario_toml.hpp"
+#include "scenarios/services/adversary/adversary_service.hpp"
 #include "scenarios/services/lockstepd/lockstepd_service.hpp"
 #include "scenarios/world/fingerprint_words.hpp"
 #include "tools/testing/common/last_words.hpp"
@@ -152,6 +153,8 @@ bool is_demanded(const std::vector<std::string>& names, PropertyId id, std::stri
 
 KnownPlan::KnownPlan(std::shared_ptr<Job> job) : job_(std::move(job)) {
     harness::add_built_in("lockstepd", services::make_lockstepd, services::lockstepd_face());
+    harness::add_built_in(services::adversary::service_name, services::make_adversary,
+                          services::adversary_face());
     harness::own_workers().push_front(worker_for(worker_of_test, job_));
 }
 

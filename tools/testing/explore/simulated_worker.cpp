@@ -1,5 +1,6 @@
 // Runs a user's function on the fiber of one of Lockstep's workers.
 #include "core/base/format.hpp"
+#include "properties/facts/testimony.hpp"
 #include "scenarios/world/payloads.hpp"
 #include "sim/network.hpp"
 #include "tools/testing/common/life.hpp"
@@ -162,6 +163,14 @@ Token SimulatedWorker::take(Strand& /*strand*/, const NamedLock& lock, Duration 
                             const std::stop_token& cancel) {
     const LocalTime until = after(limit);
     const Duration lease = app_.settings.ttl;
+    using Phase = properties::Waiting::Phase;
+    const auto report_wait = [&](Phase phase) {
+        if (app_.settings.workload.served_within)
+            base_.recorder.testify(
+                process_.id(),
+                {properties::Waiting{lock.number, phase, LockId(lock.number), limit}});
+    };
+    report_wait(Phase::Asks);
     while (true) {
         world::Acquired answer{};
         bool is_piece = false;
@@ -175,15 +184,20 @@ Token SimulatedWorker::take(Strand& /*strand*/, const NamedLock& lock, Duration 
             is_piece = piece < left;
             answer = base_.ask(LockId(lock.number), std::min(left, piece));
         });
-        if (answer.granted()) return answer.token.value;
+        if (answer.granted()) {
+            report_wait(Phase::Ends);
+            return answer.token.value;
+        }
         // The real client mostly waits on, also in a new session.
         const bool goes_on = answer.outcome == AcquireOutcome::SessionOver
                                  ? base_.prng.below(4) != 0
                              : answer.outcome == AcquireOutcome::LimitReached ? !base_.stopping
                                                                               : is_piece;
         if (!goes_on || process_.now() >= until || cancel.stop_requested() ||
-            (cancel.stop_possible() && base_.stopping))
+            (cancel.stop_possible() && base_.stopping)) {
+            report_wait(Phase::Ends);
             return no_token;
+        }
         if (answer.outcome != AcquireOutcome::TimedOut)
             mortal([&] { process_.sleep(lease / 100); });
     }
