@@ -47,7 +47,7 @@ install(DIRECTORY docs TYPE DOC)
 # docs/performance.md links to this page.
 install(FILES tests/mutants/harmless.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/tests/mutants)
 # The README links to this test.
-install(FILES tests/testing/two_promises_test.cpp DESTINATION ${CMAKE_INSTALL_DOCDIR}/tests/testing)
+install(FILES tests/two_promises_test.cpp DESTINATION ${CMAKE_INSTALL_DOCDIR}/tests)
 # The manual links to the examples, but many containers leave out the folder of documents.
 foreach(folder ${CMAKE_INSTALL_DATADIR}/lockstep ${CMAKE_INSTALL_DOCDIR})
   install(DIRECTORY examples DESTINATION ${folder} USE_SOURCE_PERMISSIONS

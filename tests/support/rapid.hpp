@@ -21,6 +21,13 @@ inline rc::detail::TestParams at_most_cases(int cases) {
     return params;
 }
 
+/// For a property that needs this many cases, whatever the usual number is.
+inline rc::detail::TestParams with_cases(int cases) {
+    rc::detail::TestParams params = rc::detail::configuration().testParams;
+    params.maxSuccess = cases;
+    return params;
+}
+
 /// For a law whose cases take up to seconds. LOCKSTEP_LAW_CASES can ask for any other number. A
 /// failing case is not shrunk, because that would take minutes.
 inline rc::detail::TestParams cases_of_law(int usual) {

@@ -1,0 +1,100 @@
+// The two promises that Lockstep was built for, on its own Raft lock service: mutual exclusion
+// under fencing, and no lost grant. RapidCheck draws settings and faults, and shrinks a failure.
+// `script/mutants --promises` shows which planted bugs these tests catch.
+#include "tests/support/effort.hpp"
+#include "tests/support/rapid.hpp"
+#include "tools/testing/rapidcheck.hpp"
+
+#include <chrono>
+#include <string>
+
+namespace lockstep::test::two_promises {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// Most bugs break a rule behind the promises, such as Raft's, long before a client is harmed. So
+/// NoViolation() asserts those rules, too.
+Promise the_promises() {
+    return MutualExclusion() && NoLostGrant() && NoViolation();
+}
+
+/// One run, in which a holder is paused just before its write, and other things go wrong.
+Runs drawn_run(Test test, const rc::Gen<Changes>& workload = rc::gen::just(Changes())) {
+    test = test.with(*gen::options());
+    test = test.with(*workload);
+    test = test.with(*gen::late_write());
+    test = test.with(*gen::troubles());
+    return test.run(*gen::seed());
+}
+
+/// A pass proves little if the faults were harmless, so this counts the cases that had a risk.
+void require_promises(const std::string& name, int cases, const Test& test,
+                      const rc::Gen<Changes>& workload) {
+    int late_writes = 0;
+    int grants_at_risk = 0;
+    const auto property = [&] {
+        const Runs run = drawn_run(test, workload);
+        gen::require(run, the_promises());
+        if (run.had_late_write()) ++late_writes;
+        if (run.had_grant_at_risk()) ++grants_at_risk;
+    };
+    check_property(name, property, with_cases(cases));
+    CHECK(late_writes * 3 >= cases);
+    CHECK(grants_at_risk * 3 >= cases);
+}
+
+struct Layer {
+    std::string name;
+    int cases = 0;
+};
+
+/// A worker like those that users write.
+void add_to_balance(Worker& me) {
+    auto lock = me.locks().acquire("account");
+    if (!lock) return;
+    auto balance = me.store().read("balance", lock->token());
+    me.sleep(100ms);
+    if (balance) me.store().write("balance", *balance + 1, lock->token());
+}
+
+}  // namespace
+
+TEST_CASE("two promises: under pauses, drift, partitions and failovers", "[rapid]") {
+    require_promises("faults", few_or_all(300, 2'000), Test("calm"), gen::workload());
+}
+
+TEST_CASE("two promises: against an adversary that orders each message and sync", "[rapid]") {
+    // Each layer adds a part: the lock table, the HTTP service, and its real client.
+    const Layer layer =
+        GENERATE(Layer{"raft", 10}, Layer{"server", 25}, Layer{"node", 7}, Layer{"client", 2});
+    const int cases = layer.cases * few_or_all(1, 7);
+    int drawn = 0;
+    const auto property = [&] {
+        ++drawn;
+        // Lockstep shrinks the adversary's moves itself. Raft alone has no locks.
+        const Runs runs = Test("adversary-" + layer.name).explore(10, *gen::seed());
+        gen::require(runs, layer.name == "raft" ? NoViolation() : the_promises());
+    };
+    check_property("adversary " + layer.name, property, with_cases(cases));
+    CHECK(drawn <= cases * 2);  // RapidCheck draws again if a case has not tested a promise
+}
+
+TEST_CASE("two promises: with a worker of your own", "[rapid]") {
+    const Test test = Test("calm").workers(3, add_to_balance);
+    require_promises("own workers", few_or_all(30, 150), test, rc::gen::just(Changes()));
+}
+
+TEST_CASE("two promises: without fencing, the same faults break the first one", "[rapid]") {
+    const Test test = GENERATE(Test("calm"), Test("calm").workers(3, add_to_balance));
+    bool is_broken = false;
+    const auto look = [&] {
+        if (is_broken) return;
+        const Runs run = drawn_run(test.set("resource.fencing", "none"));
+        is_broken = run.check(MutualExclusion()).kind() == CheckResult::Kind::Violated;
+    };
+    check_property("without fencing", look, with_cases(50));
+    CHECK(is_broken);
+}
+
+}  // namespace lockstep::test::two_promises
