@@ -1,47 +1,14 @@
 // Tests that Lockstep gives the right verdict on scenarios that a user might write.
-#include "tests/cli/program.hpp"
+#include "tests/gate/verdict_cases.hpp"
 #include "tests/support/effort.hpp"
 
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
-#include <initializer_list>
 #include <string>
 
 namespace lockstep::test::true_verdicts {
 namespace {
-
-using program::Answer;
-using program::says;
-
-/// A temporary folder with copies of the scenario files in tests/gate/files/verdicts.
-class Cases : public program::Folder {
-public:
-    Cases() {
-        std::filesystem::copy(std::string(places::source_dir) + "/tests/gate/files/verdicts",
-                              path());
-    }
-
-    /// Runs the command, and checks its exit code. The output must contain each of `words`. If a
-    /// word starts with "!", the output must not contain the text after the "!".
-    void expect(const std::string& arguments, int code,
-                std::initializer_list<std::string> words) const {
-        const Answer answer = lockstep_says(arguments);
-        INFO(arguments << "\n" << answer.out);
-        CHECK(answer.code == code);
-        for (const std::string& word : words) {
-            INFO(word);
-            const bool is_wanted = !word.starts_with('!');
-            CHECK(says(answer, word.substr(is_wanted ? 0 : 1)) == is_wanted);
-        }
-    }
-    void gate(const std::string& arguments, int code,
-              std::initializer_list<std::string> words) const {
-        expect("gate " + arguments + " --base x --jobs 1 --no-shrink" +
-                   few_or_all(" --corpus 4 --seeds 2", ""),
-               code, words);
-    }
-};
 
 TEST_CASE("verdicts: a run lasts for several turns of its workload") {
     const Cases cases;
@@ -160,7 +127,7 @@ TEST_CASE("verdicts: times of minutes neither fail the core nor hide a danger") 
     cases.expect("run many-locks-held-long.toml --seed 5", 0, {});
     cases.expect("run burst-of-entries.toml", 0, {});
     cases.expect("run leader-past-hold-max.toml", 1, {"FENCE-2"});
-    cases.expect("run late-fault-without-recovery.toml", 1, {});
+    cases.expect("run late-fault-without-recovery.toml", 1, {"FENCE-2"});
     cases.expect("run late-trigger.toml", 0, {"1 pause"});
     cases.gate("rivals-at-rest.toml", 0, {"before another client could get the lock"});
 }
@@ -210,7 +177,7 @@ TEST_CASE("verdicts: time limits allow for coarse timers and distant servers") {
     const Cases cases;
     cases.gate("coarse-timers-deadline.toml", 0, {"!progress was not tested"});
     cases.gate("distant-servers.toml", 0, {"!progress was not tested"});
-    cases.gate("coarse-timers-election.toml", 0,
+    cases.gate("coarse-timers-election.toml", 4,
                {"too few different election timeouts", "nobody got a lock"});
     cases.write("slow.toml", R"(service = "lockstepd"
         disk.sync = "900ms"
@@ -271,27 +238,27 @@ TEST_CASE("verdicts: time limits allow for frequent snapshots on a slow disk") {
     cases.expect("run s.toml", 0, {"!progress was not tested"});
 }
 
-TEST_CASE("verdicts: a lease that is too short for the real client is no failure of the core") {
+TEST_CASE("verdicts: a lease that is too short for the real client makes a run inconclusive") {
     const Cases cases;
     cases.write("s.toml", R"(service = "lockstepd"
         service_settings.client = "wrapper"
         network.delay = "45ms"
         lease.ttl = "1s"
         workload.wait_max = "0s")");
-    cases.expect("run s.toml", 0, {"progress was not tested", "Raise lease.ttl"});
+    cases.expect("run s.toml", 4, {"may be too tight", "Raise lease.ttl"});
     cases.expect("run s.toml --set lease.ttl=3s", 0, {"!progress was not tested"});
     // A single server is quick enough, so a late call is not excused.
     cases.expect("run s.toml --set cluster.servers=1 --set run.slack=20ms", 1, {"AVAIL-1"});
 }
 
-TEST_CASE("verdicts: a forwarded call that outlasts an election timeout gets a warning") {
+TEST_CASE("verdicts: a forwarded call that outlasts an election timeout is inconclusive") {
     const Cases cases;
     cases.write("s.toml", R"(service = "lockstepd"
         lease.renew_every = "900us"
         network.delay = "250ms"
         raft.election_timeout_max = "23s")");
     const std::string run = "run s.toml --seed 2147";
-    cases.expect(run, 0,
+    cases.expect(run, 4,
                  {"a server forwards", "Raise raft.election_timeout_min", "!raft.heartbeat"});
     cases.expect(run + " --set raft.election_timeout_min=2s", 0, {"!progress was not tested"});
     cases.expect(run + " --set run.slack=300ms", 1, {"AVAIL-1"});
@@ -299,7 +266,7 @@ TEST_CASE("verdicts: a forwarded call that outlasts an election timeout gets a w
         service_settings.client = "wrapper"
         network.delay = "250ms..300ms"
         workload.wait_max = "0s")");
-    cases.expect("run attempts.toml --seed 3", 0, {"a server forwards"});
+    cases.expect("run attempts.toml --seed 3", 4, {"a server forwards"});
 }
 
 TEST_CASE("verdicts: a queue may be longer than the list of waiters that a server shows") {

@@ -51,7 +51,8 @@ struct Election {
     std::string alarms() {
         std::string codes;
         for (const Report& report : story.at(now).end())
-            if (report.first) codes += (codes.empty() ? "" : " ") + std::string(code_of(report.id));
+            if (report.verdict == Verdict::Violated)
+                codes += (codes.empty() ? "" : " ") + std::string(code_of(report.id));
         return codes;
     }
 
@@ -114,7 +115,7 @@ TEST_CASE("luck: only a leader excuses the other time limits") {
     }
     SECTION("there is one") {
         election.round(5, 6);
-        CHECK(election.story.end(Live1).verdict == Verdict::NotExercised);
+        CHECK(election.story.end(Live1).verdict == Verdict::Excused);
     }
     SECTION("and not for long") {
         election.round(5, 6);

@@ -50,6 +50,10 @@ public:
             suite_.on(stamp, lockstep::test::as_event(event));
         return *this;
     }
+    Story& hears(sim::ProcessId process, const Testimony& testimony) {
+        suite_.on({now_, process, ordinal_}, testimony);
+        return *this;
+    }
     Story& breaks(Assumption assumption, sim::ProcessKind kind) {
         return by(sim::ProcessId(), sim::AssumptionBroken{assumption, kind});
     }

@@ -55,4 +55,39 @@ TEST_CASE("clusters: without fencing a lost update is found and its plan shrunk"
     CHECK(faults_left <= 2);
 }
 
+TEST_CASE("generators: a late write that the store accepts breaks mutual exclusion") {
+    const auto result = [](const std::string& fencing, const Promise& promise) {
+        return Test("calm")
+            .set("resource.fencing", fencing)
+            .fault("kind=pause aim=trigger when.point=before-write at=5s for=20s")
+            .run(1)
+            .check(promise);
+    };
+    const CheckResult unfenced = result("none", MutualExclusion());
+    CHECK(unfenced.kind() == CheckResult::Kind::Violated);
+    CHECK(unfenced.text().find("accepted a write with token") != std::string::npos);
+    CHECK(result("none", NoLostGrant()));
+    CHECK(result("fenced", MutualExclusion()));
+    CHECK(Test("fencing-writes-only").run(1).check(MutualExclusion()).kind() ==
+          CheckResult::Kind::Violated);
+}
+
+TEST_CASE("generators: an adversary's pass counts for the promises that its layer has") {
+    CHECK(Test("adversary-server").explore(5).check(MutualExclusion() && NoLostGrant()));
+    const Runs raft = Test("adversary-raft").explore(5);
+    CHECK(raft.check(NoViolation()));
+    CHECK(raft.check(NoLostGrant()).kind() == CheckResult::Kind::NotExercised);
+}
+
+TEST_CASE("generators: a limit that is missed under tight settings is no pass") {
+    const Runs runs = Test("calm")
+                          .set("service", "lockstepd")
+                          .with({{"service_settings.client=wrapper", "network.delay=45ms",
+                                  "lease.ttl=1s", "workload.wait_max=0s"},
+                                 {}})
+                          .run(1);
+    CHECK(runs.check(NoViolation()).kind() == CheckResult::Kind::NotExercised);
+    CHECK(runs.check(NoViolation()).text().find("lease.ttl") != std::string::npos);
+}
+
 }  // namespace lockstep::test::workers
