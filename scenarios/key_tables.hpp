@@ -12,5 +12,8 @@ std::vector<std::string> setting_keys();
 /// Returns all keys that a [[fault]] can have, such as `for` and `when.nth`.
 std::vector<std::string> fault_keys();
 std::vector<std::string> operation_keys();
+/// True if the key is a plain setting, or belongs to a table that scenarios have. The rest of the
+/// key may be misspelled.
+bool is_in_known_table(const std::string& key);
 
 }  // namespace lockstep::scenario

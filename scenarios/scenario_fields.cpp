@@ -233,6 +233,18 @@ std::vector<std::string> setting_keys() {
     return set.keys;
 }
 
+/// The tables that setting_keys() leaves out.
+constexpr std::array further_tables{"fault",      "operation",        "expect",
+                                    "properties", "service_settings", "draw"};
+
+bool is_in_known_table(const std::string& key) {
+    const auto table_of = [](std::string_view one) {
+        return one.substr(0, one.find_first_of(".["));
+    };
+    return std::ranges::count(setting_keys(), table_of(key), table_of) > 0 ||
+           std::ranges::count(further_tables, table_of(key)) > 0;
+}
+
 std::vector<std::string> fault_keys() {
     Setter set{};
     sim::Fault fault;
@@ -341,9 +353,7 @@ std::optional<std::string> set_value(Scenario& scenario, std::string_view key,
     visit_repro(repro, set);
     if (key.starts_with("repro.") && set.found && !set.error) scenario.repro = repro;
     if (set.found) return set.error;
-    for (const char* list :
-         {"fault", "operation", "expect", "properties", "service_settings", "draw"})
-        set.keys.emplace_back(list);
+    set.keys.insert(set.keys.end(), further_tables.begin(), further_tables.end());
     return unknown_key(key, set.keys);
 }
 

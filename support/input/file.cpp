@@ -97,4 +97,27 @@ std::vector<std::string> expand_paths(const std::vector<std::string>& arguments)
     return paths;
 }
 
+Result<std::vector<std::string>> files_below(const std::string& folder, const std::string& ending) {
+    namespace fs = std::filesystem;
+    std::vector<std::string> files;
+    std::set<fs::path> seen;
+    for (std::set<fs::path> unread{folder}; !unread.empty();) {
+        const fs::path next = unread.extract(unread.begin()).value();
+        std::error_code failed;
+        if (!seen.insert(fs::weakly_canonical(next, failed)).second) continue;
+        for (fs::directory_iterator entry(next, failed), end; !failed && entry != end;
+             entry.increment(failed)) {
+            const std::string name = entry->path().filename().string();
+            if (std::error_code broken_link; entry->is_directory(broken_link)) {
+                if (!name.starts_with('.')) unread.insert(entry->path());
+            } else if (name.ends_with(ending)) {
+                files.push_back(entry->path().string());
+            }
+        }
+        if (failed) return Error{"cannot read this folder: " + failed.message(), next.string()};
+    }
+    std::ranges::sort(files);
+    return files;
+}
+
 }  // namespace lockstep::data

@@ -40,4 +40,8 @@ private:
 /// them gives the error.
 std::vector<std::string> expand_paths(const std::vector<std::string>& arguments);
 
+/// Returns the sorted paths of the files in a folder and its subfolders whose names have this
+/// ending. Leaves out hidden subfolders. Follows links, but reads each folder only once.
+Result<std::vector<std::string>> files_below(const std::string& folder, const std::string& ending);
+
 }  // namespace lockstep::data

@@ -5,8 +5,12 @@
 #include "harness/services.hpp"
 #include "harness/unused_settings.hpp"
 #include "harness/verdict/set_options.hpp"
+#include "scenarios/fault_file.hpp"
+#include "scenarios/key_tables.hpp"
+#include "scenarios/scenario_toml.hpp"
 #include "scenarios/scenario_values.hpp"
 #include "support/input/document.hpp"
+#include "support/input/file.hpp"
 #include "support/text/lengths.hpp"
 #include "support/text/paths.hpp"
 #include "support/text/text.hpp"
@@ -51,32 +55,59 @@ ExitCode bad_input(const Error& error) {
 
 namespace {
 
-/// If `name` is a folder with scenario files, returns their sorted paths. Otherwise returns {name}.
-/// A built-in scenario takes precedence over a folder with the same name.
-std::vector<std::string> files_or_name(const std::string& name) {
+/// Returns why a TOML file in a subfolder is not run, or "". Subfolders may also hold regressions,
+/// the results of an earlier gate, and the settings of other programs.
+std::string_view why_left_out(const std::string& path) {
+    const auto keys = scenario::load_settings(path);
+    if (!keys || keys.value().empty()) return "";
+    const auto has = [&](const auto& is_wanted) {
+        return std::ranges::any_of(keys.value(),
+                                   [&](const auto& one) { return is_wanted(one.field.key); });
+    };
+    if (has([](const std::string& key) { return key.starts_with("repro."); }) ||
+        scenario::is_repro_of_programs(path))
+        return "it is a repro";
+    return has(scenario::is_in_known_table) ? "" : "it has no key of a scenario";
+}
+
+/// What one argument stands for.
+struct Selected {
+    std::vector<std::string> scenarios;
+    std::vector<std::string> left_out = {};  ///< each is a path with the reason
+};
+
+/// A folder stands for the scenario files in it and its subfolders. Anything else, and a folder
+/// without scenarios, stands for itself. A built-in scenario takes precedence over a folder.
+Result<Selected> selected_by(const std::string& name) {
     namespace fs = std::filesystem;
-    std::vector<std::string> files;
-    if (std::ranges::count(harness::embedded_files(), name, &harness::CatalogueFile::name) > 0)
-        return {name};
-    std::error_code error;
-    for (fs::directory_iterator entry(name, error); !error && entry != fs::directory_iterator();
-         entry.increment(error)) {
-        const std::string file = entry->path().filename().string();
-        if (file.ends_with(".toml") && !file.starts_with('.') && file != "lockstep.toml" &&
-            file != "known.toml")
-            files.push_back(entry->path().string());
+    if (std::error_code error;
+        !fs::is_directory(name, error) ||
+        std::ranges::count(harness::embedded_files(), name, &harness::CatalogueFile::name) > 0)
+        return Selected{{name}};
+    const auto paths = data::files_below(name, ".toml");
+    if (!paths) return paths.error();
+    Selected selected;
+    for (const std::string& path : paths.value()) {
+        const std::string file = fs::path(path).filename().string();
+        if (file.starts_with('.') || file == "lockstep.toml" || file == "known.toml") continue;
+        if (const auto why = fs::path(name) / file == path ? "" : why_left_out(path); why.empty())
+            selected.scenarios.push_back(path);
+        else
+            selected.left_out.push_back(fmt::format("{} is left out, because {}", path, why));
     }
-    std::ranges::sort(files);
-    return files.empty() ? std::vector{name} : files;
+    if (selected.scenarios.empty()) selected.scenarios = {name};
+    return selected;
 }
 
 }  // namespace
 
 std::vector<std::string> or_catalogue(const std::vector<std::string>& names) {
     std::vector<std::string> all;
-    for (const auto& given : names)
-        for (const std::string& name : files_or_name(given))
+    for (const auto& given : names) {
+        const auto selected = selected_by(given);
+        for (const std::string& name : selected ? selected.value().scenarios : std::vector{given})
             if (std::find(all.begin(), all.end(), name) == all.end()) all.push_back(name);
+    }
     if (!names.empty()) return all;
     for (const auto& file : harness::catalogue_files()) all.emplace_back(file.name);
     return all;
@@ -115,6 +146,12 @@ Result<scenario::Scenario> load_scenario(const std::string& name, const Selectio
 }
 
 Result<std::vector<scenario::Scenario>> load_scenarios(const Selection& selection) {
+    for (const std::string& given : selection.names) {
+        const auto selected = selected_by(given);
+        if (!selected) return selected.error();
+        for (const std::string& note : selected.value().left_out)
+            fmt::print(stderr, "{}: {}\n", harness::program_name(), harness::printable(note));
+    }
     std::vector<scenario::Scenario> scenarios;
     for (const auto& name : or_catalogue(selection.names)) {
         auto scenario = load_scenario(name, selection);

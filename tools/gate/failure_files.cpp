@@ -8,6 +8,7 @@
 #include "harness/explore/stop_signals.hpp"
 #include "harness/services.hpp"
 #include "scenarios/scenario_toml.hpp"
+#include "support/input/file.hpp"
 #include "support/text/paths.hpp"
 #include "support/text/program_word.hpp"
 #include "tools/repro/shrink/shrunk_failure.hpp"
@@ -158,16 +159,10 @@ GateRegression replay_regression(const RegressionFile& file, bool searches) {
 }  // namespace
 
 Result<std::vector<RegressionFile>> load_regressions(const std::string& directory) {
-    std::error_code code;
-    std::vector<std::string> paths;
-    for (const auto& entry : fs::directory_iterator(directory, code))
-        if (entry.path().extension() == ".toml") paths.push_back(entry.path().string());
-    if (code)
-        return Error{fmt::format("cannot read this folder of regressions: {}", code.message()),
-                     directory};
-    std::sort(paths.begin(), paths.end());
+    const auto paths = data::files_below(directory, ".toml");
+    if (!paths) return paths.error();
     std::vector<RegressionFile> files;
-    for (const auto& path : paths) {
+    for (const auto& path : paths.value()) {
         auto repro = load_repro(path);
         if (!repro) return repro.error();
         files.push_back({path, std::move(repro).value()});
