@@ -2,9 +2,11 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
+#include "scenarios/fault_aliases.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "scenarios/scenario_values.hpp"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -82,6 +84,12 @@ Wrong parse(std::string_view text, Kinds<T> to) {
             kinds.push_back(kind);
         }
         if (kinds.empty()) return std::string("\"all\" or at least one kind of fault");
+        if (const auto names = split(text);
+            std::ranges::count(names, failover.name) > 0 &&
+            std::ranges::count(names, sim::to_string(failover.kind)) == 0)
+            return std::string(
+                R"("crash-kill" in place of "failover", because a swarm also kills other processes. )"
+                R"(To kill only the leader, write a [[fault]] with kind = "failover")");
     }
     to.kinds = kinds;
     return std::nullopt;
