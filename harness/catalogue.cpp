@@ -82,6 +82,16 @@ Result<scenario::Scenario> load(const std::string& name_or_path, const Surroundi
                                  : from_catalogue(name_or_path, around);
 }
 
+bool is_replaced(std::string_view key, const std::vector<std::string>& sets) {
+    return std::ranges::any_of(
+        sets, [&](std::string_view set) { return set.substr(0, set.find('=')) == key; });
+}
+
+/// An error about a key begins with that key.
+std::string key_of(const Error& error) {
+    return error.message.substr(0, error.message.find(':'));
+}
+
 bool is_written_for_raft(const CatalogueFile& file) {
     const auto scenario = parse(file, {"raft", nullptr});
     return scenario && scenario.value().service == "raft";
@@ -159,7 +169,7 @@ std::optional<Error> objection_to(const scenario::Scenario& scenario,
             load(name_or_path,
                  {default_service(),
                   objection->key == "cluster.servers" ? check_program : with_fitting_servers});
-        if (!in_file) return in_file.error();
+        if (!in_file && !is_replaced(key_of(in_file.error()), sets)) return in_file.error();
     }
     return scenario::about_sets(sets, *objection);
 }
@@ -178,7 +188,8 @@ std::optional<Error> refuse_fencing(const scenario::Scenario& scenario,
     for (const std::string& set : sets)
         if (set.starts_with("resource.fencing=") && !set.ends_with("=none"))
             return Error{"--set " + message, ""};
-    if (!is_path(name_or_path) || scenario.repro) return std::nullopt;
+    if (!is_path(name_or_path) || scenario.repro || is_replaced("resource.fencing", sets))
+        return std::nullopt;
     const auto keys = scenario::load_settings(name_or_path);
     if (!keys) return std::nullopt;
     for (const scenario::Setting& key : keys.value())
@@ -240,6 +251,19 @@ bool is_set_by_user(std::string_view key, const std::string& name_or_path,
     const auto keys = scenario::load_settings(name_or_path);
     return keys && std::ranges::any_of(keys.value(), [&](const scenario::Setting& given) {
                return given.field.key == key;
+           });
+}
+
+/// True if the scenario's own text has `run.faults_for`, also if it is built in.
+bool states_length(const std::string& name_or_path) {
+    std::string_view text;
+    if (const OwnWorker* worker = own_worker(name_or_path)) text = worker->scenario;
+    for (const CatalogueFile* file : {find_file(name_or_path), bound_scenario(name_or_path)})
+        if (text.empty() && file != nullptr) text = file->text;
+    const auto keys = is_path(name_or_path) ? scenario::load_settings(name_or_path)
+                                            : scenario::parse_settings(text, name_or_path);
+    return keys && std::ranges::any_of(keys.value(), [](const scenario::Setting& given) {
+               return given.field.key.ends_with("run.faults_for");
            });
 }
 
@@ -364,18 +388,30 @@ Result<scenario::Scenario> load_scenario(const std::string& name_or_path,
         return load_mixed(*std::move(plain), name_or_path, sets);
     const std::string source = source_of(name_or_path);
     auto loaded = load(source, {default_service(), nullptr});
+    const std::optional<Error> refusal = loaded ? std::nullopt : std::optional(loaded.error());
+    if (refusal && !sets.empty()) loaded = load(source, {default_service(), nullptr, sets});
     if (!loaded) return loaded;
     scenario::Scenario& scenario = loaded.value();
+    const Duration length_of_file = scenario.run.faults_for;
     keep_former_core(scenario);
     if (source != name_or_path || switches_to_node(scenario, sets))
         if (auto error = use_variant(scenario, source)) return *std::move(error);
     if (source != name_or_path) scenario.name = name_or_path;
     fit_to_worker(scenario, scenario.workload.worker.empty() ? find_file(source) : nullptr, sets);
     const scenario::Scenario as_written = scenario;
-    const auto apply = sets.empty() || is_set_by_user("run.faults_for", source, sets)
-                           ? scenario::apply_sets
-                           : scenario::apply_sets_with_room;
-    if (auto error = apply(scenario, sets)) return *std::move(error);
+    const bool has_own_length =
+        !sets.empty() && (scenario.run.faults_for != length_of_file || states_length(source));
+    if (auto error = sets.empty() || is_set_by_user("run.faults_for", source, sets)
+                         ? scenario::apply_sets(scenario, sets)
+                         : scenario::apply_sets_with_room(
+                               scenario, sets,
+                               has_own_length ? scenario.run.faults_for
+                                              : scenario::RunSettings().faults_for)) {
+        // The file's own error has a line.
+        const bool is_of_file = refusal && !is_replaced(key_of(*refusal), sets) &&
+                                error->message.find(key_of(*refusal) + ": ") != std::string::npos;
+        return is_of_file ? *refusal : *error;
+    }
     const auto is_in_file = [&](std::string_view key) { return is_set_by_user(key, source, {}); };
     if (auto error = adopt_common_keys(scenario, sets, is_in_file)) return *std::move(error);
     keep_former_defaults(scenario);

@@ -160,6 +160,10 @@ Duration longest_rest(const Workload& workload) {
     return ticks ? workload.period : workload.think.max;
 }
 
+Duration longest_delay_after_tick(const Workload& workload) {
+    return workload.kind == WorkloadKind::Cron ? workload.period / 4 : Duration{};
+}
+
 bool is_repro_up_to(const Scenario& scenario, std::string_view release) {
     if (!scenario.repro) return false;
     const std::string& version = scenario.repro->version;

@@ -17,9 +17,10 @@ namespace lockstep::scenario {
 /// loop. The scenario need not be validated yet.
 void make_room(Scenario& scenario);
 
-/// Like apply_sets(), but makes room for what the settings have made longer.
+/// Like apply_sets(), but fits `run.faults_for` to what the settings have made longer or shorter.
+/// The run lasts at least for `least`.
 std::optional<Error> apply_sets_with_room(Scenario& scenario,
-                                          const std::vector<std::string>& settings);
+                                          const std::vector<std::string>& settings, Duration least);
 
 /// Returns the smallest `run.faults_for` that gives all faults and the workload enough time.
 Duration time_for_faults(const Scenario& scenario);
@@ -37,6 +38,8 @@ Duration time_for_checks(const Scenario& scenario);
 Duration longest_work(const Workload& workload);
 /// Returns how long a worker may idle before it asks for the lock again.
 Duration longest_rest(const Workload& workload);
+/// Returns how long a worker may wait after a tick, before it asks for the lock.
+Duration longest_delay_after_tick(const Workload& workload);
 
 /// True for a repro that version 0.7.0 or an earlier one wrote.
 bool is_repro_up_to_0_7(const Scenario& scenario);

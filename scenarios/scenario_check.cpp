@@ -19,7 +19,17 @@ namespace {
 using sim::to_string;
 
 constexpr Duration shortest_ttl = milliseconds(100);
-constexpr Duration longest_ttl = seconds(3'600);
+
+/// The services of the Raft kit use Lockstep's client, too.
+bool has_own_client(const Scenario& scenario) {
+    return may_be_own_service(scenario.service) || allows_operations(scenario.service) ||
+           scenario.service == "adversary";
+}
+
+/// The limit for the times of a lease, and for waits. Lockstep's own server allows an hour.
+Duration longest_lease_time(const Scenario& scenario) {
+    return has_own_client(scenario) ? seconds(3'600) : limits::longest;
+}
 
 /// Highest permanent loss, in parts per million. Beyond it, connections break again and again, and
 /// no progress could be expected. Faults may lose more messages for a while.
@@ -79,15 +89,14 @@ void Checker::cluster() {
 
 void Checker::lease() {
     const Lease& lease = s_.lease;
+    const Duration longest_ttl = longest_lease_time(s_);
     range("lease.ttl", lease.ttl, shortest_ttl, longest_ttl);
     share("lease.drift_bound", lease.drift_bound, 500'000);
     span("lease.margin", lease.margin, Duration{}, longest_ttl);
     if (first_) return;
     const Duration renewal = lease.renew_every.value_or(lease.ttl.min / 3);
     const Duration usable = shrink(lease.ttl.min, lease.drift_bound) - lease.margin;
-    // Only Lockstep's own client must renew so often. The services of the Raft kit use it, too.
-    const bool needs_third = may_be_own_service(s_.service) || allows_operations(s_.service) ||
-                             s_.service == "adversary";
+    const bool needs_third = has_own_client(s_);  // other clients may renew more rarely
     if (usable <= Duration{})
         object("lease.margin",
                fmt::format("found {}; expected less than the TTL of {} minus the drift bound of {}",
@@ -107,6 +116,7 @@ void Checker::lease() {
 
 void Checker::lease_options() {
     const Lease& lease = s_.lease;
+    const Duration longest_ttl = longest_lease_time(s_);
     if (lease.checkpoint_every)
         span("lease.checkpoint_every", *lease.checkpoint_every, milliseconds(10), longest_ttl);
     if (lease.lock_delay) span("lease.lock_delay", *lease.lock_delay, milliseconds(1), longest_ttl);
@@ -191,9 +201,10 @@ void Checker::workload() {
     range("workload.think", workload.think, Duration{}, limits::longest);
     range("workload.hold", workload.hold, Duration{}, limits::longest);
     if (workload.wait_max != Duration::max())
-        span("workload.wait_max", workload.wait_max, Duration{}, seconds(3'600));
+        span("workload.wait_max", workload.wait_max, Duration{}, longest_lease_time(s_));
     if (workload.served_within) {
-        span("workload.served_within", *workload.served_within, milliseconds(1), seconds(3'600));
+        span("workload.served_within", *workload.served_within, milliseconds(1),
+             longest_lease_time(s_));
         if (*workload.served_within >= workload.wait_max)
             object("workload.served_within",
                    fmt::format("found {}; expected less than workload.wait_max, which is {}, "

@@ -143,11 +143,20 @@ std::optional<Error> set_one(Scenario& changed, std::string_view setting) {
 }
 
 std::optional<Error> set_all(Scenario& scenario, const std::vector<std::string>& settings,
-                             bool makes_room) {
+                             std::optional<Duration> least_length) {
     Scenario changed = scenario;
     for (const std::string& setting : settings)
         if (auto error = set_one(changed, setting)) return error;
-    if (makes_room && time_for_faults(changed) > time_for_faults(scenario)) make_room(changed);
+    if (least_length) {
+        const Duration before = time_for_faults(scenario);
+        const Duration after = time_for_faults(changed);
+        // A built-in scenario may state less than it seems to need.
+        const bool has_grown = scenario.run.faults_for > *least_length;
+        if (after > before || (after < before && has_grown)) {
+            changed.run.faults_for = *least_length;
+            make_room(changed);
+        }
+    }
     if (const auto objection = check(changed)) return about_sets(settings, *objection);
     scenario = std::move(changed);
     return std::nullopt;
@@ -185,12 +194,13 @@ std::optional<Error> apply_set(Scenario& scenario, std::string_view setting) {
 }
 
 std::optional<Error> apply_sets(Scenario& scenario, const std::vector<std::string>& settings) {
-    return set_all(scenario, settings, false);
+    return set_all(scenario, settings, std::nullopt);
 }
 
 std::optional<Error> apply_sets_with_room(Scenario& scenario,
-                                          const std::vector<std::string>& settings) {
-    return set_all(scenario, settings, !settings.empty());
+                                          const std::vector<std::string>& settings,
+                                          Duration least) {
+    return set_all(scenario, settings, least);
 }
 
 std::vector<std::string> expected_violations(const Scenario& scenario) {

@@ -338,7 +338,8 @@ std::optional<Error> drop_variant(Flattener& file) {
     return std::nullopt;
 }
 
-std::optional<Error> fill(Scenario& scenario, Flattener& file) {
+std::optional<Error> fill(Scenario& scenario, Flattener& file,
+                          const std::vector<std::string>& sets = {}) {
     if (auto error = drop_variant(file)) return error;
     // tools/repro/command/claim.hpp reads this table.
     std::erase_if(file.entries,
@@ -360,8 +361,14 @@ std::optional<Error> fill(Scenario& scenario, Flattener& file) {
     if (file.lines.contains("swarm")) scenario.swarm.emplace();
     for (const Entry& entry : file.entries) {
         const auto& [key, shape, value] = entry.field;
-        if (const auto error = set_value(scenario, key, value, shape))
-            return Error{fmt::format("{}: {}", key, *error), {}, entry.line};
+        auto error = set_value(scenario, key, value, shape);
+        for (const std::string& set : sets)
+            if (error && set.starts_with(key + "=")) {
+                // Other keys may depend on this one. apply_sets() reports a wrong value.
+                (void)set_value(scenario, key, set.substr(key.size() + 1));
+                error.reset();
+            }
+        if (error) return Error{fmt::format("{}: {}", key, *error), {}, entry.line};
     }
     if (auto error = refuse_incomplete(scenario, file)) return error;
     for (std::size_t i = 0; i < scenario.faults.size(); ++i) {
@@ -407,7 +414,7 @@ Result<Flattener> flattened(std::string_view text, const std::string& file) {
 Result<Scenario> scenario_of(Flattener& file, const Surroundings& around) {
     Scenario scenario;
     scenario.service = around.service;
-    if (auto error = fill(scenario, file)) return *std::move(error);
+    if (auto error = fill(scenario, file, around.sets)) return *std::move(error);
     if (!file.lines.contains("run.faults_for")) make_room(scenario);
     return scenario;
 }
@@ -503,7 +510,7 @@ Result<Scenario> parse_scenario(std::string_view text, const std::string& file,
     Scenario& scenario = made.value();
     if (scenario.name.empty()) scenario.name = name_of_file(file);
     scenario.story = story_of(text);
-    const auto objection = objection_to(scenario, around);
+    const auto objection = around.sets.empty() ? objection_to(scenario, around) : std::nullopt;
     if (!objection) return made;
     if (const Entry* cause = cause_of(*objection, flat, around))
         return Error{fmt::format("{}: {}. The file does not set this key, but {} depends on it",

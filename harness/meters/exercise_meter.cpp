@@ -26,7 +26,12 @@ Duration usual_gap(const scenario::Resolved& settings) {
     const Duration work = longest_work(workload);
     // A service that needs many leases for a takeover must not hide behind that.
     const Duration takeover = std::min(takeover_time(settings), settings.ttl * 4 + seconds(60));
-    return takeover + settings.election_max * 2 + work * 2 + workload.think.max + workload.period;
+    const Duration drain =
+        workload.kind == scenario::WorkloadKind::Drain ? workload.drain : Duration{};
+    // A worker measures its own times, and its clock may be slow.
+    const Duration own = work * 2 + drain + workload.think.max + workload.period +
+                         scenario::longest_delay_after_tick(workload);
+    return takeover + settings.election_max * 2 + stretch(own, settings.drift_bound);
 }
 
 /// False for faults that leave a process able to work.

@@ -1,3 +1,4 @@
+#include "scenarios/run_length.hpp"
 #include "scenarios/workloads/workload.hpp"
 
 #include <algorithm>
@@ -55,7 +56,7 @@ private:
 
     /// Waits for a random time, so that the worker with the fastest clock is not always the first.
     static void spread(Worker& worker) {
-        worker.rest({Duration{}, worker.settings.workload.period / 4});
+        worker.rest({Duration{}, scenario::longest_delay_after_tick(worker.settings.workload)});
     }
 
     /// Returns true if the outcome of the call is known. Otherwise another worker must run the job.
