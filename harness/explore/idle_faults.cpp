@@ -170,18 +170,24 @@ std::uint64_t fired_in_all_runs(const IdleFault& fault, const Tally& tally) {
 
 }  // namespace
 
-std::vector<IdleFault> idle_faults(const scenario::Scenario& scenario, const Tally& tally) {
+std::optional<std::vector<IdleFault>> idle_faults(const scenario::Scenario& scenario,
+                                                  const Tally& tally,
+                                                  const std::function<bool()>& out_of_time) {
+    std::vector<IdleFault> idle;
     const std::vector<Suspect> suspects = suspects_of(scenario, tally);
-    if (suspects.empty() || tally.sample().empty() || StopSignals::caught()) return {};
+    if (suspects.empty() || tally.sample().empty() || StopSignals::caught()) return idle;
+    if (out_of_time()) return std::nullopt;
     IsolatedJobs child([&](std::size_t) {
         Outcome answer;
         answer.measured = compare_sample(scenario, tally, suspects);
         return answer;
     });
     const auto end = std::chrono::steady_clock::now() + longest_comparison;
-    const Outcome answer = child.run(
-        0, [end] { return StopSignals::caught() || std::chrono::steady_clock::now() > end; });
-    std::vector<IdleFault> idle;
+    const Outcome answer = child.run(0, [&] {
+        return StopSignals::caught() || out_of_time() || std::chrono::steady_clock::now() > end;
+    });
+    if (answer.end == End::OutOfTime && !StopSignals::caught() && out_of_time())
+        return std::nullopt;
     for (std::size_t i = 0; i < answer.measured.size() / 2; ++i) {
         IdleFault fault = suspects.at(i).fault;
         fault.compared_runs = static_cast<std::uint64_t>(answer.measured[2 * i]);

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -21,7 +22,9 @@ struct IdleFault {
 
 /// Returns the faults that fired but had no effect. A child process repeats some runs with one
 /// fault removed, and compares the events. The search has a step limit, so the list may be
-/// incomplete.
-std::vector<IdleFault> idle_faults(const scenario::Scenario& scenario, const Tally& tally);
+/// incomplete. Returns std::nullopt if `out_of_time` returned true before the search had ended.
+std::optional<std::vector<IdleFault>> idle_faults(const scenario::Scenario& scenario,
+                                                  const Tally& tally,
+                                                  const std::function<bool()>& out_of_time);
 
 }  // namespace lockstep::harness

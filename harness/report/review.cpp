@@ -67,8 +67,15 @@ std::string_view why_idle(const scenario::Scenario& scenario, const IdleFault& i
            "last longer";
 }
 
-void add_idle_faults(const scenario::Scenario& scenario, const Tally& tally, Review& review) {
-    for (const IdleFault& idle : idle_faults(scenario, tally)) {
+void add_idle_faults(const scenario::Scenario& scenario, const Tally& tally,
+                     const OutOfTime& out_of_time, Review& review) {
+    const auto found = idle_faults(scenario, tally, [&] { return out_of_time && out_of_time(); });
+    if (!found) {
+        review.warnings.emplace_back(
+            "no time was left to check that each fault had an effect; increase --budget");
+        return;
+    }
+    for (const IdleFault& idle : *found) {
         const std::string kind(sim::to_string(idle.kind));
         if (const auto all = tally.faults().find(kind); all != tally.faults().end()) {
             std::uint64_t& count = review.without_effect[kind];
@@ -171,14 +178,20 @@ bool has_users_faults(const Repeat& repeat) {
 
 }  // namespace
 
-Review review_runs(const scenario::Scenario& scenario, const Repeat& repeat, const Tally& tally) {
+bool review_takes_time(const scenario::Scenario& scenario, const Repeat& repeat) {
+    return !scenario.repro && has_users_faults(repeat) &&
+           (scenario.swarm || !scenario.faults.empty());
+}
+
+Review review_runs(const scenario::Scenario& scenario, const Repeat& repeat, const Tally& tally,
+                   const OutOfTime& out_of_time) {
     Review review;
     if (scenario.repro || tally.effects()[Effect::Runs] == 0 || !is_users_scenario(repeat))
         return review;
     if (tally.failed() == 0 && tally.intended_runs() == 0)
         review.warnings.push_back(scenario::short_run_warning(scenario));
     if (has_users_faults(repeat)) {
-        add_idle_faults(scenario, tally, review);
+        add_idle_faults(scenario, tally, out_of_time, review);
         review.warnings.push_back(missing_failover(scenario, tally));
         review.warnings.push_back(mistaken_leader(scenario, repeat, tally));
     }
@@ -186,11 +199,13 @@ Review review_runs(const scenario::Scenario& scenario, const Repeat& repeat, con
     return review;
 }
 
-void review_runs(std::span<const scenario::Scenario> scenarios, Batch& batch) {
+void review_runs(std::span<const scenario::Scenario> scenarios, Batch& batch,
+                 const OutOfTime& out_of_time) {
     const std::size_t count =
         std::min({scenarios.size(), batch.repeats.size(), batch.tallies.size()});
     for (std::size_t i = 0; i < count; ++i)
-        batch.tallies[i].set_review(review_runs(scenarios[i], batch.repeats[i], batch.tallies[i]));
+        batch.tallies[i].set_review(
+            review_runs(scenarios[i], batch.repeats[i], batch.tallies[i], out_of_time));
 }
 
 std::vector<std::string> review_warnings(const Batch& batch) {

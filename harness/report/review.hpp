@@ -3,6 +3,7 @@
 #include "harness/report/batch.hpp"
 #include "scenarios/scenario.hpp"
 
+#include <functional>
 #include <span>
 #include <string>
 #include <vector>
@@ -11,12 +12,20 @@
 /// short, or if a fault had no effect. These warnings never change the exit code.
 namespace lockstep::harness {
 
+/// Returns true once the command's budget is used up. Empty if the command has no budget.
+using OutOfTime = std::function<bool()>;
+
+/// True if review_runs() may repeat runs of this scenario, and so needs a part of the budget.
+bool review_takes_time(const scenario::Scenario& scenario, const Repeat& repeat);
+
 /// Checks whether the runs were long enough and whether each fault had an effect. May repeat some
 /// runs to find out. Returns an empty Review for a repro file or an unchanged built-in scenario.
-Review review_runs(const scenario::Scenario& scenario, const Repeat& repeat, const Tally& tally);
+Review review_runs(const scenario::Scenario& scenario, const Repeat& repeat, const Tally& tally,
+                   const OutOfTime& out_of_time = {});
 
 /// Reviews each scenario, and stores the review of `scenarios[i]` in `batch.tallies[i]`.
-void review_runs(std::span<const scenario::Scenario> scenarios, Batch& batch);
+void review_runs(std::span<const scenario::Scenario> scenarios, Batch& batch,
+                 const OutOfTime& out_of_time = {});
 
 /// Returns the warnings of all reviews. Each warning begins with the name of its scenario.
 std::vector<std::string> review_warnings(const Batch& batch);

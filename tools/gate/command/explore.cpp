@@ -17,6 +17,7 @@
 #include "tools/gate/command/explore_failures.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
@@ -30,6 +31,9 @@ namespace lockstep::cli {
 namespace {
 
 using harness::ExploreStore;
+
+/// The part of --budget that is kept for the search for faults without effect.
+constexpr int percent_for_review = 5;
 
 /// Only for Lockstep's own tests. LOCKSTEP_TEST_RUN="crash SCENARIO SEED" ends the process of that
 /// run with a signal. With "hang", the run never ends.
@@ -143,7 +147,7 @@ ExitCode explore(const ExploreArguments& arguments) {
     if (!begun) return bad_input(begun.error());
     harness::Batch& batch = begun.value();
     batch.shard = shard.value();
-    for (const auto& name : arguments.scenarios)
+    for (const auto& name : or_catalogue(arguments.scenarios))
         for (const std::string& file : {arguments.json, arguments.junit})
             if (same_file(path_of(name), file))
                 return bad_input(
@@ -157,6 +161,12 @@ ExitCode explore(const ExploreArguments& arguments) {
     auto opened = open_store(arguments, scenarios, batch);
     if (!opened) return bad_input(opened.error());
     plan.store = opened.value().store.get();
+
+    const auto begin = std::chrono::steady_clock::now();
+    const std::chrono::milliseconds budget = plan.budget;
+    for (std::size_t i = 0; i < scenarios.size(); ++i)
+        if (!batch.shard && harness::review_takes_time(scenarios[i], batch.repeats[i]))
+            plan.budget = budget - budget * percent_for_review / 100;
 
     Progress progress;
     bool said = false;
@@ -184,7 +194,10 @@ ExitCode explore(const ExploreArguments& arguments) {
     progress.finish();
     say_trouble(plan.store, arguments, said);
 
-    if (!batch.shard && !batch.exploration.interrupted) harness::review_runs(scenarios, batch);
+    if (!batch.shard && !batch.exploration.interrupted)
+        harness::review_runs(scenarios, batch, [&] {
+            return budget.count() > 0 && std::chrono::steady_clock::now() >= begin + budget;
+        });
     files.value().name_subject(batch, scenarios);
     const ExitCode code = files.value().write(batch, harness::build_id(), arguments.verbose);
     const bool quiet = arguments.json == "-" || arguments.junit == "-";

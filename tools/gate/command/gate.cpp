@@ -406,7 +406,8 @@ ExitCode gate(const GateArguments& arguments) {
     report.base_from = in.base_from;
     report.unused_settings = harness::unused_warnings(in.plan.scenarios, arguments.sets);
     report.reproduce_needs = in.reproduce_needs;
-    harness::review_runs(in.plan.scenarios, report.all);
+    harness::review_runs(in.plan.scenarios, report.all,
+                         [&] { return out_of_budget(in.plan, begin); });
     report.interrupted = report.interrupted || harness::StopSignals::caught();
     harness::find_reasons(in.plan, harness::known_of_base(known_still, ""), report, show);
     progress.finish();

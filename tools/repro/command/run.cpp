@@ -250,10 +250,10 @@ std::optional<harness::Explanation> steps_to_crash(const Outcome& outcome,
 /// fault that had no effect no longer counts as started.
 std::string reviewed(const scenario::Scenario& scenario, const harness::Repeat& repeat,
                      const harness::Demands& demands, const harness::Printing& how,
-                     Outcome& outcome) {
+                     const harness::OutOfTime& out_of_time, Outcome& outcome) {
     if (outcome.end != End::Finished) return "";
-    harness::Review review =
-        harness::review_runs(scenario, repeat, harness::tally_of_run(outcome, demands));
+    harness::Review review = harness::review_runs(
+        scenario, repeat, harness::tally_of_run(outcome, demands), out_of_time);
     for (harness::FaultCount& count : outcome.faults)
         count.started -= review.without_effect[count.kind];
     std::string out;
@@ -399,7 +399,8 @@ ExitCode run(const RunArguments& given) {
             why_text(why, outcome, how) +
             last_steps_text(outcome, resolved, crash ? crash->callers : std::vector<std::string>(),
                             paint);
-        const std::string warnings = reviewed(scenario, repeat, demands, how, outcome);
+        const std::string warnings =
+            reviewed(scenario, repeat, demands, how, options.stop, outcome);
         // The explanation is a better short story.
         const std::string& events = told.value().story;
         fmt::print("\n{}{}{}{}  reproduce  {}\n{}  {}\n",
