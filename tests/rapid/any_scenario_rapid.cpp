@@ -1,32 +1,44 @@
 // Runs randomly generated scenario files. Lockstep must not crash, hang or report a false failure.
+// It must not pass a run in which the second judge (tests/second_judge) sees harm, either.
 //
 // LOCKSTEP_PROPERTY_SEED sets the random seed. LOCKSTEP_SCENARIOS=N sets the number of files.
 // LOCKSTEP_KEEP_SCENARIOS=FOLDER saves each valid file in that folder.
+// LOCKSTEP_PLANTED_BUG=1 says that the core has a bug, as in `script/mutants --drawn`. Runs may
+// then fail, some must, and only Lockstep's own services are run.
 #include "core/base/format.hpp"
 #include "core/base/hash.hpp"
 #include "core/base/joined.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/effects.hpp"
 #include "harness/explore/isolated.hpp"
+#include "harness/judge.hpp"
 #include "harness/meters/time_limits.hpp"
+#include "harness/report/export_json.hpp"
 #include "harness/report/review.hpp"
 #include "harness/services.hpp"
+#include "harness/verdict/promises.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/rapid/scenarios.hpp"
+#include "tests/second_judge/second_judge.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/effort.hpp"
 #include "tests/support/own_services.hpp"
 
+#include <nlohmann/json.hpp>
+
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <cstdlib>
 #include <fstream>
+#include <map>
 #include <variant>
 
 namespace lockstep::test::any_scenario {
 namespace {
 
 using harness::End;
+using harness::ExitCode;
 using harness::Outcome;
 using rapid::ScenarioFile;
 using scenario::Scenario;
@@ -37,6 +49,10 @@ constexpr std::uint64_t affordable_steps = 120'000;
 std::uint64_t from_environment(const char* name, std::uint64_t otherwise) {
     const char* text = std::getenv(name);
     return text == nullptr ? otherwise : std::stoull(text);
+}
+
+bool has_planted_bug() {
+    return from_environment("LOCKSTEP_PLANTED_BUG", 0) > 0;
 }
 
 bool has(const std::string& text, std::string_view part) {
@@ -66,6 +82,11 @@ bool may_be_overloaded(const scenario::Resolved& run) {
            std::min(run.heartbeat, run.renew_every) / 4;
 }
 
+bool has_sound_machines(const Outcome& outcome) {
+    return outcome.effects[harness::Effect::RunsWithDamagedDisk] == 0 &&
+           outcome.effects[harness::Effect::RunsBeyondDriftBound] == 0;
+}
+
 /// True if any violation in this run would be a bug in Lockstep. False if the scenario itself can
 /// cause violations, for example through damaged disks, overloaded servers or tight time limits.
 bool must_pass(const Scenario& scenario, const Outcome& outcome) {
@@ -76,20 +97,53 @@ bool must_pass(const Scenario& scenario, const Outcome& outcome) {
     return harness::is_own_service(run.service) && is_guarded &&
            run.workload.mistake == scenario::Mistake::None && !run.workload.served_within &&
            !run.workload.must_survive && run.slack >= scenario::RunSettings().slack &&
-           !may_be_overloaded(run) && outcome.effects[harness::Effect::RunsWithDamagedDisk] == 0 &&
-           outcome.effects[harness::Effect::RunsBeyondDriftBound] == 0;
+           !may_be_overloaded(run) && has_sound_machines(outcome);
 }
 
-std::string complaint_about_run(const Scenario& scenario, const Outcome& outcome) {
+/// An inconclusive run is no false failure.
+std::string complaint_about_run(const Scenario& scenario, const Outcome& outcome, ExitCode code) {
     if (outcome.end == End::Crashed) return "crash: " + outcome.end_detail;
     if (has(outcome.end_detail, "steps in one instant")) return "hang: " + outcome.end_detail;
-    if (!must_pass(scenario, outcome)) return "";
+    if (!must_pass(scenario, outcome) || code == ExitCode::Inconclusive) return "";
     for (const properties::Report& report : outcome.reports)
         if (report.verdict == properties::Verdict::Violated)
             return fmt::format("{}/{}: {}", properties::code_of(report.id), report.first->kind,
                                report.first->evidence);
     const bool is_dear = outcome.steps > affordable_steps;
     return outcome.end == End::Finished || is_dear ? "" : "stuck: " + outcome.end_detail;
+}
+
+second_judge::Findings second_opinion(const scenario::Resolved& run, const Outcome& outcome) {
+    constexpr std::array with_sessions{"etcd", "zookeeper", "consul", "chubby", "consumers"};
+    second_judge::Judge judge({run.ttl.ns, run.drift_bound.value, run.hold_max.ns,
+                               run.sessions == 1 && run.shards == 1,
+                               std::ranges::count(with_sessions, run.service) == 0});
+    harness::event_lines(outcome, run.plan, [&](std::string_view line) { judge.read(line); });
+    return judge.finish();
+}
+
+/// Holds the output of `run --json` against the findings of the second judge.
+std::string complaint_about_pass(const second_judge::Findings& found, const scenario::Resolved& run,
+                                 const nlohmann::json& report, ExitCode code) {
+    const auto is_held = [&](std::string promise) {
+        for (const auto& kept : report.at("kept"))
+            if (kept.at("promise") == promise) return true;
+        std::ranges::replace(promise, ' ', '_');
+        const auto& main = report.at("counts").at("promises");
+        return main.contains(promise) && main.at(promise).at("result") == "held";
+    };
+    for (const auto& [harm, promise] : {std::pair{found.two_holders, "mutual exclusion"},
+                                        {found.granted_twice, "mutual exclusion under fencing"},
+                                        {found.ended_early, "no lost grant"},
+                                        {found.late_write, "mutual exclusion under fencing"},
+                                        {found.late_write, "late writes are refused"}})
+        if (!harm.empty() && is_held(promise)) return fmt::format("held {}: {}", promise, harm);
+    if (code != ExitCode::AsExpected) return "";
+    if (run.workload.served_within && found.longest_wait > run.workload.served_within->ns)
+        return "passed beyond served_within: " + found.longest_waiter;
+    return found.has_workers && !found.anybody_got_a_lock
+               ? "passed without a grant: no worker got a lock"
+               : "";
 }
 
 std::vector<std::uint64_t> events_of(const Outcome& outcome) {
@@ -137,11 +191,22 @@ std::string complaint_about_warnings(const Scenario& scenario, const std::string
     return is_same ? "no warning: the faults changed no event" : "false warning: " + warnings;
 }
 
+/// What the summary counts. Each run has a flag for each of these, in this order.
+constexpr std::array counted{
+    "inconclusive",          "of Lockstep's own services",
+    "of these inconclusive", "of these with harm or a failure that only a bug explains",
+    "with two holders",      "with a grant that ended early",
+    "with a late write",     "with a wait beyond served_within",
+    "without a grant"};
+constexpr std::size_t of_own_service = 1;
+constexpr std::size_t shows_bug = 3;
+
 /// The result of loading and running one scenario file.
 struct Trial {
     std::string complaint;
     std::string refusal = {};
-    bool is_whole = false;  ///< the run ended within `affordable_steps`
+    bool is_whole = false;                 ///< the run ended within `affordable_steps`
+    std::vector<std::int64_t> flags = {};  ///< see `counted`
 };
 
 class Bench {
@@ -159,7 +224,13 @@ public:
         const Outcome answer =
             child.run(0, [end] { return std::chrono::steady_clock::now() > end; });
         if (answer.end == End::OutOfTime) return {"hang: no result within a minute"};
-        return {answer.end_detail, "", answer.steps <= affordable_steps};
+        // A planted bug may end the process, which `lockstep run` reports as a failure.
+        if (answer.end == End::Crashed && has_planted_bug()) {
+            Trial failed{"", "", true, std::vector<std::int64_t>(counted.size())};
+            failed.flags[of_own_service] = failed.flags[shows_bug] = 1;
+            return failed;
+        }
+        return {answer.end_detail, "", answer.steps <= affordable_steps, answer.measured};
     }
 
     /// Minimizes a failing file: removes keys and tables as long as the same kind of failure
@@ -181,11 +252,32 @@ public:
 
 private:
     static Outcome judged(const Scenario& scenario, const std::string& path, std::uint64_t seed) {
-        const Outcome outcome = harness::run(
-            scenario, seed, {.keep_log = !scenario.faults.empty(), .step_limit = affordable_steps});
+        const Outcome outcome =
+            harness::run(scenario, seed, {.keep_log = true, .step_limit = affordable_steps});
+        const scenario::Resolved run = harness::resolve(scenario, seed);
+        const harness::Demands demands = harness::demands_of(scenario, seed).value();
+        const ExitCode code = harness::exit_code_of_run(outcome, demands);
+        const second_judge::Findings found = second_opinion(run, outcome);
+        const std::string failure = complaint_about_run(scenario, outcome, code);
+        const bool is_own = harness::is_own_service(run.service);
         Outcome answer;
         answer.steps = outcome.steps;
-        answer.end_detail = complaint_about_run(scenario, outcome);
+        answer.measured = {
+            code == ExitCode::Inconclusive,
+            is_own,
+            is_own && code == ExitCode::Inconclusive,
+            !failure.empty() ||
+                (is_own && has_sound_machines(outcome) && !found.ended_early.empty()),
+            !found.two_holders.empty(),
+            !found.ended_early.empty(),
+            !found.late_write.empty(),
+            found.longest_wait > run.workload.served_within.value_or(Duration::max()).ns,
+            found.has_workers && !found.anybody_got_a_lock};
+        answer.end_detail = complaint_about_pass(
+            found, run,
+            nlohmann::json::parse(harness::outcome_json(outcome, demands, {path, {}}, {})), code);
+        if (has_planted_bug()) return answer;
+        if (answer.end_detail.empty()) answer.end_detail = failure;
         if (answer.end_detail.empty())
             answer.end_detail = complaint_about_warnings(scenario, path, outcome);
         return answer;
@@ -204,26 +296,47 @@ std::set<std::string> check_files(std::uint64_t count) {
     std::set<std::string> used;
     std::uint64_t accepted = 0;
     std::uint64_t whole = 0;
+    std::array<std::int64_t, counted.size()> counts{};
+    std::map<std::string, int> complaints;
     for (std::uint64_t n = 1; accepted < count; ++n) {
         REQUIRE(n < 100 + count * 10);
         rapid::FileDrawer drawer(hash_words(first, n));
-        ScenarioFile file = drawer.draw();
+        ScenarioFile file = n % 2 == 0 ? drawer.draw_risky() : drawer.draw();
+        const auto service = file.values.find("service");
+        if (has_planted_bug() && service != file.values.end() && !has(service->second, "lockstepd"))
+            continue;
         Trial trial = bench.try_file(file, n);
         for (int i = 0; i < repairs && !trial.refusal.empty() && trial.complaint.empty(); ++i) {
             drawer.redraw(file, trial.refusal.substr(0, trial.refusal.find(':')));
             trial = bench.try_file(file, n);
         }
-        if (!trial.complaint.empty())
-            FAIL_CHECK(fmt::format("{}\nwith --seed {} of:\n{}", trial.complaint, n,
-                                   bench.shrunk(file, n, trial.complaint).text()));
+        if (!trial.complaint.empty()) {
+            // Shrinking takes dozens of runs, so only the first files of each kind are shrunk.
+            const bool shrinks =
+                ++complaints[trial.complaint.substr(0, trial.complaint.find(':'))] <= 2;
+            FAIL_CHECK(
+                fmt::format("{}\nwith --seed {} of:\n{}", trial.complaint, n,
+                            (shrinks ? bench.shrunk(file, n, trial.complaint) : file).text()));
+        }
         if (!trial.refusal.empty()) continue;
         ++accepted;
         whole += trial.is_whole ? 1 : 0;
+        for (std::size_t i = 0; i < trial.flags.size(); ++i) counts.at(i) += trial.flags[i];
         used.merge(rapid::entries_in(file));
         if (const char* folder = std::getenv("LOCKSTEP_KEEP_SCENARIOS"))
             std::ofstream(fmt::format("{}/{}.toml", folder, n)) << file.text();
     }
+    fmt::print("{} drawn scenarios from seed {}\n", accepted, first);
+    for (std::size_t i = 0; i < counted.size(); ++i) {
+        const bool of_own = std::string_view(counted.at(i)).starts_with("of these");
+        const auto all = of_own ? std::max<std::int64_t>(counts[of_own_service], 1)
+                                : static_cast<std::int64_t>(accepted);
+        fmt::print("{:6} {:5.1f}%  {}\n", counts.at(i),
+                   100.0 * static_cast<double>(counts.at(i)) / static_cast<double>(all),
+                   counted.at(i));
+    }
     CHECK(whole * 2 > accepted);
+    if (has_planted_bug()) CHECK(counts[shows_bug] > 0);
     return used;
 }
 

@@ -9,6 +9,8 @@
 #include "tools/repro/shrink/simpler.hpp"
 
 #include <algorithm>
+#include <array>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -159,6 +161,102 @@ ScenarioFile FileDrawer::draw() {
         add_fault(file, fmt::format("fault[{}].", n));
     if (luck_.below(10) == 0) add_operation(file, "operation[1].");
     return file.values.empty() ? draw() : file;
+}
+
+void FileDrawer::add_risky_settings(ScenarioFile& file) {
+    const auto sometimes = [&](std::uint64_t one_in, const char* key,
+                               const std::vector<const char*>& values) {
+        if (luck_.below(one_in) > 0) return false;
+        file.values[key] = values[luck_.below(values.size())];
+        return true;
+    };
+    sometimes(1, "lease.ttl", {"\"2s\"", "\"4s\"", "\"10s\""});
+    sometimes(2, "cluster.clients", {"1", "3", "4"});
+    sometimes(2, "workload.hold", {"\"1s..2s\"", "\"3s..12s\""});
+    sometimes(2, "workload.served_within", {"\"5s\"", "\"12s\"", "\"25s\""});
+    sometimes(6, "workload.kind", {"\"election\"", "\"append\"", "\"herd\"", "\"drain\""});
+    sometimes(8, "workload.mistake", {"\"never-checks\""});
+    sometimes(8, "cluster.locks", {"2"});
+    if (service_of(file).face.gives_tokens)
+        sometimes(3, "resource.fencing", {"\"write_only\"", "\"none\""});
+    if (service_of(file).name == "lockstepd") {
+        if (luck_.below(2) == 0) redraw(file, "service_settings.client");
+        sometimes(3, "service_settings.lost_at", {"\"12s\"", "\"25s\"", "\"45s\""});
+    }
+    if (sometimes(5, "raft.election_timeout_max", {"\"300ms\"", "\"320ms\"", "\"400ms\""})) {
+        file.values["raft.election_timeout_min"] = "\"300ms\"";
+        sometimes(1, "raft.heartbeat", {"\"50ms\"", "\"250ms\""});
+        sometimes(1, "network.delay", {"\"20ms\"", "\"1ms..50ms\""});
+        sometimes(2, "disk.sync", {"\"5ms\""});
+    }
+    sometimes(6, "swarm.kinds", {"\"all\""});
+}
+
+void FileDrawer::add_risky_fault(ScenarioFile& file, const std::string& table,
+                                 std::uint64_t at_ms) {
+    struct Risk {
+        const char* kind;
+        const char* aim;
+        const char* key = nullptr;
+        const char* value = nullptr;
+    };
+    static constexpr std::array risks{Risk{"cut", "next-waiter"},
+                                      Risk{"cut", "worker-a", "peers", R"(["servers"])"},
+                                      Risk{"cut", "holder", "peers", R"(["servers"])"},
+                                      Risk{"cut", "follower"},
+                                      Risk{"cut", "leader"},
+                                      Risk{"pause", "holder"},
+                                      Risk{"pause", "trigger", "when.point", R"("before-write")"},
+                                      Risk{"pause", "next-waiter"},
+                                      Risk{"pause", "leader"},
+                                      Risk{"crash-kill", "holder"},
+                                      Risk{"crash-kill", "next-waiter"},
+                                      Risk{"crash-kill", "leader"},
+                                      Risk{"crash-power", "servers"},
+                                      Risk{"delay", "holder", "extra", R"("1s..6s")"},
+                                      Risk{"clock-drift", "any-server", "rate", R"("50%")"}};
+    const Risk& risk = risks.at(luck_.below(risks.size()));
+    const bool has_role = std::ranges::count(service_of(file).face.roles, "leader") > 0;
+    const bool needs_role =
+        risk.aim == std::string("leader") || risk.aim == std::string("follower");
+    file.values[table + "kind"] = fmt::format("\"{}\"", risk.kind);
+    file.values[table + "aim"] =
+        fmt::format("\"{}\"", needs_role && !has_role ? "any-server" : risk.aim);
+    file.values[table + "at"] = fmt::format("\"{}ms\"", at_ms);
+    // Clients get 20 s to find a new leader, so a fault of the old one must last longer.
+    const char* long_span = risk.aim == std::string("leader") ? "25s..45s" : "10s..30s";
+    file.values[table + "for"] = fmt::format("\"{}\"", luck_.below(3) == 0 ? "2s..6s" : long_span);
+    if (risk.key != nullptr) file.values[table + risk.key] = risk.value;
+}
+
+ScenarioFile FileDrawer::draw_risky() {
+    ScenarioFile file = draw();
+    if (!file.values.contains("service") && luck_.below(2) == 0) {  // more files for the models
+        file.values.clear();
+        redraw(file, "service");
+    }
+    const bool keeps_settings = luck_.below(3) == 0;
+    std::erase_if(file.values, [&](const auto& one) {
+        return !one.first.starts_with("service") &&
+               (!keeps_settings || one.first.find('[') != std::string::npos);
+    });
+    add_risky_settings(file);
+    std::uint64_t at_ms = 3'000;
+    const std::uint64_t faults = 1 + luck_.below(3);
+    for (std::uint64_t n = 1; n <= faults; ++n) {
+        at_ms += luck_.below(5'000);
+        add_risky_fault(file, fmt::format("fault[{}].", n), at_ms);
+    }
+    // A follower misses some grants, and is back when its leader dies.
+    if (std::ranges::count(service_of(file).face.roles, "follower") > 0 && luck_.below(4) == 0) {
+        file.values["workload.hold"] = "\"1s..3s\"";
+        for (const auto& [n, kind, aim, at] : {std::tuple{faults + 1, "cut", "follower", "4s..5s"},
+                                               {faults + 2, "crash-kill", "leader", "7s..8s"}})
+            for (const auto& [key, value] :
+                 {std::pair{"kind", kind}, {"aim", aim}, {"at", at}, {"for", "4s..5s"}})
+                file.values[fmt::format("fault[{}].{}", n, key)] = fmt::format("\"{}\"", value);
+    }
+    return file;
 }
 
 std::set<std::string> table_entries() {

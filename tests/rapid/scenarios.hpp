@@ -31,6 +31,9 @@ public:
     explicit FileDrawer(std::uint64_t seed) : luck_(seed) {}
 
     ScenarioFile draw();
+    /// Draws a file in which a promise is at stake: leases are short, and faults hit holders,
+    /// waiters and leaders for longer than a lease. draw() seldom hits such a combination.
+    ScenarioFile draw_risky();
     /// Draws a new value for `key`, for example after the parser rejected the old value. Does
     /// nothing if the key is unknown.
     void redraw(ScenarioFile& file, const std::string& key);
@@ -38,6 +41,8 @@ public:
 private:
     void add_fault(ScenarioFile& file, const std::string& table);
     void add_operation(ScenarioFile& file, const std::string& table);
+    void add_risky_settings(ScenarioFile& file);
+    void add_risky_fault(ScenarioFile& file, const std::string& table, std::uint64_t at_ms);
 
     Prng luck_;
 };
