@@ -12,6 +12,7 @@ finds       lockstep verify finds the bugs of the libraries in examples/finds
 search      the default gate, with its random search
 upgrades    rolling upgrades from the last release, and a real break that script/gate must block
 bugs        the exploration finds planted bugs, and passes harmless changes (a quarter of them)
+verdicts    a second judge finds no wrong pass in drawn scenarios, with and without planted bugs
 packages    the archive, the Debian packages and FetchContent
 compilers   ten seeds give the same runs with -O2, and with clang and libc++
 leases      each build and each split into shards gives the same advice
@@ -130,6 +131,17 @@ stage_upgrades() {
 stage_bugs() {
     local options=(--part "$(part 4)" --quick "$((turn % 1000))")
     script/mutants "${options[@]}" || fail "script/mutants ${options[*]}"
+}
+
+# The three bugs lose a grant, stop serving, and end a lease early. Each does harm in many runs.
+stage_verdicts() {
+    local count=${LOCKSTEP_SCENARIOS:-3000}
+    local -x LOCKSTEP_PROPERTY_SEED=$turn
+    script/build dev tests_any_scenario
+    LOCKSTEP_SCENARIOS=$count indented build/dev/tests/tests_any_scenario --warn NoTests \
+        'any-scenario: a drawn file is refused*' || fail "drawn scenarios"
+    script/mutants --drawn "$(((count + 9) / 10))" tests/second_judge/bugs/*.txt renewal-changes-nothing ||
+        fail "drawn scenarios with planted bugs"
 }
 
 stage_packages() {

@@ -27,6 +27,13 @@ TEST_CASE("mutants: the text that a planted bug replaces is in the source exactl
     CHECK(answer.code == 0);
 }
 
+TEST_CASE("mutants: the bugs for the second judge fit the source") {
+    const Answer answer =
+        mutants("--check " + std::string(places::test_dir) + "/second_judge/bugs/*.txt");
+    INFO(answer.out);
+    CHECK(answer.code == 0);
+}
+
 TEST_CASE("mutants: a file that no longer fits the source is refused") {
     const Folder folder;
     const auto refused = [&](const std::string& text, const std::string& because) {
