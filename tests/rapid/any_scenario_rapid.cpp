@@ -12,7 +12,7 @@
 #include "harness/effects.hpp"
 #include "harness/explore/isolated.hpp"
 #include "harness/judge.hpp"
-#include "harness/meters/time_limits.hpp"
+#include "harness/meters/run_excuses.hpp"
 #include "harness/report/export_json.hpp"
 #include "harness/report/review.hpp"
 #include "harness/services.hpp"
@@ -367,12 +367,8 @@ TEST_CASE("any-scenario: the settings of the catalogue excuse no lack of progres
         const Scenario scenario = harness::load_scenario(std::string(file.name), {}).value();
         std::uint64_t excused = 0;
         const std::uint64_t seeds = scenario.draws.empty() ? 1 : few_or_all(5U, 100U);
-        for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
-            Outcome stalled;
-            stalled.exercise.no_grant = true;
-            harness::excuse_unworkable_settings(harness::resolve(scenario, seed), true, stalled);
-            excused += stalled.effects.counts.empty() ? 0 : 1;
-        }
+        for (std::uint64_t seed = 1; seed <= seeds; ++seed)
+            excused += harness::obstacle_of(harness::resolve(scenario, seed), true) ? 1 : 0;
         INFO(file.name);
         CHECK(excused == 0);
     }
