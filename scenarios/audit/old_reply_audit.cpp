@@ -19,12 +19,29 @@ bool is_more_than_sending(const events::Event& event) {
            !std::holds_alternative<events::CancelSent>(event);
 }
 
+/// Returns a copy whose due timers have fired, so that their events are not blamed on a reply.
+client::Client without_due_timers(client::Client client, LocalTime now) {
+    client::Effects ignored;
+    client.step(client::Tick{}, now, ignored);
+    return client;
+}
+
 }  // namespace
+
+/// A reply that causes nothing has not been handled, and may rightly count later. For example, a
+/// rude client asks about a session that it opens only afterwards.
+void OldReplyAudit::before(const client::Client& client, const client::Receive& received,
+                           LocalTime now) {
+    client::Effects caused;
+    without_due_timers(client, now).step(client::Receive(received), now, caused);
+    for (const events::Event& event : caused.events)
+        if (is_more_than_sending(event)) current_.emplace_back(event.index(), received);
+}
 
 void OldReplyAudit::after(const client::Client& client, const client::Effects& effects,
                           LocalTime now) {
     constexpr std::size_t kept_for_each_kind = 4;
-    const std::optional<client::Receive> received = std::exchange(current_, std::nullopt);
+    const auto handled = std::exchange(current_, {});
     if (std::ranges::none_of(effects.events, is_more_than_sending)) return;
     // Forget the saved replies if a session id is reused, which can happen after the servers lose
     // their data. A client cannot tell replies for the old session from replies for the new
@@ -34,17 +51,13 @@ void OldReplyAudit::after(const client::Client& client, const client::Effects& e
             Nonce& known = sessions_.try_emplace(told->session, told->nonce).first->second;
             if (std::exchange(known, told->nonce) != told->nonce) replies_.clear();
         }
-    if (received)
-        for (const events::Event& event : effects.events) {
-            if (!is_more_than_sending(event)) continue;
-            std::deque<client::Receive>& kept = replies_[event.index()];
-            if (kept.size() == kept_for_each_kind) kept.pop_front();
-            kept.push_back(*received);
-        }
-    client::Client copy = client;
+    for (const auto& [kind, reply] : handled) {
+        std::deque<client::Receive>& kept = replies_[kind];
+        if (kept.size() == kept_for_each_kind) kept.pop_front();
+        kept.push_back(reply);
+    }
+    client::Client copy = without_due_timers(client, now);
     client::Effects again;
-    // Fire the client's due timers first, so that their events are not blamed on a replayed reply.
-    copy.step(client::Tick{}, now, again);
     for (const auto& [kind, kept] : replies_)
         for (const client::Receive& old : kept) {
             again.clear();

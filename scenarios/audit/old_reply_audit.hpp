@@ -5,7 +5,8 @@
 #include <cstddef>
 #include <deque>
 #include <map>
-#include <optional>
+#include <utility>
+#include <vector>
 
 namespace lockstep::audit {
 
@@ -15,12 +16,13 @@ namespace lockstep::audit {
 class OldReplyAudit {
 public:
     /// Call this before the client receives the reply.
-    void before(const client::Receive& received) { current_ = received; }
+    void before(const client::Client& client, const client::Receive& received, LocalTime now);
     /// Call this each time the client has handled an input or an API call.
     void after(const client::Client& client, const client::Effects& effects, LocalTime now);
 
 private:
-    std::optional<client::Receive> current_;
+    /// The reply of this step, once for each event that it causes.
+    std::vector<std::pair<std::size_t, client::Receive>> current_;
     /// The latest replies, grouped by the kind of event that each reply caused in the client.
     std::map<std::size_t, std::deque<client::Receive>> replies_;
     std::map<SessionId, Nonce> sessions_;  ///< the nonce of the request that opened each session

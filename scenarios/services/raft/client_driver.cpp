@@ -61,7 +61,7 @@ void ClientDriver::step(client::Input&& input) {
         if (!std::holds_alternative<wire::NotLeader>(received->reply))
             unanswered_since_ = LocalTime::never();
         if (audits_) audits_->deadlines.before(client, received->reply);
-        if (audits_ && audits_->calls) audits_->old_replies.before(*received);
+        if (audits_ && audits_->calls) audits_->old_replies.before(client, *received, now());
         if (audits_ && audits_->calls &&
             std::holds_alternative<wire::RequestReply>(received->reply))
             audits_->reply = received->reply;
