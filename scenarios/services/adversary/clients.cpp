@@ -302,7 +302,6 @@ void Clients::connect(Seat& seat, const holder::Call& call) {
     if (connection.dead) process.met_dead_connection = stage.now.time;
     if (is_overloaded()) {
         connection.answer = {.kind = holder::Answer::Kind::NotSent, .is_overloaded = true};
-        process.hold_up(stage.now.time + longest_backoff + stage.soon());
         return post(place, Packet::Part::Answer);
     }
     // A server that is no member has not been started yet, or has been turned off.
@@ -350,6 +349,9 @@ void Clients::receive(Host& host, Packet packet) {
     if (packet.part == Packet::Part::Answer) {
         if (connection.seat == nullptr || connection.dead) return;
         Process& process = connection.seat->application->process;
+        // A client's pause begins when it learns of the failure, which may be long after its call.
+        if (connection.answer.is_overloaded)
+            process.hold_up(stage.now.time + longest_backoff + stage.soon());
         if (connection.number) {
             connection.seat->idle.emplace_back(connection.server, false);
             if (connection.answer.decides()) client_judge().on_decision(process, connection.server);
