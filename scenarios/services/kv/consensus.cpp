@@ -286,7 +286,7 @@ void ConsensusMember::find_expired() {
     for (const Item& item : table_.expired(now()))
         if (expired_.emplace(item.key, item.record.created).second)
             expiries_.push_back(
-                {process_.id(), process_.life(), {}, 0, {}, item.key, item.record.created});
+                {process_.id(), process_.life(), {}, 0, {}, item.key, item.record.modified});
     set_expire_timer();
 }
 

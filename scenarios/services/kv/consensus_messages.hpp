@@ -14,9 +14,9 @@ struct Command {
     sim::ProcessId client;
     std::uint64_t id = 0;  ///< of the client's request
     Transaction transaction;
-    /// Not empty: this record has expired. It is deleted if it was created at that revision.
+    /// Not empty: this record has expired. It is deleted unless it was written again.
     std::string expired;
-    std::uint64_t created = 0;
+    std::uint64_t created = 0;  ///< the revision of the write whose TTL ran out
     static void visit(auto&& self, auto&& field) {
         field("server", self.server);
         field("life", self.life);

@@ -246,10 +246,10 @@ std::vector<Item> Table::expired(ServerTime now) const {
     return items;
 }
 
-void Table::expire(const std::string& key, std::uint64_t created, ServerTime now,
+void Table::expire(const std::string& key, std::uint64_t written, ServerTime now,
                    std::vector<Change>& changes) {
     const auto found = records_.find(key);
-    if (found == records_.end() || found->second.created != created) return;
+    if (found == records_.end() || found->second.modified != written) return;
     ++revision_;
     remove(key, Change::How::Expired, now, changes);
 }

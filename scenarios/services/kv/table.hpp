@@ -185,8 +185,9 @@ public:
     void expire(ServerTime now, std::vector<Change>& changes);
     /// Returns the records that `expire` would remove, without those that they own.
     std::vector<Item> expired(ServerTime now) const;
-    /// Removes one record that has expired, if it is still the one that was created then.
-    void expire(const std::string& key, std::uint64_t created, ServerTime now,
+    /// Removes one record that has expired, if it was last written at that revision. A later write
+    /// has given the record its whole TTL again.
+    void expire(const std::string& key, std::uint64_t written, ServerTime now,
                 std::vector<Change>& changes);
     /// When the next record expires.
     ServerTime next_expiry() const;

@@ -117,6 +117,19 @@ TEST_CASE("kv: servers that agree on every expiry have the same table") {
     CHECK(pair.table.records().empty());
 }
 
+TEST_CASE("kv: an expiry spares a record that was written again after the expiry was found") {
+    Pair pair;
+    const Transaction opening{{}, {put("session/1", "", seconds(5))}, {}};
+    pair.apply(opening);
+    const Item over = pair.table.expired(at(9)).at(0);
+    std::vector<Change> changes;
+    pair.table.execute(opening, at(9), changes);
+    pair.table.expire(over.key, over.record.modified, at(9), changes);
+    const Item again = pair.table.expired(at(14)).at(0);
+    pair.table.expire(again.key, again.record.modified, at(14), changes);
+    CHECK(pair.table.records().empty());
+}
+
 TEST_CASE("kv: a table can be rebuilt from its image") {
     Pair pair;
     pair.apply({{}, {put("session/1", "", seconds(5)), put("other", "b")}, {}});
