@@ -21,7 +21,13 @@ void Probe::granted(const Stamp& stamp, LockId id, sim::ProcessId client) {
     }
     if (!lock.wanted || lock.granted) return;
     lock.granted = true;
+    held_up_ = held_up_ || lock.unreleased || lock.moved > lock.asked;
     if (context_.setup.recoverable) context_.ledger.checked(PropertyId::Live4);
+}
+
+void Probe::released(LockId id, SessionId session) {
+    Lock& lock = locks_[id];
+    if (lock.unreleased == session) lock.unreleased = {};
 }
 
 void Probe::finish(const Stamp& stamp) {
@@ -40,12 +46,16 @@ void Probe::finish(const Stamp& stamp) {
                 context_.name(setup.probe), say(opens_since_), say(stamp.at));
         });
     }
+    // Some clients wait a whole lease from their own first look, however old the last grant is.
+    const Duration takeover = setup.live1_bound() + stretch(setup.ttl, setup.drift_bound) +
+                              setup.lock_delay + setup.recovery + setup.slack;
     locks_.for_each_item([&](LockId id, const Lock& lock) {
         if (!lock.wanted || lock.granted) return;
         const sim::SimTime from = std::max(lock.asked, lock.moved);
-        const sim::SimTime due = hindrances.after(from, patience);
+        const Duration limit = lock.unreleased ? takeover : patience;
+        const sim::SimTime due = hindrances.after(from, limit);
         // Without hiccups and other clients, the run has given the client all the time it needs.
-        const bool undisturbed = lock.moved <= lock.asked && due == later(from, patience);
+        const bool undisturbed = !held_up_ && lock.moved <= lock.asked && due == later(from, limit);
         if (!undisturbed && stamp.at < due) return;
         context_.ledger.checked(PropertyId::Live4);
         const Stamp violated{std::min(due, stamp.at), setup.probe, stamp.ordinal};

@@ -10,7 +10,8 @@ namespace lockstep::properties {
 
 /// LIVE-4 NothingStuck: at the end, when all holders have stopped, a fresh client is granted every
 /// lock that it asks for, and a session before that. A lock is not judged if the fresh client never
-/// asked for it, or if other clients that should have stopped still pass it on to each other.
+/// asked for it, or if the run ended before the lock was due: other clients that should have
+/// stopped may still pass it on, and a lock that nobody released may stay taken for a lease.
 class Probe {
 public:
     explicit Probe(Context& context) : context_(context) {}
@@ -31,13 +32,18 @@ public:
     }
     void on(const Stamp& stamp, const events::GrantTold& e) {
         if (probing_) granted(stamp, e.lock, stamp.process);
+        locks_[e.lock].unreleased = e.session;
+    }
+    void on(const Stamp&, const events::Released& e) { released(e.lock, e.session); }
+    void on(const Stamp&, const events::ReleaseReturned& e) {
+        if (e.status == events::AnswerStatus::Ok) released(e.lock, e.session);
     }
     /// A grant counts even if the client does not learn of it. LIVE-2 checks whether the client
     /// learns of it.
     void on(const Stamp& stamp, const events::Granted& e) {
-        if (!probing_) return;
-        const Sessions::Session* session = context_.sessions.find(e.session);
-        granted(stamp, e.lock, session ? session->client : sim::ProcessId());
+        const Sessions::Session* session = probing_ ? context_.sessions.find(e.session) : nullptr;
+        if (probing_) granted(stamp, e.lock, session ? session->client : sim::ProcessId());
+        locks_[e.lock].unreleased = {};
     }
     void finish(const Stamp&);
 
@@ -45,6 +51,8 @@ private:
     struct Lock {
         sim::SimTime asked;
         sim::SimTime moved;  ///< when the lock was last granted to another client
+        /// The last session that learned of its grant, until its release or the next grant.
+        SessionId unreleased;
         bool granted = false;
         bool wanted = false;  ///< the fresh client asked for the lock
     };
@@ -53,12 +61,14 @@ private:
     }
     void asked(const Stamp&, LockId lock);
     void granted(const Stamp&, LockId lock, sim::ProcessId client);
+    void released(LockId lock, SessionId session);
 
     Context& context_;
     NodeMap<LockId, Lock> locks_;
     bool probing_ = false;
     sim::SimTime opens_since_ = sim::SimTime::never();
     bool answered_ = false;  ///< the fresh client got a session, needs none, or met a limit
+    bool held_up_ = false;   ///< other clients have delayed one of its grants
 };
 
 }  // namespace lockstep::properties
