@@ -33,10 +33,6 @@ holder::Answer for_holder(const Answer& answer) {
     }
 }
 
-Duration rounded_up(Duration span) {
-    return milliseconds((span.ns + million - 1) / million);
-}
-
 }  // namespace
 
 holder::Terms terms_for(const Scene& scene, std::string key) {
@@ -79,6 +75,8 @@ void HolderLink::send(const holder::Call& call) {
               .value = call.value};
     owner_.on_call(http);
     asks_[call.key] = http.ask;
+    // The audit finds the sessions that a call has opened by its ask.
+    if (http.verb == Verb::Open) http.ask = scene_.claims.new_ask(process_.id(), http);
     if (http.at_least.ns > 0) scene_.evidence.on_minimum_time(http);
 
     // The servers' names follow the operator's changes.
