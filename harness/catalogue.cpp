@@ -7,11 +7,13 @@
 #include "harness/meters/marks.hpp"
 #include "harness/missing_setting.hpp"
 #include "harness/mixed_variants.hpp"
+#include "harness/model_defaults.hpp"
 #include "harness/own_worker.hpp"
 #include "harness/services.hpp"
 #include "harness/unused_settings.hpp"
 #include "harness/variants.hpp"
 #include "harness/worker_scenario.hpp"
+#include "scenarios/former_releases.hpp"
 #include "scenarios/run_length.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "scenarios/scenario_toml.hpp"
@@ -280,53 +282,19 @@ void fit_servers(scenario::Scenario& scenario, const std::string& name_or_path,
 }
 
 /// Only its audit judges the answers of `lockstepd`, so a scenario must say so to go without.
-/// Repros of 0.2.0 say `false`, which that release ignored.
 void audit_lockstepd(scenario::Scenario& scenario, const std::string& name_or_path,
                      const std::vector<std::string>& sets) {
-    const bool file_counts = !(scenario.repro && scenario.repro->version == "0.2.0");
+    const bool file_counts = !scenario::keeps(scenario, scenario::Former::AuditsAlwaysOn);
     if (is_lockstepd(scenario.service) &&
         !is_set_by_user("run.audits", file_counts ? name_or_path : "", sets))
         scenario.run.audits = true;
 }
 
-/// The defaults that the models had in version 0.1.0. Each applies to all models with this setting.
-constexpr std::array<std::pair<std::string_view, std::string_view>, 11> former_defaults{{
-    {"careful_client", "true"},
-    {"renewal_thread", "true"},
-    {"appendonly", "yes"},
-    {"stops_when", "disconnected"},
-    {"release_compares", "true"},
-    {"expiry_lag", "100ms"},
-    {"release_waits", "false"},
-    {"timeout_is_unavailable", "true"},
-    {"whole_seconds", "false"},
-    {"renewal_compares", "false"},
-    {"max_poll_interval", "0s"},
-}};
-
-/// Version 0.1.0 kept no entries after a snapshot, and its files cannot have this key.
+/// The files of those releases cannot have this key.
 void keep_former_core(scenario::Scenario& scenario) {
-    if (scenario.repro && scenario.repro->version == "0.1.0" &&
+    if (scenario::keeps(scenario, scenario::Former::NoTailOfEntries) &&
         scenario.raft.tail_entries == scenario::RaftSettings().tail_entries)
         scenario.raft.tail_entries = 0;
-}
-
-/// A repro does not list the defaults of its service, but its run depends on them.
-void keep_former_defaults(scenario::Scenario& scenario) {
-    const ServiceEntry* service = find_service(scenario.service);
-    if (!scenario.repro || service == nullptr || service->built_in_as.empty()) return;
-    const auto keep = [&](std::string_view name, std::string_view value) {
-        const std::string key = fmt::format("service_settings.{}", name);
-        if (std::ranges::count(service->face.settings, name, &world::SettingFace::name) > 0 &&
-            !scenario::value_of(scenario, key))
-            (void)scenario::set_value(scenario, key, value);
-    };
-    if (scenario.repro->version == "0.1.0")
-        for (const auto& [name, value] : former_defaults) keep(name, value);
-    if (scenario::is_repro_up_to(scenario, "0.8.0")) keep("real_connections", "false");
-    if (!scenario::is_repro_up_to_0_7(scenario)) return;
-    keep("real_errors", "false");
-    if (service->built_in_as == "dynamodb") keep("timeout", "1s");
 }
 
 /// If `name` is a generated upgrade test such as "lockstepd-chaos-mixed", returns the original

@@ -12,6 +12,7 @@
 #include "harness/worker_scenario.hpp"
 #include "properties/facts/property_traits.hpp"
 #include "scenarios/choices.hpp"
+#include "scenarios/former_releases.hpp"
 #include "scenarios/known_systems.hpp"
 #include "scenarios/late_writes.hpp"
 #include "scenarios/operations.hpp"
@@ -422,7 +423,7 @@ void use_renewal_of_library(scenario::Resolved& resolved, const scenario::Scenar
 /// A swarm draws faults of up to two leases. If a takeover needs longer than that, they could never
 /// harm the lock. So drawn pauses and cuts that outlast the lease also outlast the takeover.
 void outlast_takeover(scenario::Resolved& resolved, const scenario::Scenario& scenario) {
-    const bool is_old_repro = scenario.repro && scenario.repro->version == "0.1.0";
+    const bool is_old_repro = scenario::keeps(scenario, scenario::Former::ShortDrawnFaults);
     if (!scenario.swarm || resolved.recovery <= resolved.ttl || is_old_repro) return;
     for (std::size_t i = resolved.listed_positions.size(); i < resolved.plan.size(); ++i) {
         sim::Fault& fault = resolved.plan[i];

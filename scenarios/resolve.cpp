@@ -4,6 +4,7 @@
 #include "core/base/format.hpp"
 #include "scenarios/choices.hpp"
 #include "scenarios/drawer.hpp"
+#include "scenarios/former_releases.hpp"
 #include "scenarios/late_writes.hpp"
 #include "scenarios/operated_services.hpp"
 #include "scenarios/operations.hpp"
@@ -130,11 +131,9 @@ sim::FaultPlan single_faults(sim::Fault fault, std::size_t position, Drawer& dra
 void plan_listed_faults(const Scenario& s, Drawer& draw, Resolved& r) {
     for (std::size_t i = 0; i < s.faults.size(); ++i) {
         sim::FaultPlan faults = single_faults(s.faults[i], i, draw, r);
-        // Repro files from version 0.8.0 or earlier must replay unchanged. In those versions, a
-        // DropMessage fault without peers dropped only outgoing messages.
         for (sim::Fault& fault : faults)
             if (fault.kind == sim::FaultKind::DropMessage && fault.peers.empty() &&
-                fault.direction == sim::Direction::Both && is_repro_up_to(s, "0.8.0"))
+                fault.direction == sim::Direction::Both && keeps(s, Former::DropsOnlyOutgoing))
                 fault.direction = sim::Direction::Out;
         if (choose_strike(s, i, faults, r, draw)) r.chosen_strikes.push_back({i, r.plan.size()});
         r.plan.insert(r.plan.end(), faults.begin(), faults.end());

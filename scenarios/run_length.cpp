@@ -1,6 +1,7 @@
 #include "scenarios/run_length.hpp"
 
 #include "core/base/format.hpp"
+#include "scenarios/former_releases.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "scenarios/scenario_values.hpp"
 #include "scenarios/strikes.hpp"
@@ -164,20 +165,9 @@ Duration longest_delay_after_tick(const Workload& workload) {
     return workload.kind == WorkloadKind::Cron ? workload.period / 4 : Duration{};
 }
 
-bool is_repro_up_to(const Scenario& scenario, std::string_view release) {
-    if (!scenario.repro) return false;
-    const std::string& version = scenario.repro->version;
-    // Compare the sizes too, because "0.10.0" is newer than "0.8.0" but sorts before it as text.
-    return version.size() == release.size() && version <= release;
-}
-
-bool is_repro_up_to_0_7(const Scenario& scenario) {
-    return is_repro_up_to(scenario, "0.7.0");
-}
-
 Duration time_for_checks(const Scenario& scenario) {
     const Workload& workload = scenario.workload;
-    if (is_repro_up_to_0_7(scenario)) return {};
+    if (keeps(scenario, Former::NoTimeForChecks)) return {};
     Duration needed;
     // A worker may learn of a loss one lease after the last fault. It rests, and then asks again.
     if (workload.served_within)

@@ -41,10 +41,4 @@ Duration longest_rest(const Workload& workload);
 /// Returns how long a worker may wait after a tick, before it asks for the lock.
 Duration longest_delay_after_tick(const Workload& workload);
 
-/// True for a repro that version 0.7.0 or an earlier one wrote.
-bool is_repro_up_to_0_7(const Scenario& scenario);
-/// True if the scenario is a repro written by version `release` or earlier. Versions are compared
-/// as text, so `release` must be at most 0.9.9.
-bool is_repro_up_to(const Scenario& scenario, std::string_view release);
-
 }  // namespace lockstep::scenario

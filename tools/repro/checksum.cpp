@@ -1,6 +1,7 @@
 #include "tools/repro/checksum.hpp"
 
 #include "core/base/hash.hpp"
+#include "scenarios/former_releases.hpp"
 
 #include <span>
 #include <sstream>
@@ -9,8 +10,7 @@
 namespace lockstep::harness {
 
 std::uint64_t repro_checksum(std::string_view text, std::uint64_t seed, std::string_view version) {
-    // Version 0.1.0 left out the seed, and included the comment above each fault.
-    const bool first_version = version == "0.1.0";
+    const bool first_version = scenario::keeps(version, scenario::Former::ChecksumWithoutSeed);
     if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);
     std::string values = "name = \"\"\n";
     std::string table;

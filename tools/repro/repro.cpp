@@ -7,8 +7,10 @@
 #include "harness/explore/explore_store.hpp"
 #include "harness/explore/isolated.hpp"
 #include "harness/judge.hpp"
+#include "harness/model_defaults.hpp"
 #include "harness/services.hpp"
 #include "harness/verdict/set_options.hpp"
+#include "scenarios/former_releases.hpp"
 #include "scenarios/repro_layout.hpp"
 #include "scenarios/resolve.hpp"
 #include "scenarios/scenario_fields.hpp"
@@ -23,7 +25,6 @@
 #include "tools/repro/nearby_timing.hpp"
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <sstream>
 #include <string_view>
@@ -46,20 +47,9 @@ std::uint64_t of_hex(std::string_view text) {
     return n;
 }
 
-/// Parses a version such as "0.10.2". Stops at the first part that is not a number.
-std::array<std::uint64_t, 3> numbers_of(std::string_view version) {
-    std::array<std::uint64_t, 3> numbers{};
-    for (std::uint64_t& number : numbers) {
-        const char* end = version.data() + version.size();
-        const auto [rest, failed] = std::from_chars(version.data(), end, number);
-        if (failed != std::errc() || rest == end || *rest != '.') break;
-        version.remove_prefix(static_cast<std::size_t>(rest - version.data()) + 1);
-    }
-    return numbers;
-}
-
 std::optional<Error> refuse_newer(const std::string& version, const std::string& path, int line) {
-    if (numbers_of(version) <= numbers_of(own_version())) return std::nullopt;
+    if (scenario::version_numbers(version) <= scenario::version_numbers(own_version()))
+        return std::nullopt;
     return Error{fmt::format("repro.version: version {} wrote this file, but this program has the "
                              "older version {}; replay the file with the newer program",
                              version, own_version()),
@@ -125,8 +115,9 @@ bool was_edited(const Repro& repro) {
 
 /// Returns the text in the layout of the version that wrote the repro.
 std::string in_layout_of(const std::string& version, const Scenario& scenario) {
-    return numbers_of(version) < numbers_of("0.3.0") ? scenario::to_toml(scenario)
-                                                     : scenario::to_repro_toml(scenario);
+    return scenario::keeps(version, scenario::Former::NoDefaultsTable)
+               ? scenario::to_toml(scenario)
+               : scenario::to_repro_toml(scenario);
 }
 
 /// A story quotes the tested code, which may print anything. A TOML comment must be plain text.
@@ -191,12 +182,13 @@ std::uint64_t repro_content(const Scenario& scenario) {
 Repro make_repro(const Scenario& pinned, const Outcome& outcome, const Fingerprint& why) {
     Repro repro;
     repro.scenario = pinned;
+    state_newer_defaults(repro.scenario, own_version());
     repro.seed = outcome.seed;
     repro.digest_seed = outcome.seed;
     repro.plan_epoch = scenario::plan_epoch;
     repro.fingerprint = why;
     repro.digest = outcome.digest;
-    repro.content = repro_content(pinned);
+    repro.content = repro_content(repro.scenario);
     repro.build = build_id();
     repro.version = own_version();
     return repro;
