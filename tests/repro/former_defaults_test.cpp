@@ -105,6 +105,16 @@ TEST_CASE("repro: models keep their connections as before in a repro of version 
     }
 }
 
+TEST_CASE("repro: ZooKeeper's client keeps its former timeouts in a repro of version 0.9.0") {
+    for (const Recorded& one : {Recorded{"zookeeper", "", 0x06cf732ef0aec467},
+                                Recorded{"zookeeper", "service_settings.stops_when='disconnected'",
+                                         0x99dd5cdc7d074b77}}) {
+        INFO(one.setting);
+        CHECK((digest_of(one, "0.9.0") == one.digest));
+        CHECK((digest_of(one, "0.10.0") != one.digest));
+    }
+}
+
 TEST_CASE("repro: Consul's drawn faults keep their length in a repro of version 0.1.0") {
     const Recorded drawn{"consul", "swarm.kinds=['pause', 'cut']", 0xb1cd77610e775e5e};
     CHECK((digest_of(drawn, "0.1.0") == drawn.digest));

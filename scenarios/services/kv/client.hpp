@@ -70,6 +70,11 @@ public:
     void disconnect() { stays_until_ = {}; }
     /// The server that gets the next call.
     sim::ProcessId server() const { return calls_.server(); }
+    /// Sends the next call to `server`, which must be one of this client's.
+    void move_to(sim::ProcessId server) {
+        if (calls_.server() != server) stop_waiting();
+        while (calls_.server() != server) calls_.skip_server();
+    }
 
     /// Sends the transaction and does not wait for the answer.
     void send(Transaction transaction) { send(calls_.server(), std::move(transaction)); }

@@ -97,6 +97,7 @@ std::optional<std::string> SessionClient::session(LocalTime until) {
         deadline_ = deadline_of(sent);
         answered_ = process().now();
         begins_.notify_all();
+        on_opened(key);
         return session_;
     }
     return std::nullopt;
@@ -160,17 +161,18 @@ bool SessionClient::refresh_session() {
         store_.stop_waiting();
         return false;
     }
-    if (!got->result.met) {
-        end_session();
-        return true;
-    }
-    report_lease(got->sent);
-    deadline_ = deadline_of(got->sent);
+    take_refresh(got->result, got->sent);
+    return true;
+}
+
+void SessionClient::take_refresh(const Result& result, LocalTime sent) {
+    if (!result.met) return end_session();
+    report_lease(sent);
+    deadline_ = deadline_of(sent);
     answered_ = process().now();
     was_reset_ = false;
     extend_all(deadline_);
     on_refreshed();
-    return true;
 }
 
 LocalTime SessionClient::deadline_of(LocalTime sent) const {

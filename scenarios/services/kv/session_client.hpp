@@ -85,6 +85,15 @@ protected:
     /// Ends the session, because it may have a record that the client does not know. The store
     /// deletes all its records, at the latest when its TTL is over.
     void close_session();
+    /// The body of the fiber that refreshes each session. Override it for a library with other
+    /// rules, and pass each answer to `take_refresh`.
+    virtual void keep_alive();
+    /// Called when the server `store().server()` has opened a session.
+    virtual void on_opened(const std::string& /*session*/) {}
+    /// Extends or ends the open session.
+    void take_refresh(const Result& result, LocalTime sent);
+    /// Ends the session if the client no longer relies on it. Returns true if it did.
+    bool end_if_overdue();
     /// Called in the fiber that refreshes the session, each time after it has done so. May block.
     virtual void on_refreshed() {}
     /// Records that a server has just answered. This restarts the Settings::longest_silence
@@ -94,14 +103,12 @@ protected:
     Client& store() { return store_; }
 
 private:
-    void keep_alive();
     void watch_silence();
     void answer_health_checks();
     Transaction opening(const std::string& key) const;
     std::string node() const { return node_prefix + name_; }
     bool refresh_session();
     std::optional<RenewalStream::Answer> send_refresh(const std::string& key);
-    bool end_if_overdue();
     LocalTime deadline_of(LocalTime sent) const;
 
     const Settings settings_;

@@ -4,6 +4,7 @@
 #include "scenarios/services/kv/library.hpp"
 #include "scenarios/services/kv/lock_services.hpp"
 #include "scenarios/services/kv/queue_client.hpp"
+#include "scenarios/services/zookeeper/connection.hpp"
 #include "scenarios/world/guest_settings.hpp"
 
 #include <array>
@@ -36,6 +37,11 @@ constexpr world::Setting<bool> finds_own_node{
 constexpr world::Setting<bool> checks_owner{
     "checks_owner", true,
     "the client does not mistake a node of its previous session for a new one"};
+constexpr world::Setting<bool> real_timeouts{
+    "real_timeouts", true,
+    "the client leaves a server that is silent for two thirds of the session timeout, and allows a "
+    "new connection only the timeout divided by the number of servers. Repros up to version 0.9.0 "
+    "run without this"};
 
 /// ZooKeeper's client drops its session after this time without an answer (expirationTimeout).
 constexpr systems::Share expiration_timeout{4, 3};
@@ -51,22 +57,33 @@ bool stops_with_connection(const scenario::Resolved& settings) {
     return holder_stops(settings) == StopsWhen::Disconnected && kv::has_real_connections(settings);
 }
 
+bool has_real_timeouts(const scenario::Resolved& settings) {
+    return real_timeouts.in(settings) && kv::has_real_connections(settings);
+}
+
 class Client final : public kv::QueueClient {
 public:
     Client(sim::Process& process, world::Reporter& reporter, world::ClientSlot slot,
-           const scenario::Resolved& settings, std::vector<sim::ProcessId> servers)
-        : QueueClient(process, reporter, slot, session_of(settings), std::move(servers),
+           const scenario::Resolved& settings, const std::vector<sim::ProcessId>& servers)
+        : QueueClient(process, reporter, slot, session_of(settings), servers,
                       {.watches_all = watches.in(settings) == Watches::Lock,
                        .removes_other_records = finds_own_node.in(settings)}),
           finds_own_node_(finds_own_node.in(settings)),
           checks_owner_(checks_owner.in(settings)),
           counts_late_answers_(kv::real_connections.in(settings)),
-          stops_with_connection_(stops_with_connection(settings)) {}
+          stops_with_connection_(stops_with_connection(settings)) {
+        if (!has_real_timeouts(settings)) return;
+        const auto count = static_cast<std::int64_t>(servers.size());
+        connection_.emplace(process, slot, servers,
+                            Connection::Limits{settings.renew_every,
+                                               systems::zookeeper_read_timeout.of(settings.ttl),
+                                               settings.ttl / count});
+    }
 
-    /// Any successful reply restarts the client's session expiration timer, even a late reply from
-    /// the previous server. The real client also accepts late replies, because a single ping has no
-    /// timeout (SendThread::run in ClientCnxn.java).
     bool on_message(sim::Envelope& message) override {
+        if (connection_)
+            return connection_->on_message(message) || QueueClient::on_message(message);
+        // Without a model of the connection, a late reply of any server counts as a sign of life.
         if (message.payload.holds<kv::Reply>()) {
             if (!message.payload.get<kv::Reply>().refused) {
                 if (counts_late_answers_) end_silence();
@@ -80,9 +97,48 @@ public:
 
     void on_reset(sim::ProcessId peer) override {
         QueueClient::on_reset(peer);
-        if (!stops_with_connection_ || peer != connected_to_) return;
+        if (connection_) return connection_->on_reset(peer);
+        if (peer != connected_to_) return;
         connected_to_ = {};
-        if (!holds_any()) return;
+        on_disconnected();
+    }
+
+private:
+    void on_opened(const std::string& session) override {
+        renewed_session_ = session;
+        if (connection_)
+            connection_->open(store().server(),
+                              {{kv::present(session)}, {kv::refresh(session)}, {}});
+    }
+
+    void keep_alive() override {
+        if (!connection_) return QueueClient::keep_alive();
+        for (;;) {
+            if (end_if_overdue() || !is_open(renewed_session_)) connection_->close();
+            if (const auto news = connection_->step()) follow(*news);
+        }
+    }
+
+    void follow(const Connection::News& news) {
+        switch (news.kind) {
+            case Connection::News::Kind::Renewing:
+                return report_renewal();
+            case Connection::News::Kind::Reached:
+                return end_silence();
+            case Connection::News::Kind::Answered:
+                store().move_to(connection_->server());
+                return take_refresh(news.result, news.sent);
+            case Connection::News::Kind::TimedOut:
+                note("leaves its server, which was silent for two thirds of the session timeout");
+                [[fallthrough]];
+            case Connection::News::Kind::Broken:
+                store().stop_waiting();  // the server forgets the client's watches
+                return on_disconnected();
+        }
+    }
+
+    void on_disconnected() {
+        if (!stops_with_connection_ || !holds_any()) return;
         note("is disconnected, and gives the lock up, because stops_when is \"disconnected\"");
         lose_all(events::LossReason::DeadlinePassed);
         end_session();
@@ -94,7 +150,6 @@ public:
         disconnected_.notify_all();
     }
 
-private:
     void connect() override {
         QueueClient::connect();
         if (!stops_with_connection_ || std::exchange(tidies_up_, true)) return;
@@ -156,7 +211,9 @@ private:
     const bool checks_owner_;
     const bool counts_late_answers_;
     const bool stops_with_connection_;
-    sim::ProcessId connected_to_;
+    std::optional<Connection> connection_;  ///< only with `real_timeouts`
+    std::string renewed_session_;           ///< by `connection_`
+    sim::ProcessId connected_to_;           ///< without `connection_`
     std::string last_session_;
     bool tidies_up_ = false;
     std::deque<std::string> given_up_;  ///< sessions whose znodes the client still has to delete
@@ -166,8 +223,10 @@ private:
 class ZooKeeper final : public kv::QueueService {
 public:
     ZooKeeper(const scenario::Resolved& settings, world::Recorder& recorder)
-        : QueueService(settings, recorder,
-                       {.local_reads = true, .drops_clients = stops_with_connection(settings)}) {}
+        : QueueService(
+              settings, recorder,
+              {.local_reads = true,
+               .drops_clients = stops_with_connection(settings) || has_real_timeouts(settings)}) {}
 
     std::unique_ptr<world::LockClient> make_client(sim::Process& process,
                                                    world::ClientSlot slot) override {
@@ -194,7 +253,8 @@ world::ServiceFace zookeeper_face() {
                      checks_owner,
                      kv::careful_client,
                      kv::renewal_thread,
-                     kv::real_connections};
+                     kv::real_connections,
+                     real_timeouts};
     face.keys = {"lease.ttl", "lease.renew_every", "lease.drift_bound"};
     kv::add_consensus(face);
     face.reports_grants = true;

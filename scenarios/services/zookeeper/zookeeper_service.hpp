@@ -15,8 +15,8 @@
 /// it to between 2 and 20 times its tickTime.
 ///
 /// A client is disconnected if its connection breaks, if its server loses the leader, or after two
-/// thirds of the session timeout without an answer. The scenario's election timeout stands for
-/// syncLimit, which is 10 s in ZooKeeper's sample configuration.
+/// thirds of the session timeout without an answer (connection.hpp). The scenario's election
+/// timeout stands for syncLimit, which is 10 s in ZooKeeper's sample configuration.
 ///
 /// Curator's mutex does not watch the connection, so a holder never learns of a loss. `stops_when`
 /// adds a listener. The token is the czxid of the node. The number in the node's name cannot fence,

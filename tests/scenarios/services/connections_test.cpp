@@ -96,6 +96,50 @@ TEST_CASE("connections: a holder that listens to ZooKeeper gives up when it is d
     CHECK(lost < 3);
 }
 
+TEST_CASE("connections: ZooKeeper's client loses its session if answers turn slow") {
+    const auto lost = [](const char* extra, Sets sets = {}) {
+        sets.push_back(std::string("fault[1].extra=") + extra);
+        return losses("zookeeper-slow-answers", sets, 2);
+    };
+    // ZooKeeper 3.8.0 kept its session at round trips of 2 s, and lost it at 4 to 8 s.
+    for (const char* stops : {"never", "expired", "disconnected"}) {
+        INFO(stops);
+        const Sets sets{"cluster.servers=3", std::string("service_settings.stops_when=") + stops};
+        CHECK(lost("1s", sets) == 0);
+        CHECK(lost("2s", sets) == 2);
+        CHECK(lost("4s", sets) == 2);
+    }
+    // With one server, a new connection may take the whole session timeout.
+    CHECK(lost("2s", {"cluster.servers=1"}) == 0);
+    CHECK(lost("3s", {"lease.ttl=30s"}) == 0);
+    CHECK(lost("3s", {"fault[1].for=2s"}) == 0);
+    CHECK(lost("3s", {"service_settings.real_timeouts=false"}) == 0);
+    CHECK_THAT(cause("zookeeper-slow-answers"), Contains("leaves its server"));
+}
+
+TEST_CASE("connections: a late answer to ZooKeeper's ping does not confirm a later ping") {
+    const models::Runs runs(
+        "zookeeper",
+        "{kind='delay', aim='holder', peers=['servers'], direction='in', extra='2s', at='10s', "
+        "for='60s'}, {kind='cut', aim='holder', peers=['servers'], direction='out', at='40s', "
+        "for='30s'}",
+        models::leading("lease.renew_every=1s"), 1);
+    CHECK(runs.held(PropertyId::Lock3));
+}
+
+TEST_CASE("connections: a retry that opens a session gives it a whole lease") {
+    const auto scenario =
+        harness::load_scenario(std::string(places::source_dir) +
+                                   "/tests/scenarios/services/cases/consumers-open-twice.toml",
+                               {});
+    REQUIRE(scenario);
+    for (std::uint64_t seed = 1; seed <= 6; ++seed) {
+        const harness::Outcome run = harness::run(scenario.value(), seed);
+        CHECK((run.reports.at(static_cast<std::size_t>(PropertyId::Belief1)).verdict ==
+               properties::Verdict::Held));
+    }
+}
+
 TEST_CASE("connections: a cause does not blame the service for a library or a setting") {
     const std::string brief = "workload.hold=150s";
     CHECK_THAT(cause("redis-renewals-end", {brief, "fault[1].at=25s", "lease.renew_every=3s"}),
