@@ -30,6 +30,8 @@ public:
     bool has_differed() const { return has_differed_; }
     bool equals(const EventTrail& other) const { return hash_ == other.hash_; }
     const std::vector<bool>& fired() const { return fired_; }
+    /// How often a process learned that one of its connections broke.
+    std::uint64_t resets() const { return resets_; }
 
     void on_event(const world::Stamp& stamp, const events::Event& event) override {
         while (seconds(static_cast<std::int64_t>(by_second_.size())).ns < stamp.at.ns) {
@@ -45,6 +47,7 @@ public:
         std::visit([&](const auto& one) { one.visit(add); }, event);
     }
     void on_world_event(const world::Stamp&, const sim::WorldEvent& event) override {
+        if (std::holds_alternative<sim::LinkWasReset>(event)) ++resets_;
         const auto* started = std::get_if<sim::FaultStarted>(&event);
         if (started == nullptr) return;
         fired_.resize(std::max<std::size_t>(fired_.size(), started->fault + 1));
@@ -54,6 +57,7 @@ public:
 private:
     const EventTrail* other_;
     std::uint64_t hash_ = 0;
+    std::uint64_t resets_ = 0;
     std::vector<std::uint64_t> by_second_;
     /// `fired_[i]` is true if fault i of the plan fired. Faults past the vector's end did not fire.
     std::vector<bool> fired_;
@@ -114,7 +118,13 @@ public:
         const Outcome control =
             run(pinned_, settings_.seed,
                 {.stop = [&] { return trail.has_differed(); }, .observer = &trail});
-        suspect.is_cleared = control.end != End::Finished || !trail.equals(trail_);
+        // A client that survives a broken connection may report nothing, but it was put to the
+        // test.
+        const bool broke_connection = (suspect.fault.kind == sim::FaultKind::Reset ||
+                                       suspect.fault.kind == sim::FaultKind::DeadConnection) &&
+                                      trail.resets() != trail_.resets();
+        suspect.is_cleared =
+            control.end != End::Finished || !trail.equals(trail_) || broke_connection;
         if (suspect.is_cleared) return control.steps;
         const std::uint64_t fired = std::min(still_fired_, faults_fired_in(control));
         ++suspect.fault.compared_runs;
