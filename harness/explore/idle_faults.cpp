@@ -94,7 +94,8 @@ public:
           pinned_(scenario::pinned(scenario, settings_)),
           is_left_out_(settings_.plan.size()),
           original_(run(pinned_, seed, {.observer = &trail_})),
-          still_fired_(faults_fired_in(original_)) {}
+          still_fired_(faults_fired_in(original_)),
+          resets_(trail_.resets()) {}
 
     const Outcome& original() const { return original_; }
 
@@ -122,7 +123,7 @@ public:
         // test.
         const bool broke_connection = (suspect.fault.kind == sim::FaultKind::Reset ||
                                        suspect.fault.kind == sim::FaultKind::DeadConnection) &&
-                                      trail.resets() != trail_.resets();
+                                      trail.resets() != resets_;
         suspect.is_cleared =
             control.end != End::Finished || !trail.equals(trail_) || broke_connection;
         if (suspect.is_cleared) return control.steps;
@@ -130,6 +131,7 @@ public:
         ++suspect.fault.compared_runs;
         suspect.fault.fired += std::exchange(still_fired_, fired) - fired;
         is_left_out_ = std::move(is_left_out);
+        resets_ = trail.resets();
         return control.steps;
     }
 
@@ -146,6 +148,7 @@ private:
     EventTrail trail_;
     const Outcome original_;
     std::uint64_t still_fired_;
+    std::uint64_t resets_;  ///< in a run without the faults in `is_left_out_`
 };
 
 /// Repeats some runs without each suspect fault. Returns two numbers for each fault:

@@ -12,6 +12,7 @@
 namespace lockstep::harness {
 
 /// A fault that fired but had no effect: repeating runs without the fault gave the same events.
+/// A reset or a dead connection also has an effect if it only broke an open connection.
 /// Describes either one `[[fault]]` table of the scenario, or one kind of random fault.
 struct IdleFault {
     sim::FaultKind kind = {};

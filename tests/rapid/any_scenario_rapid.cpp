@@ -160,6 +160,23 @@ std::vector<std::uint64_t> events_of(const Outcome& outcome) {
     return words;
 }
 
+/// True if the run has other resets without its faults that are meant to break connections.
+bool broke_connection(Scenario pinned, const Outcome& outcome) {
+    const auto resets = [](const Outcome& run) {
+        return std::ranges::count_if(run.log, [](const harness::LoggedEvent& logged) {
+            return std::get_if<sim::LinkWasReset>(std::get_if<sim::WorldEvent>(&logged.what)) !=
+                   nullptr;
+        });
+    };
+    const auto breaks = [](const sim::Fault& fault) {
+        return fault.kind == sim::FaultKind::Reset || fault.kind == sim::FaultKind::DeadConnection;
+    };
+    return std::erase_if(pinned.faults, breaks) > 0 &&
+           resets(harness::run(pinned, outcome.seed,
+                               {.keep_log = true, .step_limit = affordable_steps * 2})) !=
+               resets(outcome);
+}
+
 /// Checks the "fault had no effect" warnings by repeating the run without the faults that fired. If
 /// the events stay the same, expects a warning for every removed fault. Otherwise expects at least
 /// one removed fault without a warning. Returns a description of the error, or "".
@@ -180,7 +197,8 @@ std::string complaint_about_warnings(const Scenario& scenario, const std::string
         if (outcome.written_faults[listed[i]].started == 0) calm.faults.push_back(run.plan[i]);
     const Outcome control =
         harness::run(calm, outcome.seed, {.keep_log = true, .step_limit = affordable_steps * 2});
-    const bool is_same = events_of(control) == events_of(outcome);
+    const bool is_same = events_of(control) == events_of(outcome) &&
+                         !broke_connection(scenario::pinned(scenario, run), outcome);
     const std::string warnings = joined(harness::review_runs(scenario, {path, {}}, tally).warnings);
     bool has_warned_of_all = true;
     for (std::size_t i = 0; i < outcome.written_faults.size(); ++i)
