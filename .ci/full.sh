@@ -3,6 +3,7 @@
 # shellcheck disable=SC2034,SC2154
 
 full_stages='slow-tests  the slow cases, the pages with slow examples, and the tests of live, the sandbox and the kit
+new-seeds   script/test with new seeds for the property tests, the drawn scenarios and the small worlds
 old-tests   the tests of the clients, verify() and explore() of the last two releases, with this code
 runtimes    the tests that need Kubernetes, Erlang and .NET; none may be skipped
 servers     lockstep live with real servers and libraries, and the model of etcd beside real servers
@@ -12,6 +13,7 @@ finds       lockstep verify finds the bugs of the libraries in examples/finds
 search      the default gate, with its random search
 upgrades    rolling upgrades from the last release, and a real break that script/gate must block
 bugs        the exploration finds planted bugs, and passes harmless changes (a quarter of them)
+promises    the property tests alone catch the planted bugs that break a promise
 verdicts    a second judge finds no wrong pass in drawn scenarios, with and without planted bugs
 packages    the archive, the Debian packages and FetchContent
 compilers   ten seeds give the same runs with -O2, and with clang and libc++
@@ -42,6 +44,10 @@ stage_slow_tests() {
         LOCKSTEP_EXPECTED_SKIPS="$unavoidable_skips|optional runtime|no kube-apiserver|no kubernetes_election" \
         LOCKSTEP_LONG_TESTS=1 LOCKSTEP_SLOW_EXAMPLES=1 \
         script/test --label quick --label long --label live --label verify --label sandbox --label kit || fail "the slow tests"
+}
+
+stage_new_seeds() {
+    LOCKSTEP_PROPERTY_SEED=$turn script/test || fail "LOCKSTEP_ALL_CASES=1 LOCKSTEP_PROPERTY_SEED=$turn script/test"
 }
 
 stage_old_tests() {
@@ -133,6 +139,10 @@ stage_bugs() {
     script/mutants "${options[@]}" || fail "script/mutants ${options[*]}"
 }
 
+stage_promises() {
+    script/mutants --promises || fail "script/mutants --promises"
+}
+
 # The three bugs lose a grant, stop serving, and end a lease early. Each does harm in many runs.
 stage_verdicts() {
     local count=${LOCKSTEP_SCENARIOS:-3000}
@@ -142,6 +152,7 @@ stage_verdicts() {
         'any-scenario: a drawn file is refused*' || fail "drawn scenarios"
     script/mutants --drawn "$(((count + 9) / 10))" tests/second_judge/bugs/*.txt renewal-changes-nothing ||
         fail "drawn scenarios with planted bugs"
+    indented tests/gate/planted-verdicts || fail "tests/gate/planted-verdicts"
 }
 
 stage_packages() {
