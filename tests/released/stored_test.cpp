@@ -87,6 +87,43 @@ TEST_CASE("released: results of 0.8.0 do not say how often a promise was put to 
     CHECK(counts.at("promises").at("no_lost_grant").at("grant_at_risk").is_null());
 }
 
+TEST_CASE("released: results of 0.9.0 keep their counts in today's format") {
+    const Stored files("aa7eb62");
+    files.expect("merge explored --out migrated", 0, "\n20 runs");
+    files.expect("merge migrated --json now.json", 0, "\n20 runs");
+    const auto then = nlohmann::json::parse(files.read("explore.json")).at("counts").flatten();
+    const auto now = nlohmann::json::parse(files.read("now.json")).at("counts").flatten();
+    REQUIRE(then.at("/runs_with_late_write") > 0);
+    for (const auto& count : then.items()) {
+        INFO(count.key());
+        CHECK(now.at(count.key()) == count.value());
+    }
+}
+
+TEST_CASE("released: repros of 0.9.0 keep the cost of messages and the connections of etcd") {
+    const Stored files("aa7eb62");
+    for (const std::string repro : {"repro-cost.toml", "repro-model.toml"})
+        CHECK_FALSE(says(files.expect("replay " + repro, 1, "FAILS AGAIN"), "edited"));
+}
+
+TEST_CASE("released: the repro of a mixed run names the base that it needs") {
+    Stored("aa7eb62").expect("replay repro-mixed.toml", 2, "script/gate 5c372e762928 --exec");
+}
+
+TEST_CASE("released: a known failure with a base excuses only mixed runs") {
+    const Stored files("aa7eb62");
+    const std::string gate = "gate --known known-base.toml --corpus 1 --seeds 1 --no-shrink ";
+    files.expect(gate + "failing.toml", 0, "known: ");
+    CHECK_FALSE(says(files.expect(gate + "cost.toml", 1, "LIVE-5"), "known: "));
+}
+
+TEST_CASE("released: lease keeps the round trips of a report, and the columns of its CSV") {
+    const Stored files("aa7eb62");
+    files.expect("lease --from lease-rtt.json --json -", 0, "\"slowest_round_trip_s\": 0.4");
+    files.expect("lease scenario.toml --lease 2s --renew lease/4 --seeds 1 --jobs 1 --csv -", 0,
+                 files.lines_of("sweep.csv").front());
+}
+
 TEST_CASE("released: shards of live merge, and keep their failures") {
     const Stored files("a2db2d0");
     files.expect("merge live-2.json live-1.json --json all.json", 1, "BELIEF-1");
@@ -104,12 +141,14 @@ TEST_CASE("released: a repro of real programs fails again") {
         skipped("install redis-server to replay repro-live.toml");
         return;
     }
-    for (const char* release : {"a2db2d0", "a9e7d30", "a51ab00", "f9dc364", "5c372e7"})
+    for (const char* release : {"a2db2d0", "a9e7d30", "a51ab00", "f9dc364", "5c372e7", "aa7eb62"})
         CHECK_FALSE(
             says(Stored(release).expect("replay repro-live.toml", 1, "FAILS AGAIN"), "edited"));
     for (const char* release : since_0_6)
         Stored(release).expect("replay repro-verify.toml", 1, "FAILS AGAIN");
-    Stored("5c372e7").expect("replay repro-verify-outage.toml", 1, "FAILS AGAIN");
+    for (const char* release : {"5c372e7", "aa7eb62"})
+        Stored(release).expect("replay repro-verify-outage.toml", 1, "FAILS AGAIN");
+    Stored("aa7eb62").expect("replay repro-verify-vanish.toml", 1, "FAILS AGAIN");
 }
 
 TEST_CASE("released: shards of verify merge") {

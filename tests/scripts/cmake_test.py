@@ -92,7 +92,7 @@ class Installed(Project):
             self.assertEqual((self.folder / "prefix/bin" / program).exists(), (BUILD / program).exists())
         headers = self.folder / "prefix/include/lockstep"
         installed = {str(path.relative_to(headers)) for path in headers.rglob("*.hpp")}
-        listed = (ROOT / "tests/released/5c372e7/headers.txt").read_text()
+        listed = (ROOT / "tests/released/aa7eb62/headers.txt").read_text()
         released = {name.removeprefix("lockstep/") for name in listed.split()}
         self.assertEqual(released - installed, set())
         included = {name for path in installed for name in re.findall('#include "(.*)"', (headers / path).read_text())}
