@@ -194,10 +194,10 @@ void GrantEnds::judge_lease(const Stamp& now, SessionId session, const Hold& hol
                                 : end.how == How::Restore ? "in a restore"
                                                           : "without its holder's release";
         return fmt::format(
-            "server {} ended {} at {}, {}; only {} had passed since the client sent the request "
-            "that its lease counts from, so that was {} too early",
-            context_.name(end.stamp.process), grant_text(session, hold), say(end.stamp.at), why,
-            say(passed), say(least - passed));
+            "server {} ended {} {}. That was {} too early, only {} after the request that began or "
+            "renewed its lease was sent",
+            context_.name(end.stamp.process), grant_text(session, hold), why, say(least - passed),
+            say(passed));
     });
 }
 

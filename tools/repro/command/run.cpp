@@ -110,7 +110,8 @@ std::string last_steps_text(const Outcome& outcome, const scenario::Resolved& se
 }
 
 std::string last_line(ExitCode code, const harness::Demands& demands, const Outcome& outcome,
-                      const std::string& difference, const harness::Paint& paint) {
+                      const std::string& difference, const harness::Printing& how) {
+    const harness::Paint& paint = how.paint;
     if (!difference.empty())
         return fmt::format("{}: {}", paint(Tone::Bad, "NOT DETERMINISTIC"), difference);
     if (code == ExitCode::Undecided && outcome.end == End::Cut)
@@ -124,8 +125,9 @@ std::string last_line(ExitCode code, const harness::Demands& demands, const Outc
         intended.empty())
         return paint(Tone::Warn, "PASSED as expected, but see the warning");
     if (code == ExitCode::AsExpected)
-        return paint(Tone::Good, intended.empty() ? "PASSED, as expected"
-                                                  : harness::reproduced_text(intended, outcome));
+        return harness::wrapped(
+            intended.empty() ? "PASSED, as expected" : harness::reproduced_text(intended, outcome),
+            2, how.width, paint, Tone::Good);
     if (code == ExitCode::Inconclusive)
         return paint(Tone::Bad, "INCONCLUSIVE") + ": " +
                harness::why_inconclusive(outcome, demands);
@@ -174,8 +176,8 @@ const properties::Violation* violation_to_explain(const scenario::Scenario& scen
     return first_violation(outcome);
 }
 
-/// A service that evicts a session means to end its lease early. What a reader must see then is
-/// the harm: two holders.
+/// An eviction, or another client's release, ends a lease early by design. What a reader must see
+/// then is the harm: two holders.
 harness::Explanation explain_harm(const scenario::Scenario& scenario, const Outcome& logged,
                                   const properties::Violation& first,
                                   const std::function<bool()>& stop) {
@@ -184,7 +186,7 @@ harness::Explanation explain_harm(const scenario::Scenario& scenario, const Outc
     if (first.id == Lock3 && !scenario.repro) {
         const harness::Chronicle log(logged);
         const auto beliefs = std::ranges::find(logged.reports, Belief1, &properties::Report::id);
-        if (!log.eviction(log.of_ordinal(first.ordinal)).empty() &&
+        if ((first.kind == "ended-early" || !log.eviction(log.of_ordinal(first.ordinal)).empty()) &&
             beliefs != logged.reports.end() && beliefs->first)
             shown = &*beliefs->first;
     }
@@ -410,7 +412,7 @@ ExitCode run(const RunArguments& given) {
                    warnings + pin_lines(outcome, resolved, how.width),
                    harness::repeat_command(repeat, arguments.seed),
                    arguments.html.empty() ? next_step(scenario, outcome, code, repeat) : "",
-                   last_line(code, demands, outcome, difference, paint));
+                   last_line(code, demands, outcome, difference, how));
     }
     if (!quiet && whole && !arguments.html.empty())
         fmt::print("  timeline   {}\n", harness::printable(arguments.html));

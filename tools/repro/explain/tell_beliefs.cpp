@@ -275,6 +275,15 @@ void tell_early_end(Telling& t) {
     // If the service does not report openings, nothing more is known than the evidence says.
     if (session == nullptr || session->opened == nowhere) {
         tell_evidence(t);
+        for (const HoldTale& hold : t.log.holds())
+            if (hold.freed == t.at && t.log.event<events::Released>(t.at) != nullptr)
+                t.decide(t.at, fmt::format("frees {}, although {} has not released it",
+                                           t.words.lock(hold.lock), t.name(hold.client)));
+        if (session != nullptr) {
+            const auto later =
+                std::ranges::lower_bound(session->renewals, t.at, {}, &RenewalTale::sent);
+            if (later != session->renewals.begin()) t.step(std::prev(later)->sent, Rank::Needed);
+        }
         if (session != nullptr && blame_eviction(t, *session)) return;
         const Place jump = session != nullptr ? server_clock_jump(t, session->told, t.at) : nowhere;
         if (jump == nowhere) return;
