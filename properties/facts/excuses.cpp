@@ -100,7 +100,7 @@ constexpr std::array rows{
     ExcuseRow{LostMajority, Happened, "majority-lives", needs<Assumption::MajorityLives>,
               from_then_on, "no majority of the servers was running"},
     ExcuseRow{Restore, Happened, "restore", all_but<JudgedIn::Restore>, from_then_on,
-              "the cluster was lost, and restored from a backup"},
+              "the cluster was restored from a backup"},
     ExcuseRow{TiedElection, Happened, "tied-election", waits_for_leader,
               "that election, and the time to recover from it",
               "an election was tied several times by chance"},

@@ -265,7 +265,9 @@ void SteadyMajority::judge_follower(const Stamp& stamp, sim::ProcessId server) {
     const sim::SimTime begun = std::max(later(appended, timeout * timeouts_to_catch_up),
                                         later(context_.majority.since(), setup.live1_bound()));
     // A backlog may grow faster than time passes. So it excuses only a follower that advances.
-    const auto entries = static_cast<std::int64_t>(backlog);
+    // A restored log begins at a huge index, and no run has that many entries.
+    constexpr std::uint64_t most_entries = 10'000'000;
+    const auto entries = static_cast<std::int64_t>(std::min(backlog, most_entries));
     const sim::SimTime next_step =
         std::max(begun, later(progress.stored_at, timeout * timeouts_to_catch_up)) +
         setup.vote_time * 4 + setup.entry_bytes_time * entries;

@@ -231,7 +231,7 @@ TEST_CASE("first-scenario: a usual wrong word gets the right one") {
 }
 
 TEST_CASE("first-scenario: explain knows the words of the output") {
-    CHECK(says(lockstep_says("explain excused"), "only after a fault broke an assumption"));
+    CHECK(says(lockstep_says("explain excused"), "only after an event that excuses it"));
     CHECK(says(lockstep_says("explain mutual-exclusion"), "- BELIEF-1 "));
     CHECK(says(lockstep_says("explain 'no lost grant'"), "- GRANT-1 "));
     CHECK(says(lockstep_says("explain clock-rate"), "drift bound"));

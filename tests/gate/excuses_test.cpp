@@ -107,13 +107,17 @@ TEST_CASE("excuses: nothing passes in which nobody got a lock") {
 
 TEST_CASE("excuses: a restore excuses what follows it, and breaks neither promise") {
     const Cases cases;
-    const nlohmann::json terms = property_in(cases, "restore.toml", 0, "RAFT-1");
+    const nlohmann::json terms = property_in(cases, "restore.toml", 0, "RAFT-4");
     CHECK(terms.value("excused_by", "") == "restore");
     CHECK(terms.at("at_ns") >= 70'000'000'000);
     for (const char* property : {"LOCK-1", "GRANT-1"})
         CHECK(property_in(cases, "restore.toml", 0, property).at("verdict") == "held");
     // This limit is missed long before the restore.
     cases.expect("run restore.toml --set run.slack=1ms", 1, {"AVAIL-1"});
+}
+
+TEST_CASE("verdicts: a new server may catch up with a restored log") {
+    Cases().expect("run spare-after-restore.toml --seed 2661", 0, {});
 }
 
 TEST_CASE("excuses: the gate's first line names a promise that every run has excused") {

@@ -148,7 +148,7 @@ harness::Outcome run(const std::string& text, std::uint64_t seed) {
         face.messages = {world::request<Note>()};
         face.settings = {forgets, calls_it_release, has_deadline, percent};
         face.reports_grants = true;
-        harness::add_service(
+        add_service(
             "forgetful",
             [](const scenario::Resolved& settings,
                world::Recorder& recorder) -> std::unique_ptr<world::Service> {
