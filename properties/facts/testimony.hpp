@@ -34,8 +34,9 @@ struct Restored {};
 struct Waiting {
     enum class Phase : std::uint8_t {
         Asks,
-        Rests,  ///< the worker has no answer yet, and does something else before it asks again
-        Ends,   ///< it has the lock, or has given up
+        Rests,    ///< the worker has no answer yet, and does something else before it asks again
+        Refused,  ///< like Rests, but because the service had no room for the request
+        Ends,     ///< it has the lock, or has given up
     };
     std::uint32_t waiter = 0;  ///< tells the waits of one process apart
     Phase phase = Phase::Asks;

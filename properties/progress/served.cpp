@@ -14,13 +14,18 @@ void Served::on(const Stamp& stamp, const Waiting& e) {
     Wait* wait = waits_.find(key);
     if (wait == nullptr) return;
     if (e.lock) wait->lock = e.lock;
+    // The rests between two refusals count as waiting, because asking sooner would not have helped.
+    const bool is_refused = e.phase == Waiting::Phase::Refused;
+    if (is_refused) wait->rested = wait->rested_until_refusal.value_or(wait->rested);
     ended(stamp, *wait);
     // Only the rests after the client's last pause matter, because the wait starts again then.
     const sim::SimTime resumed = context_.stalls.resumed(stamp.process);
     if (resumed > wait->called) *wait = {wait->lock, wait->client, resumed, {}, wait->rests_since};
     if (wait->rests_since != sim::SimTime::never())
         wait->rested += stamp.at - std::max(wait->rests_since, wait->called);
-    wait->rests_since = e.phase == Waiting::Phase::Rests ? stamp.at : sim::SimTime::never();
+    if (is_refused) wait->rested_until_refusal = wait->rested;
+    wait->rests_since =
+        is_refused || e.phase == Waiting::Phase::Rests ? stamp.at : sim::SimTime::never();
     if (e.phase == Waiting::Phase::Ends) waits_.erase(key);
 }
 

@@ -3,6 +3,7 @@
 #include "core/events/client_events.hpp"
 #include "properties/facts/context.hpp"
 
+#include <optional>
 #include <utility>
 
 namespace lockstep::properties {
@@ -65,6 +66,7 @@ private:
         sim::SimTime called;
         Duration rested = {};  ///< since `called`; the worker chose that, so it does not count
         sim::SimTime rests_since = sim::SimTime::never();
+        std::optional<Duration> rested_until_refusal = {};  ///< `rested` at the last refusal
     };
     void ended(const Stamp&, const Wait&);
     void judge(const Stamp&, const Wait&);

@@ -87,10 +87,10 @@ world::Acquired Worker::ask(LockId lock, Duration wait_max) {
     const LocalTime asked = process.now();
     const world::Acquired acquired = locks.acquire(lock, wait_max);
     // A worker that has lost its session, or was turned away, still wants a lock.
-    const bool is_unanswered = acquired.outcome == events::AcquireOutcome::SessionOver ||
-                               acquired.outcome == events::AcquireOutcome::LimitReached;
-    report_wait(*this,
-                is_unanswered && process.now() - asked < wait_max ? Phase::Rests : Phase::Ends);
+    const Phase next = acquired.outcome == events::AcquireOutcome::SessionOver    ? Phase::Rests
+                       : acquired.outcome == events::AcquireOutcome::LimitReached ? Phase::Refused
+                                                                                  : Phase::Ends;
+    report_wait(*this, process.now() - asked < wait_max ? next : Phase::Ends);
     if (acquired.granted()) {
         held[lock] = disconnections;
         at(Point::AfterGrant);
