@@ -88,7 +88,7 @@ constexpr std::array rows{
     Row{promise(Lock1, "LOCK-1", "SingleHolder",
                 "in the order of the log, a lock is granted only when it is free", server_disks),
         {Concern::Safety, Topic::Grants, Requires::Nothing, Offer::Grants, AtNode::Run,
-         InHistory::Judged, Kit | ServerEvents | Worker}},
+         InHistory::Judged, Kit | ServerEvents | Restore | Worker}},
     Row{promise(Lock2, "LOCK-2", "TokenIncreases",
                 "each grant of a lock has a higher token than all grants of that lock before it",
                 server_disks),
@@ -125,7 +125,7 @@ constexpr std::array rows{
                 "grant has ended",
                 server_disks),
         {Concern::Safety, Topic::Grants, Requires::Nothing, Offer::Grants, AtNode::Run,
-         InHistory::Judged, Adversary | Kit | ServerEvents | Worker}},
+         InHistory::Judged, Adversary | Kit | ServerEvents | Restore | Worker}},
     Row{promise(Grant2, "GRANT-2", "TruthfulRefusal",
                 "if a client is refused a lock because it already holds it or waits for it, this "
                 "reason "

@@ -20,6 +20,9 @@ void GrantEnds::on(const Stamp& stamp, const events::GrantTold& e) {
     // GRANT-1 objects to a grant that no server has applied.
     if (hold == nullptr || hold->token != e.token) return forget(request);
     hold->is_told = true;
+    // A client that trusts only a part of its lease seems to have asked before it did.
+    if (hold->lease_since && !hold->names_answers && !context_.setup.shares_leases)
+        hold->lease_since = std::max(*hold->lease_since, hold->asked);
     if (hold->lease_since && !hold->names_answers)
         hold->lease_since = std::min(*hold->lease_since, hold->granted);
     if (hold->lease_since) count_from(e.session, *hold, *hold->lease_since);

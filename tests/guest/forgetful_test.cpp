@@ -39,6 +39,7 @@ constexpr LockId job(1);
 constexpr world::Setting<bool> forgets{"forgets", false, "a restart forgets the holder"};
 constexpr world::Setting<bool> calls_it_release{"calls_it_release", false, "of an expiry"};
 constexpr world::Setting<bool> has_deadline{"has_deadline", true, "the client stops in time"};
+constexpr world::Setting<bool> is_cautious{"is_cautious", false, "the client trusts half a lease"};
 constexpr world::Setting<std::uint64_t> percent{"percent", 100, "of the TTL that a lease lasts", 1,
                                                 100};
 
@@ -107,7 +108,9 @@ private:
         return keep_trying(ask, milliseconds(200), [&]() -> std::optional<Answer> {
             reply_ = {};
             const LocalTime deadline =
-                has_deadline.in(settings_) ? after(settings_.usable_ttl()) : LocalTime::never();
+                has_deadline.in(settings_)
+                    ? after(settings_.usable_ttl() / (is_cautious.in(settings_) ? 2 : 1))
+                    : LocalTime::never();
             process().send(sim::ProcessId(1), sim::Payload::make(Note{ask.session, {}}));
             (void)process().wait_until(replied_, after(seconds(1)));
             if (reply_.session != ask.session || !reply_.token) return std::nullopt;
@@ -146,7 +149,7 @@ harness::Outcome run(const std::string& text, std::uint64_t seed) {
         world::ServiceFace face;
         face.about = "a server that keeps its holder in memory";
         face.messages = {world::request<Note>()};
-        face.settings = {forgets, calls_it_release, has_deadline, percent};
+        face.settings = {forgets, calls_it_release, has_deadline, is_cautious, percent};
         face.reports_grants = true;
         add_service(
             "forgetful",
@@ -196,6 +199,15 @@ TEST_CASE("guest: a first lease is judged although its holder has polled for lon
         CHECK(loses_grant(run(text + "service_settings.percent = 98", seed)));
         CHECK_FALSE(loses_grant(run(text + "service_settings.percent = 99", seed)));
     }
+}
+
+TEST_CASE("guest: a lease must last, even if its client trusts only half of it") {
+    const std::string text = R"(workload.hold = "3s"
+        fault = [{ kind = "pause", aim = "trigger", for = "15s", when.event = "grant-told" }]
+        service_settings.is_cautious = true
+)";
+    CHECK(loses_grant(run(text + "service_settings.percent = 60", 1)));
+    CHECK_FALSE(loses_grant(run(text, 1)));
 }
 
 }  // namespace
