@@ -272,19 +272,22 @@ std::string failures_text(const Batch& batch, const Printing& how) {
 }
 
 /// Counts the kinds of crashes that did not repeat. They make even a single shard inconclusive.
-std::size_t stray_kinds(const Batch& batch) {
-    std::size_t kinds = 0;
-    for (const Tally& tally : batch.tallies) kinds += tally.stray_crashes().size();
-    return kinds;
+/// The doubts that one part of an exploration shows by itself. The others need all parts.
+std::vector<std::string> doubts_of_part(const Batch& batch) {
+    std::vector<std::string> all;
+    for (const Tally& tally : batch.tallies) {
+        for (const StrayCrash& crash : tally.stray_crashes())
+            all.push_back(fmt::format("{}: {}", tally.scenario(), stray_crash_text(crash)));
+        for (const DoubtfulKind& kind : tally.doubtful())
+            all.push_back(fmt::format("{}: {}", tally.scenario(), doubt_text(kind, tally)));
+    }
+    return all;
 }
 
-std::string stray_lines(const Batch& batch, const Printing& how) {
+std::string doubt_lines_of_part(const Batch& batch, const Printing& how) {
     std::string out;
-    for (const Tally& tally : batch.tallies)
-        for (const StrayCrash& crash : tally.stray_crashes())
-            out += how.paint(Tone::Bad, fmt::format("INCONCLUSIVE  {}: {}", tally.scenario(),
-                                                    stray_crash_text(crash))) +
-                   "\n";
+    for (const std::string& doubt : doubts_of_part(batch))
+        out += how.paint(Tone::Bad, "INCONCLUSIVE  " + doubt) + "\n";
     return out;
 }
 
@@ -354,7 +357,8 @@ std::string batch_text(const Batch& batch, const Printing& how, const std::strin
                "\n      reproduce: " + repeat_command(batch.repeats[seed.subject], seed.seed) +
                "\n";
     if (batch.shard)
-        return out + stray_lines(batch, how) + end_line(batch, stray_kinds(batch), how) +
+        return out + doubt_lines_of_part(batch, how) +
+               end_line(batch, doubts_of_part(batch).size(), how) +
                fmt::format(
                    "part {}: `merge` will check whether marks, faults and expected violations "
                    "occurred often enough in all parts together\n",
@@ -372,7 +376,7 @@ std::string batch_text(const Batch& batch, const Printing& how, const std::strin
         out += fmt::format("              and {} more reasons, which --verbose lists\n",
                            doubts.size() - shown);
     if (!doubts.empty() && std::ranges::any_of(batch.tallies, [](const Tally& tally) {
-            return tally.runs() < runs_for_a_share;
+            return tally.runs() < runs_for_a_share && tally.doubtful().empty();
         }))
         out += fmt::format("              so few runs may miss this by chance: try --seeds {}\n",
                            runs_for_a_share);
@@ -482,7 +486,8 @@ ExitCode exit_code(const Batch& batch) {
     if (sum.runs == 0) return ExitCode::Undecided;
     if (batch.exploration.interrupted || !batch.exploration.given_up.empty())
         return ExitCode::Undecided;
-    if (batch.shard) return stray_kinds(batch) > 0 ? ExitCode::Inconclusive : ExitCode::AsExpected;
+    if (batch.shard)
+        return doubts_of_part(batch).empty() ? ExitCode::AsExpected : ExitCode::Inconclusive;
     for (const Tally& tally : batch.tallies)
         if (!tally.doubts().empty()) return ExitCode::Inconclusive;
     return batch_doubts(batch).empty() ? ExitCode::AsExpected : ExitCode::Inconclusive;

@@ -452,7 +452,9 @@ ResultLine losses_line(std::span<const Tally> tallies) {
         const auto mark = tally.marks().find(std::string(to_string(Mark::HealthyHolderLost)));
         if (mark != tally.marks().end()) with_losses += mark->second.runs;
     }
-    if (with_losses == 0) return {};
+    // A lock that ended too early is no cost of safety. Its promise has its own line.
+    const PropertyTally early = sum_of(tallies, PropertyId::Lock3);
+    if (with_losses == 0 || early.violated > 0) return {};
     return {"cost",
             fmt::format("a healthy holder's lock ended in {} of {}. That is safe, and a failure "
                         "only with workload.must_survive = true",

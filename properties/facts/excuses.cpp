@@ -109,8 +109,8 @@ constexpr std::array rows{
 
     ExcuseRow{AlikeTimeouts, TightSettings, "alike-timeouts", needs_progress, whole_run,
               "the timers leave too few different election timeouts to break a tie",
-              "Raise raft.election_timeout_max, or lower cluster.timer_resolution or "
-              "network.delay"},
+              "Raise raft.election_timeout_max, or lower cluster.timer_resolution, network.delay "
+              "or disk.sync"},
     ExcuseRow{LateHeartbeats, TightSettings, "late-heartbeats", needs_progress, whole_run,
               "the answer to a heartbeat can take longer than an election timeout",
               "Raise raft.election_timeout_min, or lower raft.heartbeat, "

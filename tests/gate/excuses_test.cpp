@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <regex>
 #include <string>
 
 namespace lockstep::test::true_verdicts {
@@ -16,6 +17,10 @@ nlohmann::json property_in(const Cases& cases, const std::string& run, int code,
     const auto all = nlohmann::json::parse(cases.read("r.json")).at("properties");
     return *std::ranges::find_if(all,
                                  [&](const auto& one) { return one.at("property") == property; });
+}
+
+std::string known_entry(const std::string& fingerprint, const std::string& expires) {
+    return "['" + fingerprint + "']\nlink = 'x'\nowner = 'y'\nexpires = " + expires + "\n";
 }
 
 TEST_CASE("excuses: a property that does not apply is not judged, and the report says why") {
@@ -86,16 +91,51 @@ TEST_CASE("excuses: a gate with a doubt passes only while known.toml accepts eac
     const std::string gate = "stuck-and-excused.toml";
     cases.gate(gate, 4, {"LIVE-2/grant-not-told", "Raise raft.election_timeout_min", "known.toml"});
     cases.expect("explore " + gate + " --seeds 2", 4, {"LIVE-2/grant-not-told"});
-    const auto entry = [](const std::string& fingerprint, const std::string& expires) {
-        return "['" + fingerprint + "']\nlink = 'x'\nowner = 'y'\nexpires = " + expires + "\n";
-    };
-    const std::string first = entry("LIVE-2/grant-not-told", "2999-01-01");
+    const std::string first = known_entry("LIVE-2/grant-not-told", "2999-01-01");
     cases.write("known.toml", first);
     cases.gate(gate, 4, {"LIVE-4/lock-never-granted was violated in"});
-    cases.write("known.toml", first + entry("LIVE-4/lock-never-granted", "2020-01-01"));
+    cases.write("known.toml", first + known_entry("LIVE-4/lock-never-granted", "2020-01-01"));
     cases.gate(gate, 4, {});
-    cases.write("known.toml", first + entry("LIVE-4/lock-never-granted", "2999-01-01"));
+    cases.write("known.toml", first + known_entry("LIVE-4/lock-never-granted", "2999-01-01"));
     cases.gate(gate, 0, {"known", "LIVE-2/grant-not-told was violated under settings"});
+}
+
+TEST_CASE("excuses: no command passes a violation that is in doubt") {
+    const Cases cases;
+    const std::string stuck = " stuck-and-excused.toml ";
+    cases.expect("explore" + stuck + "--seeds 2 --shard 1/2", 4, {"!all as expected"});
+    cases.expect("lease" + stuck + "--lease 10s --seeds 2", 4, {"a time limit was missed"});
+    cases.expect(
+        "compare raft --faults no-faults --seeds 6 --set cluster.timer_resolution=100ms "
+        "--set raft.election_timeout_min=300ms --set raft.election_timeout_max=360ms",
+        4, {"may be too tight"});
+    cases.expect("shrink" + stuck + "--seed 1 --for 1s", 0, {"LIVE-"});
+
+    // With quick heartbeats, the same stall is a failure. Slower ones must not look like a repair.
+    cases.gate(stuck + "--set raft.heartbeat=20ms --out found", 1, {});
+    const std::string repro = "found/stuck-and-excused-LIVE-2-1.toml";
+    cases.expect("replay " + repro + " --set raft.heartbeat=100ms", 4,
+                 {"too tight", "!prevents it"});
+    cases.expect("confirm " + repro + " --set raft.heartbeat=100ms --seeds 2", 4, {"!PASSED"});
+
+    std::filesystem::create_directory(std::filesystem::path(cases.path()) / "kept");
+    cases.write(
+        "kept/doubt.toml",
+        std::regex_replace(cases.read(repro), std::regex("heartbeat = .*"), "heartbeat = '100ms'"));
+    cases.expect("accept kept/doubt.toml --to other", 2, {"inconclusive"});
+    cases.gate("calm --regressions kept", 4, {"kept/doubt.toml", "known.toml"});
+    cases.write("known.toml", known_entry("LIVE-2/grant-not-told", "2999-01-01") +
+                                  known_entry("LIVE-4/lock-never-granted", "2999-01-01"));
+    cases.gate("calm --regressions kept", 0, {});
+}
+
+TEST_CASE("verdicts: a wait goes on while a full queue refuses its worker") {
+    const Cases cases;
+    cases.expect("run queue-is-full.toml", 1, {"LIVE-5"});
+    cases.expect("run queue-is-full.toml --set workload.hold=5s", 0, {});
+    // A long rest after a single refusal is the worker's own choice.
+    cases.expect("run queue-is-full.toml --set workload.hold=1s --set workload.think=40s..80s", 0,
+                 {});
 }
 
 TEST_CASE("excuses: nothing passes in which nobody got a lock") {

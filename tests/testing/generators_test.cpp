@@ -1,4 +1,5 @@
 #include "tests/support/effort.hpp"
+#include "tests/support/places.hpp"
 #include "tests/support/rapid.hpp"
 #include "tests/testing/reports.hpp"
 #include "tools/testing/rapidcheck.hpp"
@@ -29,6 +30,15 @@ TEST_CASE("clusters: no plan of faults that end breaks a promise", "[rapid]") {
                          all_three() && NoViolation());
         },
         at_most_cases(few_or_all(10, 30)));
+}
+
+TEST_CASE("clusters: a case that misses a limit under tight settings is not discarded", "[rapid]") {
+    const Runs runs =
+        Test(std::string(places::source_dir) + "/tests/gate/files/verdicts/stuck-and-excused.toml")
+            .run(1);
+    CHECK(runs.check(NoViolation()).is_in_doubt());
+    const auto result = rc::detail::checkTestable([&] { gen::require(runs, NoViolation()); });
+    CHECK(result.template is<rc::detail::FailureResult>());
 }
 
 TEST_CASE("clusters: drifts that add up to more than all time do not stop a clock") {

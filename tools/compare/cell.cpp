@@ -2,6 +2,7 @@
 
 #include "harness/services.hpp"
 #include "harness/verdict/exercise.hpp"
+#include "properties/facts/excuses.hpp"
 #include "properties/facts/property_traits.hpp"
 #include "tools/compare/vacancy.hpp"
 
@@ -47,6 +48,8 @@ bool shows(const harness::Outcome& outcome, Harm harm, Duration normal) {
 
 std::string Cell::doubt() const {
     if (runs_ == 0) return "";
+    if (made_progress() && is_in_doubt_)
+        return "a time limit was missed, but the settings may be too tight";
     if (made_progress()) return harness::weakness_text(exercise_);
     return exercise_.no_grant * 2 >= runs_ ? "no worker got the lock"
                                            : "no worker finished its work";
@@ -67,6 +70,8 @@ void Cell::add(const harness::Outcome& outcome, Duration normal, bool random_fau
     }
     ++runs_;
     exercise_.add(outcome);
+    for (const properties::Report& report : outcome.reports)
+        is_in_doubt_ |= doubt_about(report) != nullptr;
     if (!outcome.exercise.no_work) strongest_ = std::max(strongest_, strength);
     for (const properties::Report& report : outcome.reports)
         if (report.verdict == Verdict::Violated && harm_of(report.id) > Harm::TwoHolders)

@@ -92,6 +92,7 @@ private:
     harness::ExerciseTally exercise_;
     std::uint64_t runs_ = 0;
     std::uint64_t missed_ = 0;
+    bool is_in_doubt_ = false;  ///< a run missed a time limit under tight settings
     std::array<Sightings, harm_count> harms_;
     Duration stuck_;
     std::map<properties::PropertyId, Sightings> promises_;

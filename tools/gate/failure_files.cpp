@@ -64,6 +64,13 @@ void record_replay(const Repro& repro, const Replay& replayed, GateRegression& o
         case Replay::Result::NoLongerExercises:
             one.result = Result::NoLongerExercises;
             break;
+        case Replay::Result::InDoubt:
+            break;
+    }
+    if (!failed(one) && !replayed.doubtful.empty()) {
+        one.result = Result::InDoubt;
+        one.found = replayed.doubtful;
+        one.evidence = first_doubt_text(replayed.outcome);
     }
     // A failure that came back is more important than a different digest.
     if (replayed.untrustworthy && !failed(one)) one.result = Result::Untrustworthy;

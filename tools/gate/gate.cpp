@@ -130,6 +130,8 @@ std::string_view to_string(GateRegression::Result result) {
             return "fails for another reason";
         case Replayed::NoLongerExercises:
             return "no longer exercises its failure";
+        case Replayed::InDoubt:
+            return "inconclusive";
         case Replayed::Untrustworthy:
             return "not deterministic: the same program computed another digest";
         case Replayed::Interrupted:
@@ -217,7 +219,7 @@ void set_standings(GateReport& report, const std::vector<KnownFailure>& all_know
                 report.accepted_doubts[kind.fingerprint] = about(*found);
         }
     for (GateRegression& regression : report.regressions) {
-        if (!failed(regression)) continue;
+        if (!failed(regression) && regression.result != Replayed::InDoubt) continue;
         // The regression passes only if all reasons for its failure are known.
         regression.standing = Standing::Blocks;
         for (const auto& why : regression.found) {
@@ -286,6 +288,10 @@ std::vector<std::string> gate_doubts(const GateReport& report) {
             all.push_back(
                 fmt::format("{}: the program that wrote this file now computes another digest",
                             regression.file));
+    for (const GateRegression& regression : report.regressions)
+        if (regression.result == Replayed::InDoubt && blocks(regression.standing))
+            all.push_back(fmt::format("{}: {}, or accept the fingerprint in known.toml",
+                                      regression.file, regression.evidence));
     if (const auto& mixed = report.change.upgrades; mixed && !mixed->impossible.empty())
         all.push_back(mixed->impossible + ", or gate without upgrades: --mixed-runs 0");
     for (const UnfiredKind& fault : report.unfired)

@@ -89,6 +89,7 @@ struct GateRegression {
         Untrustworthy,
         Interrupted,  ///< a signal came before its result
         TimedOut,
+        InDoubt,  ///< `found` has violations that tight settings may explain
     };
     std::string file;
     std::string scenario;

@@ -73,7 +73,8 @@ JunitSuite regressions(const GateReport& report) {
             one.body = regression.evidence + "\n  reproduce: " + regression.again + "\n";
         if (failed(regression))
             one.result = blocks(regression.standing) ? CaseResult::Failed : CaseResult::Skipped;
-        else if (regression.result == GateRegression::Result::Interrupted)
+        else if (regression.result == GateRegression::Result::Interrupted ||
+                 !blocks(regression.standing))
             one.result = CaseResult::Skipped;
         else if (regression.result != GateRegression::Result::Held)
             one.result = CaseResult::Error;

@@ -174,10 +174,9 @@ std::string gate_annotations(const GateReport& report) {
     }
     for (const GateRegression& one : report.regressions)
         if (one.result != GateRegression::Result::Held && has_result(one))
-            out += annotation(!failed(one) || blocks(one.standing),
-                              fmt::format("{}: {}", one.scenario, to_string(one.result)),
-                              one.evidence.empty() ? one.again : one.evidence + "\n" + one.again,
-                              one.file);
+            out += annotation(
+                blocks(one.standing), fmt::format("{}: {}", one.scenario, to_string(one.result)),
+                one.evidence.empty() ? one.again : one.evidence + "\n" + one.again, one.file);
     const ChangedCode changed = report.change.changed.value_or(ChangedCode());
     for (const UnrunLines& lines : changed.never_ran)
         out +=

@@ -121,6 +121,12 @@ JunitCase group_case(const Batch& batch, std::size_t subject, const std::string&
             one.body += line + "\n" + again(batch.repeats[subject], failure.seed);
         }
     one.body += seeds.rest();
+    // The suite's own case decides whether such a violation makes the result inconclusive.
+    for (const DoubtfulKind& kind : tally.doubtful())
+        if (one.result == CaseResult::Passed && kind.fingerprint.starts_with(group + "-")) {
+            one.result = CaseResult::Skipped;
+            one.message = doubt_text(kind, tally);
+        }
     if (exercised == 0 && one.result == CaseResult::Passed) {
         one.result = CaseResult::Skipped;
         one.message = "not exercised in any run";

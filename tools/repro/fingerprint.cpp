@@ -1,6 +1,8 @@
 #include "tools/repro/fingerprint.hpp"
 
 #include "harness/verdict/crash_kind.hpp"
+#include "harness/verdict/promises.hpp"
+#include "properties/facts/excuses.hpp"
 #include "tools/repro/former_fingerprints.hpp"
 
 #include <algorithm>
@@ -81,6 +83,18 @@ std::vector<Fingerprint> fingerprints(const Outcome& outcome) {
     });
     for (const auto* violation : violations) all.push_back(fingerprint_of(outcome, *violation));
     return all;
+}
+
+std::vector<Fingerprint> doubtful_fingerprints(const Outcome& outcome) {
+    std::vector<Fingerprint> all;
+    for (const auto& report : outcome.reports)
+        if (doubt_about(report) != nullptr) all.push_back(fingerprint_of(outcome, *report.first));
+    return all;
+}
+
+std::string first_doubt_text(const Outcome& outcome) {
+    const Tally tally = tally_of_run(outcome, {});
+    return tally.doubtful().empty() ? "" : doubt_text(tally.doubtful().front(), tally);
 }
 
 std::optional<sim::SimTime> failed_at(const Outcome& outcome, const Fingerprint& why,

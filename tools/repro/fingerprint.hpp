@@ -44,6 +44,10 @@ const properties::Violation* violation_of(const Outcome& outcome, const Fingerpr
 /// Returns the fingerprints of all violations that are not excused, in order of time and without
 /// their causes. If the run crashed or got stuck, the fingerprint of that stands before them.
 std::vector<Fingerprint> fingerprints(const Outcome& outcome);
+/// Returns the fingerprints of the violations that only tight settings may explain.
+std::vector<Fingerprint> doubtful_fingerprints(const Outcome& outcome);
+/// Says which limit the first of them has missed, and which settings may be too tight.
+std::string first_doubt_text(const Outcome& outcome);
 /// Returns when the run failed in this way, or std::nullopt if it did not. Ignores the cause.
 /// Excused violations count only `with_excused`.
 std::optional<sim::SimTime> failed_at(const Outcome& outcome, const Fingerprint& why,

@@ -25,6 +25,7 @@ constexpr std::uint64_t fewest_that_hold = 30;
 bool says_more(Replay::Result result, Replay::Result best, std::uint64_t held) {
     using enum Replay::Result;
     if (result == Held) return best == NoLongerExercises && held >= fewest_that_hold;
+    if (result == InDoubt) return best == Held || best == NoLongerExercises;
     return result != NoLongerExercises && result != best;
 }
 
@@ -152,6 +153,7 @@ void adopt_result(Replay& result, Replay tried) {
     result.outcome = std::move(tried.outcome);
     result.found = std::move(tried.found);
     result.missed = std::move(tried.missed);
+    result.doubtful = std::move(tried.doubtful);
 }
 
 }  // namespace

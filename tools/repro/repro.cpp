@@ -340,6 +340,7 @@ Replay replay(const Repro& repro, const RunOptions& options) {
     replay.same_build = !repro.build.empty() && repro.build == build_id();
     replay.same_digest = replay.outcome.digest == repro.digest;
     replay.edited = was_edited(repro);
+    replay.doubtful = doubtful_fingerprints(replay.outcome);
     const bool as_it_was = !replay.edited && options.reseeds.empty() && !options.until;
     replay.untrustworthy = replay.same_build && as_it_was && !replay.same_digest &&
                            replay.outcome.end != End::OutOfTime;
@@ -364,6 +365,10 @@ Replay replay(const Repro& repro, const RunOptions& options) {
     }
     if (!replay.found.empty()) {
         replay.result = Replay::Result::FailsOtherwise;
+        return replay;
+    }
+    if (!replay.doubtful.empty()) {
+        replay.result = Replay::Result::InDoubt;
         return replay;
     }
     const bool idle = repro.needs_grant && replay.outcome.exercise.no_grant;

@@ -80,6 +80,7 @@ struct Replay {
         Held,            ///< no violation, and every fault found its target
         /// No violation, but a fault missed its target or its trigger. Or see Repro::needs_grant.
         NoLongerExercises,
+        InDoubt,  ///< no failure, but the violations in `doubtful` make the run inconclusive
     };
     Result result = Result::Held;
     Outcome outcome;
@@ -98,6 +99,7 @@ struct Replay {
     std::uint64_t other_timings = 0;
     /// The scenario of `outcome`, if the result comes from such a run.
     std::optional<scenario::Scenario> retimed = std::nullopt;
+    std::vector<Fingerprint> doubtful = {};  ///< see doubtful_fingerprints()
 };
 /// Returns fingerprints(outcome). After a bad end, leaves out the violations that [[expect]] names,
 /// so that a run which crashes never counts as intended.

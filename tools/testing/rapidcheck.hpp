@@ -185,7 +185,7 @@ inline rc::Gen<Changes> workload() {
         drawn.settings.insert(drawn.settings.end(), {"service=lockstepd", "lease.hold_max=off"});
         detail::choose(drawn, "service_settings.client", {"library", "wrapper", "drawn"});
         detail::choose(drawn, "service_settings.lost_at", {"0s", "0s", "0s", "9s"});
-        detail::choose(drawn, "cluster.shards", {"1", "1", "2"});
+        detail::choose(drawn, "cluster.shards", {"1", "1", "3"});
         return drawn;
     });
 }
@@ -221,7 +221,8 @@ inline rc::Gen<Changes> troubles(std::chrono::milliseconds latest = std::chrono:
 /// RapidCheck fails a property if it must discard too many.
 inline void require(const Runs& runs, const Promise& promise) {
     const CheckResult result = runs.check(promise);
-    if (result.kind() == CheckResult::Kind::NotExercised) RC_DISCARD(result.text());
+    if (result.kind() == CheckResult::Kind::NotExercised && !result.is_in_doubt())
+        RC_DISCARD(result.text());
     if (!result) RC_FAIL(result.text());
 }
 

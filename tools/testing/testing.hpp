@@ -36,15 +36,19 @@ public:
         NotExercised,
         Invalid,  ///< the scenario is wrong, or a run does not repeat
     };
-    CheckResult(Kind kind, std::function<std::string()> tell);
+    CheckResult(Kind kind, std::function<std::string()> tell, bool is_in_doubt = false);
 
     explicit operator bool() const { return kind_ == Kind::Held; }
     Kind kind() const { return kind_; }
+    /// True if the result is NotExercised because a time limit was missed, under settings that may
+    /// be too tight for it. That may be a bug.
+    bool is_in_doubt() const { return is_in_doubt_; }
     /// Returns the report. For a violation, the first call shrinks the run, which takes a moment.
     std::string text() const;
 
 private:
     Kind kind_;
+    bool is_in_doubt_;
     std::function<std::string()> tell_;
 };
 std::ostream& operator<<(std::ostream& out, const CheckResult& result);

@@ -40,6 +40,9 @@ std::optional<Error> refuse(const Replay& replay, const std::string& file) {
                 "the repro now fails in another way: {}; fix this failure first, or shrink it",
                 to_string(replay.found.front())),
             file};
+    if (replay.result == Replay::Result::InDoubt)
+        return Error{"the repro is inconclusive: " + harness::first_doubt_text(replay.outcome),
+                     file};
     if (replay.result == Replay::Result::NoLongerExercises)
         return Error{fmt::format("the repro no longer exercises its failure: {} missed its target; "
                                  "correct this fault",

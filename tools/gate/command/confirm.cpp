@@ -24,6 +24,7 @@ constexpr double doubt = 0.05;
 constexpr const char* same_reason = "fails again";
 constexpr const char* other_reason = "fails otherwise";
 constexpr const char* missed_target = "missed";
+constexpr const char* in_doubt = "in doubt";
 
 struct Confirmed {
     std::uint64_t runs = 0;
@@ -31,6 +32,7 @@ struct Confirmed {
     std::uint64_t otherwise = 0;  ///< failed for another reason
     /// No failure, but a fault missed its target: such a run proves nothing.
     std::uint64_t missed = 0;
+    std::uint64_t doubtful = 0;  ///< missed a time limit, under settings that may be too tight
     bool unfinished = false;
 };
 
@@ -43,6 +45,7 @@ Outcome judged(harness::Repro repro, std::uint64_t seed) {
     outcome.end_detail = result == Result::FailsAgain          ? same_reason
                          : result == Result::FailsOtherwise    ? other_reason
                          : result == Result::NoLongerExercises ? missed_target
+                         : result == Result::InDoubt           ? in_doubt
                                                                : "";
     outcome.end = End::Finished;
     outcome.seed = seed;
@@ -61,6 +64,8 @@ void count(const harness::Repro& repro, const Outcome& outcome, Confirmed& all) 
         ++all.otherwise;
     else if (outcome.end_detail == missed_target)
         ++all.missed;
+    else if (outcome.end_detail == in_doubt)
+        ++all.doubtful;
 }
 
 /// Counts the repro's own seed only if `own` is true.
@@ -91,6 +96,7 @@ std::string own_text(const harness::Repro& repro, const Confirmed& own) {
     if (own.runs == 0) return "gave no result";
     if (own.again > 0) return "fails for this reason";
     if (own.otherwise > 0) return "fails for another reason";
+    if (own.doubtful > 0) return "is inconclusive";
     return own.missed > 0 ? "does not fail, but " + why_not_counted(repro) : "does not fail";
 }
 
@@ -112,7 +118,9 @@ void print(const harness::Repro& repro, const Confirmed& own, const Confirmed& o
         fmt::print("        {} do not fail, but {}: these runs do not count\n",
                    harness::grouped(others.missed), why_not_counted(repro));
     const std::uint64_t telling = others.runs - others.missed;
-    if (telling > 0)
+    if (others.doubtful > 0)
+        fmt::print("        {} are inconclusive\n", harness::grouped(others.doubtful));
+    else if (telling > 0)
         fmt::print("        the failure rate is at most {:.3g}%, with 95% confidence\n",
                    harness::rate_at_most(others.again, telling, doubt) * 100);
     else
@@ -145,6 +153,12 @@ ExitCode confirm(const ConfirmArguments& arguments) {
         fmt::print(
             "FAILED. `replay` tells why, and `explore` with this file finds the other seeds.\n");
         return ExitCode::Violated;
+    }
+    if (own.doubtful + others.doubtful > 0) {
+        fmt::print(
+            "INCONCLUSIVE: a time limit was missed, but the settings may be too tight for it. "
+            "`explore` with this file names them.\n");
+        return ExitCode::Inconclusive;
     }
     if (!arguments.sets.empty())
         fmt::print("These runs have only the repro's faults. Also try the original scenario{}\n",

@@ -104,7 +104,8 @@ std::string promises_text(const LeaseRow& row) {
                    ? "fencing not tested"
                    : "grants not tested";
     if (with(PromiseResult::Excused) > 0) text = "excused";
-    return row.failure ? text + ", but a run FAILED" : text;
+    if (row.failure) return text + ", but a run FAILED";
+    return row.tally.doubtful().empty() ? text : text + ", but a time limit was missed";
 }
 
 void add_notes_on(const LeaseRow& row, std::vector<std::string>& notes) {

@@ -109,7 +109,7 @@ harness::ExitCode exit_code(const ScenarioSweep& sweep) {
     bool has_worked = false;
     for (const LeaseRow& row : sweep.rows) {
         if (!row.tally.stray_crashes().empty()) return Inconclusive;
-        has_worked |= row.refusal.empty() &&
+        has_worked |= row.refusal.empty() && row.tally.doubtful().empty() &&
                       progress_doubt(row.tally.exercise(), row.tally.demands()).empty();
     }
     return has_worked ? AsExpected : Inconclusive;

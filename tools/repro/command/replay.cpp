@@ -5,6 +5,7 @@
 #include "harness/report/export_json.hpp"
 #include "harness/services.hpp"
 #include "harness/unused_settings.hpp"
+#include "harness/verdict/tally.hpp"
 #include "scenarios/fault_file.hpp"
 #include "support/text/paths.hpp"
 #include "support/text/program_word.hpp"
@@ -83,11 +84,18 @@ void print_result(const Repro& repro, const Replay& replay, const Paint& paint, 
             return;
         case Replay::Result::Held:
             if (harness::failed_at(replay.outcome, repro.fingerprint, true))
-                return fmt::print("{}{}  {} occurred, but only after an assumption was broken\n",
+                return fmt::print("{}{}  {} occurred, but only after {}\n",
                                   why_text(repro, replay, repro.fingerprint, paint, verbose),
-                                  paint(Tone::Warn, "EXCUSED"), was);
+                                  paint(Tone::Warn, "EXCUSED"), was,
+                                  harness::excuse_text(
+                                      *harness::violation_of(replay.outcome, repro.fingerprint)));
             fmt::print("{}  {} did not occur, and every fault hit its target\n",
                        paint(Tone::Good, "HELD"), was);
+            return;
+        case Replay::Result::InDoubt:
+            fmt::print("{}{}  {}\n",
+                       why_text(repro, replay, replay.doubtful.front(), paint, verbose),
+                       paint(Tone::Bad, "INCONCLUSIVE"), harness::first_doubt_text(replay.outcome));
             return;
         case Replay::Result::NoLongerExercises:
             fmt::print("{}  {} did not occur, but {}\n", paint(Tone::Warn, "NO LONGER EXERCISES"),
@@ -260,7 +268,7 @@ ExitCode print_repair(const ReplayArguments& arguments, const Repro& tried, cons
         fmt::print("  this run does not show whether {} is a repair; see the warning\n", sets);
     else if (replay.result == FailsAgain || replay.result == FailsOtherwise)
         print_unmended(arguments, tried, replay.result == FailsAgain);
-    else if (replay.result == NoLongerExercises)
+    else if (replay.result == NoLongerExercises || replay.result == InDoubt)
         fmt::print("  so this run does not show whether {} is a repair\n", sets);
     else
         return print_control(arguments, stored.value(), replay);
@@ -356,6 +364,7 @@ ExitCode replay(const ReplayArguments& arguments) {
     if (replay.untrustworthy) return ExitCode::Inconclusive;
     if (of_repair != ExitCode::AsExpected) return of_repair;
     if (replay.result == Replay::Result::Held) return ExitCode::AsExpected;
+    if (replay.result == Replay::Result::InDoubt) return ExitCode::Inconclusive;
     return replay.result == Replay::Result::NoLongerExercises ? ExitCode::Undecided
                                                               : ExitCode::Violated;
 }

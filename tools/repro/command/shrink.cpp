@@ -50,7 +50,10 @@ std::optional<harness::Fingerprint> failure_to_shrink(const scenario::Scenario& 
     if (!property && scenario.repro)
         if (const auto named = harness::parse_fingerprint(scenario.repro->fingerprint))
             if (auto own = harness::failure_in(outcome, named->property)) return own;
-    return harness::failure_in(outcome, property);
+    if (auto failure = harness::failure_in(outcome, property)) return failure;
+    for (const harness::Fingerprint& doubtful : harness::doubtful_fingerprints(outcome))
+        if (!property || doubtful.property == property) return doubtful;
+    return std::nullopt;
 }
 
 /// Returns the folder and the name for the repro.
@@ -116,6 +119,7 @@ ExitCode shrink(const ShrinkArguments& arguments) {
     ShrinkProgress progress;
     harness::ShrinkOptions options;
     options.budget = span.value();
+    options.with_excused = why->property && !harness::violated_at(outcome, *why);
     options.stop = harness::StopSignals::caught;
     options.on_progress = [&](const harness::ShrinkProgress& p) { progress.show(p); };
     auto told = harness::shrink_and_explain(

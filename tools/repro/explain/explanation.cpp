@@ -3,6 +3,7 @@
 #include "core/base/format.hpp"
 #include "harness/built_in.hpp"
 #include "harness/verdict/tally.hpp"
+#include "properties/facts/excuses.hpp"
 #include "properties/facts/property_traits.hpp"
 #include "sim/fault_parts.hpp"
 #include "tools/repro/explain/causality.hpp"
@@ -378,7 +379,10 @@ std::string cause_of(const Telling& t) {
                            : "";
     if (!t.pivot.empty()) text += (text.empty() ? "" : " ") + sentence(t.pivot);
     std::string next;
-    if (t.violation.is_excused())
+    if (t.violation.excuse &&
+        row_of(*t.violation.excuse).kind == properties::ExcuseKind::TightSettings)
+        next = "The settings may be too tight: " + sentence(excuse(t));
+    else if (t.violation.is_excused())
         next = "The violation is excused: " + sentence(excuse(t));
     else if (t.delay_explains)
         next = "That delay can explain the failure.";

@@ -121,8 +121,8 @@ std::ostream& operator<<(std::ostream& out, const Runs& runs) {
     return out << runs.search_->summary();
 }
 
-CheckResult::CheckResult(Kind kind, std::function<std::string()> tell)
-    : kind_(kind), tell_(std::move(tell)) {}
+CheckResult::CheckResult(Kind kind, std::function<std::string()> tell, bool is_in_doubt)
+    : kind_(kind), is_in_doubt_(is_in_doubt), tell_(std::move(tell)) {}
 
 std::string CheckResult::text() const {
     return tell_();

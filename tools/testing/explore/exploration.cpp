@@ -229,6 +229,11 @@ CheckResult Exploration::check(std::vector<std::string> names) {
     if (failure != nullptr)
         return {Violated,
                 [this, alive = shared_from_this(), failure] { return report_of(*failure); }};
+    for (const auto& [id, why] : doubts_)
+        if (is_demanded(names, id, "", evidence_))
+            return {NotExercised,
+                    [text = saying(NotExercised, "INCONCLUSIVE: " + why).text()] { return text; },
+                    true};
     if (const std::string why = doubt(names); !why.empty())
         return saying(NotExercised, "NOT EXERCISED: " + why);
     return held(plan_, evidence_, names);
@@ -236,8 +241,6 @@ CheckResult Exploration::check(std::vector<std::string> names) {
 
 /// Returns why the runs prove too little, or "".
 std::string Exploration::doubt(const std::vector<std::string>& names) const {
-    for (const auto& [id, why] : doubts_)
-        if (is_demanded(names, id, "", evidence_)) return why;
     if (seed_was_given_) return "";  // one seed only shows whether its failure is gone
     if (!evidence_.has(Evidence::Granted)) return "no worker ever got a lock";
     if (!scenario_.faults.empty() && !faults_fired_)
