@@ -6,12 +6,13 @@
 #include "scenarios/scenario_fields.hpp"
 
 #include <algorithm>
+#include <cstdint>
 #include <string>
 
 namespace lockstep::harness {
 namespace {
 
-enum class DefaultOf { Release, ThisBuild };
+enum class DefaultOf : std::uint8_t { Release, ThisBuild };
 
 /// Sets each setting that the scenario leaves out, and whose default has changed after `version`.
 void set_changed_defaults(scenario::Scenario& scenario, std::string_view version, DefaultOf whose) {

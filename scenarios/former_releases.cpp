@@ -36,11 +36,12 @@ constexpr FormerBehaviour former_table[] = {
 
 std::array<std::uint64_t, 3> version_numbers(std::string_view version) {
     std::array<std::uint64_t, 3> numbers{};
+    const char* next = version.data();
+    const char* const end = next + version.size();
     for (std::uint64_t& number : numbers) {
-        const char* end = version.data() + version.size();
-        const auto [rest, failed] = std::from_chars(version.data(), end, number);
+        const auto [rest, failed] = std::from_chars(next, end, number);
         if (failed != std::errc() || rest == end || *rest != '.') break;
-        version.remove_prefix(static_cast<std::size_t>(rest - version.data()) + 1);
+        next = rest + 1;
     }
     return numbers;
 }

@@ -42,7 +42,7 @@ void mark_early_warnings(const std::vector<std::string>& intended, bool is_stuck
                                   !warns(report) && !is_intended(report);
                        });
     for (properties::Report& report : reports)
-        if (warns(report)) report.first->gives_way = fails;
+        if (report.first && warns(report)) report.first->gives_way = fails;
 }
 
 }  // namespace lockstep::harness

@@ -18,7 +18,8 @@ sim::SimTime second(std::int64_t n) {
 }
 
 /// Returns the kind of the violation, or else the verdict.
-std::string result(Story story, PropertyId id) {
+template <class AnyStory>
+std::string result(AnyStory&& story, PropertyId id) {
     const Report report = story.end(id);
     if (report.forgone) return "unjudged";
     return report.verdict == Verdict::Violated && report.first
@@ -47,9 +48,10 @@ const Step cancels = [](Story& s) {
     s.by(n1, cancelled(5, 1, 9, events::CancelEffect::ReleasedGrant));
 };
 
-std::string ending(Story story, Duration at, const Step& end, PropertyId id = Lock3) {
+template <class AnyStory>
+std::string ending(AnyStory&& story, Duration at, const Step& end, PropertyId id = Lock3) {
     end(story.at(at));
-    return result(std::move(story), id);
+    return result(story, id);
 }
 
 TEST_CASE("grant-ends: the first lease counts from the granted attempt, whatever ends it") {
@@ -58,13 +60,13 @@ TEST_CASE("grant-ends: the first lease counts from the granted attempt, whatever
         CHECK(ending(holding(), milliseconds(38'900), end) == "held");
         Story given_up = holding();
         given_up.by(alice, events::ReleaseCalled{lock, session, FencingToken(7)});
-        CHECK(ending(std::move(given_up), seconds(31), end) == "not exercised");
+        CHECK(ending(given_up, seconds(31), end) == "not exercised");
         Story crashed = holding();
         crashed.by(alice, sim::ProcessStopped{});
-        CHECK(ending(std::move(crashed), seconds(31), end).ends_with("ed-early"));
+        CHECK(ending(crashed, seconds(31), end).ends_with("ed-early"));
         Story drifting = holding();
         drifting.breaks(Assumption::ClockRate, sim::ProcessKind::Server);
-        CHECK(ending(std::move(drifting), seconds(31), end) == "excused");
+        CHECK(ending(drifting, seconds(31), end) == "excused");
     }
 }
 
@@ -81,7 +83,7 @@ TEST_CASE("grant-ends: an end is judged when its client learns of the grant, and
         expires(story.at(seconds(31)));
         story.hears(alice, {LeaseCounts{session, second(29)}});
         if (learns) story.by(alice, told(5, 1, 7));
-        CHECK(result(std::move(story), Lock3) == (learns ? "expired-early" : "not exercised"));
+        CHECK(result(story, Lock3) == (learns ? "expired-early" : "not exercised"));
     }
 }
 
@@ -134,7 +136,7 @@ TEST_CASE("grant-ends: with sessions, only an expiry or the limit on holds needs
         CHECK(ending(with_session(), seconds(1), end, Grant1) == "ended-unasked");
         Story lost = with_session();
         lost.by(alice, loss(5, 7));
-        CHECK(ending(std::move(lost), seconds(1), end, Grant1) == "held");
+        CHECK(ending(lost, seconds(1), end, Grant1) == "held");
     }
     const Step limits = [](Story& s) { s.by(n1, hold_ended(5, 1, 7, 9)); };
     CHECK(ending(with_session(), seconds(4), limits) == "hold-cut-short");

@@ -38,7 +38,7 @@ struct WarnedRun {
         harness::mark_early_warnings(intended, is_stuck, reports);
         const properties::Report& audit = reports.at(static_cast<std::size_t>(PropertyId::Audit1));
         REQUIRE(audit.verdict == Verdict::Violated);
-        return !audit.first->gives_way;
+        return audit.first && !audit.first->gives_way;
     }
 
     sim::StackPool stacks;

@@ -139,8 +139,9 @@ Nanoseconds Judge::surely(Nanoseconds span) const {
 
 bool Judge::lease_runs(const Hold& hold) const {
     const auto lease = leases_.find({hold.client, hold.session});
-    return lease != leases_.end() && lease->second.since &&
-           now_ < *lease->second.since + surely(terms_.ttl) &&
+    if (lease == leases_.end()) return false;
+    const auto since = lease->second.since;
+    return since && now_ < *since + surely(terms_.ttl) &&
            (terms_.hold_max == 0 || now_ < hold.asked + surely(terms_.hold_max));
 }
 
@@ -162,7 +163,7 @@ void Judge::follow_leases(const Event& event) {
         Lease& lease = leases_[{std::string(event.text("client")), event.session()}];
         const auto sent = lease.renewals.find(event.number("sending"));
         if (lease.has_numbered_answers && sent != lease.renewals.end())
-            lease.since = std::max(*lease.since, sent->second);
+            lease.since = std::max(lease.since.value_or(0), sent->second);
     } else if (event.name == "deadline-moved") {
         // The event does not say which renewal was answered. The oldest promises the least.
         Lease& lease = leases_[{event.process, event.session()}];

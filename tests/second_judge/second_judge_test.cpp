@@ -23,16 +23,17 @@ Findings judged(const std::string& story, const Terms& terms = usual) {
         std::string process;
         std::string event;
         if (!(words >> at >> process >> event)) continue;
-        std::string json = "{\"at_ns\":" + std::to_string(at * second) + ",\"process\":\"" +
-                           process + "\",\"event\":\"" + event + '"';
+        std::ostringstream json;
+        json << R"({"at_ns":)" << at * second << R"(,"process":")" << process << R"(","event":")"
+             << event << '"';
         for (std::string field; words >> field;) {
             std::string value = field.substr(field.find('=') + 1);
             for (char& c : value) c = c == '_' ? ' ' : c;
-            if (value.find_first_not_of("0123456789") != std::string::npos)
-                value = '"' + value + '"';
-            json += ",\"" + field.substr(0, field.find('=')) + "\":" + value;
+            const char* quote =
+                value.find_first_not_of("0123456789") == std::string::npos ? "" : "\"";
+            json << ",\"" << field.substr(0, field.find('=')) << "\":" << quote << value << quote;
         }
-        judge.read(json + '}');
+        judge.read(json.str() + '}');
     }
     return judge.finish();
 }
@@ -64,8 +65,11 @@ TEST_CASE("second-judge: two holders") {
           "close-called session=1", "process-stopped", "deadline-passed key=1",
           "deadline-passed key=9223373136366403589"}) {
         INFO(end);
-        CHECK(judged(a_holds + "3 worker-a " + end + "\n20" + b_is_told).two_holders.empty());
-        CHECK_FALSE(judged(a_holds + "3 worker-c " + end + "\n20" + b_is_told).two_holders.empty());
+        const auto ended_by = [&](const char* client) {
+            return judged(a_holds + "3 " + client + " " + end + "\n20" + b_is_told);
+        };
+        CHECK(ended_by("worker-a").two_holders.empty());
+        CHECK_FALSE(ended_by("worker-c").two_holders.empty());
     }
     CHECK(
         judged(a_holds + "3 worker-b grant-told lock=other session=2 token=6").two_holders.empty());
