@@ -131,9 +131,8 @@ TEST_CASE("excuses: only these rows can cover a part of the two promises") {
             if (row.kind == ExcuseKind::TightSettings && row.covers(id, ""))
                 CHECK((traits_of(id).concern != Concern::Safety && id != Live5));
     }
-    CHECK(
-        (names == std::set<std::string_view>{"not-reported", "left-out", "no-lease", "disk-honest",
-                                             "clock-rate", "restore", "known-difference"}));
+    CHECK((names == std::set<std::string_view>{"not-reported", "left-out", "no-lease",
+                                               "disk-honest", "clock-rate", "known-difference"}));
 }
 
 }  // namespace
