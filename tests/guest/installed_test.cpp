@@ -154,7 +154,8 @@ TEST_CASE("installed: the violated run of the example is told as clearly as our 
         says(run, line);
     const Said verbose = lease_file("run scenarios/late-writer.toml --verbose");
     // What nobody reported was not checked.
-    says(verbose, "not exercised: RAFT-1,");
+    says(verbose, "note       RAFT-1, RAFT-2,");
+    says(verbose, "do not apply: the service does not report what the check needs");
     says(verbose, "worker-a -> n1 read-file id=");
 }
 
