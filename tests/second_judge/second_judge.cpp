@@ -62,7 +62,8 @@ constexpr std::uint64_t token_in_key = (std::uint64_t{1} << 40) - 1;
 void Judge::read(std::string_view line) {
     const Event event(line);
     now_ = static_cast<Nanoseconds>(event.number("at_ns"));
-    if (is_worker(event.process)) findings_.has_workers = true;
+    // The adversary's runs export only notes, which do not show who got a lock.
+    if (is_worker(event.process) && event.name != "note") findings_.has_workers = true;
     follow_leases(event);
     follow_holders(event);
     follow_service(event);

@@ -66,13 +66,20 @@ TEST_CASE("second-judge: two holders") {
           "deadline-passed key=9223373136366403589"}) {
         INFO(end);
         const auto ended_by = [&](const char* client) {
-            return judged(a_holds + "3 " + client + " " + end + "\n20" + b_is_told);
+            std::ostringstream story;
+            story << a_holds << "3 " << client << " " << end << "\n20" << b_is_told;
+            return judged(story.str());
         };
         CHECK(ended_by("worker-a").two_holders.empty());
         CHECK_FALSE(ended_by("worker-c").two_holders.empty());
     }
     CHECK(
         judged(a_holds + "3 worker-b grant-told lock=other session=2 token=6").two_holders.empty());
+}
+
+TEST_CASE("second-judge: notes do not show that a worker went without a lock") {
+    CHECK_FALSE(judged("1 worker-a note text=asks").has_workers);
+    CHECK(judged("1 worker-a process-started").has_workers);
 }
 
 TEST_CASE("second-judge: a lock that is granted twice") {
