@@ -18,7 +18,7 @@ namespace lockstep::scenario {
 void make_room(Scenario& scenario);
 
 /// Like apply_sets(), but fits `run.faults_for` to what the settings have made longer or shorter.
-/// The run lasts at least for `least`.
+/// Never shortens the run below `least`.
 std::optional<Error> apply_sets_with_room(Scenario& scenario,
                                           const std::vector<std::string>& settings, Duration least);
 

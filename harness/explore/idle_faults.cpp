@@ -119,8 +119,7 @@ public:
         const Outcome control =
             run(pinned_, settings_.seed,
                 {.stop = [&] { return trail.has_differed(); }, .observer = &trail});
-        // A client that survives a broken connection may report nothing, but it was put to the
-        // test.
+        // A fault that broke a connection has tested its client, even if no event has changed.
         const bool broke_connection = (suspect.fault.kind == sim::FaultKind::Reset ||
                                        suspect.fault.kind == sim::FaultKind::DeadConnection) &&
                                       trail.resets() != resets_;

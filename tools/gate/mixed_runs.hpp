@@ -23,7 +23,7 @@ struct MixedRuns {
 /// They may be false positives, because the checkers follow only one replica.
 ///
 /// If `known` accepts the difference, they are excused, except for crashes and for violations seen
-/// at clients or stores. Those are real whichever replica the checkers follow.
+/// at clients or stores. Those do not depend on which replica is right.
 void drop_echoes(Outcome& outcome, const std::vector<KnownFailure>& known);
 
 /// Runs up to `runs` upgrade tests, using the lockstepd scenarios with random faults. Stops at the

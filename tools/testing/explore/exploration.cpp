@@ -261,7 +261,7 @@ std::string Exploration::doubt(const std::string& name) const {
     if (ids.empty() || name == mutual_exclusion || ids.front() == PropertyId::Fence2) {
         std::string why = doubt_about(plan_, evidence_, name);
         if (!why.empty() || name != mutual_exclusion) return why;
-        // An adversary has no store, and judges the tokens that a store would rely on.
+        // The adversary's runs have no store. There, rising tokens (LOCK-2) stand in for fencing.
         const bool has_store = !harness::is_adversary(scenario_.service);
         if (judged_.contains(has_store ? PropertyId::Fence1 : PropertyId::Lock2)) return "";
     }
