@@ -12,10 +12,11 @@ namespace lockstep::node {
 class Tenures {
 public:
     struct Tenure {
-        LocalTime since;      ///< the grant was made by then
-        bool exact = false;   ///< and not earlier, because this member made it
-        Term unnamed_in{};    ///< this member made it in this term, and no read has named it
-        Term abandoned_in{};  ///< this member has proposed to take it back
+        LocalTime since;          ///< the grant was made by then
+        bool exact = false;       ///< and not earlier, because this member made it
+        Term unnamed_in{};        ///< this member made it in this term, and no read has named it
+        Term abandoned_in{};      ///< this member has proposed to take it back, in this term
+        LogIndex abandoned_by{};  ///< that entry; a grant that outlasts it stays
     };
 
     /// Call this for each event of the group. `leads_in` is zero unless this member leads.
