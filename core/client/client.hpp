@@ -15,6 +15,9 @@
 
 namespace lockstep::client {
 
+/// The default of Config::first_nonce.
+inline constexpr std::uint64_t drawn_nonce = UINT64_MAX;
+
 struct Config {
     NodeId self;
     std::vector<NodeId> servers;  ///< until the service names others
@@ -33,8 +36,9 @@ struct Config {
     /// acquire that waits in a queue does not count as open.
     std::uint64_t requests_max = 500;
     /// The first nonce. Later nonces count up from it. After a restart a client must not use its
-    /// old nonces again: the service would treat a new Open request as a copy of an old one.
-    std::uint64_t first_nonce = 1;
+    /// old nonces again: it would get the session and the answers of its earlier life. By default,
+    /// the client draws the first nonce from its Prng, which therefore needs a new seed each time.
+    std::uint64_t first_nonce = drawn_nonce;
     std::size_t renewals_kept = 16;  ///< answers to older renewals are ignored
     /// The name of lock k is at k - 1. Must outlive the client. Locks without a name here are known
     /// to the service by their numbers.

@@ -12,9 +12,10 @@ constexpr std::string_view actions[] = {"open a session", "renew its session", "
 constexpr const char* unanswered[] = {"open-unanswered", "renewal-unanswered", "release-unanswered",
                                       "acquire-unanswered", "cancel-unanswered"};
 
-/// Until a client restarts, the nonces of its openings differ only in their low 24 bits.
-constexpr std::uint64_t opener(Nonce nonce) {
-    return nonce.value >> 24;
+/// A client counts its nonces up, and those of other clients and lives are far away.
+constexpr bool follows(Nonce nonce, std::uint64_t earlier) {
+    constexpr std::uint64_t near = 1 << 16;
+    return nonce.value - earlier < near;
 }
 
 /// Returns advice if even a healthy call can take longer than `waited`.
@@ -119,8 +120,7 @@ void Availability::on(const Stamp& stamp, const events::OpenSent& e) {
     if (!e.first) return;
     // The client tries again with a new nonce. For its application, this is still the same opening.
     for (Operation& operation : clients_[stamp.process].open) {
-        if (operation.kind != Kind::Open || opener(Nonce(operation.number)) != opener(e.nonce))
-            continue;
+        if (operation.kind != Kind::Open || !follows(e.nonce, operation.number)) continue;
         operation.number = e.nonce.value;
         return;
     }

@@ -98,9 +98,6 @@ client::Config RaftService::client_config(const sim::Process& process, std::uint
     config.margin = settings_.margin;
     config.hold_max = settings_.hold_max;
     config.requests_max = std::max<std::uint64_t>(1, settings_.limits.requests_per_session / 2);
-    // A restarted client uses higher nonces than before. Otherwise the service could give it the
-    // session of its previous life.
-    config.first_nonce = (std::uint64_t{process.life()} << 32) + (std::uint64_t{slot} << 24) + 1;
     if (settings_.mixed_settings) mix_client_settings(config, own_luck(settings_, process));
     return config;
 }
