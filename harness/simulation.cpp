@@ -13,6 +13,7 @@
 #include "harness/own_worker.hpp"
 #include "harness/services.hpp"
 #include "properties/facts/hindrances.hpp"
+#include "scenarios/age.hpp"
 #include "scenarios/call_times.hpp"
 #include "scenarios/operations.hpp"
 #include "scenarios/services/adversary/scheduler.hpp"
@@ -26,6 +27,7 @@
 #include "sim/network.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 namespace lockstep::harness {
@@ -250,6 +252,7 @@ void Simulation::set_links() {
         world_.process(sim::ProcessId(p)).disk().set_model(settings_.disk);
     for (std::uint32_t p = 1; p <= servers; ++p)
         world_.process(sim::ProcessId(p)).set_message_cost(settings_.message_cost);
+    world_.set_uptimes(std::bind_front(&scenario::Age::uptime, scenario::Age(settings_)));
 }
 
 /// Adds the probe client. Call this after the injector has counted the processes, so that no fault

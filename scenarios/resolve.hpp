@@ -99,6 +99,7 @@ struct Resolved {
     /// differ, because a fault with three targets has three entries in `plan`. Random faults come
     /// last in `plan`, and are not mapped.
     std::vector<std::size_t> listed_positions{};
+    std::uint64_t age = 0;
 
     /// How long a message may wait at a server behind the messages of all other processes.
     Duration longest_queue() const;

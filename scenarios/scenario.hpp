@@ -90,6 +90,8 @@ struct Cluster {
     std::uint32_t spares = 0;  ///< further servers; there is one for each add and replace anyway
     /// The processor time that a server needs for each message that it receives or sends.
     Duration message_cost{};
+    /// Terms, counters and milliseconds of uptime begin just below this number (scenarios/age.hpp).
+    std::uint64_t age = 0;
     bool operator==(const Cluster&) const = default;
 };
 
@@ -325,6 +327,7 @@ inline constexpr std::uint32_t locks = 100'000;
 inline constexpr std::uint32_t resources = 256;  ///< further locks guard nothing
 inline constexpr std::uint32_t sessions = 200;   ///< per client
 inline constexpr std::uint32_t zones = 9;
+inline constexpr std::uint64_t age = 1'000'000'000'000'000;  ///< tokens must stay below 2^53
 inline constexpr std::size_t faults = 1'000;
 inline constexpr Duration longest = seconds(7 * 24 * 3600);
 }  // namespace limits

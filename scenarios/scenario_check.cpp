@@ -71,6 +71,7 @@ void Checker::cluster() {
     number("cluster.locks", s_.cluster.locks, 1, limits::locks);
     number("cluster.sessions", s_.cluster.sessions, 1, limits::sessions);
     number("cluster.zones", s_.cluster.zones, 0, limits::zones);
+    number("cluster.age", s_.cluster.age, 0, limits::age);
     span("cluster.timer_resolution", s_.cluster.timer_resolution, Duration{}, seconds(1));
     span("cluster.message_cost", s_.cluster.message_cost, Duration{}, seconds(1));
     if (s_.cluster.zones > s_.cluster.servers)

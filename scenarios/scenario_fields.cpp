@@ -41,6 +41,7 @@ void visit_scenario(S& s, F&& f) {
     // the key, and adding it would change their checksums.
     if (!std::is_const_v<S> || s.cluster.message_cost.ns != 0)
         f("cluster.message_cost", s.cluster.message_cost);
+    if (!std::is_const_v<S> || s.cluster.age != 0) f("cluster.age", s.cluster.age);
     f("lease.ttl", s.lease.ttl);
     f("lease.renew_every", OrAuto{s.lease.renew_every});
     f("lease.drift_bound", s.lease.drift_bound);

@@ -154,6 +154,10 @@ public:
     /// time. So a message can arrive when a timer is already overdue. With zero, timers end on
     /// time. Set this before any process starts.
     void set_timer_resolution(Duration resolution) { timer_resolution_ = resolution; }
+    /// Returns the first reading of a process's clock in one life, or zero for a drawn one.
+    using Uptimes = std::function<Duration(ProcessId, std::uint32_t life)>;
+    /// Set this before any process starts.
+    void set_uptimes(Uptimes uptimes) { uptimes_ = std::move(uptimes); }
 
 private:
     friend class Condition;
@@ -236,6 +240,7 @@ private:
     bool keep_checkpoints_ = false;
     bool disks_traced_ = false;
     Duration timer_resolution_;
+    Uptimes uptimes_;
     std::uint64_t restarts_pending_ = 0;
     std::vector<std::uint64_t> checkpoints_;
     std::vector<Reseed> reseeds_;  ///< future ones, ordered by time

@@ -43,6 +43,7 @@ struct Config {
     /// The name of lock k is at k - 1. Must outlive the client. Locks without a name here are known
     /// to the service by their numbers.
     std::span<const Blob> lock_names{};
+    std::uint64_t counters_from = 0;  ///< only for tests; see raft::Config
 };
 
 struct Tick {};
@@ -278,7 +279,7 @@ private:
     const Config config_;
     Prng prng_;
     std::uint64_t nonces_;
-    SendingNo sendings_;
+    SendingNo sendings_{config_.counters_from};
     std::vector<NodeId> servers_;
     LogIndex servers_since_;
     NodeId target_;                ///< the presumed leader, to which requests go

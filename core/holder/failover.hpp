@@ -105,7 +105,7 @@ private:
     Terms terms_;
     Servers servers_;
     std::string cluster_;  ///< that has made the first decision
-    CallId last_call_;
+    CallId last_call_{terms_.counters_from};
     /// The latest calls that room_at() counts, and when they were sent.
     std::deque<std::pair<CallId, LocalTime>> started_;
     std::size_t slow_calls_ = 0;  ///< on all lines

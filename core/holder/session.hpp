@@ -157,8 +157,8 @@ private:
     Failover failover_;
     std::map<std::string, Slot> slots_;
     std::vector<News> news_;
-    Ticket last_ticket_;
-    std::uint64_t keys_ = 0;
+    Ticket last_ticket_{terms().counters_from};
+    std::uint64_t keys_ = terms().counters_from;
 
     Line line_;                       ///< opens, renews and closes the session
     std::string id_;                  ///< empty before the session is open, and after it is closed

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <utility>
@@ -31,6 +32,7 @@ struct Terms {
     /// From the sending of one renewal to the next, while a lock is held. Zero: as in
     /// schedule_until(). Otherwise see allows_renewal().
     Duration renew_every{};
+    std::uint64_t counters_from = 0;  ///< only for tests; see raft::Config
 
     /// Returns what happens when, if the lease is certain until `end`.
     Schedule schedule_until(LocalTime end) const {

@@ -98,7 +98,7 @@ private:
     std::map<std::pair<SessionId, SendingNo>, Confirming> confirming_;
     /// The nodes that have a caller for a wait, with the key of its acquire.
     std::map<std::tuple<SessionId, LockId, NodeId>, std::uint64_t> waiting_;
-    SendingNo last_sending_;
+    SendingNo last_sending_{config_.server.raft.counters_from};
 };
 
 }  // namespace lockstep::node

@@ -289,7 +289,7 @@ private:
     lock::Outcome outcome_;
     CommandCache commands_;
     Writer encoded_;  ///< keeps its memory between proposals
-    std::uint64_t last_context_ = 0;
+    std::uint64_t last_context_ = config_.raft.counters_from;
     Blob roster_;                      ///< the applied voters, for clients
     std::uint64_t applied_bytes_ = 0;  ///< of the commands since the last snapshot began
     std::optional<Taking> taking_;

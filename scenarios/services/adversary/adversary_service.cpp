@@ -122,9 +122,13 @@ world::ServiceFace adversary_face() {
                      {scenario::moves_setting, scenario::drawn_moves,
                       "the moves to play, as in a repro", adversary::objection_to_moves}};
     face.roles.clear();
-    face.keys = {
-        "lease.ttl", "lease.checkpoint_every", "lease.lock_delay", "lease.hold_max", "raft",
-        "limits"};
+    face.keys = {"lease.ttl",
+                 "lease.checkpoint_every",
+                 "lease.lock_delay",
+                 "lease.hold_max",
+                 "raft",
+                 "cluster.age",
+                 "limits"};
     face.conditions = adversary::layer_conditions();
     return face;
 }

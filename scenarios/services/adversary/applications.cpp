@@ -4,6 +4,7 @@
 #include "core/holder/holder.hpp"
 #include "core/holder/session.hpp"
 #include "core/holder/watcher.hpp"
+#include "scenarios/age.hpp"
 #include "scenarios/services/adversary/cluster.hpp"
 #include "scenarios/services/adversary/http_callers.hpp"
 
@@ -18,15 +19,27 @@ namespace lockstep::services::adversary {
 using holder::Setback;
 using MoveKind = scenario::Move::Kind;
 
+namespace {
+
+/// An old machine has its uptime when the process starts.
+LocalTime clock_origin(const Stage& stage, const Process& process) {
+    const Duration uptime =
+        scenario::Age(stage.settings).uptime(stage.caller_id(process.caller), process.number);
+    return uptime.ns > 0 ? LocalTime() + uptime - (stage.now.time - sim::SimTime()) : LocalTime();
+}
+
+}  // namespace
+
 Application::Application(Stage& run, ClientJudge& its_judge, std::size_t caller)
     : process(its_judge.add_process(caller, run.settings.ttl)),
       stage(run),
       judge(its_judge),
-      slow_{process.number % 2 == 0 ? 9'900 : 0} {}
+      slow_{process.number % 2 == 0 ? 9'900 : 0},
+      origin_(clock_origin(run, process)) {}
 
 sim::SimTime Application::simulated(LocalTime time) const {
     if (time == LocalTime::never()) return sim::SimTime::never();
-    return sim::SimTime() + stretch(std::max(time, LocalTime()) - LocalTime(), slow_);
+    return sim::SimTime() + stretch(std::max(time, origin_) - origin_, slow_);
 }
 
 Claim Application::draw_claim(Choices& choices) {
@@ -69,6 +82,8 @@ constexpr Duration overtime = seconds(2);
 
 holder::Terms with_options(holder::Terms terms, const Stage& stage, const Process& process) {
     terms.renew_every = process.renew_every;
+    terms.counters_from =
+        scenario::Age(stage.settings).counters(stage.caller_id(process.caller), process.number);
     for (const NodeId server : given_servers(stage, process))
         terms.addresses.push_back(HttpCallers::address_of(server));
     return terms;

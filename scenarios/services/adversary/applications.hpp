@@ -33,7 +33,7 @@ public:
     virtual LocalTime due() { return machine().wake_at(); }
 
     /// The clocks of every second process are almost as slow as the client allows.
-    LocalTime now() const { return LocalTime() + shrink(stage.now.time - sim::SimTime(), slow_); }
+    LocalTime now() const { return origin_ + shrink(stage.now.time - sim::SimTime(), slow_); }
     sim::SimTime simulated(LocalTime time) const;
 
     Process& process;
@@ -52,6 +52,7 @@ protected:
 
 private:
     const Ppm slow_;
+    const LocalTime origin_;  ///< what its clock read when the run began
 };
 
 /// The servers that the user has named: the founders, each process in another order.

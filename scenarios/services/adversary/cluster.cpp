@@ -2,6 +2,7 @@
 
 #include "core/raft/codec.hpp"
 #include "core/wire/codec.hpp"
+#include "scenarios/age.hpp"
 #include "scenarios/services/adversary/scale.hpp"
 #include "scenarios/services/raft/server_settings.hpp"
 
@@ -20,6 +21,8 @@ constexpr std::int64_t leases_to_end = 12;
 
 /// In a large world, the servers have run for weeks. Their milliseconds soon need one more bit.
 LocalTime first_reading(const scenario::Resolved& settings, NodeId id) {
+    if (const Duration uptime = scenario::Age(settings).uptime(id, 0); uptime.ns > 0)
+        return LocalTime() + uptime;
     if (time_scale.in(settings) == 1) return LocalTime() + seconds(1'000) * id.value;
     return LocalTime() + milliseconds(std::int64_t{1} << (31 + id.value % 2)) -
            std::min(settings.election_max * 4 * id.value, seconds(1'000'000));
@@ -57,6 +60,9 @@ void Cluster::begin() {
     if (time_scale.in(stage.settings) > 1)
         stage.tell({}, "the usual lease is {}, and the election timeout at most {}",
                    sim::to_string(stage.settings.ttl), sim::to_string(stage.settings.election_max));
+    if (stage.settings.age > 0)
+        stage.tell({}, "the cluster is old: terms and counters begin just below {}",
+                   stage.settings.age);
     for (NodeId id(1); id.value <= stage.settings.servers.size(); id = id.next()) {
         Host& host = hosts_.emplace_back();
         host.id = id;
@@ -69,7 +75,8 @@ void Cluster::begin() {
         std::vector<LogDisk*> disks;
         disks.reserve(hosts_.size());
         for (Host& host : hosts_) disks.push_back(&host.disks[group]);
-        judges_.emplace_back(stage, group, first_log(), founding, std::move(disks));
+        judges_.emplace_back(stage, group, scenario::Age(stage.settings).with_term(first_log()),
+                             founding, std::move(disks));
     }
     for (Host& host : hosts_) open_disks(host);
     for (Host& host : hosts_) follow_disks(host);
@@ -97,13 +104,15 @@ server::Config Cluster::settings_of(const Host& host) const {
         has_lowered_limit(host) ? stage.settings.ttl + milliseconds(1) : scenario::limits::longest;
     config.expiries_at_once = expiries_at_once.in(stage.settings);
     config.raft.self = host.id;
+    config.raft.counters_from = scenario::Age(stage.settings).counters(host.id, host.lives);
     config.raft.pre_vote = pre_vote.in(stage.settings);
     return config;
 }
 
 void Cluster::open_disks(Host& host) {
     ++host.lives;
-    const raft::Stored first = is_founder(host) ? first_log() : raft::Stored();
+    const raft::Stored first =
+        is_founder(host) ? scenario::Age(stage.settings).with_term(first_log()) : raft::Stored();
     for (LogDisk& disk : host.disks) disk.open(first);
 }
 

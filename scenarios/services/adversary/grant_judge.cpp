@@ -23,7 +23,7 @@ GrantJudge::GrantJudge(Stage& stage, std::uint32_t group, ConsentTo consent, boo
     : stage_(stage),
       group_(group),
       consent_(std::move(consent)),
-      table_(lock::Table::after(LogIndex(first_index.in(stage.settings)))),
+      table_(lock::Table::after(first_index_of(stage.settings))),
       hashes_(table_.applied().value),
       grants_(stage.settings.locks.size()) {
     hashes_.push_back(lock::Table().state_hash());

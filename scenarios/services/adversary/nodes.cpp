@@ -32,7 +32,7 @@ raft::Stored Nodes::first_log() const {
     raft::Membership members = raft::Membership::of_voters(founders());
     for (raft::Member& member : members.members)
         member.address = HttpCallers::address_of(member.id);
-    return server::first_state(std::move(members), LogIndex(first_index.in(stage.settings)));
+    return server::first_state(std::move(members), first_index_of(stage.settings));
 }
 
 void Nodes::start(Host& host, std::vector<raft::Stored> logs) {
@@ -109,7 +109,7 @@ void Nodes::take_call(Host& host, std::size_t number) {
     const HttpCall& call = http().calls()[number];
     std::vector<std::size_t>& own = programs_[host.id.value - 1].calls;
     own.push_back(number);
-    const node::CallId id(own.size());
+    const node::CallId id(calls_before(host) + own.size());
     const std::string owner = binds_holders(stage) ? fmt::format("CN={}", call.caller) : "";
     node_of(host).on_request(
         id, {call.method, call.target, call.body, call.key, node::Role::Admin, owner}, {host.clock},
@@ -123,7 +123,7 @@ void Nodes::hang_up(Host& host, std::size_t number) {
     const std::vector<std::size_t>& own = programs_[host.id.value - 1].calls;
     const auto place = static_cast<std::size_t>(std::ranges::find(own, number) - own.begin());
     http().on_hangup(number);
-    node_of(host).on_hangup(node::CallId(place + 1), {host.clock}, effects_);
+    node_of(host).on_hangup(node::CallId(calls_before(host) + place + 1), {host.clock}, effects_);
     collect(host);
 }
 
@@ -142,9 +142,10 @@ void Nodes::collect(Host& host) {
     for (node::Effects::Frame& frame : effects_.frames) post(host, std::move(frame));
     const std::vector<std::size_t>& own = programs_[host.id.value - 1].calls;
     for (const node::Effects::Answer& answer : effects_.answers) {
-        LOCKSTEP_PROMISE(stage, Http1, "one-answer", answer.call && answer.call.value <= own.size(),
+        const std::uint64_t place = answer.call.value - calls_before(host) - 1;
+        LOCKSTEP_PROMISE(stage, Http1, "one-answer", place < own.size(),
                          "n{} answers a call that it has not got", host.id.value);
-        const std::size_t number = own[answer.call.value - 1];
+        const std::size_t number = own[place];
         if (const std::optional<HttpAnswer> told = http().on_answer(number, answer.response)) {
             callers_->learn(http().calls()[number], told->token, told->session);
             check_timer(http().calls()[number], *told);
@@ -182,29 +183,6 @@ void Nodes::check_timer(const HttpCall& call, const HttpAnswer& answer) {
                      "after {}",
                      call.method, call.target, span_in_seconds(promised), newest->id.value,
                      span_in_seconds(timed));
-}
-
-/// A backup is hardest if one old lease is longer than every server's limit. Drawn moves hardly
-/// ever get there, so the run ends with that case.
-void Nodes::check_leftovers() {
-    if (!lowers_lease_max.in(stage.settings) || stage.settings.clients.empty()) return;
-    Choices choices(
-        static_cast<std::uint32_t>(hash_words(stage.settings.seed, hash_name("adversary/backup"))));
-    restart_with_limit(false);
-    call_any_member(callers_->draw_long_lease(choices), choices);
-    restart_with_limit(true);
-    call_any_member(callers_->draw_backup(choices), choices);
-}
-
-void Nodes::call_any_member(HttpCall call, Choices& choices) {
-    std::vector<NodeId> running;
-    for (NodeId id(1); id.value <= programs_.size(); id = id.next())
-        if (host_of(id).up && (members() & only(id)) != 0) running.push_back(id);
-    if (running.empty()) return;
-    const NodeId server = running[choices.below(running.size())];
-    const std::size_t number = http().on_sent(std::move(call), server);
-    take_call(host_of(server), number);
-    run_for(stage.soon(), [&] { return http().calls()[number].fate.answered.has_value(); });
 }
 
 void Nodes::check_backup(const Host& host, const HttpCall& call, const HttpAnswer& answer) {

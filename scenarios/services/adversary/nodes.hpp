@@ -35,12 +35,16 @@ protected:
 private:
     struct Program {
         std::unique_ptr<node::Node> node;
-        /// The calls to this life. As in lockstepd, each life counts its node::CallId from one.
+        /// The calls to this life. As in lockstepd, each life counts its node::CallId anew.
         std::vector<std::size_t> calls;
         bool stopping = false;
     };
 
     node::Node& node_of(const Host& host) const { return *programs_[host.id.value - 1].node; }
+
+    std::uint64_t calls_before(const Host& host) const {
+        return node_of(host).config().server.raft.counters_from;
+    }
 
     raft::Stored first_log() const override;
     void start(Host& host, std::vector<raft::Stored> logs) override;
@@ -56,13 +60,22 @@ private:
     bool is_stopping(const Host& host) const override {
         return programs_[host.id.value - 1].stopping;
     }
+    void on_end() override;
     void check_leftovers() override;
 
     void collect(Host& host);
     void check_timer(const HttpCall& call, const HttpAnswer& answer);
-    void call_any_member(HttpCall call, Choices& choices);
     void check_backup(const Host& host, const HttpCall& call, const HttpAnswer& answer);
     void post(const Host& host, node::Effects::Frame frame);
+
+    // last_calls.cpp
+    void try_backup();
+    void race_at_handover(Choices& choices);
+    template <class Fits>
+    std::optional<HttpCall> draw_fitting(Move::Kind kind, Choices& choices, const Fits& fits);
+    void read_all(Choices& choices);
+    std::optional<std::size_t> send_to_any_member(std::optional<HttpCall> call, Choices& choices);
+    void call_any_member(std::optional<HttpCall> call, Choices& choices);
 
     std::vector<Program> programs_;
     node::Effects effects_;

@@ -1,5 +1,7 @@
 #include "scenarios/services/adversary/scale.hpp"
 
+#include "scenarios/age.hpp"
+
 #include <algorithm>
 #include <array>
 #include <cstddef>
@@ -25,6 +27,11 @@ constexpr std::array names_that_collide{
 constexpr const char* odd_letters = "+ %41/\xc3\xa9?&=#;x";
 
 }  // namespace
+
+LogIndex first_index_of(const scenario::Resolved& settings) {
+    const std::uint64_t given = first_index.in(settings);
+    return given > 1 ? LogIndex(given) : scenario::Age(settings).first_index();
+}
 
 scenario::Resolved at_scale(scenario::Resolved settings) {
     const auto factor = static_cast<std::int64_t>(time_scale.in(settings));

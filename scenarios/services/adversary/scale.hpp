@@ -27,6 +27,9 @@ inline constexpr world::Setting<std::uint64_t> expiries_at_once{
     "expiries_at_once", 1'024, "a leader proposes so many expiries before it awaits their commit",
     1, 1'024};
 
+/// Where the logs begin: at `first_index` if that is set, and otherwise as `cluster.age` says.
+LogIndex first_index_of(const scenario::Resolved& settings);
+
 /// Returns the settings with `time_scale`, `colliding_names` and `long_name` applied.
 scenario::Resolved at_scale(scenario::Resolved settings);
 

@@ -1,6 +1,7 @@
 #include "scenarios/services/lockstepd/holder_link.hpp"
 
 #include "core/holder/schedule.hpp"
+#include "scenarios/age.hpp"
 
 #include <algorithm>
 #include <array>
@@ -35,7 +36,7 @@ holder::Answer for_holder(const Answer& answer) {
 
 }  // namespace
 
-holder::Terms terms_for(const Scene& scene, std::string key) {
+holder::Terms terms_for(const sim::Process& process, const Scene& scene, std::string key) {
     return {.servers = scene.groups[0].directory.servers.size(),
             .lease = scene.times.lease,
             .grace = holder::margin_of(scene.times.lease),
@@ -43,7 +44,8 @@ holder::Terms terms_for(const Scene& scene, std::string key) {
             .longest_wait = scene.times.poll,
             .drift_bound = scene.settings.drift_bound,
             .key = std::move(key),
-            .renew_every = scene.settings.renew_every};
+            .renew_every = scene.settings.renew_every,
+            .counters_from = scenario::Age(scene.settings).counters(process.id(), process.life())};
 }
 
 HolderLink::HolderLink(sim::Process& process, Scene& scene, std::string client,

@@ -14,7 +14,7 @@
 namespace lockstep::services::lockstepd {
 
 /// The scenario's settings, as a user would give them to a real client.
-holder::Terms terms_for(const Scene& scene, std::string key);
+holder::Terms terms_for(const sim::Process& process, const Scene& scene, std::string key);
 
 /// Carries the calls of a holder::Machine over the simulated network.
 class HolderLink {

@@ -16,7 +16,7 @@ LibraryClient::LibraryClient(sim::Process& process, Scene& scene, world::ClientS
       scene_(scene),
       slot_(slot),
       name_(fmt::format("{}.{}", process.name(), slot.index)),
-      session_(terms_for(scene, std::to_string(process.life()))),
+      session_(terms_for(process, scene, std::to_string(process.life()))),
       link_(process, scene, name_, session_, *this),
       watcher_(session_.terms()),
       watch_link_(process, scene, name_, watcher_, *this) {}

@@ -243,7 +243,8 @@ std::optional<FirstState> Restore::first_state(const raft::Membership& members,
                                                std::uint32_t group) const {
     if (!plan_) return std::nullopt;
     // As in the old cluster, the groups stay apart, so that no two sessions have one number.
-    const std::uint64_t apart = Groups::first_index(group).value - Groups::first_index(0).value;
+    const std::uint64_t apart =
+        scene_.groups.first_index(group).value - scene_.groups.first_index(0).value;
     return FirstState{members, LogIndex(plan_->first.value + apart), plan_->quiet};
 }
 

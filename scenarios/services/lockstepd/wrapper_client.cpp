@@ -27,7 +27,7 @@ WrapperRun& WrapperClient::start(LockId lock, Duration wait_max) {
     };
     WrapperRun& run =
         runs_.emplace_back(process_, scene_, fmt::format("{}.{}", process_.name(), slot_.index),
-                           terms_for(scene_, key), wish, lost);
+                           terms_for(process_, scene_, key), wish, lost);
     if (prng.below(8) == 0) {
         const Duration latest = prng.below(2) == 0 ? times.request : times.patience;
         run.interrupt_at(process_.now() + prng.between(Duration(), latest));

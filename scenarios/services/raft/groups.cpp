@@ -3,6 +3,7 @@
 #include "core/base/hash.hpp"
 #include "core/server/server.hpp"
 #include "core/wire/shards.hpp"
+#include "scenarios/age.hpp"
 
 namespace lockstep::services {
 
@@ -25,6 +26,11 @@ Groups::Groups(const scenario::Resolved& settings) : settings_(settings) {
     }
 }
 
+LogIndex Groups::first_index(std::uint32_t group) const {
+    return LogIndex(scenario::Age(settings_).first_index().value +
+                    group * std::uint64_t{100'000'000});
+}
+
 bool Groups::hosts(NodeId server, std::uint32_t group) const {
     return server.value > settings_.first_servers() || groups_[group].first.votes(server);
 }
@@ -36,7 +42,8 @@ raft::Identity Groups::identity(NodeId server, std::uint32_t group) const {
 std::optional<raft::Stored> Groups::first_state(NodeId server, std::uint32_t group) const {
     if (has_lost_disk(server)) return std::nullopt;
     if (!groups_[group].first.votes(server)) return raft::Stored();
-    return server::first_state(groups_[group].first, first_index(group));
+    return scenario::Age(settings_).with_term(
+        server::first_state(groups_[group].first, first_index(group)));
 }
 
 void Groups::saw_committed(std::uint32_t group, const Blob& members) {

@@ -33,9 +33,7 @@ public:
 
     /// Each group begins far above the one before, as after a restore. So sessions and tokens are
     /// unique in a whole run, and stories need not name the group of each.
-    static LogIndex first_index(std::uint32_t group) {
-        return LogIndex(1 + group * std::uint64_t{100'000'000});
-    }
+    LogIndex first_index(std::uint32_t group) const;
     /// True for the group's first members, and for the servers that may join later.
     bool hosts(NodeId server, std::uint32_t group) const;
     raft::Identity identity(NodeId server, std::uint32_t group) const;

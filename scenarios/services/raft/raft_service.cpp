@@ -2,6 +2,7 @@
 
 #include "core/base/assert.hpp"
 #include "core/base/hash.hpp"
+#include "scenarios/age.hpp"
 #include "scenarios/audit/table_audit.hpp"
 #include "scenarios/services/raft/groups.hpp"
 #include "scenarios/services/raft/raft_client.hpp"
@@ -42,12 +43,13 @@ RaftService::RaftService(const scenario::Resolved& settings, world::Recorder& re
       log_audits_(std::make_unique<world::LogAudits>(settings, recorder)) {
     for (std::uint32_t i = 1; i <= settings.servers.size(); ++i) members_.push_back(NodeId(i));
     server_.raft.members = members_;
-    if (settings.has_groups()) groups_ = std::make_unique<Groups>(settings);
+    // Only a group has a first log, in which an old cluster has its term and index.
+    if (settings.has_groups() || settings.age > 0) groups_ = std::make_unique<Groups>(settings);
     const std::uint64_t log = std::max<std::uint64_t>(
         settings.snapshot_every,
         settings.locks.size() + settings.clients.size() * settings.sessions);
     for (std::uint32_t group = 0; group < settings.shards; ++group) {
-        const LogIndex first = groups_ ? Groups::first_index(group) : LogIndex();
+        const LogIndex first = groups_ ? groups_->first_index(group) : LogIndex();
         shards_.push_back({FirstApplier(log),
                            settings.audits ? std::make_unique<audit::TableAudit>(first) : nullptr});
     }
@@ -58,6 +60,7 @@ RaftService::~RaftService() = default;
 server::Config RaftService::server_config(const sim::Process& process) const {
     server::Config config = server_;
     config.raft.self = process.id();
+    config.raft.counters_from = scenario::Age(settings_).counters(process.id(), process.life());
     if (settings_.mixed_settings) mix_settings(config, settings_.ttl, own_luck(settings_, process));
     return config;
 }
@@ -86,8 +89,7 @@ std::unique_ptr<sim::Program> RaftService::make_server(sim::Process& process, st
     return std::make_unique<RaftHost>(std::move(servers));
 }
 
-client::Config RaftService::client_config(const sim::Process& process, std::uint32_t slot,
-                                          std::uint32_t group) const {
+client::Config RaftService::client_config(const sim::Process& process, std::uint32_t group) const {
     client::Config config;
     config.self = process.id();
     config.servers = groups_ ? (*groups_)[group].directory.servers : members_;
@@ -98,6 +100,7 @@ client::Config RaftService::client_config(const sim::Process& process, std::uint
     config.margin = settings_.margin;
     config.hold_max = settings_.hold_max;
     config.requests_max = std::max<std::uint64_t>(1, settings_.limits.requests_per_session / 2);
+    config.counters_from = scenario::Age(settings_).counters(process.id(), process.life());
     if (settings_.mixed_settings) mix_client_settings(config, own_luck(settings_, process));
     return config;
 }
@@ -107,8 +110,7 @@ std::unique_ptr<world::LockClient> RaftService::make_client(sim::Process& proces
     const auto make = [this, &process, slot](std::uint32_t group) {
         const world::ClientSlot timers{slot.index + group * settings_.sessions};
         auto client = std::make_unique<RaftClient>(process, recorder_, timers,
-                                                   client_config(process, slot.index, group),
-                                                   settings_.audits);
+                                                   client_config(process, group), settings_.audits);
         if (groups_) client->join(groups_->route(group), (*groups_)[group].directory);
         return client;
     };
@@ -122,7 +124,7 @@ std::unique_ptr<sim::Program> RaftService::make_rude_client(sim::Process& proces
     const std::uint32_t group =
         groups_ ? groups_->group_of(LockId(1 + process.id().value % locks)) : 0;
     auto client =
-        std::make_unique<RudeClient>(process, recorder_, client_config(process, 0, group), locks,
+        std::make_unique<RudeClient>(process, recorder_, client_config(process, group), locks,
                                      stopping, settings_.mixed_settings, settings_.audits);
     client->remember_in(guessed_[process.id()]);
     if (groups_)

@@ -85,6 +85,7 @@ constexpr Plain plain_settings[] = {
      [](Scenario& s, const Scenario& d) {
          s.cluster.timer_resolution = d.cluster.timer_resolution;
      }},
+    {"a new cluster", [](Scenario& s, const Scenario&) { s.cluster.age = 0; }},
     {"no zones", [](Scenario& s, const Scenario& d) { s.cluster.zones = d.cluster.zones; }},
     {"waits without end",
      [](Scenario& s, const Scenario& d) { s.workload.wait_max = d.workload.wait_max; }},
