@@ -163,6 +163,7 @@ sim::SwarmInput swarm_input(const Scenario& s, const Resolved& r, const Vocabula
     input.break_clocks = s.swarm->break_clocks;
     input.break_disks = s.swarm->break_disks;
     input.kill_connections = std::ranges::count(input.kinds, sim::FaultKind::DeadConnection) > 0;
+    input.damage_frames = std::ranges::count(input.kinds, sim::FaultKind::DamageFrame) > 0;
     input.unlimited = s.run.budget == Budget::Unlimited;
     for (std::size_t z = 1; z <= r.zones.size(); ++z)
         input.groups.push_back(fmt::format("zone-{}", z));

@@ -103,6 +103,8 @@ std::string what(const Fault& fault, SpanWords words) {
         case FaultKind::DeadConnection:
             return fmt::format("silent death of the connections between {} and {}", aim,
                                fault.peers.empty() ? "others" : joined(fault.peers));
+        case FaultKind::DamageFrame:
+            return fmt::format("a bit changed {}", on_links);
         case FaultKind::ClockStrobe:
             return fmt::format("wall clock of {} moved by {} and back every {}", aim,
                                words(fault.amount), words(fault.period));

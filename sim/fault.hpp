@@ -43,8 +43,10 @@ enum class FaultKind : std::uint8_t {
     ZoneLoss,     ///< one zone loses power; restarts at the end
     /// The open connections with the peers die, and neither end learns of it. New ones work.
     DeadConnection,
+    /// One bit changes in the next frame of each connection that has checksums.
+    DamageFrame,
 };
-inline constexpr std::size_t fault_kinds = 28;
+inline constexpr std::size_t fault_kinds = 29;
 
 /// Returns the name in scenarios and output: `pause`, `stall-fiber`, ...
 std::string_view to_string(FaultKind kind);

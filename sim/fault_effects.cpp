@@ -28,6 +28,7 @@ void FaultInjector::apply(std::size_t fault) {
         case FaultKind::Reorder:
         case FaultKind::Reset:
         case FaultKind::DeadConnection:
+        case FaultKind::DamageFrame:
             links(fault, true);
             break;
         case FaultKind::Swizzle:
@@ -127,6 +128,7 @@ void FaultInjector::undo(std::size_t fault) {
             break;
         case FaultKind::Reset:
         case FaultKind::DeadConnection:
+        case FaultKind::DamageFrame:
         case FaultKind::DiskRot:
         case FaultKind::DropMessage:
             break;  // these cannot be undone

@@ -272,6 +272,11 @@ bool FaultInjector::harmless(std::size_t fault) const {
     const State& state = states_[fault];
     const FaultFields has = fields_of(what.kind);
     if (what.kind == FaultKind::DropMessage && what.peers.empty()) return false;
+    if (what.kind == FaultKind::DamageFrame)
+        return std::ranges::none_of(state.peers, [&](ProcessId peer) {
+            return (what.direction != Direction::In && has_checksums(*state.target, peer)) ||
+                   (what.direction != Direction::Out && has_checksums(peer, *state.target));
+        });
     if (has.peers || has.group) return state.peers.empty();
     if (what.kind != FaultKind::DiskRot) return false;
     const Disk& disk = world_.process(*state.target).disk();

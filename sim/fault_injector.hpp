@@ -193,6 +193,7 @@ private:
     void link(std::size_t fault, ProcessId from, ProcessId to, bool on);
     static Network::Trouble trouble_of(const Fault& fault);
     void message_dropped(std::size_t fault, ProcessId from, ProcessId to);
+    bool has_checksums(ProcessId from, ProcessId to) const;
     void kill_connection(ProcessId a, ProcessId b);
     void await_new_connection(ProcessId a, ProcessId b);
     void swizzle(std::size_t fault);

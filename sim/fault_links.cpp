@@ -63,6 +63,10 @@ void FaultInjector::link(std::size_t fault, ProcessId from, ProcessId to, bool o
             return;
         case FaultKind::DeadConnection:
             return kill_connection(std::min(from, to), std::max(from, to));
+        case FaultKind::DamageFrame:
+            if (!has_checksums(from, to)) return;
+            world_.process(to).program()->damage_next_frame(from);
+            return blip(from, to);
         case FaultKind::Cut:
             if (on)
                 network.cut(from, to);
@@ -94,6 +98,11 @@ Network::Trouble FaultInjector::trouble_of(const Fault& fault) {
 void FaultInjector::message_dropped(std::size_t fault, ProcessId from, ProcessId to) {
     pounce(fault);
     blip(from, to);
+}
+
+bool FaultInjector::has_checksums(ProcessId from, ProcessId to) const {
+    const Program* receiver = world_.process(to).program();
+    return receiver != nullptr && receiver->has_checksums_with(from);
 }
 
 // Dead connections. Both directions share one connection, so `a` is the lower of the two ends.

@@ -128,6 +128,10 @@ constexpr std::array rows{
         "the open connections with the peers die silently and for good; new ones work",
         {.peers = true, .lasts = false}, Effect::Mishap, Hinders::Always, decisive, Awaits::Nothing,
         Amount::None, Reset, {half, 3, Breaks::Nothing}),
+    row(DamageFrame, "damage-frame",
+        "one bit changes in the next frame between servers of lockstepd",
+        {.peers = true, .lasts = false}, Effect::Mishap, Hinders::Always, decisive, Awaits::Nothing,
+        Amount::None, mildest, {half, 3, Breaks::Nothing}),
 };
 static_assert(rows.size() == fault_kinds, "each kind of fault needs a row");
 

@@ -42,6 +42,10 @@ public:
     virtual bool on_connections_die(ProcessId /*peer*/) { return false; }
     /// True until the code has closed all those sockets.
     virtual bool keeps_dead_connection(ProcessId /*peer*/) const { return false; }
+    /// True if such a program has an open connection with the peer whose frames have checksums.
+    virtual bool has_checksums_with(ProcessId /*peer*/) const { return false; }
+    /// One bit of the next frame that arrives on that connection must change.
+    virtual void damage_next_frame(ProcessId /*peer*/) {}
 };
 
 /// Fibers of one process can wait on a condition. Woken fibers run in the order in which they began

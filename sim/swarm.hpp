@@ -34,6 +34,7 @@ struct SwarmInput {
     /// Some seeds have dead connections. Only a scenario that names this kind asks for them, so the
     /// seeds of other scenarios keep their plans.
     bool kill_connections = false;
+    bool damage_frames = false;  ///< likewise
 };
 
 struct SwarmPlan {

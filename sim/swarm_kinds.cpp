@@ -13,6 +13,7 @@ bool Dimension::wanted() {
     if (share.breaks == SwarmShare::Breaks::Clocks) return in_.break_clocks;
     if (share.breaks == SwarmShare::Breaks::Disks) return in_.break_disks;
     if (kind_ == FaultKind::DeadConnection) return in_.kill_connections;
+    if (kind_ == FaultKind::DamageFrame) return in_.damage_frames;
     return kind_ != FaultKind::ZoneLoss || !losable_zones().empty();
 }
 
@@ -61,6 +62,7 @@ void Dimension::newer(Fault& fault) {
             peers(fault);
             break;
         case FaultKind::DeadConnection:
+        case FaultKind::DamageFrame:
             fault.aim = rng_.chance(half) && has_role("leader") ? Aim{Aim::By::Role, "leader"}
                                                                 : process(one_of(in_.servers));
             fault.peers = {rng_.chance(half) ? "servers" : one_of(in_.servers)};

@@ -15,8 +15,12 @@
 /// The frames that two members exchange about their link, and that never reach Node::on_frame.
 namespace lockstep::node {
 
-/// Version 2 added the receiver to the greeting, and the lists of addresses.
-inline constexpr std::uint32_t link_version = 2;
+/// Version 2 added the receiver to the greeting, and the lists of addresses. Version 3 added a
+/// checksum to the dialer's greeting, and to each frame after the greetings.
+inline constexpr std::uint32_t link_version = 3;
+inline constexpr std::uint32_t first_version_with_checksums = 3;
+
+std::uint32_t checksum_of(std::span<const std::byte> frame);
 
 struct Hello {
     std::uint64_t cluster = 0;
@@ -24,6 +28,7 @@ struct Hello {
     NodeId member;
     std::string address;  ///< empty if the member does not know how others reach it
     NodeId receiver{};    ///< zero makes it a greeting of version 1, which every release reads
+    std::uint32_t version = 2;  ///< of the link; counts only with a receiver
     bool operator==(const Hello&) const = default;
 };
 

@@ -36,7 +36,11 @@ LinkSettings link_settings_for(Duration election_max) {
 }
 
 Links::Links(Hello own, LinkSettings settings, const AddressBook& logged)
-    : own_(std::move(own)), settings_(settings), logged_(logged) {
+    : own_(std::move(own)),
+      settings_(settings),
+      logged_(logged),
+      last_link_(settings.counters_from),
+      sweeps_(settings.counters_from / sweeps_per_search * sweeps_per_search) {
     LOCKSTEP_ASSERT(own_.member && !own_.receiver, "member={} receiver={}", own_.member.value,
                     own_.receiver.value);
 }
@@ -76,11 +80,11 @@ void Links::on_dial_progress(LinkId id, LocalTime now) {
 }
 
 void Links::on_connected(LinkId id, std::uint32_t version) {
-    if (has(id)) links_.at(id).version = std::min(version, link_version);
+    if (has(id)) links_.at(id).version = std::min(version, settings_.version);
 }
 
-bool Links::on_frame(LinkId id, std::span<const std::byte> frame, LocalTime now,
-                     LinkEffects& effects) {
+bool Links::on_frame(LinkId id, std::span<const std::byte> frame,
+                     std::optional<std::uint32_t> checksum, LocalTime now, LinkEffects& effects) {
     const auto found = links_.find(id);
     if (found == links_.end()) return false;
     Link& link = found->second;
@@ -89,6 +93,10 @@ bool Links::on_frame(LinkId id, std::span<const std::byte> frame, LocalTime now,
         return false;
     }
     if (link.stage == Stage::Unconfirmed && !open(link, now, effects)) return false;
+    if (link.has_checksums() && checksum != checksum_of(frame)) {
+        close(link, damaged_frame, effects);
+        return false;
+    }
     link.heard = now;
     if (frame.empty()) return false;
     const auto addresses = read_addresses(frame);
@@ -118,7 +126,7 @@ void Links::greet(Link& link, std::span<const std::byte> frame, LocalTime now,
     link.member = hello.member;
     link.stage = Stage::Unconfirmed;
     if (!hello.receiver) return;
-    link.version = link_version;
+    link.version = hello.version;
     open(link, now, effects);
 }
 
@@ -126,6 +134,7 @@ void Links::greet(Link& link, std::span<const std::byte> frame, LocalTime now,
 void Links::answer(Link& link, NodeId found, LocalTime now, LinkEffects& effects) {
     Hello hello = own_;
     if (link.version > 1) hello.receiver = link.member;
+    hello.version = link.version;
     // A server of version 1 would give up its working link for any connection that greets it.
     if (found == link.member || hello.receiver)
         effects.sends.push_back({link.id, encode_hello(hello)});
@@ -209,6 +218,12 @@ void Links::drop_frames(NodeId member, Peer& peer, LinkEffects& effects) {
 
 // Sending.
 
+void Links::send(const Link& link, Blob frame, bool for_node, LinkEffects& effects) {
+    std::optional<std::uint32_t> checksum;
+    if (link.has_checksums()) checksum = checksum_of(frame.bytes());
+    effects.sends.push_back({link.id, std::move(frame), for_node, checksum});
+}
+
 void Links::queue(NodeId to, Blob frame) {
     peer_of(to).queue.push(std::move(frame));
 }
@@ -224,9 +239,10 @@ void Links::flush(LocalTime now, LinkEffects& effects) {
         if (peer.wants_dial() && now >= peer.dial_at) dial(member, peer, now, effects);
         if (!peer.open || !peer.queue.can_take()) continue;
         peer.queue.take(taken_);
-        for (Blob& frame : taken_) effects.sends.push_back({peer.open, std::move(frame), true});
+        Link& link = links_.at(peer.open);
+        for (Blob& frame : taken_) send(link, std::move(frame), true, effects);
         taken_.clear();
-        links_.at(peer.open).used = true;
+        link.used = true;
     }
 }
 
@@ -272,7 +288,7 @@ void Links::tell_addresses(Link& link, LinkEffects& effects) {
         if (peer.open && member != link.member && !peer.announced.empty())
             addresses.emplace(member, peer.announced);
     if (addresses.empty()) return;
-    effects.sends.push_back({link.id, encode_addresses(addresses)});
+    send(link, encode_addresses(addresses), false, effects);
     link.used = true;
 }
 
@@ -317,7 +333,7 @@ void Links::sweep(LocalTime now, LinkEffects& effects) {
             close(link, "it does not answer", effects);
         } else if (link.stage == Stage::Open && !is_busy(link.id)) {
             if (searches) tell_addresses(link, effects);
-            if (!std::exchange(link.used, false)) effects.sends.push_back({link.id, Blob()});
+            if (!std::exchange(link.used, false)) send(link, Blob(), false, effects);
         }
     }
     if (searches) seek_members(now);
@@ -332,6 +348,11 @@ NodeId Links::member_of(LinkId id) const {
 std::string Links::announced_on(LinkId id) const {
     const auto found = peers_.find(member_of(id));
     return found != peers_.end() ? found->second.announced : std::string();
+}
+
+bool Links::has_checksums(LinkId id) const {
+    const auto found = links_.find(id);
+    return found != links_.end() && found->second.has_checksums();
 }
 
 bool Links::is_busy(LinkId id) const {

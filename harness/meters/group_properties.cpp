@@ -17,7 +17,7 @@ namespace {
 std::unique_ptr<properties::Transfers> transfers_of(const scenario::Resolved& settings) {
     if (settings.server_link.per_kib.ns == 0 && settings.disk.per_kib.ns == 0) return nullptr;
     namespace lockstepd = services::lockstepd;
-    const bool pads = is_lockstepd(settings.service) && lockstepd::connections.in(settings);
+    const bool pads = is_lockstepd(settings.service) && lockstepd::uses_connections(settings);
     constexpr std::uint64_t usual_member = 32;
     const std::uint64_t member = usual_member + (pads ? lockstepd::address_length.in(settings) : 0);
     return std::make_unique<properties::Transfers>(

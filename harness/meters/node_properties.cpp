@@ -13,7 +13,7 @@ namespace lockstep::harness {
 namespace {
 
 properties::Setup with_links_of(const scenario::Resolved& settings, properties::Setup setup) {
-    setup.link_heartbeats = services::lockstepd::connections.in(settings);
+    setup.link_heartbeats = services::lockstepd::uses_connections(settings);
     return setup;
 }
 

@@ -2,6 +2,7 @@
 
 #include "core/base/codec.hpp"
 #include "core/base/format.hpp"
+#include "core/node/links.hpp"
 #include "serve/common/failure.hpp"
 
 #include <algorithm>
@@ -47,19 +48,36 @@ Result<Piece> read_upgrade_response(std::string_view input) {
                                head.substr(end + 4, 200)));
 }
 
-Result<Piece> read_frame(std::string_view input, std::size_t limit) {
+Result<Piece> read_frame(std::string_view input, std::size_t limit, bool has_checksum) {
     Reader in(std::as_bytes(std::span(input)));
-    const std::size_t length = in.u32();
+    const std::uint32_t length = in.u32();
+    Piece piece{sizeof length};
+    if (has_checksum) {
+        const std::uint32_t inverted = in.u32();
+        piece.checksum = in.u32();
+        piece.size *= 3;
+        if (in.failed()) return Piece{};
+        if (inverted != ~length) return failure(node::damaged_frame);
+    }
     if (length > limit)
         return failure(
             fmt::format("it sends a frame of {} bytes; expected at most {}", length, limit));
-    const auto payload = in.raw(length);
-    if (in.failed()) return Piece{};
-    return Piece{sizeof(std::uint32_t) + length, payload};
+    piece.payload = in.raw(length);
+    piece.size += length;
+    return in.failed() ? Piece{} : piece;
 }
 
-void append_frame(std::string& out, std::span<const std::byte> payload) {
-    for (int shift = 0; shift < 32; shift += 8) out += static_cast<char>(payload.size() >> shift);
+void append_frame(std::string& out, std::span<const std::byte> payload,
+                  std::optional<std::uint32_t> checksum) {
+    const auto append_word = [&out](std::uint32_t word) {
+        for (unsigned shift = 0; shift < 32; shift += 8) out += static_cast<char>(word >> shift);
+    };
+    const auto length = static_cast<std::uint32_t>(payload.size());
+    append_word(length);
+    if (checksum) {
+        append_word(~length);
+        append_word(*checksum);
+    }
     out.append(reinterpret_cast<const char*>(payload.data()), payload.size());
 }
 

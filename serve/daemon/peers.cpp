@@ -63,15 +63,16 @@ std::string Peers::take_input(node::LinkId id, Socket& socket) {
     while (links_.has(id)) {
         const std::string_view input = socket.stream->input();
         const NodeId member = links_.member_of(id);
-        const Result<Piece> piece = socket.upgrading
-                                        ? read_upgrade_response(input)
-                                        : read_frame(input, member ? max_frame : max_hello);
+        const Result<Piece> piece =
+            socket.upgrading
+                ? read_upgrade_response(input)
+                : read_frame(input, member ? max_frame : max_hello, links_.has_checksums(id));
         if (!piece) return piece.error().message;
-        const auto [size, payload] = piece.value();
+        const auto [size, payload, checksum] = piece.value();
         if (size == 0) break;
         if (std::exchange(socket.upgrading, false)) {
             links_.on_connected(id, offered_version(input.substr(0, size)));
-        } else if (links_.on_frame(id, payload, now, effects_)) {
+        } else if (links_.on_frame(id, payload, checksum, now, effects_)) {
             report_resets();
             if (const std::string why = owner_.on_frame(payload); !why.empty())
                 warnings_.log(fmt::format("refused a message of member {}: {}", member.value, why));
@@ -171,7 +172,7 @@ void Peers::write() {
         if (found == sockets_.end()) continue;
         // The other end would close the connection.
         if (send.frame.size() <= max_frame)
-            append_frame(found->second.stream->output(), send.frame.bytes());
+            append_frame(found->second.stream->output(), send.frame.bytes(), send.checksum);
         found->second.written = true;
     }
     for (auto& [id, socket] : sockets_) {

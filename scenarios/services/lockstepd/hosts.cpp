@@ -13,7 +13,7 @@ namespace lockstep::services::lockstepd {
 
 Hosts::Hosts(Scene& scene)
     : scene_(scene),
-      used_(connections.in(scene.settings)),
+      used_(uses_connections(scene.settings)),
       moves_(used_ && moves.in(scene.settings)) {
     for (std::uint32_t id = 1; id <= scene.settings.servers.size(); ++id)
         hosts_.push_back({first_address(NodeId(id))});

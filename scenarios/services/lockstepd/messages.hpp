@@ -8,6 +8,7 @@
 #include "scenarios/world/payloads.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -68,10 +69,22 @@ struct ConnectionEnd {
     }
 };
 
+/// A frame's checksum plus one, or zero if it has none.
+struct Checksum {
+    std::uint64_t stored = 0;
+
+    static Checksum of(std::optional<std::uint32_t> sum) { return {sum ? *sum + 1ULL : 0}; }
+    std::optional<std::uint32_t> value() const {
+        if (stored == 0) return std::nullopt;
+        return static_cast<std::uint32_t>(stored - 1);
+    }
+};
+
 struct PeerFrame {
     std::uint64_t number = 0;  ///< unique in the run
     Blob bytes;
-    ConnectionEnd sender{};  ///< only with the setting `connections`
+    ConnectionEnd sender{};  ///< only with the setting `connections`, like the next
+    Checksum checksum{};
 };
 
 /// All that passes between two servers, except for the frames of their nodes.
@@ -82,6 +95,8 @@ struct LinkSignal {
     ConnectionEnd sender;
     What what = What::Connect;
     std::string frame;
+    Checksum checksum{};
+    std::uint32_t version = 0;  ///< the highest version of links that the sender speaks
 
     std::string text() const;
     static void visit(auto&& self, auto&& field) {
@@ -89,6 +104,8 @@ struct LinkSignal {
         field("sender", self.sender);
         field("what", self.what);
         field("frame", self.frame);
+        field("checksum", self.checksum.stored);
+        field("version", self.version);
     }
 };
 

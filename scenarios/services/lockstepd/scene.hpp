@@ -2,6 +2,7 @@
 
 #include "core/node/config.hpp"
 #include "scenarios/resolve.hpp"
+#include "scenarios/services/lockstepd/arrivals.hpp"
 #include "scenarios/services/lockstepd/claims.hpp"
 #include "scenarios/services/lockstepd/hosts.hpp"
 #include "scenarios/services/lockstepd/http_audit.hpp"
@@ -53,7 +54,7 @@ struct Scene {
     Evidence evidence{*this};
     Claims claims;
     std::set<std::pair<NodeId, std::string>> addresses;  ///< that any log has named
-    std::vector<std::uint8_t> arrived;                   ///< by PeerFrame::number
+    Arrivals arrivals;
     std::map<std::string_view, std::uint64_t> marks;
     Hosts hosts{*this};
     world::LogAudits log_audits{settings, recorder};

@@ -29,7 +29,7 @@ struct LinkedMember : node::AddressBook {
     node::Addresses addresses() const override { return logged; }
 
     bool hear(LinkId link, std::string_view frame) {
-        return links.on_frame(link, std::as_bytes(std::span(frame)), {}, effects);
+        return links.on_frame(link, std::as_bytes(std::span(frame)), {}, {}, effects);
     }
 
     std::string address;
@@ -83,7 +83,7 @@ private:
         }
         for (const auto& send : effects.sends) {
             const auto [to, link] = other_end_.at({&from, send.link});
-            if (to->links.on_frame(link, send.frame.bytes(), now_, to->effects))
+            if (to->links.on_frame(link, send.frame.bytes(), send.checksum, now_, to->effects))
                 to->received.emplace_back(send.frame.text());
             from.links.on_unsent(send.link, 0);
         }
