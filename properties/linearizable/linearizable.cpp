@@ -84,7 +84,24 @@ void Linearizable::promise(const Stamp& stamp, SessionId session, sim::SimTime s
 }
 
 void Linearizable::on(const Stamp& stamp, const events::SessionTold& e) {
-    clients_[stamp.process].sessions.push_back(e.session);
+    // Models and HTTP callers have a session for each acquire. Its deadline comes with the grant.
+    clients_[stamp.process].sessions[e.session] = e.deadline == LocalTime::never();
+    if (Lease* lease = leases_.find(e.session)) lease->is_told = true;
+}
+
+/// The lease of a session that a client knows is forgotten when that client gives it up.
+void Linearizable::on(const Stamp&, const events::SessionEnded& e) {
+    if (const Lease* lease = leases_.find(e.session); lease != nullptr && !lease->is_told)
+        leases_.erase(e.session);
+}
+
+void Linearizable::forget_if_single(const Stamp& stamp, SessionId session) {
+    FlatMap<SessionId, bool>& sessions = clients_[stamp.process].sessions;
+    const bool* is_single = sessions.find(session);
+    if (is_single == nullptr || !*is_single) return;
+    sessions.erase(session);
+    history_.gone(session, stamp.at);
+    leases_.erase(session);
 }
 
 // --- calls and answers -------------------------------------------------------------------------
@@ -135,6 +152,7 @@ void Linearizable::on(const Stamp& stamp, const events::AcquireReturned& e) {
             history_.acquire_unknown(call, false, stamp.at);
             break;
     }
+    if (e.outcome != events::AcquireOutcome::Granted) forget_if_single(stamp, e.session);
     object(stamp);
 }
 
@@ -161,6 +179,7 @@ void Linearizable::on(const Stamp& stamp, const events::ReleaseReturned& e) {
     else
         history_.release_unknown(it->call, stamp.at);
     open.erase(it);
+    forget_if_single(stamp, e.session);
     object(stamp);
 }
 
@@ -171,6 +190,7 @@ void Linearizable::give_up(const Stamp& stamp, SessionId session) {
     drop_releases(stamp, session);
     history_.gone(session, stamp.at);
     leases_.erase(session);
+    clients_[stamp.process].sessions.erase(session);
     object(stamp);
 }
 
@@ -221,7 +241,7 @@ void Linearizable::on(const Stamp& stamp, const sim::ProcessStopped&) {
             history_.release_unknown(open.call, stamp.at);
     }
     client.open.clear();
-    for (const SessionId session : client.sessions) {
+    for (const auto& [session, is_single] : client.sessions) {
         history_.gone(session, stamp.at);
         leases_.erase(session);
     }

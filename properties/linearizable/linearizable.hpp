@@ -26,6 +26,7 @@ public:
     void on(const Stamp&, const events::RenewalSent&);
     void on(const Stamp&, const events::RenewalAnswered&);
     void on(const Stamp&, const events::SessionOpened&);
+    void on(const Stamp&, const events::SessionEnded&);
     void on(const Stamp&, const events::SessionTold&);
     void on(const Stamp&, const events::AcquireCalled&);
     void on(const Stamp&, const events::GrantTold&);
@@ -63,11 +64,12 @@ private:
         static constexpr std::size_t kept = 128;
         std::vector<Sending> sendings;  ///< by number modulo `kept`
         std::vector<Opening> openings;
-        std::vector<SessionId> sessions;
+        FlatMap<SessionId, bool> sessions;  ///< true if the session serves a single acquire
         std::vector<Open> open;
     };
     struct Lease {
         Duration ttl;
+        bool is_told = false;  ///< a client knows of the session
     };
 
     /// The place of a grant in the order of grants. This is its token. For a lock without tokens,
@@ -78,6 +80,8 @@ private:
     void promise(const Stamp&, SessionId, sim::SimTime sent, Duration ttl);
     /// The client no longer needs the session, and tells the service.
     void give_up(const Stamp&, SessionId);
+    /// No more calls come from a session that serves a single acquire.
+    void forget_if_single(const Stamp&, SessionId);
     /// Forgets the releases of a lost session. Nobody waits for their answers.
     void drop_releases(const Stamp&, SessionId);
     bool judged();

@@ -217,6 +217,7 @@ void HttpAudit::check_close(const Record& record, const Answer& answer) {
     bool closed_any = false;
     for (const SessionId id : sessions_in(record.call.session)) {
         const Claims::Session* session = scene_.claims.session(id);
+        if (session == nullptr && scene_.claims.sweeps() > 0) return;  // it ended long ago
         const bool over_in_every_shard =
             session != nullptr && session->ended != sim::SimTime::never();
         LOCKSTEP_DEMAND("session-answer-is-true", over_in_every_shard, "{}, but the session lives",

@@ -33,7 +33,7 @@ Claims::Claims(const scenario::Resolved& settings, world::Recorder& recorder, co
       listener_(listener),
       evidence_(evidence),
       appliers_(groups.size(), FirstApplier(settings.snapshot_every)),
-      asks_(1),
+      asks_{{AskId(), Ask{}}},
       locks_(settings.locks.size() + 1),
       quiet_groups_(quiet.in(settings).ns > 0 ? groups.size() : 0) {
     LockId id;
@@ -47,8 +47,19 @@ void Claims::emit(sim::ProcessId process, LockId lock, const events::Event& even
 }
 
 AskId Claims::new_ask(sim::ProcessId caller, const Call& call) {
-    asks_.push_back({caller, call.lock, call.client, !call.key.empty()});
-    return AskId(asks_.size() - 1);
+    last_ask_ = last_ask_.next();
+    asks_
+        .emplace_hint(asks_.end(), last_ask_,
+                      Ask{caller, call.lock, call.client, !call.key.empty()})
+        ->second.used = source_.now;
+    return last_ask_;
+}
+
+Claims::Ask& Claims::use(sim::ProcessId caller, const Call& call) {
+    const auto [place, was_forgotten] = asks_.try_emplace(call.ask);
+    if (was_forgotten) place->second = {caller, call.lock, call.client, !call.key.empty()};
+    place->second.used = source_.now;
+    return place->second;
 }
 
 SessionId Claims::call(sim::ProcessId caller, LockId lock, Duration wait) {
@@ -58,8 +69,8 @@ SessionId Claims::call(sim::ProcessId caller, LockId lock, Duration wait) {
     return number;
 }
 
-void Claims::begin(AskId id, Duration wait) {
-    Ask& ask = asks_[id.value];
+void Claims::begin(sim::ProcessId caller, const Call& acquire, Duration wait) {
+    Ask& ask = use(caller, acquire);
     ask.numbers.push_back({call(ask.caller, ask.lock, wait)});
 }
 
@@ -68,7 +79,8 @@ void Claims::begin(AskId id, Duration wait) {
 events::AcquireOutcome Claims::end(const Call& call, const Answer& answer, bool told) {
     const events::AcquireOutcome outcome =
         told ? events::AcquireOutcome::Granted : outcome_without_grant(call, answer);
-    Ask& ask = asks_[call.ask.value];
+    Ask& ask = asks_.at(call.ask);
+    ask.used = source_.now;
     for (Ask::Number& number : ask.numbers) {
         if (!std::exchange(number.open, false)) continue;
         const Claim* claim = number.claim;
@@ -84,7 +96,7 @@ events::AcquireOutcome Claims::end(const Call& call, const Answer& answer, bool 
 }
 
 SessionId Claims::number_of(AskId id, FencingToken token) {
-    const Ask& ask = asks_[id.value];
+    const Ask& ask = asks_.at(id);
     for (Claim* claim : locks_[ask.lock.value].grants)
         if (claim->token == token && claim->ask == id && !std::exchange(claim->reported_told, true))
             return claim->number;
@@ -92,7 +104,7 @@ SessionId Claims::number_of(AskId id, FencingToken token) {
 }
 
 bool Claims::is_open(AskId ask, SessionId number) const {
-    return std::ranges::any_of(asks_[ask.value].numbers, [number](const Ask::Number& own) {
+    return std::ranges::any_of((*this)[ask].numbers, [number](const Ask::Number& own) {
         return own.open && own.session == number;
     });
 }
@@ -106,6 +118,7 @@ void Claims::take(const node::Effects::Write& write) {
         if (!is_new) continue;
         if (const auto order = lock::decode_order(entry.command.bytes()))
             known->second = {order->key, lock_called(order->name.text()), true};
+        known->second.written = source_.now;
     }
 }
 
@@ -120,7 +133,7 @@ void Claims::pass_for_each_claim(E e) {
     for (const Claim* claim : known->claims) {
         e.session = claim->number;
         if constexpr (requires { e.client; }) {
-            e.client = asks_[claim->ask.value].caller;
+            e.client = (*this)[claim->ask].caller;
             e.sending = SendingNo();  // the leader's numbers are not the client's
         }
         pass(e);
@@ -153,10 +166,14 @@ void Claims::take(const sim::Process& server, const node::Effects::Report& repor
     };
     std::visit(translate, report.event);
     const bool needs_ask = source_.first && std::holds_alternative<Applied>(report.event);
-    const auto named = needs_ask ? ask_of_key_.find(source_.entry.key) : ask_of_key_.end();
-    evidence_.on_report(server.id(), report,
-                        {source_.first, source_.entry.is_order,
-                         named == ask_of_key_.end() ? AskId() : named->second});
+    evidence_.on_report(
+        server.id(), report,
+        {source_.first, source_.entry.is_order, needs_ask ? ask_of_entry() : AskId()});
+}
+
+AskId Claims::ask_of_entry() const {
+    const auto named = ask_of_key_.find(source_.entry.key);
+    return named == ask_of_key_.end() ? AskId() : named->second;
 }
 
 void Claims::on(const events::Applied& e) {
@@ -167,13 +184,14 @@ void Claims::on(const events::Applied& e) {
 
 void Claims::on(const events::SessionOpened& e) {
     sessions_[e.session] = {};
-    sessions_[e.session].ask = ask_of_key_[source_.entry.key];
+    sessions_[e.session].ask = ask_of_entry();
+    asks_.at(ask_of_entry()).sessions.push_back(e.session);
     listener_.on_session(e.session, sessions_[e.session]);
 }
 
 /// An ask has a second claim if its first one ended unnoticed, or if a copy came late.
 SessionId Claims::number_for_claim(AskId id, LockId lock) {
-    Ask& ask = asks_[id.value];
+    Ask& ask = asks_.at(id);
     if (!ask.numbers.empty() && std::exchange(ask.numbers.back().free, false))
         return ask.numbers.back().session;
     if (!ask.numbers.empty() && ask.numbers.back().open) {
@@ -189,12 +207,12 @@ SessionId Claims::number_for_claim(AskId id, LockId lock) {
 
 Claim& Claims::add_claim(SessionId session, LockId number) {
     const LockId lock = lock_of_number_[{source_.group, number}] = source_.entry.lock;
-    const AskId named = ask_of_key_[source_.entry.key];
-    const AskId ask = asks_[named.value].lock == lock ? named : AskId();
+    const AskId named = ask_of_entry();
+    const AskId ask = asks_.at(named).lock == lock ? named : AskId();
     claims_.push_back({ask, lock, session, number_for_claim(ask, lock), source_.now});
     sessions_[session].claims.push_back(&claims_.back());
-    asks_[ask.value].claims.push_back(&claims_.back());
-    for (Ask::Number& own : asks_[ask.value].numbers)
+    asks_.at(ask).claims.push_back(&claims_.back());
+    for (Ask::Number& own : asks_.at(ask).numbers)
         if (own.session == claims_.back().number) own.claim = &claims_.back();
     evidence_.on_claim(claims_.back());
     return claims_.back();
@@ -298,7 +316,49 @@ void Claims::on(events::DelayEnded e) {
     pass(e);
 }
 
+// Forgetting
+
+bool Claims::is_over(const Ask& ask, sim::SimTime before) const {
+    const auto matters = [&](const Claim* claim) {
+        return claim->ended >= before || claim == latest_grant(claim->lock, 0) ||
+               claim == latest_grant(claim->lock, 1);
+    };
+    const auto lasts = [&](SessionId id) {
+        const Session* known = session(id);
+        return known != nullptr && known->ended >= before;
+    };
+    return ask.used < before && std::ranges::none_of(ask.numbers, &Ask::Number::open) &&
+           std::ranges::none_of(ask.claims, matters) && std::ranges::none_of(ask.sessions, lasts);
+}
+
+void Claims::forget(sim::SimTime before, const std::set<AskId>& open) {
+    std::erase_if(asks_, [&](const auto& item) {
+        const auto& [id, ask] = item;
+        if (!id || open.contains(id) || !is_over(ask, before)) return false;
+        listener_.forget(id, ask);
+        for (const Claim* claim : ask.claims) evidence_.forget_hold(claim->number);
+        for (const SessionId session : ask.sessions) {
+            evidence_.forget_session(session);
+            sessions_.erase(session);
+        }
+        return true;
+    });
+    for (Lock& lock : locks_)
+        std::erase_if(lock.grants, [this](const Claim* claim) { return !knows(claim->ask); });
+    claims_.remove_if([this](const Claim& claim) { return !knows(claim.ask); });
+    std::erase_if(ask_of_key_, [this](const auto& item) { return !knows(item.second); });
+    for (auto& [term, entries] : entries_)
+        std::erase_if(entries, [before](const auto& item) { return item.second.written < before; });
+    forget_at_ = asks_.size() + std::max<std::size_t>(asks_.size() / 2, 500);
+    ++sweeps_;
+}
+
 // Questions
+
+const Claims::Ask& Claims::operator[](AskId ask) const {
+    const auto found = asks_.find(ask);
+    return (found == asks_.end() ? asks_.begin() : found)->second;
+}
 
 const Claims::Session* Claims::session(SessionId id) const {
     const auto found = sessions_.find(id);

@@ -11,9 +11,10 @@
 #include "sim/process.hpp"
 
 #include <cstdint>
-#include <deque>
 #include <functional>
+#include <list>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -63,6 +64,8 @@ public:
         bool has_key = false;
         std::vector<Number> numbers{};
         std::vector<const Claim*> claims{};
+        std::vector<SessionId> sessions{};  ///< that it has opened
+        sim::SimTime used{};                ///< by a caller or by the table, for the last time
     };
     struct Lock {
         std::vector<Claim*> grants;  ///< oldest first
@@ -89,6 +92,8 @@ public:
         /// The session has begun or ended.
         virtual void on_session(SessionId id, const Session& session) = 0;
         virtual void on_expiry(SessionId id, const Session& session) = 0;
+        /// The ask is about to be forgotten, with its claims and sessions.
+        virtual void forget(AskId id, const Ask& ask) = 0;
     };
 
     Claims(const scenario::Resolved& settings, world::Recorder& recorder, const Groups& groups,
@@ -97,7 +102,9 @@ public:
     // For clients.
     AskId new_ask(sim::ProcessId caller, const Call& call);
     /// Reports AcquireCalled. An ask may begin again after its end.
-    void begin(AskId ask, Duration wait);
+    void begin(sim::ProcessId caller, const Call& acquire, Duration wait);
+    /// Call this for each sending of a call. It brings a forgotten ask back.
+    Ask& use(sim::ProcessId caller, const Call& call);
     /// Reports AcquireReturned, and returns its outcome. `answer` is that of the last call. `told`:
     /// the caller has reported GrantTold.
     events::AcquireOutcome end(const Call& call, const Answer& answer, bool told);
@@ -113,7 +120,18 @@ public:
     void take(const node::Effects::Write& write);
     void take(const sim::Process& server, const node::Effects::Report& report);
 
-    const Ask& operator[](AskId ask) const { return asks_[ask.value]; }
+    /// True if there are enough new asks to pay for forget().
+    bool has_grown() const { return asks_.size() >= forget_at_; }
+    /// Forgets the asks that were over before this time, except those in `open`, and the log
+    /// entries from before then. No message of that age may still be on its way. Each lock keeps
+    /// its last two grants.
+    void forget(sim::SimTime before, const std::set<AskId>& open);
+    /// How often forget() has run.
+    std::uint64_t sweeps() const { return sweeps_; }
+    bool knows(AskId ask) const { return asks_.contains(ask); }
+
+    /// For a forgotten ask, returns the one that stands for none.
+    const Ask& operator[](AskId ask) const;
     const Lock& operator[](LockId lock) const { return locks_[lock.value]; }
     /// These return nullptr if there is none.
     const Session* session(SessionId id) const;
@@ -130,6 +148,7 @@ private:
         std::uint64_t key = 0;
         LockId lock;
         bool is_order = false;
+        sim::SimTime written{};
     };
     /// The report that is being translated.
     struct Source {
@@ -162,6 +181,8 @@ private:
     SessionId number_for_claim(AskId id, LockId lock);
     SessionId call(sim::ProcessId caller, LockId lock, Duration wait);
     void end_claim(Claim& claim, Claim::End end);
+    AskId ask_of_entry() const;
+    bool is_over(const Ask& ask, sim::SimTime before) const;
 
     world::Recorder& recorder_;
     const Groups& groups_;
@@ -170,8 +191,11 @@ private:
     std::map<std::string, LockId, std::less<>> lock_ids_;
     std::vector<FirstApplier> appliers_;  ///< by group
     Source source_;
-    std::deque<Ask> asks_;  ///< by id; the first stands for none
-    std::deque<Claim> claims_;
+    std::map<AskId, Ask> asks_;  ///< the id zero stands for none
+    AskId last_ask_;
+    std::size_t forget_at_ = 1'000;
+    std::uint64_t sweeps_ = 0;
+    std::list<Claim> claims_;
     std::vector<Lock> locks_;  ///< by id
     std::map<SessionId, Session> sessions_;
     /// Of all logs. Indices differ between groups (Groups::first_index).

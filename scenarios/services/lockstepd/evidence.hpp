@@ -37,6 +37,12 @@ public:
     void on_report(sim::ProcessId server, const node::Effects::Report& report, const Entry& entry);
     void on_claim(const Claim& claim);
 
+    void forget_hold(SessionId number) { holds_.erase(number); }
+    void forget_session(SessionId id) {
+        leases_.erase(id);
+        minimum_times_.erase(id);
+    }
+
     /// A caller has sent an acquire with a minimum time.
     void on_minimum_time(const Call& call);
     /// A caller has the answer to a call that it sent at `sent`.

@@ -68,15 +68,16 @@ void HolderLink::send(const holder::Call& call) {
               .session = call.session,
               .lease = rounded_up(call.lease),
               .wait = rounded_up(call.wait),
-              .ask = asks_[call.key],
               .key = call.key,
               .of_library = true,
               .keeps_place = call.keeps_place,
               .after_at_least = call.after_at_least,
               .at_least = rounded_up(call.at_least),
               .value = call.value};
+    if (http.verb == Verb::Acquire && asks_[call.lock].first == call.key)
+        http.ask = asks_[call.lock].second;
     owner_.on_call(http);
-    asks_[call.key] = http.ask;
+    if (http.verb == Verb::Acquire) asks_[call.lock] = {call.key, http.ask};
     // The audit finds the sessions that a call has opened by its ask.
     if (http.verb == Verb::Open) http.ask = scene_.claims.new_ask(process_.id(), http);
     if (http.at_least.ns > 0) scene_.evidence.on_minimum_time(http);

@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <map>
 #include <string>
+#include <utility>
 
 namespace lockstep::services::lockstepd {
 
@@ -62,7 +63,7 @@ private:
     Owner& owner_;
     const std::size_t first_server_;
     std::map<node::CallId, Connection> connections_;
-    std::map<std::string, AskId> asks_;  ///< by key
+    std::map<std::string, std::pair<std::string, AskId>> asks_;  ///< the latest key of each lock
     sim::SimTime lease_since_;
 };
 

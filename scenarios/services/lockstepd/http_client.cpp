@@ -77,7 +77,7 @@ Call HttpClient::new_acquire(LockId lock) {
 
 world::Acquired HttpClient::ask(LockId lock, Duration wait) {
     Call call = new_acquire(lock);
-    scene_.claims.begin(call.ask, wait);
+    scene_.claims.begin(process_.id(), call, wait);
     asking_ = lock;
     past_[lock].open = call.ask;
     Answer answer = insist(call, process_.now() + wait);

@@ -25,7 +25,12 @@ LibraryClient::Request& LibraryClient::ask(LockId lock, LocalTime wait_end, Loca
     const LocalTime now = process_.now();
     holder::Wish wish{scene_.settings.locks[lock.value - 1]};
     if (wait_end != LocalTime::never()) wish.wait = std::max(wait_end, now) - now;
-    if (process_.prng().below(2) == 0) wish.value = fmt::format("{}:{}", name_, requests_.size());
+    if (process_.prng().below(2) == 0) wish.value = fmt::format("{}:{}", name_, asked_);
+    ++asked_;
+    if (std::exchange(sweeps_, scene_.claims.sweeps()) != scene_.claims.sweeps())
+        requests_.remove_if([](const Request& old) {
+            return old.ended != sim::SimTime::never() && old.report.is_forgotten();
+        });
     requests_.push_back({{process_, scene_, lock, name_, wish.wait}, session_.acquire(wish, now)});
     Request& request = requests_.back();
     active_[request.ticket] = &request;

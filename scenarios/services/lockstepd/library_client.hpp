@@ -8,7 +8,7 @@
 #include "scenarios/world/lock_client.hpp"
 #include "scenarios/world/service.hpp"
 
-#include <deque>
+#include <list>
 #include <map>
 #include <string>
 
@@ -55,7 +55,9 @@ private:
     bool open_ = false;
     holder::Session session_;
     HolderLink link_;
-    std::deque<Request> requests_;
+    std::list<Request> requests_;
+    std::uint64_t asked_ = 0;
+    std::uint64_t sweeps_ = 0;  ///< of the claims, when `requests_` last followed them
     std::map<holder::Ticket, Request*> active_;
     sim::Condition changed_;
 

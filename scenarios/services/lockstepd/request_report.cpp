@@ -21,9 +21,9 @@ RequestReport::RequestReport(sim::Process& process, Scene& scene, LockId lock, s
 void RequestReport::begin_ask() {
     acquire_.ask = asks_.emplace_back(scene_.claims.new_ask(process_.id(), acquire_));
     const LocalTime now = process_.now();
-    scene_.claims.begin(acquire_.ask, wait_end_ == LocalTime::never()
-                                          ? Duration::max()
-                                          : std::max(wait_end_, now) - now);
+    scene_.claims.begin(
+        process_.id(), acquire_,
+        wait_end_ == LocalTime::never() ? Duration::max() : std::max(wait_end_, now) - now);
 }
 
 void RequestReport::on_call(Call& call) {
@@ -89,10 +89,16 @@ void RequestReport::lost(events::LossReason reason) {
     report(events::LossTold{lock(), number_, token_, reason});
 }
 
+bool RequestReport::is_forgotten() const {
+    return std::ranges::none_of(asks_, [this](AskId ask) { return scene_.claims.knows(ask); });
+}
+
 std::vector<const Claim*> RequestReport::claims() const {
     std::vector<const Claim*> all;
     for (const AskId ask : asks_)
-        all.insert(all.end(), scene_.claims[ask].claims.begin(), scene_.claims[ask].claims.end());
+        if (scene_.claims.knows(ask))
+            all.insert(all.end(), scene_.claims[ask].claims.begin(),
+                       scene_.claims[ask].claims.end());
     return all;
 }
 

@@ -40,6 +40,8 @@ public:
     const std::string& session() const { return acquire_.session; }
     /// All waits and grants that its calls have caused.
     std::vector<const Claim*> claims() const;
+    /// True once none of its calls can have an effect any more.
+    bool is_forgotten() const;
 
 private:
     void begin_ask();

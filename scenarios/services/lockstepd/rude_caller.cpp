@@ -155,7 +155,7 @@ void RudeCaller::acquire_rudely(LockId lock) {
             process_.sleep(lease + prng.between(-scene_.times.request * 2, scene_.times.request));
         const bool waits = prng.below(2) == 0;
         ask.wait = milliseconds(waits ? prng.between(Duration(), longest).ns / 1'000'000 : 0);
-        scene_.claims.begin(ask.ask, Duration::max());
+        scene_.claims.begin(process_.id(), ask, Duration::max());
         if (prng.below(4) == 0) caller_.post(ask);
         const Duration hasty = prng.between(Duration(), ask.wait + scene_.times.request);
         answer = prng.below(3) == 0 ? caller_.call(ask, hasty) : call(ask);
@@ -182,7 +182,7 @@ void RudeCaller::hang_up_at_grant(const Call& release) {
     if (prng.below(3) == 0) ask.key = fmt::format("{}-{:x}", process_.name(), prng.next());
     if (prng.below(3) == 0) ask.session = open_session(ask.client);
     ask.ask = scene_.claims.new_ask(process_.id(), ask);
-    scene_.claims.begin(ask.ask, Duration::max());
+    scene_.claims.begin(process_.id(), ask, Duration::max());
     const Caller::Posted waiting = caller_.post(ask);
     process_.sleep(scene_.times.request);
     caller_.post(release);
@@ -206,7 +206,7 @@ void RudeCaller::time_out_at_grant(const Call& release) {
     Call ask{Verb::Acquire, release.lock, release.client, {}, {}, lease, lease};
     ask.key = fmt::format("{}-{:x}", process_.name(), prng.next());
     ask.ask = scene_.claims.new_ask(process_.id(), ask);
-    scene_.claims.begin(ask.ask, Duration::max());
+    scene_.claims.begin(process_.id(), ask, Duration::max());
     caller_.post(ask);
     ask.wait = milliseconds(1 + std::min(scene_.times.request, lease / 2).ns / 1'000'000);
     caller_.post(ask);

@@ -19,7 +19,10 @@ WrapperRun& WrapperClient::start(LockId lock, Duration wait_max) {
         std::min(at_least.in(scene_.settings),
                  scene_.settings.faults_for - Duration{process_.true_now().ns});
     if (longest.ns > 0 && wait_max <= times.lease) wish.at_least = longest;
-    const std::string key = fmt::format("{}-{}", process_.life(), runs_.size());
+    const std::string key = fmt::format("{}-{}", process_.life(), started_++);
+    while (runs_.size() > judged_runs && runs_.front().has_ended() &&
+           runs_.front().request().is_forgotten())
+        runs_.pop_front();
     if (prng.below(4) == 0) wish.value = key;
 
     const auto lost = [this, lock](FencingToken token, events::LossReason reason) {
@@ -109,7 +112,7 @@ void WrapperClient::on_reset(sim::ProcessId peer) {
 void WrapperClient::advance() {
     for (WrapperRun* run : std::vector(alive_)) run->advance();
     const auto has_ended = [](const WrapperRun* run) { return run->has_ended(); };
-    if (std::erase_if(alive_, has_ended) > 0) judge(32);
+    if (std::erase_if(alive_, has_ended) > 0) judge(judged_runs);
     LocalTime next = LocalTime::never();
     for (const WrapperRun* run : alive_) next = std::min(next, run->wake_at());
     process_.set_timer(slot_.first_timer(), next);

@@ -29,6 +29,9 @@ public:
     void on_reset(sim::ProcessId peer) override;
 
 private:
+    /// Whenever a run ends, so many of the latest runs are judged.
+    static constexpr std::size_t judged_runs = 32;
+
     WrapperRun& start(LockId lock, Duration wait_max);
     WrapperRun* job_with(LockId lock);
     void advance();
@@ -39,6 +42,7 @@ private:
     const world::ClientSlot slot_;
     bool open_ = false;
     std::deque<WrapperRun> runs_;
+    std::uint64_t started_ = 0;
     std::vector<WrapperRun*> alive_;
     sim::Condition changed_;
 };
