@@ -15,6 +15,7 @@ upgrades    rolling upgrades from the last release, and a real break that script
 bugs        the exploration finds planted bugs, and passes harmless changes (a quarter of them)
 promises    the property tests alone catch the planted bugs that break a promise
 verdicts    a second judge finds no wrong pass in drawn scenarios, with and without planted bugs
+growth      the work of a call does not grow with the table
 packages    the archive, the Debian packages and FetchContent
 compilers   ten seeds give the same runs with -O2, and with clang and libc++
 leases      each build and each split into shards gives the same advice
@@ -153,6 +154,10 @@ stage_verdicts() {
     script/mutants --drawn "$(((count + 9) / 10))" tests/second_judge/bugs/*.txt renewal-changes-nothing ||
         fail "drawn scenarios with planted bugs"
     indented tests/gate/planted-verdicts || fail "tests/gate/planted-verdicts"
+}
+
+stage_growth() {
+    indented script/bench growth dev || fail "script/bench growth dev"
 }
 
 stage_packages() {

@@ -23,6 +23,7 @@ jobs:
           # shellcheck disable=SC2086  # SCENARIOS is a list
           script/gate HEAD^1 $SCENARIOS --pr --junit gate.xml --out gate-results
       - run: LOCKSTEP_ALL_CASES=1 script/test small_worlds  # tests the core with every timing of a few faults
+      - run: script/test tests_large_life  # fills each limit of the core once
       - uses: actions/upload-artifact@v4
         if: failure()
         with:

@@ -37,6 +37,7 @@ gate-change:
     - script/bootstrap --gate
     - script/gate "$CI_MERGE_REQUEST_DIFF_BASE_SHA" $SCENARIOS --pr --junit gate.xml --out gate-results
     - LOCKSTEP_ALL_CASES=1 script/test small_worlds  # tests the core with every timing of a few faults
+    - script/test tests_large_life  # fills each limit of the core once
   artifacts:
     when: always
     paths: [gate-results]

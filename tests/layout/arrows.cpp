@@ -131,6 +131,7 @@ const std::vector<Arrows>& arrows() {
         {"tools/program/first", {"tools/program"}},
         {"tools/raft_kit", {"tools/program"}},
         {"tests/bench", {"tools/program"}},
+        {"tests/bench/growth", {"tests"}},
         {"tests/bench/client", {"serve/client"}},
         {"tests/bench/simgrid", {}},
         {"tests/bench/service", {"support/posix"}},
@@ -214,7 +215,7 @@ const std::vector<Guest>& guests() {
         {"net/", {"tools/real/live/real/network"}},
         {"netinet/",
          {"tools/real/live/real/network", "tools/real/live/real/loopback", "tests/live/own/"}},
-        {"malloc.h", {"tests/raft_kit/"}},
+        {"malloc.h", {"tests/raft_kit/", "tests/large_life/"}},
         {"grp.h", {"support/posix/child"}},
         {"sched.h", {"tools/real/live/real/network", "tests/serve/"}},
         // Worker processes, terminals and clocks are the business of what runs the runs.
