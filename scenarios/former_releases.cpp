@@ -29,6 +29,7 @@ constexpr FormerBehaviour former_table[] = {
     {"0.7.0", Former::ModelDefault, "timeout", "1s", "dynamodb"},
     {"0.8.0", Former::DropsOnlyOutgoing},
     {"0.8.0", Former::ModelDefault, "real_connections", "false"},
+    {"0.9.0", Former::CountedNonces},
     {"0.9.0", Former::ModelDefault, "real_timeouts", "false"},
 };
 

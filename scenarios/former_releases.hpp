@@ -23,6 +23,7 @@ enum class Former : std::uint8_t {
     NoDefaultsTable,      ///< the file had all settings in their own tables
     NoTimeForChecks,      ///< a run was not extended for `served_within` and `must_survive`
     DropsOnlyOutgoing,    ///< a `drop-message` without peers spared incoming messages
+    CountedNonces,        ///< clients of `raft` had short nonces, which took less time to send
     ModelDefault,         ///< a setting of built-in models had another default
 };
 

@@ -82,6 +82,8 @@ bool behaves_as_before(const scenario::FormerBehaviour& row, const std::string& 
                 version, "fault = [{kind='drop-message', aim='n1', message='append', at='5s'}]");
             return harness::resolve(dropping, 1).plan.at(0).direction == sim::Direction::Out;
         }
+        case Former::CountedNonces:
+            return harness::resolve(repro_of(version, ""), 1).counted_nonces;
         case Former::ModelDefault:
             return scenario::value_of(repro_of(version, model_of(row)),
                                       fmt::format("service_settings.{}", row.setting)) == row.value;
