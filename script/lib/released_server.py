@@ -6,7 +6,7 @@ from typing import Optional
 from checkout import ROOT
 from real_cluster import Failure
 
-RELEASE = "f9dc364"
+RELEASE = "aa7eb62"
 PROGRAMS = ("lockstepd", "lockstepctl")
 
 

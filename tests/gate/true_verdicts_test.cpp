@@ -133,7 +133,7 @@ TEST_CASE("verdicts: times of minutes neither fail the core nor hide a danger") 
 }
 
 TEST_CASE("verdicts: a client is not blamed if lost data makes the id of its session repeat") {
-    Cases().expect("run wide-storm --seed 7000016 --story", 0,
+    Cases().expect("run wide-storm --seed 7000016 --story --set cluster.age=0", 0,
                    {"(session 2) for lock job-2 was granted after it had been granted"});
 }
 

@@ -42,7 +42,7 @@ TEST_CASE("patterns: quick restarts, lasting losses and copies meet the optional
     for (const char* name : {"members-chaos", "shards-chaos", "no-pre-vote-chaos"}) {
         const scenario::Scenario swarm = load_scenario(name, {}).value();
         std::set<FaultKind> met;
-        for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+        for (std::uint64_t seed = 1; seed <= 200; ++seed) {
             const scenario::Resolved drawn = harness::resolve(swarm, seed);
             CHECK_FALSE(scenario::check_pinned(scenario::pinned(swarm, drawn)));
             if (drawn.operations.empty() || !drawn.checkpoint_every) continue;

@@ -99,10 +99,11 @@ TEST_CASE("fault: faults of every kind nest, and the last end is the end of them
         w.injector.heal();
         check_over(w, kind, 3);
         const FaultTally& tally = w.injector.tally()[i];
-        // No program here sends a message that could be dropped, and who is down syncs nothing.
+        // No program here sends a message that could be dropped or damaged, and who is down syncs
+        // nothing.
         if (kind == FaultKind::CrashAtSync)
             CHECK(tally.started == 2);
-        else if (kind != FaultKind::DropMessage)
+        else if (kind != FaultKind::DropMessage && kind != FaultKind::DamageFrame)
             CHECK(tally.started == 3);
     }
 }

@@ -61,7 +61,7 @@ SwarmInput swarm_input(std::uint64_t seed) {
     input.break_clocks = true;
     input.break_disks = true;
     input.groups = {"zone-1", "zone-2"};
-    input.kill_connections = true;
+    input.kill_connections = input.damage_frames = true;
     return input;
 }
 

@@ -23,7 +23,7 @@ SwarmInput input_of(std::uint64_t seed) {
     input.from = seconds(1);
     input.to = seconds(30);
     input.break_clocks = true;
-    input.kill_connections = true;
+    input.kill_connections = input.damage_frames = true;
     return input;
 }
 

@@ -96,6 +96,23 @@ TEST_CASE("client: nonces go up from the first one that was configured") {
     CHECK(d.sent<wire::Open>().at(0).nonce == Nonce((std::uint64_t{3} << 32) + 2));
 }
 
+TEST_CASE("client: by default, each life of a client has nonces of its own") {
+    const auto first_nonce = [](const client::Config& config, std::uint64_t seed) {
+        ClientDriver d(config, seed);
+        d.open();
+        return d.sent<wire::Open>().at(0).nonce.value;
+    };
+    client::Config config = ClientDriver::config();
+    std::vector<std::uint64_t> nonces;
+    for (std::uint64_t seed = 0; seed < 100; ++seed) nonces.push_back(first_nonce(config, seed));
+    std::ranges::sort(nonces);
+    for (std::size_t i = 1; i < nonces.size(); ++i) CHECK(nonces[i] - nonces[i - 1] > UINT32_MAX);
+    for (const std::uint64_t chosen : {0U, 1U}) {
+        config.first_nonce = chosen;
+        CHECK(first_nonce(config, 5) == chosen);
+    }
+}
+
 TEST_CASE("client: a session whose TTL is shorter than the way to the client is closed at once") {
     ClientDriver d;
     d.open();

@@ -24,7 +24,8 @@ struct LinkedMember : node::AddressBook {
                  node::LinkSettings settings = {})
         : address(std::move(at)),
           logged(std::move(in_log)),
-          links({7, 1, NodeId(id), address}, settings, *this) {}
+          links({7, 1, NodeId(id), address}, settings, *this),
+          version(settings.version) {}
 
     node::Addresses addresses() const override { return logged; }
 
@@ -35,6 +36,7 @@ struct LinkedMember : node::AddressBook {
     std::string address;
     node::Addresses logged;
     node::Links links;
+    std::uint32_t version;
     node::LinkEffects effects;
     std::vector<std::string> received;
     std::vector<NodeId> resets;
@@ -43,8 +45,9 @@ struct LinkedMember : node::AddressBook {
 /// Members whose connections take no time. In each round, all act before any hears of it.
 class LinkedMembers {
 public:
-    LinkedMember& add(std::uint32_t id, const std::string& address, const node::Addresses& logged) {
-        return members_.emplace_back(id, address, logged);
+    LinkedMember& add(std::uint32_t id, const std::string& address, const node::Addresses& logged,
+                      std::uint32_t version = node::link_version) {
+        return members_.emplace_back(id, address, logged, node::LinkSettings{.version = version});
     }
     void run(Duration span) {
         for (const LocalTime end = now_ + span; now_ < end; now_ = now_ + milliseconds(250)) {
@@ -68,6 +71,8 @@ public:
                2;
     }
 
+    std::size_t checksums = 0;  ///< how many frames had one
+
 private:
     using End = std::pair<LinkedMember*, LinkId>;
 
@@ -79,10 +84,11 @@ private:
             const End accepted{&*to, to->links.on_accepted("there", now_, to->effects)};
             other_end_[accepted] = {&from, dial.link};
             other_end_[{&from, dial.link}] = accepted;
-            from.links.on_connected(dial.link, node::link_version);
+            from.links.on_connected(dial.link, to->version);
         }
         for (const auto& send : effects.sends) {
             const auto [to, link] = other_end_.at({&from, send.link});
+            checksums += send.checksum ? 1 : 0;
             if (to->links.on_frame(link, send.frame.bytes(), send.checksum, now_, to->effects))
                 to->received.emplace_back(send.frame.text());
             from.links.on_unsent(send.link, 0);
@@ -199,6 +205,42 @@ TEST_CASE("links: an old server is greeted in its own version, and only if it wa
         for (const auto& send : one.effects.sends)
             CHECK(send.frame.text() ==
                   std::string_view("\1\0\0\0\7\0\0\0\0\0\0\0\1\0\0\0\1\3a:1", 21));
+    }
+}
+
+TEST_CASE("links: frames have checksums only if both ends know them, whoever dials") {
+    const std::uint32_t dialer = GENERATE(2U, 3U);
+    const std::uint32_t dialed = GENERATE(2U, 3U);
+    LinkedMembers all;
+    LinkedMember& one = all.add(1, "a:1", three_addresses(), dialer);
+    LinkedMember& two = all.add(2, "b:1", {}, dialed);
+    all.run(seconds(1));
+    one.links.queue(NodeId(2), node::blob_of("there"));
+    two.links.queue(NodeId(1), node::blob_of("back"));
+    all.run(seconds(5));
+    CHECK(two.received == std::vector<std::string>{"there"});
+    CHECK(one.received == std::vector<std::string>{"back"});
+    CHECK(two.resets.empty());
+    CHECK((all.checksums > 0) == (dialer == 3 && dialed == 3));
+}
+
+TEST_CASE("links: a changed bit in a frame or greeting ends the link") {
+    const std::string hello(node::encode_hello({7, 1, NodeId(2), "b:1", NodeId(1), 3}).text());
+    const std::string frame = "payroll";
+    const std::string both = hello + frame;
+    const std::uint32_t checksum = node::checksum_of(std::as_bytes(std::span(frame)));
+    // The last bit lies behind the bytes, so nothing changes.
+    for (std::size_t bit = 0; bit <= both.size() * 8; ++bit) {
+        CAPTURE(bit);
+        std::string changed = both + " ";
+        changed[bit / 8] = static_cast<char>(changed[bit / 8] ^ (1 << bit % 8));
+        LinkedMember one(1, "a:1", {});
+        const LinkId link = one.links.on_accepted("there", {}, one.effects);
+        one.hear(link, changed.substr(0, hello.size()));
+        const auto bytes = std::as_bytes(std::span(changed)).subspan(hello.size(), frame.size());
+        const bool is_whole = bit == both.size() * 8;
+        CHECK(one.links.on_frame(link, bytes, checksum, {}, one.effects) == is_whole);
+        CHECK(one.links.has(link) == is_whole);
     }
 }
 

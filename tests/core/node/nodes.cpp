@@ -74,8 +74,17 @@ void Nodes::pass(Duration time) {
     settle();
 }
 
+void Nodes::one_round() {
+    for (auto& [id, member] : members_) carry_out(id, member);
+}
+
+void Nodes::resume() {
+    holds_ = false;
+    settle();
+}
+
 void Nodes::settle() {
-    for (bool busy = true; busy;) {
+    for (bool busy = !holds_; busy;) {
         busy = false;
         for (auto& [id, member] : members_) busy = carry_out(id, member) || busy;
     }

@@ -41,6 +41,11 @@ public:
         return await(begin(at, method, target, body, key));
     }
     bool answered(node::CallId call) const { return answers_.contains(call); }
+    /// Until resume(), calls and hang-ups cause no write and no frame.
+    void hold() { holds_ = true; }
+    /// Lets each member write and send once what it has to.
+    void one_round();
+    void resume();
     void hang_up(std::uint32_t at, node::CallId call);
     void leave(std::uint32_t at);
     void pass(Duration time);
@@ -73,6 +78,7 @@ private:
     std::map<node::CallId, HttpAnswer> answers_;
     node::CallId last_call_;
     LocalTime now_;
+    bool holds_ = false;
 };
 
 inline nlohmann::json wanting(const std::string& client, int lease_ms = 30'000, int wait_ms = 0) {

@@ -59,6 +59,36 @@ TEST_CASE("node: a waiter that has hung up keeps a grant that any answer has nam
           (read == "none" ? 200 : 409));
 }
 
+// In one of these orders, the close is in the log before the entry that would take the grant back.
+TEST_CASE("node: a waiter that hangs up and closes its session blocks no read and no revocation") {
+    const int rounds = GENERATE(0, 1, 2, 3, 4, 5);
+    const bool at_leader = GENERATE(false, true);
+    CAPTURE(rounds, at_leader);
+    Nodes nodes(3);
+    const std::uint32_t leader = nodes.leader();
+    const std::uint32_t at = at_leader ? leader : nodes.follower();
+    const std::uint64_t first =
+        nodes.call(leader, "POST", "/locks/job/acquire", wanting("x")).token();
+    const std::string session = session_of(nodes, "a", 2'000);
+    const node::CallId waiter = nodes.begin(
+        at, "POST", "/locks/job/campaign",
+        {{"clientId", "a"}, {"sessionId", session}, {"waitMs", 9'000}, {"atLeastMs", 600'000}});
+    nodes.hold();
+    nodes.begin(leader, "DELETE", "/locks/job", holding("x", first));
+    nodes.hang_up(at, waiter);
+    for (int left = rounds; left > 0; --left) nodes.one_round();
+    nodes.begin(leader, "DELETE", "/sessions/" + session,
+                {{"clientId", "a"}, {"afterAtLeast", true}});
+    nodes.resume();
+
+    CHECK(nodes.call(at, "GET", "/locks").status == 200);
+    const HttpAnswer shown = nodes.call(at, "GET", "/locks/job");
+    REQUIRE(shown.status == 200);
+    const int revoked = nodes.call(at, "POST", "/locks/job/revoke", {{"immediately", true}}).status;
+    CHECK(revoked == (shown.body.at("held") == true ? 200 : 409));
+    CHECK(nodes.call(at, "POST", "/locks/job/acquire", wanting("b")).status == 200);
+}
+
 TEST_CASE("node: a revoked lock passes on when its promised time is over") {
     const bool shared = GENERATE(false, true);
     const std::string change = GENERATE("none", "transfer", "election");
