@@ -1,7 +1,9 @@
 #include "core/client/client.hpp"
 #include "core/server/server.hpp"
 
+#include <cstdint>
 #include <iostream>
+#include <random>
 #include <utility>
 
 using namespace lockstep;  // NOLINT(google-build-using-namespace)
@@ -11,18 +13,23 @@ int main() {
     const NodeId client_id(2);
     LocalTime now{};
 
+    // Each start needs new seeds, or a restarted client would get its former session.
+    std::random_device device;
+    std::uniform_int_distribution<std::uint64_t> seed;
+
     server::Config cluster;
     cluster.raft.self = server_id;
     cluster.raft.members = {server_id};
     const auto voters = raft::Membership::of_voters(cluster.raft.members);
     server::Effects from_server;
-    server::Server service(cluster, server::first_state(voters), Prng(1), now, from_server);
+    server::Server service(cluster, server::first_state(voters), Prng(seed(device)), now,
+                           from_server);
 
     client::Config config;
     config.self = client_id;
     config.servers = {server_id};
     client::Effects from_client;
-    client::Client worker(config, Prng(2));
+    client::Client worker(config, Prng(seed(device)));
     worker.open(now, from_client);
 
     for (; now < LocalTime{} + seconds(10); now = now + milliseconds(1)) {
