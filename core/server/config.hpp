@@ -8,6 +8,9 @@
 
 namespace lockstep::server {
 
+/// The highest `ttl_max` that lockstepd can be started with.
+inline constexpr Duration longest_ttl_max = seconds(604'800);
+
 struct Config {
     raft::Config raft;
     Duration ttl_min = milliseconds(100);  ///< lower limit for the TTL that a client asks for

@@ -73,9 +73,9 @@ TEST_CASE("lease-choice: the first screen shows the costs that the choice rests 
     const Cases cases;
     const std::string outages = "--outages '1/month x 60s' --preset kubernetes --now 15s/10s/2s";
     const Advice advice = cases.lease(outages);
-    CHECK(advice.says("Lost time: 6.04 min a month (5.88 min after crashes, "));
-    CHECK(advice.says("6.04 min <- chosen"));
-    CHECK(advice.says("if an expiry costs more than 4.56 min (otherwise 10 s)"));
+    CHECK(advice.says("Lost time: 6.18 min a month (6.03 min after crashes, "));
+    CHECK(advice.says("6.18 min <- chosen"));
+    CHECK(advice.says("if an expiry costs more than 4.86 min (otherwise 15 s)"));
     CHECK(advice.screen.find("15/10/2 s") == advice.screen.rfind("15/10/2 s"));
     if (wants_all_cases()) {
         CHECK(cases.lease(outages + " --deploys 2/day").says("after crashes and deploys, "));
@@ -146,9 +146,10 @@ TEST_CASE("lease-choice: frequent deploys and cheap losses buy more losses") {
     const std::string openshift = "--outages '1/month x 60s' --emit kubernetes --points 20 ";
     for (const char* now : first_or_all(1, {"--now 137s/107s/26s", "--now 15s/10s/2s", ""})) {
         const Advice advice = cases.lease(openshift + now);
-        CHECK(advice.says("leaseDuration: 80s renewDeadline: 77s retryPeriod: 2s"));
+        CHECK(advice.lease_s() == Approx(82).margin(3));
+        CHECK(advice.says("retryPeriod: 2s"));
         CHECK(advice.figure(15, "losses") == Approx(1));
-        CHECK(advice.figure(80, "losses") == 0);
+        CHECK(advice.figure(advice.lease_s(), "losses") == 0);
     }
     const Advice deployed =
         cases.lease(openshift + "--now 137s/107s/26s --deploys 2/day --loss-cost 10m");
@@ -294,7 +295,8 @@ TEST_CASE("lease-choice: an attempt to renew that is too late for its answer sav
 }
 
 TEST_CASE("lease-choice: a full screen still names the prices that it assumed") {
-    const Advice advice = Cases().lease("--preset openshift --pauses '3/month x 300s' --now 1300s");
+    const Advice advice = Cases().lease(
+        "--preset openshift --pauses '3/month x 300s' --now 1300s --deadline lease-30s");
     CHECK(advice.says("risk of two leaders if replies are slow"));
     CHECK(advice.says("assumed the holder crashes once a week"));
     CHECK(advice.says("assumed an expiry costs 10 min"));

@@ -45,9 +45,13 @@ const Json& best_of(const Advice& advice) {
     return advice.report.at("settings").at(advice.report.at("chosen").get<std::size_t>());
 }
 
-lease::SettingResult advised_result(const Advice& advice) {
+lease::Sweep sweep_of(const Advice& advice) {
     std::string command;
-    const auto sweep = lease::read_sweep("report", advice.report.dump(), command).value();
+    return lease::read_sweep("report", advice.report.dump(), command).value();
+}
+
+lease::SettingResult advised_result(const Advice& advice) {
+    const lease::Sweep sweep = sweep_of(advice);
     return advice.keeps() && sweep.now ? *sweep.now : sweep.results.at(advice.report.at("chosen"));
 }
 
@@ -145,7 +149,8 @@ bool fits_its_deadline_better(const lease::Setting& setting, double renewal_s) {
 
 void check_search(const Cases& cases, const Question& question) {
     const Advice advice = ask(cases, question.options(cases));
-    const plain_grid::Grid grid(question);
+    plain_grid::Grid grid(question);
+    grid.keeping_room_of(sweep_of(advice).now);
     if (!advises(advice)) {
         RC_TAG("no setting");
         RC_ASSERT(advice.says("No setting meets all targets. The closest is "));
@@ -283,8 +288,9 @@ TEST_CASE("lease-laws: there is a margin") {
                     return (stated.option == "pauses" ? one.pause_survived : one.outage_survived) >=
                            1.25 * stated.longest_s;
                 };
-                RC_ASSERT(plain_grid::Grid(question).find(time_of(advice.advised(), "renew_s"),
-                                                          has_margin) == "");
+                RC_ASSERT(plain_grid::Grid(question)
+                              .keeping_room_of(sweep_of(advice).now)
+                              .find(time_of(advice.advised(), "renew_s"), has_margin) == "");
             }
         }
     };

@@ -56,6 +56,12 @@ public:
                    question.deploys_a_month.value_or(0), question.loss_cost_s.has_value()};
     }
 
+    /// Leaves out settings with less time for a reply than today's has.
+    Grid& keeping_room_of(const std::optional<lease::SettingResult>& today) {
+        if (today && base_.system == "kubernetes") least_room_s_ = room_s(today->setting);
+        return *this;
+    }
+
     const lease::Sweep& inputs() const { return inputs_; }
     const std::vector<lease::Want>& wants() const { return wants_; }
     double cost(const lease::Candidate& one) const { return lease::choice_cost(one, prices_); }
@@ -96,6 +102,12 @@ public:
     }
 
 private:
+    static double room_s(const lease::Setting& setting) {
+        const int deadlines = lease::needs_room_for_release(setting) ? 2 : 1;
+        return lease::in_seconds(setting.lease - setting.renew_every -
+                                 setting.deadline * deadlines);
+    }
+
     void add(const Stops& stops) {
         lease::Conditions& world = plan_.world;
         lease::Source& source = stops.option == "pauses"       ? world.pauses
@@ -133,7 +145,8 @@ private:
                      has_deadline ? deadlines(lease_s, every_s) : std::set<double>{0}) {
                     lease::Setting setting = lease::with_times(
                         base_, length_of(lease_s), length_of(deadline_s), length_of(every_s));
-                    if (lease::why_not(setting).empty() && lease::why_unsafe(setting).empty())
+                    if (lease::why_not(setting).empty() && lease::why_unsafe(setting).empty() &&
+                        (least_room_s_ <= 0 || room_s(setting) >= least_room_s_))
                         longest = std::move(setting);
                 }
                 if (longest) all.push_back(std::move(*longest));
@@ -145,7 +158,8 @@ private:
     std::set<double> deadlines(double lease_s, double every_s) const {
         if (base_.system.empty()) return {lease_s * 0.999 - 0.1, lease_s * 0.8};
         std::set<double> all;
-        for (const double room : {lease_s - every_s, (lease_s - every_s) / 2})
+        const double usable_s = lease_s - every_s - std::max(least_room_s_, 0.0);
+        for (const double room : {usable_s, usable_s / 2})
             for (const double less : {0.0, 0.1, 0.6, 1.0, 2.0})
                 if (const double deadline = room - less; deadline > 0.1)
                     all.insert(deadline < 3 ? std::floor(deadline * 10) / 10
@@ -169,6 +183,7 @@ private:
     }
 
     lease::Setting base_;
+    double least_room_s_ = 0;
     lease::SweepPlan plan_;
     lease::Sweep inputs_;
     std::vector<lease::Want> wants_;

@@ -20,8 +20,8 @@ TEST_CASE("lease-cases: the printed price chooses, and the first line says if it
         "--preset kubernetes --now 15s/10s/2s --outages '1/month x 10m' --emit kubernetes";
     const Advice guessed = cases.lease(question);
     CHECK(guessed.screen.starts_with(
-        "Keep a lease of 15 s if an expiry costs less than 52 min (otherwise 765 s)"));
-    CHECK(guessed.says("leaseDuration: 15s"));
+        "Keep a lease of 15 s if an expiry costs less than 52.7 min (otherwise 765 s)"));
+    CHECK(guessed.says("Keep your current settings"));
     const Advice stated = cases.lease(question + " --loss-cost 10min");
     CHECK(times_of(stated) == times_of(guessed));
     CHECK_FALSE(stated.says("if an expiry costs"));
@@ -65,7 +65,7 @@ TEST_CASE("lease-cases: an excerpt of lost leases checks nothing") {
     const Advice advice = Cases().lease(
         "--preset kubernetes --now 15s/10s/2s --outages '1/week x 30s' --observed crash-lines.log");
     CHECK(advice.code == 0);
-    CHECK(advice.lease_s() == 42);
+    CHECK(advice.lease_s() == 45);
     CHECK(advice.says("too short to check the model"));
 }
 

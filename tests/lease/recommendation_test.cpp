@@ -127,9 +127,9 @@ TEST_CASE("lease-recommendation: a longer lease keeps the renewal, and leaves a 
     const Cases cases;
     const Advice advice =
         cases.lease("--preset kubernetes --now 15s/10s/2s --outages '2/day x 10s..30s'");
-    CHECK(advice.says("Change to a lease of 42 s"));
-    CHECK(advice.says("a deadline of 39 s and a renewal every 2 s"));
-    CHECK(advised_figure(advice, "crash takeover p99") < 50);
+    CHECK(advice.says("Change to a lease of 45 s"));
+    CHECK(advice.says("a deadline of 40 s and a renewal every 2 s"));
+    CHECK(advised_figure(advice, "crash takeover p99") < 53);
 
     const Advice paused = cases.lease("--preset embedded --pauses '1/day x 14s'");
     CHECK(

@@ -195,6 +195,7 @@ TEST_CASE("wants: what never renewed is not recommended for losing nothing") {
     for (SettingResult& result : sweep.results) {
         result.figures.losses = exact(0);
         result.figures.renewals = exact(0);
+        result.simulated = seconds(86'400);
     }
     const Conclusions none = told_of(sweep, {"losses < 10/month"});
     CHECK(!none.answer.chosen);

@@ -6,6 +6,7 @@
 #include "tools/lease/advice/choice.hpp"
 #include "tools/lease/advice/costs.hpp"
 #include "tools/lease/advice/plot_text.hpp"
+#include "tools/lease/model/own_clients.hpp"
 #include "tools/lease/model/statistics.hpp"
 #include "tools/lease/model/system_rules.hpp"
 
@@ -103,7 +104,8 @@ std::vector<const SettingResult*> range_rows(const SettingResult* recommended,
 /// Returns why the setting is not allowed, or an empty text.
 std::string objection_to(const SettingResult& row, const Chooser& chooser, const Sweep& sweep,
                          const std::vector<Want>& wants) {
-    if (!works(row.figures)) return "never renews";
+    if (!is_granted(row.setting)) return "lease too long";
+    if (!works(row.figures)) return cannot_be_kept(row) ? "cannot be kept" : "raise --span";
     if (is_now(row, sweep) && !why_now_is_unsafe(sweep).empty()) return "not safe";
     if (!fits_inputs(row.setting, sweep)) return "no room for --rtt";
     for (const Want& want : wants)
@@ -175,10 +177,12 @@ std::string comparison_table(const std::vector<const SettingResult*>& rows,
             {row_name(row->setting, sweep)},
             {survived_text(one.pause_survived)},
             {survived_text(one.outage_survived)},
-            {seconds_text(row->figures.crash_mean)},
+            {takeover_text(*row)},
             {number_text(one.losses) + (open_ended_input(sweep) != nullptr ? "+" : "")},
             {number_text(one.unseen)},
             {cost_text(lost_time(*row, sweep, conclusions.answer.prices))}};
+        // A holder without a lease has no expiries to count.
+        if (!works(row->figures)) std::fill(cells.begin() + 1, cells.end(), Table::Cell{"-"});
         if (has_renewals) cells.push_back({renewals_text(row->setting)});
         cells.push_back({remark});
         table.row(cells);
@@ -356,7 +360,7 @@ std::vector<AnswerLine> lines_without_inputs(const Sweep& sweep) {
         table.row({{row_name(row->setting, sweep)},
                    {survived_text(pause_survived(*row))},
                    {survived_text(outage_survived(*row))},
-                   {seconds_text(row->figures.crash_mean)},
+                   {takeover_text(*row)},
                    {renewals_text(row->setting)},
                    {is_now(*row, sweep) ? "<- now" : ""}});
     std::string rows = table.text({});

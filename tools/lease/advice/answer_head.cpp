@@ -4,6 +4,7 @@
 #include "tools/lease/advice/answer_parts.hpp"
 #include "tools/lease/advice/costs.hpp"
 #include "tools/lease/advice/grid.hpp"
+#include "tools/lease/advice/system_notes.hpp"
 #include "tools/lease/advice/upper_bounds.hpp"
 #include "tools/lease/model/own_clients.hpp"
 #include "tools/lease/model/statistics.hpp"
@@ -121,6 +122,11 @@ std::vector<AnswerLine> limit_lines(const SettingResult& of, const Sweep& sweep,
     return {{AnswerLine::Kind::Plain, text, harness::Tone::Warn}};
 }
 
+std::string survival_text(const SettingResult& of) {
+    return fmt::format("It survives a pause of {} and an outage of {}.",
+                       survived_text(pause_survived(of)), survived_text(outage_survived(of)));
+}
+
 std::string expected_losses_text(const SettingResult& result, const Sweep& sweep) {
     const Figure& losses = result.figures.losses;
     const double most = std::max(losses.data.high, losses.simulation.high);
@@ -155,6 +161,26 @@ std::string survived_text(double seconds) {
     return fmt::format("{:.10g} s", std::floor(seconds * steps + 1e-6) / steps);
 }
 
+std::string takeover_text(const SettingResult& of) {
+    const Figure& simulated = of.figures.crash_mean;
+    return happened(simulated) || !of.expected ? seconds_text(simulated)
+                                               : "about " + seconds_text(crash_wait(of));
+}
+
+std::string caveats_text(const SettingResult& of, const Sweep& sweep,
+                         const Conclusions& conclusions) {
+    std::string text = survival_text(of);
+    if (const std::string change = server_change_for(of.setting); !change.empty())
+        text += " " + change;
+    for (const AnswerLine& line : limit_lines(of, sweep, conclusions.wants))
+        text += " " + line.text;
+    for (const auto& lines :
+         {remedy_lines(of, sweep, conclusions), notes_on_less_room(sweep, of.setting)})
+        for (const AnswerLine& line : lines)
+            if (line.kind == AnswerLine::Kind::Warning) text += " " + line.text;
+    return text;
+}
+
 std::vector<AnswerLine> head_lines(const SettingResult& of, const Sweep& sweep,
                                    const Conclusions& conclusions) {
     using Kind = AnswerLine::Kind;
@@ -162,16 +188,15 @@ std::vector<AnswerLine> head_lines(const SettingResult& of, const Sweep& sweep,
         setting_lines(of, support_of(sweep, conclusions), sweep, conclusions);
     if (std::string change = server_change_for(of.setting); !change.empty())
         lines.push_back({Kind::Plain, std::move(change), harness::Tone::Warn});
-    lines.push_back(
-        {Kind::Plain,
-         fmt::format("It survives a pause of {} and an outage of {}. Any lease needs fencing.",
-                     survived_text(pause_survived(of)), survived_text(outage_survived(of)))});
+    lines.push_back({Kind::Plain, survival_text(of) + " Any lease needs fencing."});
     for (AnswerLine& line : limit_lines(of, sweep, conclusions.wants))
         lines.push_back(std::move(line));
-    lines.push_back(
-        {Kind::Plain,
-         fmt::format("After a crash, the takeover takes {} on average (p99: {}).",
-                     seconds_text(of.figures.crash_mean), seconds_text(of.figures.crash_p99))});
+    const Figure& p99 = of.figures.crash_p99;
+    if (happened(of.figures.crash_mean) || of.expected)
+        lines.push_back(
+            {Kind::Plain,
+             fmt::format("After a crash, the takeover takes {} on average{}.", takeover_text(of),
+                         happened(p99) ? " (p99: " + seconds_text(p99) + ")" : "")});
     lines.push_back({Kind::Plain, expected_losses_text(of, sweep)});
     return lines;
 }

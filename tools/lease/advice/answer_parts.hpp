@@ -17,6 +17,8 @@ std::string monthly_losses_text(const Figures& figures);
 std::string survived_text(double seconds);
 /// "a lease of 15 s, a deadline of 14.9 s and a renewal every 5 s". Rounds computed times down.
 std::string setting_words(const Setting& setting);
+/// Formats the mean takeover after a crash. If none was simulated, it is computed: "about 3600 s".
+std::string takeover_text(const SettingResult& of);
 /// "10 min", "25.8 h", "90 days"
 std::string rough_span(Duration span);
 /// Like setting_text(), with the lock delay if the settings of the sweep differ in it.
@@ -28,6 +30,10 @@ AnswerLine warning_line(std::string text, AnswerLine::Rank rank = AnswerLine::Ra
 /// Prices::loss_cost_stated matters.
 std::vector<AnswerLine> head_lines(const SettingResult& of, const Sweep& sweep,
                                    const Conclusions& conclusions);
+
+/// Says what the setting survives, and all that an answer would warn of if it recommended it.
+std::string caveats_text(const SettingResult& of, const Sweep& sweep,
+                         const Conclusions& conclusions);
 
 /// The answer for a log that may be one incident: what to use until more is known.
 std::vector<AnswerLine> incident_lines(const Input& input, const Sweep& sweep);

@@ -88,6 +88,12 @@ std::vector<AnswerLine> remedy_lines(const SettingResult& recommended, const Swe
                 "This setting may not survive an election of the service, an outage of about {}.",
                 seconds_text(in_seconds(election_outage))),
             AnswerLine::Rank::Essential));
+    if (recommended.setting.system == systems::etcd.name)
+        lines.push_back(warning_line(
+            fmt::format("If etcd's leader hangs for more than {}, the lease can expire, even after "
+                        "an election. Give such hangs with --outages, not --failovers.",
+                        survived_text(outage_survived(recommended))),
+            AnswerLine::Rank::Essential));
     const Duration renewal = recommended.setting.renew_every;
     if (sweep.now && sweep.searched && !sweep.now_is_scaled &&
         can_set_renewal(recommended.setting) && sweep.now->setting.renew_every >= renewal * 3) {

@@ -7,6 +7,8 @@
 #include "tools/lease/advice/upper_bounds.hpp"
 #include "tools/lease/model/account.hpp"
 #include "tools/lease/model/excerpts.hpp"
+#include "tools/lease/model/own_clients.hpp"
+#include "tools/lease/model/system_rules.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -91,11 +93,17 @@ private:
             tell_disagreement();
             return false;
         }
+        if (std::ranges::none_of(sweep_.results, is_granted, &SettingResult::setting)) {
+            refuse(server_change_for(result(0).setting));
+            add(unlisted_lines(sweep_, conclusions_));
+            return true;
+        }
         if (recommended == nullptr &&
             std::ranges::none_of(sweep_.results, works, &SettingResult::figures)) {
-            refuse(
-                "With these settings, the holder could never renew its lease, because answers take "
-                "longer than the lease lasts.");
+            refuse(std::ranges::all_of(sweep_.results, cannot_be_kept)
+                       ? "With these settings, the holder could never renew its lease, because "
+                         "answers come too late."
+                       : "The simulation ended before the first renewal. Raise --span.");
             add(unlisted_lines(sweep_, conclusions_));
             return false;
         }
@@ -133,8 +141,7 @@ private:
         add(system_notes(sweep_, conclusions_.command));
         if (recommended != nullptr) add(notes_on_less_room(sweep_, recommended->setting));
         if (recommended != nullptr && !happened(recommended->figures.crash_mean))
-            out_.push_back(warning_line(
-                "No takeover after a crash was simulated, so its wait is missing. Raise --span."));
+            out_.push_back(warning_line("No takeover after a crash was simulated. Raise --span."));
     }
 
     const SettingResult& result(std::size_t i) const { return sweep_.results[i]; }

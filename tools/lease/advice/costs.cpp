@@ -34,8 +34,8 @@ bool fits_inputs(const Setting& setting, const Sweep& sweep) {
 }
 
 bool qualifies(const SettingResult& result, const Sweep& sweep, const std::vector<Want>& wants) {
-    return works(result.figures) && fits_inputs(result.setting, sweep) &&
-           std::ranges::all_of(wants, [&](const Want& want) {
+    return works(result.figures) && is_granted(result.setting) &&
+           fits_inputs(result.setting, sweep) && std::ranges::all_of(wants, [&](const Want& want) {
                return judge(want, result.figures, sweep.observed).met == Met::Yes;
            });
 }

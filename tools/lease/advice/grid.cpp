@@ -87,7 +87,7 @@ Duration typeable_renewal(Duration renewal) {
 }
 
 std::optional<Duration> longest_deadline(const Setting& base, Duration lease, Duration renewal,
-                                         Ppm drift, Duration round_trip) {
+                                         Ppm drift, Duration round_trip, Duration least_room) {
     const systems::System* system = system_named(base.system);
     const Setting setting = with_times(base, lease, {}, renewal);
     if (system == nullptr)
@@ -95,7 +95,8 @@ std::optional<Duration> longest_deadline(const Setting& base, Duration lease, Du
     if (system->deadline != systems::Deadline::FromNextRenewal) return std::nullopt;
     // These libraries leave the room for slow clocks to the user. Keep at least 1% of the lease.
     const Duration room = lease - shrink(lease, {std::max<std::int64_t>(drift.value, 10'000)});
-    const Duration safe = longest_safe_deadline(setting, round_trip) - room;
+    const Duration safe = std::min(longest_safe_deadline(setting, round_trip) - room,
+                                   deadline_with_room(setting, least_room));
     return typeable(system == &patroni ? std::min(safe, (lease - renewal) / 2) : safe,
                     whole_deadlines_from(setting));
 }

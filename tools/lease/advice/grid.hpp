@@ -29,7 +29,7 @@ Duration typeable_renewal(Duration renewal);
 /// Returns the longest deadline that is safe for this lease and renewal, as a person would type it.
 /// Empty if users of the system cannot set a deadline.
 std::optional<Duration> longest_deadline(const Setting& base, Duration lease, Duration renewal,
-                                         Ppm drift, Duration round_trip);
+                                         Ppm drift, Duration round_trip, Duration least_room = {});
 
 /// Returns the factor by which a setting must be cheaper than a round lease or a preset to be
 /// chosen.

@@ -278,8 +278,9 @@ private:
         const Duration renewal = shape.renew.values(lease, 1).front();
         if (renewal.ns <= 0 || renewal >= lease) return;
         if (choices_.round_deadline)
-            if (const auto deadline = longest_deadline(base, lease, renewal, world_.drift,
-                                                       inputs_.round_trips.slowest))
+            if (const auto deadline =
+                    longest_deadline(base, lease, renewal, world_.drift,
+                                     inputs_.round_trips.slowest, choices_.least_room))
                 shape.deadline = exactly(*deadline);
         const auto settings = settings_of(shape);
         if (!settings) return;
@@ -293,7 +294,7 @@ private:
     }
 
     void add(const Setting& setting, std::vector<SettingResult>& to) const {
-        if (!fits_inputs(setting, inputs_)) return;
+        if (!fits_inputs(setting, inputs_) || !is_granted(setting)) return;
         SettingResult& made = to.emplace_back();
         made.setting = setting;
         made.expected = expectation_.of(setting);
@@ -339,7 +340,8 @@ private:
         return renews_freely_ && choices_.round_deadline && !base.name.empty() &&
                !base.system.empty() && !is_of_own_clients(base) &&
                choices_.lock_delay.kind == Choice::Kind::Unset &&
-               base.renew_every <= choices_.rarest_renewal && fits_inputs(base, inputs_);
+               base.renew_every <= choices_.rarest_renewal && fits_inputs(base, inputs_) &&
+               room_for_answer(base) >= choices_.least_room;
     }
 
     /// Finds by simulation which settings of the chain meet the targets.

@@ -123,6 +123,11 @@ std::vector<AnswerLine> client_lines(const Sweep& sweep, std::string_view comman
                         scenario::text_of(setting.drift_bound),
                         scenario::text_of(scenario::Lease().drift_bound)),
             Rank::Comparison);
+    if (const Duration room = sweep.now ? room_for_answer(sweep.now->setting) : Duration{};
+        sweep.searched && room.ns > 0 && sweep.round_trips.slowest.ns == 0)
+        assume(fmt::format("a reply may take {}, as today's setting allows (--rtt)",
+                           seconds_text(in_seconds(room))),
+               Rank::Comparison);
     if (!is_of_own_clients(setting)) return lines;
     assume("Lockstep's HTTP client (C++, Python, lockstepctl); for core/client: --preset embedded",
            Rank::Comparison);
@@ -139,10 +144,11 @@ std::vector<AnswerLine> notes_on_less_room(const Sweep& sweep, const Setting& ad
     const systems::System* system = system_named(advised.system);
     if (!sweep.now || system == nullptr || system->deadline != systems::Deadline::FromNextRenewal)
         return {};
-    const auto room = [](const Setting& one) { return longest_safe_deadline(one) - one.deadline; };
     // If the user gave round trips with --rtt, the advised setting already leaves time for the
     // slowest of them, so no warning is needed.
-    if (sweep.round_trips.slowest.ns > 0 || room(advised) >= room(sweep.now->setting)) return {};
+    if (sweep.round_trips.slowest.ns > 0 ||
+        room_for_answer(advised) >= room_for_answer(sweep.now->setting))
+        return {};
     return {warning_line(
         "The change adds a risk of two leaders if replies are slow. Give your slowest with --rtt.",
         AnswerLine::Rank::Caveat)};

@@ -279,6 +279,10 @@ bool works(const Figures& figures) {
     return figures.renewals.value > 0;
 }
 
+bool cannot_be_kept(const SettingResult& result) {
+    return !works(result.figures) && result.simulated > result.setting.renew_every * 2;
+}
+
 Judged judge(const Want& want, const Figures& figures, Duration observed) {
     if (want.at_least > 0) {
         const double survived = want.metric == &survived_pause ? figures.pause_borne_s

@@ -52,6 +52,8 @@ enum class Met {
 /// True if the holder ever renewed its lease. If answers take longer than the lease, the holder
 /// never has the lock, and so it never loses it.
 bool works(const Figures& figures);
+/// True if the holder never renewed, although the simulation was long enough for that.
+bool cannot_be_kept(const SettingResult& result);
 
 struct Judged {
     Met met = Met::No;

@@ -197,6 +197,8 @@ std::optional<Error> read_settings(const LeaseArguments& arguments, lease::Choic
     }
     if (plan.now) keep_safety_of_now(*plan.now, choices);
     choices.slowest_answer = lease::round_trips_of(plan.world).slowest;
+    if (plan.now && choices.slowest_answer.ns == 0)
+        choices.least_room = lease::room_for_answer(*plan.now);
     // Beside two other ranges, the lease of a preset stays as it is.
     const bool has_own_lease =
         !arguments.preset.empty() && (plan.axes.size() >= 2 || arguments.fidelity != "lease");

@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
+#include "tools/lease/advice/answer_parts.hpp"
 #include "tools/lease/advice/costs.hpp"
 #include "tools/lease/command/lease_input.hpp"
 #include "tools/lease/model/own_clients.hpp"
@@ -29,7 +30,8 @@ struct Lever {
 /// Returns suggestions that the user can apply by changing only the configuration.
 std::vector<Lever> levers_of_settings(const LeaseArguments& arguments,
                                       const std::vector<lease::Want>& wants,
-                                      const lease::Setting& closest, Duration round_trip) {
+                                      const lease::Setting& closest, const lease::Sweep& sweep) {
+    const Duration round_trip = sweep.round_trips.slowest;
     std::vector<Lever> levers;
     if (closest.lock_delay.ns > 0)
         levers.push_back(
@@ -50,6 +52,11 @@ std::vector<Lever> levers_of_settings(const LeaseArguments& arguments,
                           "a leader works until its release is answered, and a late release can "
                           "free the next leader's lease",
                           [](Question& q) { q.arguments.release_on_cancel = true; }});
+    if (sweep.now && round_trip.ns == 0 && lease::room_for_answer(sweep.now->setting).ns > 0)
+        levers.push_back({"without --now",
+                          "less room for slow replies than today can give two leaders, so give "
+                          "your slowest with --rtt",
+                          [](Question& q) { q.arguments.now.clear(); }});
     if (!arguments.renew.empty())
         levers.push_back({"without --renew", "other renewals change the load on the service",
                           [](Question& q) { q.arguments.renew.clear(); }});
@@ -85,7 +92,8 @@ std::vector<Lever> levers_of_system(const lease::RoundTrips& round_trips,
                               q.world.slowest_answer = {};
                           }});
     const systems::System* system = lease::system_named(closest.system);
-    if (system == nullptr) return levers;
+    // Patroni works only with the lock services that it has a driver for.
+    if (system == nullptr || system == &lease::patroni) return levers;
     const bool is_own = lease::is_of_own_clients(closest);
     const std::string preset = is_own ? "embedded" : "lockstep";
     std::string risk = is_own ? "your program must embed core/client, which leaves running work "
@@ -107,7 +115,10 @@ std::vector<Lever> levers_of_system(const lease::RoundTrips& round_trips,
 class LeverSearch {
 public:
     LeverSearch(const lease::Sweep& sweep, const lease::Conclusions& conclusions)
-        : sweep_(sweep), wants_(conclusions.wants), answer_(conclusions.answer) {}
+        : conclusions_(conclusions),
+          sweep_(sweep),
+          wants_(conclusions.wants),
+          answer_(conclusions.answer) {}
 
     void try_each(const std::vector<Lever>& levers, const Question& asked) {
         for (const Lever& lever : levers) {
@@ -116,9 +127,7 @@ public:
             lever.pull(question);
             // Skip the extra leases that --points adds, because only the plots need them.
             if (question.arguments.lease.empty()) question.arguments.points = 0;
-            if (const auto setting = setting_for(question))
-                found.push_back(fmt::format("{}, {} meets all targets. The risk: {}.", lever.change,
-                                            lease::setting_text(*setting), lever.risk));
+            try_one(lever, question);
         }
     }
 
@@ -135,25 +144,30 @@ public:
                     best = i;
             if (best)
                 found.push_back(fmt::format(
-                    "without '{}', {} meets the rest. The risk: that figure is then {}.",
+                    "without '{}', {} meets the rest. The risk: that figure is then {}. {}",
                     wants_[w].text, lease::setting_text(sweep_.results[*best].setting),
-                    lease::amount_text(wants_[w], value(*best))));
+                    lease::amount_text(wants_[w], value(*best)),
+                    lease::caveats_text(sweep_.results[*best], sweep_, conclusions_)));
         }
     }
 
     std::vector<std::string> found;
 
 private:
-    std::optional<lease::Setting> setting_for(const Question& question) const {
+    void try_one(const Lever& lever, const Question& question) {
         const auto plan = lease_plan(question.arguments, wants_, question.world);
-        if (!plan) return std::nullopt;
+        if (!plan) return;
         const auto made = lease::sweep(plan.value());
-        if (!made) return std::nullopt;
+        if (!made) return;
         const auto chosen = lease::answer(made.value(), wants_, answer_.prices).chosen;
-        if (!chosen) return std::nullopt;
-        return made.value().results[*chosen].setting;
+        if (!chosen) return;
+        const lease::SettingResult& result = made.value().results[*chosen];
+        found.push_back(fmt::format("{}, {} meets all targets. The risk: {}. {}", lever.change,
+                                    lease::setting_text(result.setting), lever.risk,
+                                    lease::caveats_text(result, made.value(), conclusions_)));
     }
 
+    const lease::Conclusions& conclusions_;
     const lease::Sweep& sweep_;
     const std::vector<lease::Want>& wants_;
     const lease::Answer& answer_;
@@ -185,7 +199,7 @@ std::vector<std::string> levers_for(const LeaseArguments& arguments, const lease
     }
     const Question asked{arguments, *world};
     std::vector<Lever> of_settings =
-        levers_of_settings(arguments, conclusions.wants, closest, sweep.round_trips.slowest);
+        levers_of_settings(arguments, conclusions.wants, closest, sweep);
     search.try_each(of_settings, asked);
     if (!arguments.lease.empty())
         of_settings.push_back({"without --lease", "another lease changes expiries and takeovers",

@@ -156,6 +156,7 @@ Result<Emitted> lockstep_clients(const Setting& setting) {
     s = with_times(own_client_defaults(), lease, {},
                    whole_ms(std::min(setting.renew_every, own_client_renewal(lease))));
     s.lock_delay = setting.lock_delay;
+    if (!is_granted(s)) return Error{"--emit lockstep: " + own_server_change_for(s), "", 0, 0};
     if (!own_clients_can_renew(s) || lease < server::Config().ttl_min)
         return Error{fmt::format("--emit lockstep: the clients cannot renew a lease of {} every "
                                  "{}; expected a longer lease, or a rarer renewal",

@@ -2,6 +2,7 @@
 
 #include "scenarios/world/payloads.hpp"
 #include "tools/lease/model/service.hpp"
+#include "tools/lease/model/system_rules.hpp"
 
 #include <utility>
 #include <variant>
@@ -30,6 +31,7 @@ Holder::Holder(const Setting& setting, sim::ProcessId service, Links& links,
       service_(service),
       links_(links),
       listener_(listener),
+      request_timeout_(request_timeout(setting)),
       client_(client_config(setting, process.id(), {service}, process.life()),
               Prng(process.prng().next())) {}
 
@@ -86,6 +88,7 @@ void Holder::step(client::Input&& input) {
 void Holder::pump() {
     while (true) {
         for (const events::Event& event : effects_.events) watch(event);
+        if (links_.one_way() * 2 >= request_timeout_) effects_.send.clear();
         for (client::SendRequest& sent : effects_.send)
             links_.send(process_, service_, sim::Payload::make(std::move(sent.request)), false);
         for (const client::Notice& notice : effects_.notices) hear(notice);

@@ -55,6 +55,7 @@ private:
     const sim::ProcessId service_;
     Links& links_;
     HolderListener& listener_;
+    const Duration request_timeout_;
     client::Client client_;
     client::Effects effects_;
     FencingToken token_;

@@ -53,7 +53,14 @@ bool own_clients_can_renew(const Setting& setting) {
     return holder::allows_renewal(setting.renew_every, setting.lease);
 }
 
+bool is_granted(const Setting& setting) {
+    return !is_of_own_clients(setting) || setting.lease <= server::longest_ttl_max;
+}
+
 std::string own_server_change_for(const Setting& setting) {
+    if (!is_granted(setting))
+        return fmt::format("lockstepd grants no lease above {:.10g} days.",
+                           in_seconds(server::longest_ttl_max) / 86'400);
     if (setting.lease <= server::Config().ttl_max) return "";
     return fmt::format("Start all servers with --lease-max {:.10g}s or more.",
                        in_seconds(setting.lease));

@@ -36,6 +36,8 @@ void follow_own_clients(Setting& setting);
 Duration own_client_renewal(Duration lease);
 /// True if the clients can be set to this renewal.
 bool own_clients_can_renew(const Setting& setting);
+/// False for a lease of these clients that lockstepd refuses with any options.
+bool is_granted(const Setting& setting);
 /// Returns the option that lockstepd needs for this lease, or an empty text.
 std::string own_server_change_for(const Setting& setting);
 

@@ -321,10 +321,12 @@ Setting typed_setting(const Choices& choices, Duration lease, Duration deadline,
         setting.deadline =
             std::min(deadline, typed_down(longest_safe_deadline(setting), seconds(3)));
     if (deadline_is_free && system != nullptr &&
-        system->deadline == systems::Deadline::FromNextRenewal && choices.slowest_answer.ns > 0) {
+        system->deadline == systems::Deadline::FromNextRenewal &&
+        (choices.slowest_answer.ns > 0 || choices.least_room.ns > 0)) {
         Setting cut = setting;
-        cut.deadline =
-            typed_down(longest_safe_deadline(setting, choices.slowest_answer), seconds(3));
+        cut.deadline = typed_down(std::min(longest_safe_deadline(setting, choices.slowest_answer),
+                                           deadline_with_room(setting, choices.least_room)),
+                                  seconds(3));
         // Use the shorter deadline only if the setting stays valid. Otherwise keep the longer
         // deadline. why_unfit() then rejects this setting later.
         if (cut.deadline < setting.deadline && cut.deadline.ns > 0 && why_not(cut).empty())

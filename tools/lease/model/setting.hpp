@@ -139,6 +139,8 @@ struct Choices {
     /// The longest time that the service takes to answer a renewal. If the user gave no deadline,
     /// the chosen deadline is shortened to be safe with this delay.
     Duration slowest_answer = {};
+    /// If the user gave no deadline, the chosen one leaves this room. See room_for_answer().
+    Duration least_room = {};
 };
 /// Returns the possible settings in ascending order, without impossible and unsafe ones.
 Result<std::vector<Setting>> settings_of(const Choices& choices);

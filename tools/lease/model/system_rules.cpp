@@ -1,6 +1,7 @@
 #include "tools/lease/model/system_rules.hpp"
 
 #include "core/base/format.hpp"
+#include "core/server/config.hpp"
 #include "support/text/text.hpp"
 #include "tools/lease/model/own_clients.hpp"
 #include "tools/lease/model/statistics.hpp"
@@ -24,6 +25,16 @@ Duration protected_for(const Setting& setting) {
         return kept;
     const std::int64_t unseen = (system->renewal_resolution.ns - 1) / setting.renew_every.ns;
     return kept - setting.renew_every * unseen;
+}
+
+bool counts_from_answer(const Setting& setting) {
+    const System* system = system_named(setting.system);
+    return system != nullptr && system->deadline == Deadline::FromNextRenewal;
+}
+
+/// client-go tries to release for another renewDeadline, before it stops the leader's work.
+std::int64_t deadlines_of(const Setting& setting) {
+    return needs_room_for_release(setting) ? 2 : 1;
 }
 
 std::string why_lease_refused(const System& system, Duration lease) {
@@ -65,6 +76,9 @@ const System* system_named(std::string_view name) {
 
 std::string server_change_for(const Setting& setting) {
     if (is_of_own_clients(setting)) return own_server_change_for(setting);
+    if (setting.system.empty() && setting.lease > server::Config().ttl_max)
+        return fmt::format("Raise ttl_max to {:.10g} s or more on all servers.",
+                           in_seconds(setting.lease));
     const System& system = systems::zookeeper;
     if (setting.system != system.name || setting.lease <= system.longest_lease) return "";
     return fmt::format(
@@ -168,12 +182,29 @@ Duration longest_safe_deadline(const Setting& setting, Duration round_trip) {
     const Setting own;
     const Duration safe = std::max(protected_for(setting), Duration{});
     const Duration room = shrink(safe, own.drift_bound) - own.margin - setting.deadline_grace;
-    // client-go tries to release for another renewDeadline, before it stops the leader's work.
-    const std::int64_t deadlines = needs_room_for_release(setting) ? 2 : 1;
+    const std::int64_t deadlines = deadlines_of(setting);
     // `room` must cover all deadlines plus the wait for one answer. That wait is `round_trip`, but
     // at most one deadline, because the client then gives up. So the wait is at most room /
     // (deadlines + 1).
     return (room - std::min(round_trip, std::max(room, Duration{}) / (deadlines + 1))) / deadlines;
+}
+
+Duration room_for_answer(const Setting& setting) {
+    // Patroni's own rule leaves room for any answer that it waits for.
+    if (!counts_from_answer(setting) || setting.system == patroni.name) return {};
+    return (deadline_with_room(setting, {}) - setting.deadline) * deadlines_of(setting);
+}
+
+Duration deadline_with_room(const Setting& setting, Duration room) {
+    return (protected_for(setting) - setting.deadline_grace - room) / deadlines_of(setting);
+}
+
+/// Patroni uses retry_timeout, which is our `deadline`. client-go uses half of the deadline, but at
+/// least 1 s (see resourcelock.NewFromKubeconfig).
+Duration request_timeout(const Setting& setting) {
+    if (!counts_from_answer(setting)) return Duration::max();
+    return setting.system == patroni.name ? setting.deadline
+                                          : std::max(setting.deadline / 2, seconds(1));
 }
 
 std::string why_unfit(const Setting& setting, const RoundTrips& round_trips) {
@@ -190,10 +221,7 @@ std::string why_unfit(const Setting& setting, const RoundTrips& round_trips) {
                       (needs_room_for_release(setting) ? setting.deadline : Duration{})),
             span_text(std::max(protected_for(setting), Duration{})));
     }
-    // The client's request timeout. Patroni uses retry_timeout, which is our `deadline`. client-go
-    // uses half of the deadline, but at least 1 s (see resourcelock.NewFromKubeconfig).
-    const Duration timeout =
-        system == &patroni ? setting.deadline : std::max(setting.deadline / 2, seconds(1));
+    const Duration timeout = request_timeout(setting);
     if (timeout > round_trips.slow + round_trips.slow / 10) return "";
     return fmt::format(
         "{} gives up on a request after {}, which leaves no margin for a round trip of {}",

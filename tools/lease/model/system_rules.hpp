@@ -74,6 +74,13 @@ bool unsafe_with_drift(const Setting& setting, Ppm drift, Duration round_trip = 
 /// answer arrives, but the lease began when the service stored the renewal, up to a round trip
 /// earlier.
 Duration longest_safe_deadline(const Setting& setting, Duration round_trip = {});
+/// Returns the time that the setting leaves for the answer to a renewal, before two leaders are
+/// possible. Zero for a client that needs no such room.
+Duration room_for_answer(const Setting& setting);
+/// Returns the deadline with which the setting leaves this room.
+Duration deadline_with_room(const Setting& setting, Duration room);
+/// Returns the time after which the client gives up on a request, or Duration::max().
+Duration request_timeout(const Setting& setting);
 /// Returns why the setting is unsuitable for these round trips, or "". Either the slowest round
 /// trip could lead to two leaders, or the 99.9th percentile could make requests time out. An
 /// unsuitable setting is never recommended.

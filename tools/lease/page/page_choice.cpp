@@ -67,6 +67,8 @@ std::string lost_time_row(const SettingResult& result, std::string_view kind, bo
         escaped(spot_title(result)));
     std::string_view remark = is_now ? "now" : kind == "unlisted" ? "not listed" : "";
     if (!allowed) remark = is_now ? "now, ruled out" : "ruled out";
+    const bool is_kept = !cannot_be_kept(result);
+    if (!is_kept) remark = is_now ? "now, cannot be kept" : "cannot be kept";
     return fmt::format(
         R"(<tr {}{}{}><th scope="row">{}</th><td>{}</td><td>{}</td><td>{}</td><td>{}</td><td>{}</td>)"
         R"(<td class="cost">{}</td><td class="bars"><span></span></td>)"
@@ -75,7 +77,7 @@ std::string lost_time_row(const SettingResult& result, std::string_view kind, bo
         data, &result == recommended_setting(sweep, conclusions) ? R"( class="winner")" : "",
         is_shown ? "" : R"( hidden="")", escaped(setting_label(result.setting, sweep)),
         survived_text(one.pause_survived), survived_text(one.outage_survived),
-        seconds_text(result.figures.crash_mean), number_text(one.losses), number_text(one.unseen),
+        takeover_text(result), is_kept ? number_text(one.losses) : "-", number_text(one.unseen),
         cost_text(lost_time(result, sweep, conclusions.answer.prices)), remark);
 }
 
