@@ -17,7 +17,7 @@ enum class Effect : std::uint8_t {
     Failovers,  ///< see LeaderChanges
     Grants,     ///< of which a client has learned
     LateWritesRefused,  ///< copies of a write count once, and not at all if one was accepted
-    LeasesLost,         ///< by workers that held a lock, and had not crashed
+    LeasesLost,         ///< interrupted holders: living workers that lost the locks of a session
     /// The same for the grants before the end of `run.faults_for`. The rest of a run grows with the
     /// lease, so only this count can be compared between leases.
     LeasesLostOfFaultTime,
@@ -36,7 +36,7 @@ enum class Effect : std::uint8_t {
     // Why workload.served_within could not fail.
     WaitsCutShort,   ///< the workers were told to finish before a wait could reach the limit
     WaitsGivenUp,    ///< each acquire had a timeout below the limit
-    WaitsUnopposed,  ///< there was no rival and no fault
+    WaitsUnopposed,  ///< there was no rival, and no fault made a worker wait
     // Why workload.must_survive could not fail.
     HoldsUnopposed,  ///< no healthy holder had to keep its lock through a fault
     HoldsWithoutLock,
@@ -59,9 +59,14 @@ enum class Effect : std::uint8_t {
     RunsWithHiddenRefusals,
     RunsOfOtherService,  ///< 1 if the run's service does not use Lockstep's core
     RunsWithAcceptedLateWrite,
+    // Why workload.work_within could not fail.
+    WorkCutShort,   ///< the workers were told to finish before a gap could reach the limit
+    WorkUnopposed,  ///< nothing stopped the work
+    /// A periodic job missed several ticks in a row, and its lease is longer than its period.
+    RunsWithSkippedTicks,
 };
 inline constexpr std::size_t effect_count =
-    static_cast<std::size_t>(Effect::RunsWithAcceptedLateWrite) + 1;
+    static_cast<std::size_t>(Effect::RunsWithSkippedTicks) + 1;
 
 /// The counters of bad settings, with the rows that describe them.
 inline constexpr std::array<std::pair<Effect, properties::ExcuseId>, 6> obstacles{{

@@ -22,6 +22,10 @@ std::uint64_t scaled_ratio(std::uint64_t count, std::uint64_t scale, std::uint64
         (static_cast<unsigned __int128>(count) * scale + divisor / 2) / divisor);
 }
 
+bool is_longer(const TimeWithoutService& a, const TimeWithoutService& b) {
+    return a.length > b.length || (a.length == b.length && a.seed < b.seed);
+}
+
 }  // namespace
 
 void Latencies::add(Duration latency) {
@@ -64,10 +68,10 @@ std::uint64_t Figures::milli_messages_per_grant() const {
 
 Figures& Figures::operator+=(const Figures& other) {
     if (other.runs == 0) return *this;
-    const TimeWithoutService& theirs = other.without_service;
-    if (runs == 0 || theirs.length > without_service.length ||
-        (theirs.length == without_service.length && theirs.seed < without_service.seed))
-        without_service = theirs;
+    if (runs == 0 || is_longer(other.without_service, without_service))
+        without_service = other.without_service;
+    if (other.without_work && (!without_work || is_longer(*other.without_work, *without_work)))
+        without_work = other.without_work;
     runs += other.runs;
     measured += other.measured;
     messages += other.messages;

@@ -114,6 +114,7 @@ std::string failure_name(PropertyId id) {
 
 std::string failure_name(PropertyId id, std::string_view kind) {
     if (kind == "healthy-holder-lost") return "a needless loss of the lock";
+    if (kind == "too-long-without-work") return "too long a time without work";
     if (kind == "holder-stays-idle") return "an idle holder";
     return kind == call_applied_twice ? "a job that ran twice" : failure_name(id);
 }

@@ -138,8 +138,9 @@ std::string_view missing_setting(properties::PropertyId id, const Scenario& s) {
         case Requires::Healing:
             return never_heals(s);
         case Requires::ServedWithin:
-            return unless(s.workload.served_within || s.workload.must_survive,
-                          "workload.served_within");
+            return unless(
+                s.workload.served_within || s.workload.work_within || s.workload.must_survive,
+                "workload.served_within");
         case Requires::Audits:
             return unless(s.run.audits, "run.audits");
     }

@@ -83,6 +83,7 @@ Outcome build_and_run(const scenario::Scenario& scenario, std::uint64_t seed,
         if (!meter.had_rivals()) outcome.effects.add(Effect::RunsWithoutRival);
         survival->amend(outcome);
         waits.report(outcome);
+        figures->work_gaps().amend(outcome);
     }
     if (outcome.exercise.no_grant)
         if (const auto obstacle = obstacle_of(settings, may_have_tied))

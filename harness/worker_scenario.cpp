@@ -16,8 +16,9 @@ namespace lockstep::harness {
 namespace {
 
 /// A user's worker decides all this by itself.
-constexpr std::array<std::string_view, 4> keys_of_workloads{
-    "workload.kind", "workload.mistake", "resource.kind", "cluster.rude_clients"};
+constexpr std::array<std::string_view, 5> keys_of_workloads{"workload.kind", "workload.mistake",
+                                                            "workload.work_within", "resource.kind",
+                                                            "cluster.rude_clients"};
 
 std::string value_after(const std::vector<std::string>& sets, const std::string& key,
                         std::string value) {
@@ -83,6 +84,10 @@ void fit_to_worker(scenario::Scenario& scenario, const CatalogueFile* embedded,
 
 std::optional<scenario::Objection> check_worker(const scenario::Scenario& scenario) {
     const std::string& name = scenario.workload.worker;
+    if (is_adversary(scenario.service) &&
+        (scenario.workload.work_within ||
+         std::ranges::count(scenario.draws, "workload.work_within", &scenario::Choice::key) > 0))
+        return {{"workload.work_within", "leave it out, because the adversary runs no workers"}};
     if (name.empty()) return std::nullopt;
     if (own_worker(name) == nullptr) {
         std::vector<std::string> names;
@@ -97,7 +102,7 @@ std::optional<scenario::Objection> check_worker(const scenario::Scenario& scenar
         return {{"service", "the adversary runs no workers; use a scenario such as chaos"}};
     for (const std::string_view key : keys_of_workloads) {
         const bool drawn = std::ranges::count(scenario.draws, key, &scenario::Choice::key) > 0;
-        if (drawn || scenario::value_of(scenario, key) != default_of(key))
+        if (drawn || scenario::value_of(scenario, key).value_or(default_of(key)) != default_of(key))
             return {{fmt::format("{}{}", drawn ? "draw." : "", key),
                      "leave it out, because it is only for Lockstep's own workloads"}};
     }

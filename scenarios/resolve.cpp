@@ -278,7 +278,8 @@ Resolved resolve_without_late_writes(const Scenario& scenario, std::uint64_t see
         for (std::string& line : swarm.dimensions) r.drawn.push_back("swarm " + std::move(line));
     }
     if (r.recoverable) r.quiet = scenario.run.quiet.value_or(shortest_quiet(pinned(scenario, r)));
-    if (!scenario.run.quiet && (r.workload.served_within || r.workload.must_survive))
+    if (!scenario.run.quiet &&
+        (r.workload.served_within || r.workload.work_within || r.workload.must_survive))
         r.quiet = std::max(r.quiet, time_for_checks(pinned(scenario, r)));
     r.expected_violations = expected_violations(scenario);
     r.expected_to_hold = expected_to_hold(scenario);

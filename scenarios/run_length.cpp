@@ -173,6 +173,11 @@ Duration time_for_checks(const Scenario& scenario) {
     if (workload.served_within)
         needed = scenario.lease.ttl.max + longest_rest(workload) + *workload.served_within +
                  scenario.run.slack;
+    // The work may stop as late as that, too. The workload's own times do not count.
+    if (workload.work_within)
+        needed = std::max(needed, scenario.lease.ttl.max + longest_rest(workload) +
+                                      longest_delay_after_tick(workload) + longest_work(workload) +
+                                      *workload.work_within + scenario.run.slack);
     // An idle holder shows only when its next write is overdue.
     if (workload.must_survive)
         needed = std::max(needed, shortest_quiet(scenario) +

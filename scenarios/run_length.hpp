@@ -29,9 +29,9 @@ Duration time_for_faults(const Scenario& scenario);
 /// to expire. Returns "" otherwise, and always for a repro file. The scenario must be valid.
 std::string short_run_warning(const Scenario& scenario);
 
-/// Returns the time after the faults that workload.served_within and workload.must_survive need to
-/// fail. Returns zero without these keys, and for a repro up to 0.7.0, which keeps its length.
-/// Ignores [draw].
+/// Returns the time after the faults that the workload's served_within, work_within and
+/// must_survive need to fail. Returns zero without these keys, and for a repro up to 0.7.0, which
+/// keeps its length. Ignores [draw].
 Duration time_for_checks(const Scenario& scenario);
 
 /// Returns how long a holder may work before it writes.

@@ -193,6 +193,8 @@ struct Workload {
     std::string worker{};
     std::uint32_t locks_at_once = 0;  ///< many_locks: locks of one turn; 0: one or two
     bool must_survive = false;        ///< a healthy holder that loses its lock violates LIVE-5
+    /// A longer time without work violates LIVE-5. If absent: any time is allowed.
+    std::optional<Duration> work_within = {};
     bool operator==(const Workload&) const = default;
 };
 

@@ -212,6 +212,12 @@ void Checker::workload() {
                                "because no client waits longer than that",
                                to_string(*workload.served_within), to_string(workload.wait_max)));
     }
+    if (workload.work_within) {
+        span("workload.work_within", *workload.work_within, milliseconds(1), limits::longest);
+        if (s_.cluster.clients == 0)
+            object("workload.work_within",
+                   "there are no workers; leave it out, or raise cluster.clients");
+    }
     span("workload.period", workload.period, milliseconds(1), limits::longest);
     number("workload.writes", workload.writes, 1, 1'000);
     number("workload.locks_at_once", workload.locks_at_once, 0, limits::locks);

@@ -18,7 +18,8 @@ enum class ResultsLayout : std::uint8_t {
     Fifth,    ///< version 5: adds Outcome::figures and Demands::held
     Sixth,    ///< version 6: adds Outcome::effects, takeovers and written_faults
     Seventh,  ///< version 7: adds the Effect counters from RunsWithRiskCounts onwards
-    Eighth,   ///< version 8: adds the names of excuses, Report::forgone and Violation::gives_way
+    Eighth,   ///< version 8: adds the names of excuses, Report::forgone, Violation::gives_way
+    ///< and Figures::without_work
 };
 inline constexpr ResultsLayout current_layout = ResultsLayout::Eighth;
 

@@ -163,9 +163,13 @@ void put(Writer& out, const Figures& figures) {
     out.varint(figures.longest_queue);
     out.duration(figures.without_service.length);
     out.duration(figures.without_service.from);
+    out.boolean(figures.without_work.has_value());
+    if (!figures.without_work) return;
+    out.duration(figures.without_work->length);
+    out.duration(figures.without_work->from);
 }
 
-Figures get_figures(Reader& in, std::uint64_t seed) {
+Figures get_figures(Reader& in, std::uint64_t seed, ResultsLayout layout) {
     Figures figures;
     if (!in.boolean()) return figures;
     figures.runs = 1;
@@ -178,6 +182,9 @@ Figures get_figures(Reader& in, std::uint64_t seed) {
     figures.without_service.length = in.duration();
     figures.without_service.from = in.duration();
     figures.without_service.seed = seed;
+    if (layout < ResultsLayout::Eighth || !in.boolean()) return figures;
+    const Duration length = in.duration();
+    figures.without_work = {length, in.duration(), seed};
     return figures;
 }
 
@@ -299,7 +306,7 @@ bool decode_summary(std::span<const std::byte> bytes, Outcome& outcome, ResultsL
     outcome.triggers.met = in.varint();
     for (auto n = in.count(); n > 0 && !in.failed(); --n) outcome.checkpoints.push_back(in.u64());
     if (layout >= ResultsLayout::Third) outcome.exercise = get_exercise(in);
-    if (layout >= ResultsLayout::Fifth) outcome.figures = get_figures(in, outcome.seed);
+    if (layout >= ResultsLayout::Fifth) outcome.figures = get_figures(in, outcome.seed, layout);
     if (layout >= ResultsLayout::Sixth) get_effects(in, outcome);
     while (!in.done() && !in.failed()) outcome.measured.push_back(in.i64());
     return in.done();

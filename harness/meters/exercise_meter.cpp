@@ -28,8 +28,12 @@ Duration usual_gap(const scenario::Resolved& settings) {
     const Duration takeover = std::min(takeover_time(settings), settings.ttl * 4 + seconds(60));
     const Duration drain =
         workload.kind == scenario::WorkloadKind::Drain ? workload.drain : Duration{};
+    // Nobody repeats a call to a mailer, so the dead writer's tick is lost.
+    const bool loses_tick = workload.kind == scenario::WorkloadKind::Cron &&
+                            settings.resource == scenario::ResourceKind::Mailer;
     // A worker measures its own times, and its clock may be slow.
-    const Duration own = work * 2 + drain + workload.think.max + workload.period +
+    const Duration own = work * 2 + drain + workload.think.max +
+                         workload.period * (loses_tick ? 2 : 1) +
                          scenario::longest_delay_after_tick(workload);
     return takeover + settings.election_max * 2 + stretch(own, settings.drift_bound);
 }
@@ -185,7 +189,8 @@ void ContentionMeter::on(const world::Stamp& stamp, const events::Event& event) 
 void ContentionMeter::report(Exercise& exercise) const {
     if (settings_.clients.empty()) return;
     // One worker alone can wait too long, or lose its lock.
-    if (!contended_ && !settings_.workload.served_within && !settings_.workload.must_survive)
+    if (!contended_ && !settings_.workload.served_within && !settings_.workload.work_within &&
+        !settings_.workload.must_survive)
         exercise.weakness = Weakness::NoRival;
     if (settings_.resource == scenario::ResourceKind::Endpoint)
         exercise.weakness = Weakness::HarmlessRepeats;

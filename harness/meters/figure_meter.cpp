@@ -10,7 +10,10 @@
 namespace lockstep::harness {
 
 FigureMeter::FigureMeter(const scenario::Resolved& settings, const sim::World& world)
-    : world_(world), first_client_(settings.servers.size() + 1), clients_(settings.clients.size()) {
+    : world_(world),
+      first_client_(settings.servers.size() + 1),
+      clients_(settings.clients.size()),
+      work_gaps_(settings) {
     figures_.without_service.seed = settings.seed;
 }
 
@@ -65,6 +68,25 @@ void FigureMeter::give_up(Demand& lock) {
     measure_since(lock.failing_since);
 }
 
+// Gaps in the work
+
+inline void FigureMeter::report_use(LockId lock) {
+    using enum WorkGaps::Use;
+    const Demand& demand = locks_[lock.value];
+    work_gaps_.on_use({now_, {}, ordinal_}, lock,
+                      demand.holding > 0  ? Held
+                      : demand.asking > 0 ? Asked
+                                          : None);
+}
+
+/// The resources follow the clients, and lock k guards resource k.
+void FigureMeter::on_work(const world::Stamp& stamp) {
+    if (clients_.empty()) return;
+    const LockId lock(
+        static_cast<std::uint32_t>(stamp.process.value - first_client_ - clients_.size() + 1));
+    work_gaps_.on_work(stamp, lock, lock.value < locks_.size() && locks_[lock.value].asking > 0);
+}
+
 // Requests
 
 inline FigureMeter::Demand& FigureMeter::demand_for(LockId lock) {
@@ -86,6 +108,7 @@ void FigureMeter::end_requests(Client& client, Ends ends) {
         if (!request.held) ++figures_.not_granted;
         leave(locks_[request.lock.value], request.held);
         leave(all_, request.held);
+        report_use(request.lock);
         request = requests.back();
         requests.pop_back();
     }
@@ -97,6 +120,8 @@ void FigureMeter::on_called(Client& client, const events::AcquireCalled& call) {
     ask(all_);
     figures_.longest_queue = std::max<std::uint64_t>(figures_.longest_queue, lock.asking);
     client.requests.push_back({call.session, now_, call.lock});
+    work_gaps_.on_request({now_, {}, ordinal_}, call.lock);
+    report_use(call.lock);
 }
 
 void FigureMeter::on_returned(Client& client, const events::AcquireReturned& answer) {
@@ -116,6 +141,7 @@ void FigureMeter::on_returned(Client& client, const events::AcquireReturned& ans
     lock.failing_since = sim::SimTime::never();
     grant(lock);
     grant(all_);
+    report_use(answer.lock);
     if (gave_up_) set_asking(gave_up_, false);
     figures_.acquires.add(now_ - request->called);
 }
@@ -135,6 +161,7 @@ void FigureMeter::resume(Client& client, SessionId session) {
             ++demand->holding;
         }
         client.requests.push_back(hold);
+        report_use(hold.lock);
         return true;
     });
 }
@@ -148,13 +175,17 @@ bool FigureMeter::ignores_kind(std::size_t kind) const {
     return !is_any(events::AcquireCalled{}, events::AcquireReturned{}, events::ReleaseCalled{},
                    events::LossTold{}, events::CloseCalled{}, events::OpenSent{},
                    events::SessionTold{}, events::SessionAwaited{}, events::DeadlineMoved{},
-                   events::GrantTold{});
+                   events::GrantTold{}, events::WriteAccepted{}, events::CallAccepted{});
 }
 
 void FigureMeter::on_event(const world::Stamp& stamp, const events::Event& event) {
+    if (std::holds_alternative<events::WriteAccepted>(event) ||
+        std::holds_alternative<events::CallAccepted>(event))
+        return on_work(stamp);
     Client* client = client_of(stamp.process);
     if (client == nullptr) return;
     now_ = stamp.at;
+    ordinal_ = stamp.ordinal;
     if (const auto* call = std::get_if<events::AcquireCalled>(&event))
         on_called(*client, *call);
     else if (const auto* answer = std::get_if<events::AcquireReturned>(&event))
@@ -179,6 +210,11 @@ void FigureMeter::on_rare_event(Client& client, const events::Event& event) {
         std::erase_if(client.suspended, is_lost);
         return end_requests(client, is_lost);
     }
+    if (std::holds_alternative<events::OpenSent>(event)) work_gaps_.begin({now_, {}, ordinal_});
+    // A shard's client first waits for a session in the shard of the lock.
+    if (const auto* wait = std::get_if<events::SessionAwaited>(&event);
+        wait != nullptr && !wait->given_up)
+        work_gaps_.on_request({now_, {}, ordinal_}, wait->lock);
     if (const auto* close = std::get_if<events::CloseCalled>(&event))
         end_requests(client, [close](const Request& r) { return r.session == close->session; });
     else if (std::holds_alternative<events::OpenSent>(event))
@@ -194,6 +230,7 @@ void FigureMeter::on_rare_event(Client& client, const events::Event& event) {
 
 void FigureMeter::on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) {
     now_ = stamp.at;
+    ordinal_ = stamp.ordinal;
     if (std::holds_alternative<sim::FaultStarted>(event)) started_ = std::min(started_, now_);
     if (std::holds_alternative<sim::Stopping>(event)) finish();
     Client* client = client_of(stamp.process);
@@ -228,6 +265,7 @@ const Figures& FigureMeter::finish() {
         measure_gap(lock);
         figures_.still_waiting += lock.asking;
     }
+    figures_.without_work = work_gaps_.finish({now_, {}, ordinal_});
     figures_.runs = 1;
     figures_.measured = Duration{now_.ns};
     figures_.messages = world_.network().sent();

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "harness/figures.hpp"
+#include "harness/meters/work_gaps.hpp"
 #include "scenarios/resolve.hpp"
 #include "scenarios/world/recorder.hpp"
 
@@ -10,7 +11,7 @@
 
 namespace lockstep::harness {
 
-/// Measures the figures of one run. It reads only events of clients, so it fits every service.
+/// Measures the figures of one run. It reads no events of servers, so it fits every service.
 ///
 /// A lock is without service while a worker waits for it and no worker holds it. But in a long
 /// outage, acquires time out and workers lose their sessions. So the whole service counts as absent
@@ -23,6 +24,7 @@ public:
 
     /// Ends the measurement, unless it ended when the workers were told to finish.
     const Figures& finish();
+    const WorkGaps& work_gaps() const { return work_gaps_; }
 
     void on_event(const world::Stamp& stamp, const events::Event& event) override;
     void on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) override;
@@ -73,6 +75,8 @@ private:
     void give_up(Demand& lock);
     void measure_gap(const Demand& demand);
     void measure_since(sim::SimTime since);
+    void report_use(LockId lock);
+    void on_work(const world::Stamp& stamp);
 
     const sim::World& world_;
     const std::size_t first_client_;
@@ -81,8 +85,10 @@ private:
     Demand all_;
     bool gave_up_ = false;
     sim::SimTime now_;
+    std::uint64_t ordinal_ = 0;  ///< of the event at `now_`
     /// The first grant or fault. Until then the cluster only starts, which is no outage.
     sim::SimTime started_ = sim::SimTime::never();
+    WorkGaps work_gaps_;
     Figures figures_;
 };
 

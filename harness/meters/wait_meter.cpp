@@ -23,29 +23,51 @@ void WaitMeter::on_event(const world::Stamp& stamp, const events::Event& event) 
 }
 
 void WaitMeter::on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) {
-    if (std::holds_alternative<sim::FaultStarted>(event)) had_fault_ = true;
-    if (std::holds_alternative<sim::ProcessStopped>(event))
+    if (std::holds_alternative<sim::FaultStarted>(event))
+        first_fault_ = std::min(first_fault_, stamp.at);
+    if (std::holds_alternative<sim::ProcessStopped>(event)) {
         std::erase_if(waits_, [&](const Wait& wait) { return wait.client == stamp.process; });
+        asked_.erase_if([&](const auto& wait) {
+            if (wait.first.first == stamp.process) measure(wait.second, stamp.at);
+            return wait.first.first == stamp.process;
+        });
+    }
     if (std::holds_alternative<sim::Stopping>(event))
         cut_short_ = !waits_.empty() || stamp.at.ns <= limit_.ns;
 }
 
 void WaitMeter::on_testimony(const world::Stamp& stamp, const properties::Testimony& testimony) {
     const auto* wait = std::get_if<properties::Waiting>(&testimony.what);
-    if (wait != nullptr &&
-        stamp.process.value <= settings_.servers.size() + settings_.clients.size())
-        longest_timeout_ = std::max(longest_timeout_, wait->limit);
+    if (wait == nullptr ||
+        stamp.process.value > settings_.servers.size() + settings_.clients.size())
+        return;
+    longest_timeout_ = std::max(longest_timeout_, wait->limit);
+    const std::pair waiter(stamp.process, wait->waiter);
+    if (const sim::SimTime* asked = asked_.find(waiter))
+        measure(*asked, stamp.at);
+    else
+        asked_[waiter] = stamp.at;
+    if (wait->phase == properties::Waiting::Phase::Ends ||
+        wait->phase == properties::Waiting::Phase::Rests)
+        asked_.erase(waiter);
+}
+
+void WaitMeter::measure(sim::SimTime asked, sim::SimTime now) {
+    if (first_fault_ < now)
+        longest_wait_ = std::max(longest_wait_, now - std::max(asked, first_fault_));
 }
 
 void WaitMeter::report(Outcome& outcome) const {
     const properties::Report& found =
         outcome.reports.at(static_cast<std::size_t>(properties::PropertyId::Live5));
     if (!applies() || outcome.end != End::Finished || found.first) return;
+    // A healthy service answers much sooner, and a dead holder's lease lasts longer.
+    const Duration noticeable = std::min({limit_ / 2, settings_.ttl / 4, seconds(1)});
     if (cut_short_)
         outcome.effects.add(Effect::WaitsCutShort);
     else if (longest_timeout_ <= limit_)
         outcome.effects.add(Effect::WaitsGivenUp);
-    else if (!had_fault_ && outcome.effects[Effect::RunsWithoutRival] > 0)
+    else if (longest_wait_ < noticeable && outcome.effects[Effect::RunsWithoutRival] > 0)
         outcome.effects.add(Effect::WaitsUnopposed);
 }
 

@@ -1,9 +1,12 @@
 #pragma once
 
+#include "core/base/flat_map.hpp"
 #include "harness/run.hpp"
 #include "scenarios/resolve.hpp"
 #include "scenarios/world/recorder.hpp"
 
+#include <cstdint>
+#include <utility>
 #include <vector>
 
 namespace lockstep::harness {
@@ -30,11 +33,16 @@ private:
         SessionId session;
     };
 
+    void measure(sim::SimTime asked, sim::SimTime now);
+
     const scenario::Resolved& settings_;
     const Duration limit_;
     std::vector<Wait> waits_;  ///< that began before the faults ended, and are still open
     Duration longest_timeout_;
-    bool had_fault_ = false;
+    /// When each waiter of a process asked. Unlike `waits_`, these include waits for a session.
+    FlatMap<std::pair<sim::ProcessId, std::uint32_t>, sim::SimTime> asked_;
+    sim::SimTime first_fault_ = sim::SimTime::never();
+    Duration longest_wait_;  ///< since the first fault
     bool cut_short_ = false;
 };
 

@@ -150,7 +150,11 @@ Json figures_json(const Figures& figures) {
         const auto latency = figures.acquires.percentile(percent);
         return latency ? Json(latency->ns) : Json();
     };
-    const TimeWithoutService& longest = figures.without_service;
+    const auto gap = [](const TimeWithoutService& longest) -> Json {
+        return {{"longest_ns", longest.length.ns},
+                {"from_ns", longest.from.ns},
+                {"seed", longest.seed}};
+    };
     return {{"runs", figures.runs},
             {"measured_ns", figures.measured.ns},
             {"grants", figures.grants()},
@@ -163,10 +167,8 @@ Json figures_json(const Figures& figures) {
             {"not_granted", figures.not_granted},
             {"still_waiting", figures.still_waiting},
             {"longest_queue", figures.longest_queue},
-            {"without_service",
-             {{"longest_ns", longest.length.ns},
-              {"from_ns", longest.from.ns},
-              {"seed", longest.seed}}}};
+            {"without_service", gap(figures.without_service)},
+            {"without_work", figures.without_work ? gap(*figures.without_work) : Json()}};
 }
 
 void add_answers(Json& json, const Tally& tally) {

@@ -147,9 +147,9 @@ std::string mistaken_leader(const scenario::Scenario& scenario, const Repeat& re
                             const Tally& tally) {
     const scenario::Workload& workload = scenario.workload;
     if (workload.kind != scenario::WorkloadKind::Election || !workload.worker.empty() ||
-        workload.must_survive || workload.served_within || !scenario.expect.empty() ||
-        !scenario.required_marks.empty() || scenario.swarm || tally.failed() > 0 ||
-        tally.effects()[Effect::LeasesLost] > 0)
+        workload.must_survive || workload.served_within || workload.work_within ||
+        !scenario.expect.empty() || !scenario.required_marks.empty() || scenario.swarm ||
+        tally.failed() > 0 || tally.effects()[Effect::LeasesLost] > 0)
         return "";
     std::size_t mistaken = 0;
     for (std::size_t i = scenario.faults.size(); i-- > 0;) {

@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
+#include "harness/effects.hpp"
 #include "properties/facts/property_traits.hpp"
 #include "support/text/text.hpp"
 
@@ -44,6 +45,19 @@ std::string standstill_text(const ExerciseTally& tally, bool violated) {
                    "true, and a long wait with workload.served_within");
 }
 
+std::string skipped_ticks_text(const ExerciseTally& tally) {
+    if (tally.skipped_ticks == 0) return "";
+    return fmt::format(
+        "several ticks in a row were skipped{}: no job ran for {}{} beyond its period ({}from {} "
+        "s). "
+        "lease.ttl is longer than workload.period, so a lock that is not released blocks the next "
+        "ticks. To make that a failure, set workload.work_within",
+        in_runs(tally.skipped_ticks, tally), tally.skipped_ticks == 1 ? "" : "up to ",
+        long_span_text(tally.longest_skip.length),
+        tally.runs == 1 ? "" : fmt::format("longest: seed {}, ", tally.longest_skip.seed),
+        seconds_text(tally.longest_skip.from.ns));
+}
+
 std::string too_short_text(Duration longest, const std::string& needed) {
     if (longest == Duration{})  // only listed faults are measured
         return fmt::format(
@@ -68,6 +82,11 @@ void ExerciseTally::add(const Outcome& outcome) {
         extremes.idle = one.idle;
         extremes.idle_from = one.idle_from;
         idle_seed = outcome.seed;
+    }
+    if (const auto& gap = outcome.figures.without_work;
+        gap && outcome.effects[Effect::RunsWithSkippedTicks] > 0) {
+        ++skipped_ticks;
+        if (gap->length > longest_skip.length) longest_skip = *gap;
     }
     if (one.weakness == Weakness::None) return;
     if (weak++ == 0 || one.weakness < extremes.weakness) {
@@ -167,6 +186,7 @@ std::string exercise_warning(const ExerciseTally& tally, const Demands& demands,
         if (tally.no_grant > 0 && tally.no_grant * 10 >= tally.runs)
             parts.push_back(no_grant_text(tally) + ", so only the other runs count");
         parts.push_back(standstill_text(tally, violated));
+        if (!violated) parts.push_back(skipped_ticks_text(tally));
     }
     // Required marks say themselves what the faults must achieve.
     if (!violated && demands.required_marks.empty()) parts.push_back(weakness_text(tally));

@@ -360,14 +360,9 @@ ResultLine faults_line(std::span<const Tally> tallies) {
 ResultLine price_line(std::span<const Tally> tallies) {
     const Effects effects = effects_of(tallies);
     if (effects[Effect::Grants] == 0) return {};
-    // Other services also forget locks in a crash, and their clients give up after a disconnect.
-    if (effects[Effect::RunsOfOtherService] > 0)
-        return {"cost", count_of(effects[Effect::LeasesLost],
-                                 "lease expired or was dropped while its holder was alive",
-                                 "leases expired or were dropped while their holders were alive")};
     return {"cost",
-            count_of(effects[Effect::LeasesLost], "lease expired while its holder was alive",
-                     "leases expired while their holders were alive")};
+            count_of(effects[Effect::LeasesLost], "holder was interrupted by the loss of its lock",
+                     "holders were interrupted by the loss of their lock")};
 }
 
 std::vector<ResultLine> held_lines(std::span<const Tally> tallies) {

@@ -44,7 +44,7 @@ std::vector<FiredFaults> fired_faults(std::span<const Tally> tallies);
 /// Counts the faults that happened: "3 pauses, 1 crash; 1 leader failover".
 ResultLine faults_line(std::span<const Tally> tallies);
 
-/// Counts the leases that living holders lost. The text is empty if no run has counted a grant.
+/// Counts the living holders that lost their lock. The text is empty if no run has counted a grant.
 ResultLine price_line(std::span<const Tally> tallies);
 
 /// Names the promises that held, and counts the properties that were not exercised. A promise needs

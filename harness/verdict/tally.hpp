@@ -100,6 +100,8 @@ struct ExerciseTally {
     std::uint64_t idle_seed = 0;      ///< of the longest time without work
     /// The longest time without work, and the strongest of the faults that were too weak.
     Exercise extremes;
+    std::uint64_t skipped_ticks = 0;       ///< runs with Effect::RunsWithSkippedTicks
+    TimeWithoutService longest_skip = {};  ///< the longest time without work in these runs
 
     void add(const Outcome& outcome);
 };

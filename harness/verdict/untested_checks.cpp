@@ -44,7 +44,15 @@ std::string with_untested_checks(const Effects& effects, const std::string& warn
     if (in_all_runs(Effect::WaitsUnopposed))
         parts.emplace_back(
             "workload.served_within was not tested, because no rival and no fault made a worker "
-            "wait. Add a fault, or raise cluster.clients");
+            "wait. Raise cluster.clients, or limit a takeover with workload.work_within");
+    if (effects[Effect::WorkCutShort] > 0)
+        parts.emplace_back(
+            "the run ended too soon to show a time without work beyond workload.work_within. Set "
+            "run.quiet higher, or to auto");
+    if (in_all_runs(Effect::WorkUnopposed))
+        parts.emplace_back(
+            "workload.work_within was not tested, because no holder crashed or lost its lock, and "
+            "nothing else held up the work for long. Aim a fault at \"holder\"");
     if (in_all_runs(Effect::HoldsUnopposed))
         parts.emplace_back(
             "workload.must_survive was not tested, because no fault put a healthy holder at "

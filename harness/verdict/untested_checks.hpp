@@ -6,8 +6,8 @@
 
 namespace lockstep::harness {
 
-/// Says why workload.served_within or workload.must_survive could not have failed in these runs,
-/// followed by the other `warning`. Both parts may be empty.
+/// Says why the workload's served_within, work_within or must_survive could not have failed in
+/// these runs, followed by the other `warning`. Both parts may be empty.
 std::string with_untested_checks(const Effects& effects, const std::string& warning);
 
 }  // namespace lockstep::harness

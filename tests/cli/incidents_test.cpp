@@ -50,9 +50,8 @@ constexpr std::array recipes{
     Recipe{R"(`[workload] mistake = "never-checks"`)", "workload = { mistake = 'never-checks' }"},
     Recipe{R"(`[resource] fencing = "none"`)", "resource = { fencing = 'none' }"},
     Recipe{R"(`[workload] served_within = "3m"`)", "workload = { served_within = '3m' }"},
-    Recipe{R"(`hold = "10m"` and `served_within = "30s"`, with `[cluster] clients = 1`)",
-           "workload = { kind = 'election', hold = '10m', served_within = '30s' }\ncluster = { "
-           "clients = 1 }"},
+    Recipe{R"(`hold = "10m"` and `work_within = "30s"`)",
+           "workload = { kind = 'election', hold = '10m', work_within = '30s' }"},
     Recipe{R"(`[workload] must_survive = true`)", "workload = { must_survive = true }"}};
 
 }  // namespace
@@ -140,6 +139,91 @@ TEST_CASE("incidents: a healthy holder that loses its lock is counted, and can b
               {"!had to give up its lock"});
     in.expect("gate long-lease-long-pause.toml --set resource.fencing=fenced" + seeds, 0,
               {"!healthy holder"});
+}
+
+TEST_CASE("incidents: new leaders restart a dead holder's lease, and the cause says so") {
+    const Incidents in;
+    const char* cause = "cause .*a dead holder's lease that each new leader restarts";
+    const std::string limit = " --set workload.served_within=off --set workload.work_within=30s";
+    const std::string gate =
+        "gate takeover.toml --seeds 0 -j1 --corpus " + std::to_string(few_or_all(2, 20));
+    in.expect("run takeover.toml --seed 1", 1, {cause, "lease again +<- decisive"});
+    in.expect("run takeover.toml --set cluster.clients=1 --set 'fault[1].for=2s'", 1, {cause});
+    in.expect("run takeover.toml" + limit, 1,
+              {cause, "no work was done", "lease.checkpoint_every"});
+    in.expect("run takeover.toml --set workload.work_within=10s", 1,
+              {"no work was done", "cause .*Its lease is 15 s", "!each new leader"});
+    in.expect(gate + " --no-shrink" + limit, 1, {"LIVE-5/too-long-without-work"});
+    in.expect(gate + limit + " --set lease.checkpoint_every=2s", 0, {"!_within"});
+    in.expect(gate + " --set cluster.clients=1", 0, {"warning .*served_within was not tested"});
+    in.expect(
+        gate + " --set cluster.clients=1 --set 'fault[1].for=2s' --set lease.checkpoint_every=2s",
+        0, {"!warning"});
+    in.expect("shrink takeover.toml --for 2s -j1 --out r.toml" + limit, 0, {});
+    CHECK(in.read("r.toml").find("work_within") != std::string::npos);
+    in.expect("replay r.toml", 1, {"no work was done"});
+}
+
+TEST_CASE("incidents: a key that outlasts the period skips ticks") {
+    const Incidents in;
+    const std::string gate = "gate stale-key.toml --seeds 0 --no-shrink -j1 --corpus " +
+                             std::to_string(few_or_all(3, 20));
+    const std::string repair = " --set lease.ttl=60s";
+    const std::string limit = " --set workload.work_within=15m";
+    in.expect(gate, 0, {"warning .*ticks in a row were skipped.*work_within"});
+    in.expect(gate + repair, 0, {"!warning"});
+    in.expect(gate + repair + " --set 'fault[1].at=25m'", 0, {"!warning"});
+    in.expect(gate + limit, 1, {"LIVE-5/too-long-without-work"});
+    in.expect(gate + limit + repair, 0, {"!warning"});
+    in.expect("run stale-key.toml" + limit, 1, {"cause .*crashed at.*lease.ttl"});
+}
+
+TEST_CASE("incidents: work_within leaves out the workload's own times, and nothing else") {
+    const Incidents in;
+    const std::string crash =
+        "lease.ttl = '20s'\ncluster.clients = 3\nfault = [{ kind = 'crash-kill', aim = 'holder', "
+        "at = "
+        "'20s', when.event = 'grant-told', for = '1s' }]\n";
+    in.write("calm.toml", "cluster.clients = 3\n");
+    in.write("crash.toml", crash);
+    for (const char* workload : first_or_all(
+             4, {"hold=9s --set workload.think=20s", "wait_max=100ms",
+                 "think=1s --set cluster.locks=8",
+                 "kind=cron --set workload.period=5s --set workload.hold=1s --set "
+                 "resource.kind=mailer",
+                 "kind=herd --set workload.period=8s", "kind=append --set workload.hold=5s",
+                 "kind=many_locks --set cluster.locks=3", "kind=drain",
+                 "kind=payments --set resource.kind=endpoint"})) {
+        const std::string sets = std::string(" --set workload.") + workload;
+        in.expect("run calm.toml --set workload.work_within=4s" + sets, 0,
+                  {"warning .*work_within was not tested"});
+        in.expect("run crash.toml --set workload.work_within=4s" + sets, 1,
+                  {"no work was done", "cause .*stays taken after its holder has stopped"});
+        in.expect("run crash.toml --set workload.work_within=30s" + sets, 0,
+                  {"!warning .*work_within"});
+    }
+}
+
+TEST_CASE("incidents: work_within names other causes, or says why it cannot fail") {
+    const Incidents in;
+    in.write("s.toml",
+             "workload = { kind = 'election', hold = '10m', work_within = '15s' }\n"
+             "fault = [{ kind = 'crash-kill', aim = 'holder', at = '10s', for = '40s' }]\n");
+    in.expect("run s.toml", 0, {"!warning"});
+    in.expect("run s.toml --set cluster.clients=1 --set lease.ttl=3s", 1,
+              {"cause .*each worker was down"});
+    in.expect("run s.toml --set lease.lock_delay=30s --set lease.ttl=3s", 1,
+              {"cause .*a lock delay"});
+    in.expect("run s.toml --set 'fault[1].kind=stall-fiber'", 1, {"cause .*work hangs"});
+    in.expect("run s.toml --set 'fault[1].aim=servers'", 1, {"cause .*without a leader"});
+    in.expect("run s.toml --set 'fault[1].aim=store'", 1,
+              {"no work was done", "cause .*kill of store"});
+    in.expect("run s.toml --set workload.work_within=1h --set run.quiet=60s", 0,
+              {"warning .*work_within. Set run.quiet"});
+    in.expect("run s.toml --set 'fault[1].aim=follower'", 0,
+              {"warning .*work_within was not tested"});
+    in.expect("run adversary-server --set workload.work_within=5s", 2,
+              {"workload.work_within: leave it out"});
 }
 
 TEST_CASE("incidents: a run lasts until served_within can fail, or says why not") {
@@ -244,7 +328,7 @@ TEST_CASE("incidents: models keep the locks that their real clients keep, and no
           "'fault[1].for=60s'",
           "dynamodb-slow-answers.toml --set service=chubby --set 'fault[1].extra=5s' --set "
           "'fault[1].for=90s'"})
-        in.expect(explore + kept, 0, {" 0 leases expired", "!not tested, because"});
+        in.expect(explore + kept, 0, {" 0 holders were interrupted", "!not tested, because"});
     for (const char* lost :
          {"kubernetes-refused.toml --set 'fault[1].for=80s'", "dynamodb-heartbeat-hangs.toml",
           "chubby-grace.toml --set 'fault[1].for=60s'",

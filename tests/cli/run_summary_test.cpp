@@ -57,7 +57,7 @@ TEST_CASE("run-summary: a client that gives up at a disconnect has no expired le
     expect(lockstep_says("run holder-cut-from-service --story"), 0,
            {"by its clock, the lease expired"});
     expect(lockstep_says("explore " + scenario + " --seeds 1 --set workload.must_survive=false"), 0,
-           {"1 lease expired or was dropped"});
+           {"1 holder was interrupted"});
 }
 
 TEST_CASE("run-summary: other shards do not hide the outage of one") {

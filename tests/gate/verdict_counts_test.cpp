@@ -70,7 +70,7 @@ TEST_CASE("counts: the exported events give the figures of a verdict, also after
                       own["leader_failovers"]),
           fmt::format("mutual exclusion under fencing   in {} runs; fencing had to act", seeds),
           fmt::format("no lost grant                    in {} runs; ", seeds),
-          fmt::format("cost       {} lease", own["leases_lost"]), std::string("\ngate: passed")})
+          fmt::format("cost       {} holder", own["leases_lost"]), std::string("\ngate: passed")})
         CHECK(says(gate, text));
     for (const char* bookkeeping : {"budget", "minimums", "regressions", "--rates"})
         CHECK_FALSE(says(gate, bookkeeping));
@@ -152,18 +152,18 @@ TEST_CASE("counts: copies of a write are no further late writes") {
 
 TEST_CASE("counts: a lease that a pause costs is counted, and that of a dead holder is not") {
     const std::string paused = file("pause-14s");
-    CHECK(
-        says(gate_of_three(paused),
-             "0 leases expired while their holders were alive, with the built-in client library"));
-    CHECK(says(gate_of_three(paused + " --set lease.ttl=10s"), "cost       3 leases"));
+    CHECK(says(
+        gate_of_three(paused),
+        "0 holders were interrupted by the loss of their lock, with the built-in client library"));
+    CHECK(says(gate_of_three(paused + " --set lease.ttl=10s"), "cost       3 holders"));
     CHECK(says(gate_of_three(paused + " --set lease.ttl=10s --set 'fault[1].kind=crash-kill'"),
-               "cost       0 leases"));
+               "cost       0 holders"));
     // The clients of lockstepd stop earlier, as `lease --pauses` assumes.
     CHECK(says(
         gate_of_three(paused + " --set service=lockstepd --set service_settings.client=library"),
-        "3 leases expired while their holders were alive, with the C++ client of lockstepd"));
+        "3 holders were interrupted by the loss of their lock, with the C++ client of lockstepd"));
     CHECK(says(Folder().lockstep_says("explore --seeds 3 --no-out --set lease.ttl=10s " + paused),
-               "cost       3 leases"));
+               "cost       3 holders"));
 }
 
 }  // namespace

@@ -53,6 +53,13 @@ TEST_CASE("commands: lease compares leases with the program's worker") {
     bank.expect(0, "REPAIRED=1", "lease bank --lease 10s --seeds 3", "  held\n");
 }
 
+TEST_CASE("commands: a program's worker has no time without work") {
+    const Bank bank;
+    bank.expect(0, "REPAIRED=1", "lease bank --lease 10s --seeds 1 --json -",
+                "\"longest_without_work_s\":null");
+    bank.expect(2, "", "run calm --set workload.work_within=5s", "work_within: leave it out");
+}
+
 TEST_CASE("commands: explore and gate test the program's worker and its promises", "[long]") {
     const Bank bank;
     bank.expect(1, "", "explore --seeds 50 --no-shrink --no-out", "FENCE-2");

@@ -44,6 +44,8 @@ std::string blame_application(const scenario::Resolved& settings,
 std::string blame_limit(const scenario::Resolved& settings, const properties::Traits& traits) {
     if (traits.setting == properties::Requires::ServedWithin && settings.workload.must_survive)
         return "its holders cannot keep their locks through its faults (workload.must_survive)";
+    if (traits.setting == properties::Requires::ServedWithin && settings.workload.work_within)
+        return "workload.work_within allows too little time for its faults and its lease";
     if (traits.setting == properties::Requires::ServedWithin)
         return "workload.served_within allows no time for its faults and its other workers";
     // No service can answer sooner: a call goes to the leader, on to a follower's disk, and back.

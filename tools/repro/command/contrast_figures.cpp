@@ -44,7 +44,7 @@ struct ContrastColumn {
 constexpr std::array contrast_columns{
     ContrastColumn{"takeover", "takeover",
                    [](const Outcome& o, const ContrastCounts&) { return longest_takeover(o); }},
-    ContrastColumn{"losses", "leases expired",
+    ContrastColumn{"losses", "holders interrupted",
                    [](const Outcome& o, const ContrastCounts&) {
                        return grouped(o.effects[Effect::LeasesLost]);
                    }},

@@ -1,5 +1,6 @@
 // Explains kinds of violations that do not fit the function of their property's family.
 #include "core/base/format.hpp"
+#include "tools/repro/explain/blocked_lock.hpp"
 #include "tools/repro/explain/traces.hpp"
 
 #include <string_view>
@@ -221,6 +222,7 @@ bool tell_own_kind(Telling& t) {
         {Id::Avail1, "renewal-refused", tell_refused_renewal},
         {Id::Avail1, "usually-late", tell_late_answer},
         {Id::Live4, "work-stalls", tell_stalled_work},
+        {Id::Live5, "too-long-without-work", tell_missing_work},
         {Id::Grant2, "false-limit", tell_false_limit},
         {Id::Cost1, "snapshots-to-dead-server", tell_snapshots_to_dead},
         {Id::Cost1, "snapshot-to-healthy-server", tell_needless_snapshot},

@@ -5,7 +5,7 @@
 #include "harness/unused_settings.hpp"
 #include "scenarios/known_systems.hpp"
 #include "scenarios/scenario_values.hpp"
-#include "tools/repro/explain/telling.hpp"
+#include "tools/repro/explain/blocked_lock.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -26,7 +26,8 @@ Place last_request(const Telling& t) {
     return nowhere;
 }
 
-/// Returns where a server or the answer to a release showed that the hold had ended.
+}  // namespace
+
 Place known_end(const Telling& t, const HoldTale& hold) {
     for (Place place = hold.told; place <= t.at && place < hold.freed; ++place) {
         const auto* returned = t.log.event<events::ReleaseReturned>(place);
@@ -37,7 +38,6 @@ Place known_end(const Telling& t, const HoldTale& hold) {
     return hold.freed;
 }
 
-/// Looks for a holder whose work is stalled, while its library keeps the lease alive.
 void blame_hung_work(Telling& t, const HoldTale& hold) {
     const auto stall = std::ranges::find_if(t.log.pauses(), [&](const PauseTale& pause) {
         return pause.process == hold.client && pause.strand > 0 && pause.from <= t.at &&
@@ -59,13 +59,6 @@ void blame_hung_work(Telling& t, const HoldTale& hold) {
     t.decide(stall->from);
 }
 
-/// How long a service waits before it frees a lock that its holder has not released.
-struct Reserve {
-    std::int64_t leases = 1;
-    Duration lock_delay;
-    Duration retry;  ///< how often waiting clients retry during `lock_delay`
-};
-
 Reserve reserve_of(const Telling& t) {
     Reserve reserve;
     if (const systems::System* system = systems::find(t.settings.service)) {
@@ -86,8 +79,6 @@ Reserve reserve_of(const Telling& t) {
     return reserve;
 }
 
-/// Returns a sentence that says how long the service waits before it frees an unreleased lock. The
-/// sentence starts with a space. Returns "" in the usual case: one TTL and no lock delay.
 std::string reserve_text(const Telling& t, const Reserve& reserve) {
     if (reserve.leases == 1 && reserve.lock_delay == Duration{}) return "";
     std::string text = fmt::format(" Without a release, the service waits for {} of {}",
@@ -99,6 +90,8 @@ std::string reserve_text(const Telling& t, const Reserve& reserve) {
         text += ", and then for the lock delay of " + span_in_seconds(reserve.lock_delay);
     return text + ".";
 }
+
+namespace {
 
 /// Explains a failure in which the lock was free, but `waiter` never got it. `freed` is the log
 /// position at which the lock became free.
@@ -132,6 +125,8 @@ void blame_last_hold(Telling& t, const HoldTale& hold, sim::ProcessId waiter) {
     t.about(hold);
     if (const Place freed = known_end(t, hold); freed <= t.at) {
         blame_free_lock(t, hold, freed, waiter);
+    } else if (blame_restarted_lease(t, hold, t.at)) {
+        return;
     } else if (hold.told > t.at) {
         t.pivot = fmt::format("{} was granted to {} at {}, but this client did not learn of it.",
                               lock, holder, t.words.when(began));

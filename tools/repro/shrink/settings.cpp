@@ -97,6 +97,7 @@ constexpr Plain plain_settings[] = {
      }},
     {"waits of any length",
      [](Scenario& s, const Scenario& d) { s.workload.served_within = d.workload.served_within; }},
+    {"any time without work", [](Scenario& s, const Scenario&) { s.workload.work_within.reset(); }},
     {"holders may lose their locks",
      [](Scenario& s, const Scenario&) { s.workload.must_survive = false; }},
     {"no audits", [](Scenario& s, const Scenario&) { s.run.audits = false; }},
