@@ -5,11 +5,14 @@
 #include "harness/services.hpp"
 #include "tests/lease/lease_program.hpp"
 #include "tests/support/catch.hpp"
+#include "tools/lease/scenario/fault_shifts.hpp"
 #include "tools/lease/scenario/row_runs.hpp"
+#include "tools/lease/scenario/scenario_sweep.hpp"
 
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <cmath>
 #include <set>
 #include <string>
 #include <vector>
@@ -116,6 +119,103 @@ TEST_CASE("lease-axes: a pause of 50 s costs about half of the leases of 60 s") 
     CHECK(exact.says("cover only that timing"));
 }
 
+TEST_CASE("lease-axes: a pause after an earlier pause meets the whole renewal cycle") {
+    const Cases in;
+    const Advice swept = sweep(
+        in, fmt::format("two-pauses.toml --lease 28s,30s,32s,34s --seeds {}", few_or_all(30, 200)));
+    REQUIRE(swept.report.at("rows").size() == 4);
+    for (const json& row : swept.report.at("rows")) {
+        const double lease = row.at("lease_s");
+        INFO(lease << " s");
+        const double share = older_than(lease * 0.99 - 0.05 - 25, lease / 3);
+        CHECK(std::abs(row["leases_lost_per_run"]["value"].get<double>() - share) <
+              few_or_all(0.15, 0.06));
+    }
+    CHECK_FALSE(swept.says("only one point"));
+}
+
+TEST_CASE("lease-axes: a crash after a restart meets the whole renewal cycle") {
+    const Cases in;
+    const Advice swept =
+        sweep(in, fmt::format("restart-then-crash.toml --lease 12s,20s,28s,34s --seeds {}",
+                              few_or_all(30, 200)));
+    REQUIRE(swept.report.at("rows").size() == 4);
+    for (const json& row : swept.report.at("rows")) {
+        const double lease = row.at("lease_s");
+        const double interval = lease / 3;
+        INFO(lease << " s");
+        CHECK(std::abs(row["takeover_median_s"]["value"].get<double>() -
+                       (lease - age_exceeded_by(0.5, interval))) <
+              interval * few_or_all(0.15, 0.06));
+        // Some crash comes right after a renewal, and up to a period after the last write.
+        const double longest = row.at("longest_without_work_s");
+        CHECK(longest > lease - interval / 10);
+        CHECK(longest < lease + 1.1);
+    }
+}
+
+TEST_CASE("lease-axes: only a gap of over 10 s grows, and by less than a renewal interval") {
+    const auto scenario = harness::load_scenario("lease-middle", {"fault[3].at=43s"}).value();
+    std::set<Duration> growths;
+    for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+        const scenario::Scenario plain = lease::with_setting(scenario, seed, {seconds(30)});
+        scenario::Scenario wider = plain;
+        lease::widen_gaps(wider, seed, seconds(10));
+        Duration shift;
+        for (std::size_t i = 0; i < plain.faults.size(); ++i) {
+            const Duration growth = wider.faults[i].start - plain.faults[i].start - shift;
+            shift += growth;
+            CHECK(wider.faults[i].duration == plain.faults[i].duration);
+            // The third fault begins exactly 10 s after the end of the second.
+            CHECK((growth > Duration{}) == (i != 0 && i != 2));
+            CHECK(growth < seconds(10));
+            if (i == 1) growths.insert(growth);
+        }
+        CHECK(wider.run.faults_for == plain.run.faults_for + shift);
+    }
+    CHECK(growths.size() == 20);
+}
+
+TEST_CASE("lease-axes: the table names each fault that keeps its distance") {
+    const Cases in;
+    const std::string question = "two-pauses.toml --lease 30s --seeds 2 --set 'fault[2].at=42s'";
+    CHECK(sweep(in, question)
+              .says("So fault[2] (pause) may have met only one point of the renewal cycle"));
+    CHECK_FALSE(sweep(in, question + " --set run.exact_times=true").says("fault[2]"));
+    const auto exact =
+        harness::load_scenario(in.path() + "/two-pauses.toml", {"run.exact_times=true"}).value();
+    lease::LeaseRow row{{{seconds(30)}, {}, ""}, {exact.name, {}}};
+    row.client = {seconds(10), seconds(29), seconds(10)};
+    CHECK((lease::run_of(exact, row, 3).faults == exact.faults));
+}
+
+TEST_CASE("lease-axes: a long lease blocks the lock after a partition, in each output") {
+    const Cases in;
+    const Advice swept =
+        sweep(in, fmt::format("split.toml --lease 5s,15s,60s --seeds {} --csv l.csv --html l.html",
+                              few_or_all(3, 20)));
+    const std::vector<double> longest = column(swept, "longest_without_work_s");
+    CHECK(longest[0] + 5 < longest[1]);
+    CHECK(longest[1] + 3 < longest[2]);
+    CHECK(longest[2] > 23);  // the partition lasts for 25 s
+    CHECK(longest[2] < 35);
+    CHECK(swept.says("interrupted"));
+    CHECK_FALSE(swept.says("expired"));
+    CHECK(swept.says(fmt::format(" {:.1f} s ", longest[2])));
+    CHECK(program::says({0, in.read("l.html")}, fmt::format("<td>{:.1f} s</td>", longest[2])));
+    CHECK(program::says({0, in.read("l.csv")}, ",remarks,longest_without_work_s"));
+    CHECK(program::says({0, in.read("l.csv")}, fmt::format(",{:.9g}", longest[2])));
+}
+
+TEST_CASE("lease-axes: no cell of the CSV looks like a formula") {
+    const Cases in;
+    sweep(in, "four-faults --seeds 1 --lease 10s,40s --renew lease-30s --csv l.csv");
+    const std::string csv = in.read("l.csv");
+    CHECK(csv.find("\n10,,") != std::string::npos);
+    CHECK(csv.find("\"with this lease, --renew") != std::string::npos);
+    for (const char* sign : {",-", ",\"-"}) CHECK(csv.find(sign) == std::string::npos);
+}
+
 TEST_CASE("lease-axes: shifted faults keep their lengths and distances") {
     for (const char* name : {"four-faults", "chaos"}) {
         const auto scenario = harness::load_scenario(name, {}).value();
@@ -190,9 +290,9 @@ TEST_CASE("lease-axes: each figure shows what it rests on") {
     CHECK(few.says("A p99 needs 100 takeovers"));
     CHECK(few.says(fmt::format(" {} {:.1f} s - ", row.at("holder_crashes").get<int>(),
                                row["takeover_median_s"]["value"].get<double>())));
-    // The table and the plot both count expired leases over the same number of runs.
+    // The table and the plot both count interrupted holders over the same number of runs.
     CHECK(few.says("in 4 runs"));
-    CHECK(program::says({0, in.read("p/losses.svg")}, "leases expired in 4 runs"));
+    CHECK(program::says({0, in.read("p/losses.svg")}, "holders interrupted in 4 runs"));
     CHECK(program::says({0, in.read("p/losses.svg")},
                         fmt::format("lease 2 s: {}<", row.at("leases_lost").get<int>())));
 

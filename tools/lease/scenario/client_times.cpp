@@ -4,7 +4,9 @@
 #include "scenarios/world/recorder.hpp"
 
 #include <algorithm>
+#include <numeric>
 #include <variant>
+#include <vector>
 
 namespace lockstep::lease {
 namespace {
@@ -19,7 +21,7 @@ public:
         } else if (std::holds_alternative<events::LossTold>(event)) {
             stops(stamp.at);
         } else if (std::holds_alternative<events::RenewalSent>(event) && granted_ && !is_cut_off_) {
-            if (renewed_) longest_gap_ = std::max(longest_gap_, stamp.at - *renewed_);
+            if (renewed_) gaps_.push_back(stamp.at - *renewed_);
             renewed_ = stamp.at;
         }
     }
@@ -31,8 +33,12 @@ public:
             stops(stamp.at);
     }
 
-    /// Both are zero if the run has not shown them.
-    Duration longest_gap() const { return longest_gap_; }
+    /// Each is zero if the run has not shown it.
+    Duration longest_gap() const { return gaps_.empty() ? Duration{} : std::ranges::max(gaps_); }
+    Duration mean_gap() const {
+        return std::accumulate(gaps_.begin(), gaps_.end(), Duration{}) /
+               std::max<std::int64_t>(1, std::ssize(gaps_));
+    }
     Duration deadline() const { return deadline_; }
 
 private:
@@ -42,7 +48,7 @@ private:
     std::optional<sim::SimTime> granted_;
     std::optional<sim::SimTime> renewed_;  ///< the last time before the cut
     bool is_cut_off_ = false;
-    Duration longest_gap_;
+    std::vector<Duration> gaps_;  ///< between renewals
     Duration deadline_;
 };
 
@@ -87,7 +93,8 @@ harness::Outcome watch_client(const scenario::Scenario& pinned) {
     const Duration setting = harness::resolve(pinned, 1).renew_every;
     const bool follows_setting =
         watch.longest_gap() <= setting && watch.longest_gap() >= setting * 4 / 5;
-    outcome.measured = {(follows_setting ? setting : watch.longest_gap()).ns, watch.deadline().ns};
+    outcome.measured = {(follows_setting ? setting : watch.longest_gap()).ns, watch.deadline().ns,
+                        watch.mean_gap().ns};
     return outcome;
 }
 
@@ -96,7 +103,7 @@ ClientTimes client_times_in(const harness::Outcome& watched) {
         if (i >= watched.measured.size() || watched.measured[i] == 0) return std::nullopt;
         return milliseconds((watched.measured[i] + million / 2) / million);
     };
-    return {time(0), time(1)};
+    return {time(0), time(1), time(2)};
 }
 
 }  // namespace lockstep::lease

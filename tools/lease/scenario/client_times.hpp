@@ -14,6 +14,9 @@ struct ClientTimes {
     std::optional<Duration> renewal;  ///< the interval; absent if the client reported no renewal
     /// From its last renewal until it gave the lock up. Absent if it went on working.
     std::optional<Duration> deadline;
+    /// The average time between two renewals. It is shorter than `renewal` if the client renews a
+    /// little early at random.
+    std::optional<Duration> mean_renewal = {};
 };
 
 /// Makes that run with the service and the lease of the scenario, which must draw nothing.

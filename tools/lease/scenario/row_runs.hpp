@@ -27,15 +27,4 @@ struct RowSetting {
 scenario::Scenario with_setting(const scenario::Scenario& scenario, std::uint64_t seed,
                                 const RowSetting& setting);
 
-/// True if the scenario has faults that shift_faults() may delay. False if the faults must keep
-/// their exact times, for example in a saved failing run.
-bool shifts_faults(const scenario::Scenario& scenario);
-
-/// Delays all faults and operations by the same amount, which depends on the seed. `cycle` is the
-/// renewal interval.
-///
-/// Without this delay, a fault with a fixed time would hit the same moment between two renewals in
-/// every run, because sessions always open right after the first election.
-void shift_faults(scenario::Scenario& pinned, std::uint64_t seed, Duration cycle);
-
 }  // namespace lockstep::lease

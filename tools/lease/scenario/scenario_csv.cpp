@@ -5,6 +5,7 @@
 #include "tools/lease/scenario/scenario_figures.hpp"
 #include "tools/lease/scenario/scenario_report.hpp"
 
+#include <cctype>
 #include <cmath>
 
 namespace lockstep::lease {
@@ -20,7 +21,9 @@ std::string csv_of(Duration time) {
     return csv_of(in_seconds(time));
 }
 std::string csv_of(const std::string& text) {
-    std::string quoted;
+    // A spreadsheet takes a cell that begins with a sign such as - or = for a formula.
+    const bool is_plain = text.empty() || std::isalnum(static_cast<unsigned char>(text[0])) != 0;
+    std::string quoted = is_plain ? "" : "note: ";
     for (const char c : harness::printable(text)) quoted += c == '"' ? "\"\"" : std::string(1, c);
     return text.empty() ? "" : '"' + quoted + '"';
 }
@@ -41,7 +44,8 @@ std::string scenario_csv(const ScenarioSweep& sweep) {
         "lease_s,renewal_s,deadline_s,runs,leases_lost,leases_lost_per_run,leases_lost_per_run_low,"
         "leases_lost_per_run_high,late_writes_refused,holder_crashes,takeover_median_s,"
         "takeover_median_s_low,takeover_median_s_high,takeover_p99_s,takeover_p99_s_low,"
-        "takeover_p99_s_high,renewals_per_minute,promises,broken_runs,refused,remarks\n";
+        "takeover_p99_s_high,renewals_per_minute,promises,broken_runs,refused,remarks,longest_"
+        "without_work_s\n";
     for (const LeaseRow& row : sweep.rows) {
         const RowFigures figures = figures_of(sweep, row);
         const std::vector<std::string> cells{csv_of(row.setting.lease),
@@ -58,7 +62,8 @@ std::string scenario_csv(const ScenarioSweep& sweep) {
                                              csv_of(figures.promises),
                                              csv_of(row.broken_runs),
                                              csv_of(row.refusal),
-                                             csv_of(joined(row_remarks(sweep, row), " "))};
+                                             csv_of(joined(row_remarks(sweep, row), " ")),
+                                             csv_of(figures.without_work)};
         out += joined(cells, ",") + "\n";
     }
     return out;

@@ -11,6 +11,7 @@
 #include "scenarios/scenario_values.hpp"
 #include "sim/fault_traits.hpp"
 #include "tools/lease/model/statistics.hpp"
+#include "tools/lease/scenario/fault_shifts.hpp"
 
 #include <algorithm>
 #include <array>
@@ -153,6 +154,19 @@ void add_missed_faults(const ScenarioSweep& sweep, std::span<const harness::Tall
     }
 }
 
+void add_close_faults(const ScenarioSweep& sweep, std::vector<std::string>& notes) {
+    if (sweep.close_faults.empty() || std::ranges::none_of(sweep.rows, reports_renewals)) return;
+    std::vector<std::string> names;
+    names.reserve(sweep.close_faults.size());
+    for (const std::size_t i : sweep.close_faults)
+        names.push_back(
+            fmt::format("fault[{}] ({})", i + 1, sim::to_string(sweep.scenario.faults.at(i).kind)));
+    notes.push_back(fmt::format(
+        "A fault that begins during another, or at most {} after it, keeps its distance. So {} may "
+        "have met only one point of the renewal cycle.",
+        harness::span_text(close_gap), joined(names)));
+}
+
 void add_notes_on_takeovers(const ScenarioSweep& sweep, std::vector<std::string>& notes) {
     std::vector<std::string> without_crash;
     bool has_few = false;
@@ -222,13 +236,14 @@ RowFigures figures_of(const ScenarioSweep& sweep, const LeaseRow& row) {
     if (const double time = in_seconds(row.tally.figures().measured);
         time > 0 && reports_renewals(row))
         figures.renewals_a_minute = static_cast<double>(effects[Effect::Renewals]) * 60 / time;
+    if (const auto& gap = row.tally.figures().without_work) figures.without_work = gap->length;
     figures.promises = promises_text(row);
     return figures;
 }
 
 std::optional<Duration> renewal_shown(const LeaseRow& row) {
     if (Duration asked; !row.refusal.empty() && !scenario::parse(row.setting.renewal_value, asked))
-        return asked;
+        return asked.ns > 0 ? std::optional(asked) : std::nullopt;
     return row.client.renewal;
 }
 
@@ -242,10 +257,11 @@ std::vector<std::string> sweep_notes(const ScenarioSweep& sweep) {
         notes.emplace_back(
             "With run.exact_times, the faults are not shifted, so the figures cover only that "
             "timing. At another point between two renewals, a fault may cost far more or less.");
+    add_close_faults(sweep, notes);
     if (!sweep.left_out.empty()) notes.push_back(sweep.left_out);
     if (in_all_rows(sweep, Effect::LeasesLostOfFaultTime) == 0)
         notes.push_back(fmt::format(
-            R"(No living holder's lease expired. That needs a {}"gc-pause" or "partition" with aim = "holder".)",
+            R"(No holder was interrupted. That needs a {}"gc-pause" or "partition" with aim = "holder".)",
             can_lose_leases(sweep) ? "shorter lease, or a longer " : ""));
     else if (!can_refuse_writes(sweep))
         notes.emplace_back(
@@ -256,6 +272,10 @@ std::vector<std::string> sweep_notes(const ScenarioSweep& sweep) {
             "\"holder\", "
             "which outlasts the lease.");
     add_notes_on_takeovers(sweep, notes);
+    if (!sweep.scenario.workload.worker.empty())
+        notes.emplace_back(
+            "There is no time without work, because Lockstep does not know what your worker's work "
+            "is.");
     add_notes_on_renewals(sweep, notes);
     if (std::ranges::any_of(sweep.scenario.draws, [](const scenario::Choice& drawn) {
             return drawn.key != "lease.ttl" &&

@@ -5,6 +5,7 @@
 #include "harness/verdict/result_lines.hpp"
 #include "support/text/json_writer.hpp"
 #include "tools/lease/model/statistics.hpp"
+#include "tools/lease/scenario/fault_shifts.hpp"
 #include "tools/lease/scenario/row_remarks.hpp"
 #include "tools/lease/scenario/scenario_figures.hpp"
 #include "tools/lease/scenario/scenario_report.hpp"
@@ -63,6 +64,7 @@ std::string row_json(const ScenarioSweep& sweep, const LeaseRow& row) {
         .number("holder_crashes", std::uint64_t{row.takeovers.size()})
         .raw("takeover_median_s", json_of(figures.takeover_median))
         .raw("takeover_p99_s", json_of(p99))
+        .raw("longest_without_work_s", json_of(figures.without_work))
         .raw("renewals_per_minute", json_of(figures.renewals_a_minute))
         .raw("promises", json_of(figures.promises))
         .number("broken_runs", row.broken_runs)

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
+#include <functional>
 #include <map>
 #include <set>
 #include <utility>
@@ -33,11 +34,13 @@ bool has_renewals_on_x(const ScenarioSweep& sweep) {
     return renewals.size() > leases.size();
 }
 
-Curves curves_of(const ScenarioSweep& sweep, std::optional<Estimate> RowFigures::* figure,
-                 double factor = 1) {
+/// `figure` returns the estimate in a row's figures, or std::nullopt.
+template <class Figure>
+Curves curves_of(const ScenarioSweep& sweep, Figure figure, double factor = 1) {
     Curves curves;
     for (const LeaseRow& row : sweep.rows) {
-        const std::optional<Estimate> estimate = figures_of(sweep, row).*figure;
+        const RowFigures figures = figures_of(sweep, row);
+        const std::optional<Estimate> estimate = std::invoke(figure, figures);
         if (!estimate) continue;
         double x = in_seconds(row.setting.lease);
         double other = in_seconds(row.listed_renewal.value_or(Duration{}));
@@ -132,6 +135,7 @@ private:
     }
 
     void draw_interval(Place at, const Interval& interval) {
+        if (interval.low == interval.high) return;
         if (std::isfinite(interval.high)) return draw_whisker(canvas_, frame_, at.x, interval);
         has_arrows_ = true;
         // The confidence interval has no upper end, so draw an arrow. A long arrow could hide a
@@ -149,16 +153,17 @@ private:
 };
 
 Drawing losses_plot(const ScenarioSweep& sweep, const Curves& losses) {
-    Drawing plot{"losses",
-                 "Leases that expired while their holders lived",
-                 "A lease expires if its holder cannot renew it in time. The thin bars are 95% "
-                 "intervals, which more --seeds make narrower.",
-                 plot_width,
-                 plot_height,
-                 {}};
+    Drawing plot{
+        "losses",
+        "Holders that were interrupted",
+        "A living holder must stop if it cannot renew its lease in time. The thin bars are 95% "
+        "intervals, which more --seeds make narrower.",
+        plot_width,
+        plot_height,
+        {}};
     SweepPlot drawn(sweep, plot);
     drawn.make_room_for(losses);
-    drawn.draw_frame("leases expired " + base_of_counts(sweep), false);
+    drawn.draw_frame("holders interrupted " + base_of_counts(sweep), false);
     if (!drawn.draw_lines(losses)) Legend(plot.canvas).add(Legend::Sign::Whisker, "95% interval");
     drawn.draw_marks(losses, true);
     return plot;
@@ -190,6 +195,30 @@ Drawing takeover_plot(const ScenarioSweep& sweep, const Curves& median, const Cu
     return plot;
 }
 
+/// The longest of all runs has no confidence interval.
+std::optional<Estimate> longest_gap_of(const RowFigures& figures) {
+    if (!figures.without_work || figures.without_work->ns == 0) return std::nullopt;
+    const double longest = in_seconds(*figures.without_work);
+    return Estimate{longest, {longest, longest}};
+}
+
+Drawing work_plot(const ScenarioSweep& sweep, const Curves& longest) {
+    Drawing plot{
+        "without-work",
+        "The longest time without work",
+        "It lies between two accepted writes or calls. Faults, elections and leases count, "
+        "but the workload's own hold, think time and period do not.",
+        plot_width,
+        plot_height,
+        {}};
+    SweepPlot drawn(sweep, plot);
+    drawn.make_room_for(longest);
+    drawn.draw_frame("most seconds without work " + base_of_counts(sweep), true);
+    drawn.draw_lines(longest);
+    drawn.draw_marks(longest, true);
+    return plot;
+}
+
 }  // namespace
 
 std::vector<Drawing> scenario_drawings(const ScenarioSweep& sweep) {
@@ -200,6 +229,8 @@ std::vector<Drawing> scenario_drawings(const ScenarioSweep& sweep) {
         plots.push_back(losses_plot(sweep, losses));
     if (const Curves median = curves_of(sweep, &RowFigures::takeover_median); !median.empty())
         plots.push_back(takeover_plot(sweep, median, curves_of(sweep, &RowFigures::takeover_p99)));
+    if (const Curves longest = curves_of(sweep, longest_gap_of); !longest.empty())
+        plots.push_back(work_plot(sweep, longest));
     return plots;
 }
 

@@ -7,6 +7,7 @@
 #include "support/text/html.hpp"
 #include "tools/lease/model/statistics.hpp"
 #include "tools/lease/page/page_style.hpp"
+#include "tools/lease/scenario/fault_shifts.hpp"
 #include "tools/lease/scenario/row_remarks.hpp"
 #include "tools/lease/scenario/scenario_figures.hpp"
 
@@ -20,20 +21,23 @@ namespace {
 using harness::escaped;
 using harness::grouped;
 
-constexpr std::size_t sweep_columns = 10;
+constexpr std::size_t sweep_columns = 11;
 using Cells = std::array<std::string, sweep_columns>;
 
-/// The two lines above the table.
-std::array<Cells, 2> headings(const ScenarioSweep& sweep) {
-    return {{{"", "renews", "", "leases expired", "late writes", "takeovers", "", "", "renewals",
-              "both"},
+/// The lines above the table.
+std::array<Cells, 3> headings(const ScenarioSweep& sweep) {
+    return {{{"", "", "", "holders", "late", "", "", "", "", "", ""},
+             {"", "renews", "", "interrupted", "writes", "takeovers", "", "", "longest time",
+              "renewals", "both"},
              {"lease", "every", "deadline", base_of_counts(sweep), "refused", "counted", "median",
-              "p99", "a minute", "promises"}}};
+              "p99", "without work", "a minute", "promises"}}};
 }
 
 constexpr std::array legend{
-    "A holder that cannot renew stops at its deadline. \"Expired\" counts only living holders.",
+    "A holder that cannot renew stops at its deadline. \"Interrupted\" counts only living holders.",
     "A takeover lasts from a holder's crash to the next grant. Some runs may have no takeover.",
+    "The time without work lies between two accepted writes or calls, less the workload's own "
+    "times.",
     "Renewals include retries, and those of workers that wait for the lock.",
     "The promises are mutual exclusion under fencing, and no lost grant."};
 
@@ -41,15 +45,20 @@ std::string hundredths(double seconds) {
     return fmt::format("{:g} s", std::round(seconds * 100) / 100);
 }
 
+std::string tenths(double seconds) {
+    return fmt::format("{:.{}f} s", seconds, seconds < 1 ? 2 : 1);
+}
+
 Cells cells_of(const ScenarioSweep& sweep, const LeaseRow& row) {
     const std::string lease = fmt::format("{:g} s", in_seconds(row.setting.lease));
     const std::optional<Duration> interval = renewal_shown(row);
     const std::string renewal = interval ? hundredths(in_seconds(*interval)) : "-";
-    if (!row.refusal.empty()) return {lease, renewal, "-", "-", "-", "-", "-", "-", "-", "not run"};
+    if (!row.refusal.empty())
+        return {lease, renewal, "-", "-", "-", "-", "-", "-", "-", "-", "not run"};
     const RowFigures figures = figures_of(sweep, row);
     const auto count = [](std::optional<std::uint64_t> n) { return n ? grouped(*n) : "-"; };
-    const auto takeover = [](const std::optional<Estimate>& time) -> std::string {
-        return time ? fmt::format("{:.{}f} s", time->value, time->value < 1 ? 2 : 1) : "-";
+    const auto takeover = [](const std::optional<Estimate>& time) {
+        return time ? tenths(time->value) : "-";
     };
     return {lease,
             renewal,
@@ -59,6 +68,7 @@ Cells cells_of(const ScenarioSweep& sweep, const LeaseRow& row) {
             grouped(row.takeovers.size()),
             takeover(figures.takeover_median),
             takeover(figures.takeover_p99),
+            figures.without_work ? tenths(in_seconds(*figures.without_work)) : "-",
             figures.renewals_a_minute ? fmt::format("{:.1f}", *figures.renewals_a_minute) : "-",
             figures.promises};
 }
@@ -87,9 +97,10 @@ std::vector<const LeaseRow*> failures_to_show(const ScenarioSweep& sweep, bool a
 
 std::string html_table(const ScenarioSweep& sweep) {
     std::string out = R"(<div class="scroll" tabindex="0"><table><thead><tr>)";
+    const auto lines = headings(sweep);
     for (std::size_t i = 0; i < sweep_columns; ++i)
-        out +=
-            fmt::format("<th>{}<br/>{}</th>", headings(sweep)[0].at(i), headings(sweep)[1].at(i));
+        out += fmt::format("<th>{}{}{}<br/>{}</th>", lines[0].at(i),
+                           lines[0].at(i).empty() ? "" : " ", lines[1].at(i), lines[2].at(i));
     out += "</tr></thead><tbody>\n";
     for (const LeaseRow& row : sweep.rows) {
         const Cells cells = cells_of(sweep, row);

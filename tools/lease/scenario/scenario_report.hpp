@@ -16,7 +16,8 @@ std::string scenario_page(const ScenarioSweep& sweep);
 std::string scenario_csv(const ScenarioSweep& sweep);
 std::string scenario_json(const ScenarioSweep& sweep, const std::string& version);
 
-/// Plots expired leases and takeovers. Leaves out a plot that has no data.
+/// Plots interrupted holders, takeovers and the time without work. Leaves out a plot that has no
+/// data.
 std::vector<Drawing> scenario_drawings(const ScenarioSweep& sweep);
 
 }  // namespace lockstep::lease

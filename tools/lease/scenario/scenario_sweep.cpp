@@ -3,6 +3,7 @@
 #include "harness/effects.hpp"
 #include "harness/verdict/exercise.hpp"
 #include "tools/lease/model/statistics.hpp"
+#include "tools/lease/scenario/fault_shifts.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -35,6 +36,11 @@ Scenario run_of(const Scenario& scenario, const LeaseRow& row, std::uint64_t see
     const auto renewal =
         is_drawn && run.lease.renew_every ? run.lease.renew_every : row.client.renewal;
     shift_faults(run, seed, renewal.value_or(row.setting.lease));
+    // A gap may grow by only one interval. That covers the cycle evenly only with its true length.
+    if (renewal && row.client.renewal && row.client.mean_renewal)
+        widen_gaps(
+            run, seed,
+            *renewal / 1'000 * (row.client.mean_renewal->ns * 1'000 / row.client.renewal->ns));
     return run;
 }
 
@@ -63,6 +69,7 @@ Result<ScenarioSweep> sweep_scenario(
     if (!demands) return demands.error();
 
     ScenarioSweep sweep{scenario, seeds, planned.value().left_out};
+    sweep.close_faults = close_faults(scenario, seeds);
     std::vector<std::size_t> accepted;
     for (const PlannedRow& row : planned.value().rows) {
         if (row.refusal.empty()) accepted.push_back(sweep.rows.size());

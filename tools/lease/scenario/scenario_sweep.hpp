@@ -7,9 +7,11 @@
 #include "tools/lease/scenario/client_times.hpp"
 #include "tools/lease/scenario/sweep_rows.hpp"
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -40,6 +42,9 @@ struct ScenarioSweep {
     std::vector<LeaseRow> rows = {};
     harness::Exploration exploration = {};
     std::string command = {};  ///< that repeats the sweep; its caller sets it
+    /// The positions in Scenario::faults of the faults that keep their distance from an earlier
+    /// one.
+    std::set<std::size_t> close_faults = {};
 };
 
 /// Returns the scenario to run for this row and seed. The caller must have filled in `row.client`.

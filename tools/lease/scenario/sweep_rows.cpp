@@ -142,7 +142,7 @@ private:
                                span_text(nearest));
         }
         if (Duration renewal; !scenario::parse(setting.renewal_value, renewal) && renewal.ns <= 0)
-            return "--renew leaves no time between two renewals";
+            return "with this lease, --renew leaves no time between two renewals";
         for (std::uint64_t seed = 1; seed <= seeds_to_check_; ++seed)
             if (std::string why = refusal_of_run(with_setting(scenario_, seed, setting));
                 !why.empty())
