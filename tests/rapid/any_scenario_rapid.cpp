@@ -19,6 +19,7 @@
 #include "harness/verdict/promises.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/rapid/scenarios.hpp"
+#include "tests/second_judge/recount.hpp"
 #include "tests/second_judge/second_judge.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/effort.hpp"
@@ -96,8 +97,9 @@ bool must_pass(const Scenario& scenario, const Outcome& outcome) {
                                 : run.resource != scenario::ResourceKind::Mailer;
     return harness::is_own_service(run.service) && is_guarded &&
            run.workload.mistake == scenario::Mistake::None && !run.workload.served_within &&
-           !run.workload.must_survive && run.slack >= scenario::RunSettings().slack &&
-           !may_be_overloaded(run) && has_sound_machines(outcome);
+           !run.workload.work_within && !run.workload.must_survive &&
+           run.slack >= scenario::RunSettings().slack && !may_be_overloaded(run) &&
+           has_sound_machines(outcome);
 }
 
 /// An inconclusive run is no false failure.
@@ -144,6 +146,44 @@ std::string complaint_about_pass(const second_judge::Findings& found, const scen
     return found.has_workers && !found.anybody_got_a_lock
                ? "passed without a grant: no worker got a lock"
                : "";
+}
+
+/// Returns the times that the manual calls the workload's own.
+second_judge::OwnTimes own_times(const scenario::Resolved& run) {
+    using enum scenario::WorkloadKind;
+    const scenario::Workload& workload = run.workload;
+    const Duration hold = workload.kind == Election ? workload.period : workload.hold.max;
+    Duration rest =
+        workload.kind == Cron || workload.kind == Herd ? workload.period : workload.think.max;
+    if (workload.kind == Cron && run.resource == scenario::ResourceKind::Endpoint) rest += rest / 4;
+    if (workload.kind == Drain) rest += workload.drain;
+    if (workload.mistake == scenario::Mistake::ReleasesEarly) rest += hold;
+    return {hold.ns, rest.ns,
+            run.locks.size() == 1 || workload.kind == Election || workload.kind == Herd};
+}
+
+/// Holds two figures of `run --json` against those that the second judge counts in the events.
+std::string complaint_about_figures(const scenario::Resolved& run, const Outcome& outcome,
+                                    const nlohmann::json& report, ExitCode code) {
+    if (outcome.end != End::Finished || outcome.figures.runs == 0 || run.clients.empty()) return "";
+    second_judge::Recount recount;
+    harness::event_lines(outcome, run.plan, [&](std::string_view line) { recount.read(line); });
+    const second_judge::Bounds gap = recount.without_work(own_times(run));
+    const std::int64_t shown = report.at("figures").at("without_work").at("longest_ns");
+    if (!gap.contains(shown))
+        return fmt::format("time without work: {} ns, but the events show {} to {}", shown,
+                           gap.least, gap.most);
+    if (code == ExitCode::AsExpected &&
+        gap.least > run.workload.work_within.value_or(Duration::max()).ns)
+        return fmt::format("passed beyond work_within: {} ns", gap.least);
+    const second_judge::Bounds holders = harness::find_service(run.service)->face.excludes
+                                             ? recount.interrupted_holders()
+                                             : second_judge::Bounds();
+    const std::int64_t counted = report.at("counts").at("leases_lost");
+    return holders.contains(counted)
+               ? ""
+               : fmt::format("interrupted holders: {}, but the events show {} to {}", counted,
+                             holders.least, holders.most);
 }
 
 std::vector<std::uint64_t> events_of(const Outcome& outcome) {
@@ -291,11 +331,13 @@ private:
             !found.late_write.empty(),
             found.longest_wait > run.workload.served_within.value_or(Duration::max()).ns,
             found.has_workers && !found.anybody_got_a_lock};
-        answer.end_detail = complaint_about_pass(
-            found, run,
-            nlohmann::json::parse(harness::outcome_json(outcome, demands, {path, {}}, {})), code);
+        const auto report =
+            nlohmann::json::parse(harness::outcome_json(outcome, demands, {path, {}}, {}));
+        answer.end_detail = complaint_about_pass(found, run, report, code);
         if (has_planted_bug()) return answer;
         if (answer.end_detail.empty()) answer.end_detail = failure;
+        if (answer.end_detail.empty())
+            answer.end_detail = complaint_about_figures(run, outcome, report, code);
         if (answer.end_detail.empty())
             answer.end_detail = complaint_about_warnings(scenario, path, outcome);
         return answer;

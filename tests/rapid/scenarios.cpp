@@ -174,6 +174,7 @@ void FileDrawer::add_risky_settings(ScenarioFile& file) {
     sometimes(2, "cluster.clients", {"1", "3", "4"});
     sometimes(2, "workload.hold", {"\"1s..2s\"", "\"3s..12s\""});
     sometimes(2, "workload.served_within", {"\"5s\"", "\"12s\"", "\"25s\""});
+    sometimes(4, "workload.work_within", {"\"3s\"", "\"12s\""});
     sometimes(6, "workload.kind", {"\"election\"", "\"append\"", "\"herd\"", "\"drain\""});
     sometimes(8, "workload.mistake", {"\"never-checks\""});
     sometimes(8, "cluster.locks", {"2"});

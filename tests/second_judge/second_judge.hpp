@@ -1,5 +1,7 @@
 #pragma once
 
+#include "tests/second_judge/event.hpp"
+
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -13,8 +15,6 @@
 /// the manual, and uses no code of Lockstep, so that it does not share the checkers' mistakes. It
 /// knows no excuse. Where the events leave a doubt, it assumes that no harm was done.
 namespace lockstep::second_judge {
-
-using Nanoseconds = std::int64_t;
 
 /// What the scenario promises to its holders.
 struct Terms {
@@ -48,10 +48,6 @@ public:
     Findings finish();
 
 private:
-    class Event;
-    /// A shard and a number. Each shard numbers its sessions by itself.
-    using SessionId = std::pair<std::uint64_t, std::uint64_t>;
-
     struct Lease {
         std::optional<Nanoseconds> since;   ///< the lease runs from this time, or from a later one
         bool has_numbered_answers = false;  ///< the client opened the session with `open-sent`

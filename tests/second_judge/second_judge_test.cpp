@@ -1,5 +1,6 @@
 #include "tests/second_judge/second_judge.hpp"
 
+#include "tests/second_judge/recount.hpp"
 #include "tests/support/catch.hpp"
 
 #include <sstream>
@@ -14,8 +15,8 @@ constexpr Terms usual{10 * second, 100'000};
 
 /// Each line of the story is "SECOND PROCESS EVENT KEY=VALUE...". An underscore in a value stands
 /// for a space.
-Findings judged(const std::string& story, const Terms& terms = usual) {
-    Judge judge(terms);
+template <class Reader>
+Reader after(const std::string& story, Reader judge) {
     std::istringstream lines(story);
     for (std::string line; std::getline(lines, line);) {
         std::istringstream words(line);
@@ -35,7 +36,11 @@ Findings judged(const std::string& story, const Terms& terms = usual) {
         }
         judge.read(json.str() + '}');
     }
-    return judge.finish();
+    return judge;
+}
+
+Findings judged(const std::string& story, const Terms& terms = usual) {
+    return after(story, Judge(terms)).finish();
 }
 
 const std::string a_holds = R"(
@@ -198,6 +203,32 @@ TEST_CASE("second-judge: only a worker's grant shows that anybody got a lock") {
     CHECK(nobody.has_workers);
     CHECK_FALSE(nobody.anybody_got_a_lock);
     CHECK_FALSE(judged("0 n1 process-started").has_workers);
+}
+
+TEST_CASE("second-judge: the time without work leaves out one hold and one rest") {
+    const auto seconds_without_work = [](const std::string& more) {
+        const Bounds found = after(a_holds + "4 store write-accepted token=5\n" + more, Recount())
+                                 .without_work({3 * second, 5 * second});
+        CHECK(found.least == found.most);
+        return found.most / second;
+    };
+    CHECK(seconds_without_work("5 world stopping\n90 probe acquire-called lock=job") == 1);
+    CHECK(seconds_without_work("24 world stopping") == 17);
+    CHECK(seconds_without_work("5 worker-a process-stopped\n24 world stopping") == 14);
+    CHECK(seconds_without_work("4 worker-b acquire-called lock=job session=2\n"
+                               "5 worker-a process-stopped\n24 world stopping") == 19);
+}
+
+TEST_CASE("second-judge: a holder is interrupted once, and only while it lives and holds") {
+    const auto interrupted = [](const std::string& more) {
+        return after(a_holds + more, Recount()).interrupted_holders();
+    };
+    const std::string loss = " worker-a loss-told lock=job session=1 reason=deadline\n";
+    CHECK(interrupted("9" + loss + "10" + a_expires + "10" + b_is_told) == Bounds{1, 1});
+    CHECK(interrupted("10" + b_is_told) == Bounds{1, 1});
+    CHECK(interrupted("3 worker-a process-stopped\n10" + a_expires) == Bounds{0, 0});
+    CHECK(interrupted("3 worker-a release-called lock=job session=1\n10" + a_expires) ==
+          Bounds{0, 0});
 }
 
 }  // namespace lockstep::second_judge

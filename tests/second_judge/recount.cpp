@@ -1,0 +1,148 @@
+#include "tests/second_judge/recount.hpp"
+
+#include <algorithm>
+#include <cctype>
+
+namespace lockstep::second_judge {
+namespace {
+
+/// Returns 2 for "job-2" and "store-2", and 1 for "job" and "store".
+int number_in(std::string_view name) {
+    return std::isdigit(static_cast<unsigned char>(name.back())) != 0
+               ? std::stoi(std::string(name.substr(name.rfind('-') + 1)))
+               : 1;
+}
+
+}  // namespace
+
+void Recount::read(std::string_view line) {
+    const Event event(line);
+    const auto at = static_cast<Nanoseconds>(event.number("at_ns"));
+    if (!stopped_ && at > now_) {
+        const auto holds = [](const Turn& turn) { return turn.is_held && !turn.is_overdue; };
+        const bool is_held = std::ranges::any_of(turns_, holds);
+        if (is_held || std::ranges::all_of(turns_, &Turn::is_held))
+            own_spans_.push_back({now_, at, is_held});
+    }
+    now_ = at;
+    follow_grants(event);
+    if (stopped_) return;
+    if (event.name == "stopping") stopped_ = now_;
+    if (event.is_one_of({"write-accepted", "call-accepted"}))
+        work_[number_in(event.process)].push_back(now_);
+    if (is_worker(event.process)) follow_turns(event);
+}
+
+void Recount::follow_turns(const Event& event) {
+    const auto in_session = [&](const Turn& turn) {
+        return turn.worker == event.process && turn.session.second == event.number("session");
+    };
+    const auto is_meant = [&](const Turn& turn) {
+        return in_session(turn) && turn.lock == event.text("lock");
+    };
+    if (!first_request_ && event.is_one_of({"open-sent", "session-awaited", "acquire-called"}))
+        first_request_ = now_;
+    if (event.name == "acquire-called") {
+        turns_.push_back({event.process, std::string(event.text("lock")), event.session()});
+        requests_[number_in(event.text("lock"))].push_back(now_);
+    } else if (event.name == "acquire-returned" && event.text("outcome") != "granted") {
+        std::erase_if(turns_, [&](const Turn& turn) { return is_meant(turn) && !turn.is_held; });
+    } else if (event.is_one_of({"release-called", "loss-told"})) {
+        std::erase_if(turns_, [&](const Turn& turn) { return is_meant(turn) && turn.is_held; });
+    } else if (event.name == "close-called") {
+        std::erase_if(turns_, in_session);
+    } else if (event.name == "process-stopped") {
+        std::erase_if(turns_, [&](const Turn& turn) { return turn.worker == event.process; });
+    }
+    const std::uint64_t key = event.name == "deadline-passed" ? event.number("key") : 0;
+    for (Turn& turn : turns_) {
+        if (event.name == "grant-told" && is_meant(turn)) turn.token = event.number("token");
+        if (event.name == "acquire-returned" && is_meant(turn)) turn.is_held = true;
+        if (event.name == "deadline-moved" && in_session(turn)) turn.is_overdue = false;
+        if (turn.is_held && turn.worker == event.process && key == turn.session.second)
+            turn.is_overdue = true;
+    }
+    // The deadline of a single grant is final.
+    std::erase_if(turns_, [&](const Turn& turn) {
+        return turn.is_held && turn.worker == event.process && key >= key_of_grant &&
+               (key & token_in_key) == turn.token;
+    });
+}
+
+Bounds Recount::without_work(const OwnTimes& own) const {
+    Bounds longest;
+    auto requests = requests_;
+    requests.try_emplace(1);
+    for (const auto& [lock, asked] : requests) {
+        std::vector<Nanoseconds> ends;
+        if (work_.contains(lock)) ends = work_.at(lock);
+        ends.push_back(end());
+        Nanoseconds from = first_request_.value_or(0);
+        for (const Nanoseconds to : ends) {
+            if (own.has_one_lock) {
+                Nanoseconds held = 0;
+                Nanoseconds rested = 0;
+                for (auto span = std::ranges::upper_bound(own_spans_, from, {}, &Span::to);
+                     span != own_spans_.end() && span->from < to; ++span)
+                    (span->is_held ? held : rested) +=
+                        std::min(span->to, to) - std::max(span->from, from);
+                longest.least = longest.most =
+                    std::max(longest.most,
+                             to - from - std::min(held, own.hold) - std::min(rested, own.rest));
+            } else {
+                longest.most = std::max(longest.most, to - from);
+                // The lock may have been left alone until the next request. Without any work, it
+                // may guard nothing.
+                const auto wanted = std::ranges::upper_bound(asked, from);
+                if (wanted != asked.end() && (work_.contains(lock) || lock == 1))
+                    longest.least = std::max(longest.least, to - *wanted - own.hold - own.rest);
+            }
+            from = to;
+        }
+    }
+    return longest;
+}
+
+void Recount::interrupt(const SessionId& session) {
+    const auto is_hit = [session](const Grant& grant) { return grant.session == session; };
+    if (std::erase_if(grants_, is_hit) > 0) ++interrupted_;
+}
+
+void Recount::follow_grants(const Event& event) {
+    const bool is_told = event.name == "grant-told" && is_worker(event.process);
+    if (is_told || event.name == "granted") {
+        const Grant grant{event.process, std::string(event.text("lock")), event.session(),
+                          event.number("token")};
+        is_told_[{grant.lock, grant.token}] |= is_told;
+        const auto other = std::ranges::find_if(grants_, [&](const Grant& one) {
+            return one.lock == grant.lock && one.session != grant.session;
+        });
+        const auto newer = is_told_.upper_bound({grant.lock, grant.token});
+        const bool is_stale = std::ranges::count(expired_, grant.session) > 0 ||
+                              (newer != is_told_.end() && newer->first.first == grant.lock);
+        if (other != grants_.end() && other->token <= grant.token)
+            interrupt(SessionId(other->session));
+        if (is_told && is_stale) ++told_too_late_;
+        if (is_told && !is_stale) grants_.push_back(grant);
+    } else if (event.name == "session-ended" && event.text("reason") == "expired") {
+        interrupt(event.session());
+        expired_.push_back(event.session());
+    } else if (event.name == "loss-told" && event.text("reason") != "hold-ended") {
+        interrupt(event.session());
+    } else if (event.is_one_of({"loss-told", "hold-ended", "release-called", "close-called"})) {
+        std::erase_if(grants_, [&](const Grant& grant) {
+            return grant.session == event.session() &&
+                   (event.name == "close-called" || grant.lock == event.text("lock"));
+        });
+    } else if (event.name == "process-stopped") {
+        std::erase_if(grants_, [&](const Grant& grant) { return grant.worker == event.process; });
+    }
+}
+
+Bounds Recount::interrupted_holders() const {
+    const auto untold =
+        std::ranges::count_if(is_told_, [](const auto& one) { return !one.second; });
+    return {interrupted_, interrupted_ + told_too_late_ + untold};
+}
+
+}  // namespace lockstep::second_judge
