@@ -6,7 +6,7 @@ namespace lockstep::kv {
 
 void Watchers::add(sim::Process& process, sim::ProcessId client, const Watch& watch,
                    const Table& table) {
-    std::uint64_t last = 0;
+    std::uint64_t last = forgotten_;
     const auto& records = table.records();
     for (auto it = records.lower_bound(watch.prefix);
          it != records.end() && it->first.starts_with(watch.prefix); ++it)
@@ -22,6 +22,11 @@ void Watchers::add(sim::Process& process, sim::ProcessId client, const Watch& wa
 
 void Watchers::tell(sim::Process& process, const Change& change) {
     if (change.removes()) removed_[change.item.key] = change.revision;
+    constexpr std::uint64_t kept_revisions = 4'000;
+    if (removed_.size() > 2 * kept_revisions && change.revision > kept_revisions) {
+        forgotten_ = change.revision - kept_revisions;
+        std::erase_if(removed_, [this](const auto& key) { return key.second <= forgotten_; });
+    }
     if (change.how == Change::How::Refreshed) return;
     std::erase_if(all_, [&](const Watcher& watcher) {
         if (!change.item.key.starts_with(watcher.watch.prefix)) return false;

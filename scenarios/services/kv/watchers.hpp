@@ -26,6 +26,8 @@ private:
     std::vector<Watcher> all_;
     /// The last revision at which each key was removed, for watches that come late.
     std::map<std::string, std::uint64_t> removed_;
+    /// Removals up to this revision are forgotten, so an older watch is notified at once.
+    std::uint64_t forgotten_ = 0;
 };
 
 }  // namespace lockstep::kv

@@ -31,7 +31,12 @@ void Weather::on(const world::Stamp& stamp, const events::Event& event) {
 void Weather::on(const world::Stamp& stamp, const sim::WorldEvent& event) {
     if (holds_any<sim::DeadlinePassed, sim::Stopping, sim::Probing, sim::MessagesCounted>(event))
         return;
-    disturb(stamp.at);
+    if (const auto* hiccup = std::get_if<sim::LinkHiccup>(&event)) {
+        longest_hiccup_ = std::max(longest_hiccup_, hiccup->lasts);
+        end_calm(stamp.at);
+    } else {
+        disturb(stamp.at);
+    }
     hindrances_.on({stamp.at, stamp.process, stamp.ordinal}, event);
     pieces_.on(event);
     healed_ = healed_ || holds_any<sim::Healed>(event);
@@ -49,15 +54,29 @@ void Weather::on(const world::Stamp& stamp, const sim::WorldEvent& event) {
 }
 
 void Weather::disturb(sim::SimTime now) {
+    flushed_ = flushed_until(now);
+    disturbed_by_fault_ = now;
+    end_calm(now);
+}
+
+sim::SimTime Weather::flushed_until(sim::SimTime now) const {
+    const sim::SimTime sent = now - longest_hiccup_ - settings_.election_max * 3;
+    const bool is_flushed = disks_honest_ && !has_trouble() && disturbed_by_fault_ < sent;
+    return is_flushed ? sent : flushed_;
+}
+
+bool Weather::has_trouble() const {
+    return hindrances_.any_fault() ||
+           std::ranges::any_of(leaders_, [](const Leader& leader) { return !leader.server; });
+}
+
+void Weather::end_calm(sim::SimTime now) {
     if (const sim::SimTime from = calm_from(); from < now) calm_.push_back({from, now});
     disturbed_ = now;
 }
 
 sim::SimTime Weather::calm_from() const {
-    const bool calm =
-        !hindrances_.any_fault() &&
-        std::ranges::all_of(leaders_, [](const Leader& leader) { return bool(leader.server); });
-    if (!calm) return sim::SimTime::never();
+    if (has_trouble()) return sim::SimTime::never();
     return std::max(disturbed_, hindrances_.delayed_until()) + settings_.election_max * 3;
 }
 

@@ -30,6 +30,9 @@ public:
     /// True if each group has had the same leader, and nothing has gone wrong, from well before
     /// this time until now.
     bool healthy_since(sim::SimTime time) const;
+    /// Returns the latest time before which all that faults held back has arrived. Messages that
+    /// are late by chance do not stop this time from advancing.
+    sim::SimTime flushed_until(sim::SimTime now) const;
     /// When the cluster has had `span` of calm since `from`, also between faults, if it stays as it
     /// is. The first `lost` of each calm stretch do not count.
     sim::SimTime after_calm(sim::SimTime from, Duration span, Duration lost) const;
@@ -55,6 +58,8 @@ private:
 
     /// Never, if there is trouble now.
     sim::SimTime calm_from() const;
+    bool has_trouble() const;
+    void end_calm(sim::SimTime now);
 
     const scenario::Resolved& settings_;
     properties::Hindrances hindrances_;
@@ -64,6 +69,9 @@ private:
     std::vector<Leader> leaders_;         ///< by group
     FlatMap<sim::ProcessId, bool> down_;  ///< of the processes that have been started
     sim::SimTime disturbed_;
+    sim::SimTime disturbed_by_fault_;
+    sim::SimTime flushed_;
+    Duration longest_hiccup_;
     bool healed_ = false;
     bool disks_honest_ = true;
     bool clocks_sound_ = true;
