@@ -61,14 +61,14 @@ bool failed(const scenario::Scenario& scenario, const Outcome& outcome) {
 }
 
 /// Runs in a process of its own, so that the memory of other tests does not count.
-std::int64_t kib_for(const std::string& service, const std::string& client, const char* time) {
+std::int64_t kib_for(const std::string& service, const std::string& set, const char* time) {
     const pid_t child = ::fork();
     if (child == 0) {
         std::vector<std::string> sets{
             "service=" + service,       "cluster.clients=10",
             "cluster.locks=10",         "workload.think=50ms..150ms",
             "workload.hold=10ms..50ms", std::string("run.faults_for=") + time};
-        if (!client.empty()) sets.push_back("service_settings.client=" + client);
+        if (!set.empty()) sets.push_back(set);
         scenario::Scenario scenario = load_scenario("calm", sets).value();
         ::_exit(failed(scenario, run(scenario, 1)) ? 1 : 0);
     }
@@ -141,17 +141,39 @@ TEST_CASE("damage: a changed bit hits only the servers of lockstepd, which go on
 }
 
 TEST_CASE("memory: a run that lasts ten times as long needs hardly more", "[long]") {
-    const auto [service, client] =
-        GENERATE(table<std::string, std::string>({{"raft", ""},
-                                                  {"etcd", ""},
-                                                  {"redis", ""},
-                                                  {"lockstepd", "drawn"},
-                                                  {"lockstepd", "library"},
-                                                  {"lockstepd", "wrapper"}}));
-    CAPTURE(service, client);
+    const auto [service, set] = GENERATE(table<std::string, std::string>({
+        {"raft", ""},
+        {"etcd", ""},
+        {"redis", ""},
+        {"zookeeper", ""},
+        {"lockstepd", "service_settings.client=drawn"},
+        {"lockstepd", "service_settings.client=library"},
+        {"lockstepd", "service_settings.client=wrapper"},
+        {"lockstepd", "service_settings.leave_every=20s"},
+        {"lockstepd", "network.loss=1%"},
+    }));
+    CAPTURE(service, set);
     constexpr std::int64_t allowed_kib = 4'000;
-    const std::int64_t in_short_run = kib_for(service, client, "3m");
-    CHECK(kib_for(service, client, "30m") <= in_short_run + allowed_kib);
+    const std::int64_t in_short_run = kib_for(service, set, "3m");
+    CHECK(kib_for(service, set, "30m") <= in_short_run + allowed_kib);
+}
+
+TEST_CASE("audit: a server may refuse copies of a renewal that piled up during its pause",
+          "[long]") {
+    const std::vector<std::string> sets{"service=lockstepd",
+                                        "service_settings.calls_max=16",
+                                        "service_settings.client=session",
+                                        "cluster.servers=1",
+                                        "lease.ttl=1s",
+                                        "run.audits=true"};
+    scenario::Scenario scenario = load_scenario("calm", sets).value();
+    sim::Fault& pause = scenario.faults.emplace_back();
+    pause.kind = sim::FaultKind::Pause;
+    pause.aim = {sim::Aim::By::Role, "leader"};
+    pause.start = seconds(10);
+    pause.duration = seconds(15);
+    for (std::uint64_t seed = 1; seed <= 20; ++seed)
+        CHECK_FALSE(failed(scenario, run(scenario, seed)));
 }
 
 }  // namespace lockstep::harness::old_and_long
