@@ -163,7 +163,8 @@ bool Links::open(Link& link, LocalTime now, LinkEffects& effects) {
         effects.resets.push_back(link.member);
     } else {
         effects.notes.push_back({LinkEffects::Note::Kind::Opened,
-                                 fmt::format("connected with member {}", link.member.value)});
+                                 fmt::format("connected with member {}{}", link.member.value,
+                                             link.has_checksums() ? "" : ", without checksums")});
     }
     for (const auto& [address, other] : std::exchange(peer.dialing, {}))
         if (other != link.id) forget(other, effects);

@@ -179,6 +179,8 @@ std::string Names::fault_at(std::uint32_t position, sim::ProcessId hit, const Hi
 std::string_view Names::why_missed(std::uint32_t position) const {
     if (position >= plan_.size()) return "it had no effect";
     const sim::Fault& fault = plan_[position];
+    if (fault.kind == sim::FaultKind::DamageFrame && !fault.trigger)
+        return "its aim sent no frame with a checksum, which only servers of lockstepd exchange";
     if (fault.trigger) return "its trigger was not met, or no process matched its aim";
     const sim::Awaits awaited = sim::traits_of(fault.kind).awaits;
     if (awaited == sim::Awaits::Message) return "no such message was sent";
