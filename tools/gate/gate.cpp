@@ -6,6 +6,7 @@
 #include "harness/verdict/exercise.hpp"
 #include "harness/verdict/failure_kinds.hpp"
 #include "harness/verdict/promises.hpp"
+#include "support/text/text.hpp"
 #include "tools/gate/needed_budget.hpp"
 
 #include <algorithm>
@@ -18,7 +19,8 @@ using Verdict = BaselineAnswer::Verdict;
 using Replayed = GateRegression::Result;
 
 std::string about(const KnownFailure& known) {
-    return fmt::format("{}, {}, until {}", known.link, known.owner, day_text(known.expires));
+    return fmt::format("{}, {}, until {}", printable(known.link), printable(known.owner),
+                       day_text(known.expires));
 }
 
 Standing standing_of(const KnownFailure* known, Day today, bool may_pass) {
