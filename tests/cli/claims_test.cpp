@@ -89,9 +89,9 @@ const std::array<ShownClaim, 21>& shown_claims() {
           "60 s, renewed after a third +0 +[45]\\d", "every 0.5 s +0 +9\\.\\d s +[12]\\d\\d ",
           "every 9 s \\(etcd\\) +[1-6] "}},
         {"redlock-drift",
-         {"clock of redis-. 10% fast", "faults +5 clock drifts$",
-          "10% fast, 1% allowed +two holders at once", "0.9% fast, 1% allowed +safe",
-          "10% fast, 11% allowed +safe"}},
+         {"clock of redis-. 5% fast", "faults +5 clock drifts, 1 partition$",
+          "5% fast, 1% allowed +two holders at once", "0.9% fast, 1% allowed +safe",
+          "5% fast, 6% allowed +safe"}},
     }};
     return all;
 }
