@@ -47,7 +47,12 @@ void Adversary::play(const Advance& advance) {
         cluster->play(moves_of(stage_.settings), advance);
         violation_ = stage_.noted;
     } catch (const Broken& broken) {
-        violation_ = {broken.id, stage_.now.time, 0, broken.what(), std::nullopt, broken.kind};
+        // The run has no events. So the ordinal is the number of the decisive note.
+        const Moment& decided = broken.clue.decided.note > 0 ? broken.clue.decided : stage_.now;
+        violation_ = {broken.id,     stage_.now.time, decided.note,
+                      broken.what(), std::nullopt,    broken.kind};
+        if (!broken.clue.facts.empty())
+            stage_.tell(NoteKind::Objection, {}, "{}", world::with_short_names(broken.clue.facts));
     } catch (const CutOff&) {
         violation_ = stage_.noted;  // the simulation knows why the run has ended
     }

@@ -285,9 +285,9 @@ public:
             process.busy_since = stage.now.time;
         watch_ = draw_claim(choices);
         watch_->token = seen_[watch_->lock];
-        watch_->asked = stage.step();
         const auto& wait = watch_->wish.wait;
         stage.tell(id(), "observes {}, after token {}", watch_->wish.lock, watch_->token.value);
+        watch_->asked = stage.step();
         watcher_.watch(watch_->wish.lock, watch_->token, wait ? now() + *wait : LocalTime::never());
     }
 

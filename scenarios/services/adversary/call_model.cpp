@@ -1,6 +1,7 @@
 #include "scenarios/services/adversary/call_model.hpp"
 
 #include "core/base/in_seconds.hpp"
+#include "core/base/joined.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -37,6 +38,9 @@ void CallModel::follow(const lock::Table& table) {
             served = place_of(table, table.holder(id), false);
             granted_.push_back(served->call);
         }
+        if (stage_.tells() && next.queue != last.queue)
+            stage_.tell(NoteKind::Answer, {}, "the queue of {} is now {}", name(),
+                        queue_text(next));
         check_queue(last, next, served ? &*served : nullptr);
         if (const Grant* grant = grants_.find(lock_, last.token)) check_end(*grant);
         states_.push_back(std::move(next));
@@ -78,11 +82,48 @@ void CallModel::check_queue(const State& before, const State& after, const Place
     std::vector<Place> order = after.queue;
     if (served != nullptr) order.insert(order.begin(), *served);
     order.resize(stayed.size());
-    LOCKSTEP_PROMISE(stage_, Lock4, "overtaken", order == stayed,
-                     "somebody overtakes {} in the queue of {}",
-                     label_of(*std::ranges::mismatch(stayed, order).in1->call), name());
+    const auto overtaken = std::ranges::mismatch(stayed, order).in1;
+    const auto overtaker = order.begin() + (overtaken - stayed.begin());
+    const auto place_in = [](const State& state, const Place& place) {
+        const auto found = std::ranges::find(state.queue, place);
+        return found == state.queue.end()
+                   ? std::string("no place")
+                   : fmt::format("place {}", found - state.queue.begin() + 1);
+    };
+    const auto move_of = [&](const Place& place) {
+        return fmt::format("call {} had {}, and now {}", place.call->fate.number,
+                           place_in(before, place),
+                           served != nullptr && place == *served ? "holds the lock"
+                                                                 : "has " + place_in(after, place));
+    };
+    LOCKSTEP_PROMISE_WITH(
+        stage_, Lock4, "overtaken", overtaken == stayed.end(),
+        Clue({fmt::format("In the queue, {}; {}.", move_of(*overtaker), move_of(*overtaken))}),
+        "{} overtakes {} in the queue of {}", caller_text(stage_, *overtaker->call),
+        caller_text(stage_, *overtaken->call), name());
     LOCKSTEP_PROMISE(stage_, Wake1, "free-with-waiters", after.taken || after.queue.empty(),
-                     "{} is free, but {} still waits", name(), label_of(*after.queue.front().call));
+                     "{} is free, but {} still waits", name(),
+                     caller_text(stage_, *after.queue.front().call));
+}
+
+std::string CallModel::queue_text(const State& state) const {
+    std::vector<std::string> waiters;
+    waiters.reserve(state.queue.size());
+    for (const Place& place : state.queue) waiters.push_back(caller_text(stage_, *place.call));
+    return waiters.empty() ? "empty" : joined(waiters);
+}
+
+Clue CallModel::clue(Moment asked) const {
+    const State& state = now();
+    const Grant* grant = grants_.find(lock_, state.token);
+    const std::string holder =
+        grant != nullptr ? fmt::format("held by {} with token {}",
+                                       caller_text(stage_, call_for(*grant)), state.token.value)
+        : state.taken    ? "in its lock delay"
+                         : "free";
+    return {fmt::format("In the log, {} has been {} since {}, and its queue is {}.", name(), holder,
+                        time_text(state.began.time), queue_text(state)),
+            asked.step > state.began.step ? asked : state.began};
 }
 
 void CallModel::check_departure(const Place& place) const {
@@ -102,7 +143,7 @@ void CallModel::check_departure(const Place& place) const {
         LOCKSTEP_PROMISE(stage_, Lock4, "place-lost", std::ranges::none_of(calls_, keeps_alive),
                          "the lease of {} expires in the queue of {}, although its call waits at "
                          "a healthy server",
-                         label_of(*place.call), name());
+                         caller_text(stage_, *place.call), name());
         return;
     }
     const auto leaves = [&](const HttpCall& call) {
@@ -113,19 +154,21 @@ void CallModel::check_departure(const Place& place) const {
                          is_closed(place.session, true),
                      "{} loses its place in the queue of {}, although its lease lasts, and no "
                      "call has given the place up",
-                     label_of(*place.call), name());
+                     caller_text(stage_, *place.call), name());
 }
 
 /// Only without a key can a server know that no retry wants the grant of a caller that has hung up.
 void CallModel::check_end(const Grant& grant) const {
     check_minimum_time(grant);
     if (!grant.ended || grant.expired || call_for(grant).key.empty()) return;
-    LOCKSTEP_PROMISE(stage_, Lock6, "ended-by-other-request",
-                     is_released(grant) || is_revoked(grant) || is_closed(grant.session, false) ||
-                         is_closed(grant.session, true),
-                     "the grant of {} to {} (token {}) has a key, and ends although no call has "
-                     "meant it",
-                     name(), grant.label, grant.token.value);
+    LOCKSTEP_PROMISE_WITH(
+        stage_, Lock6, "ended-by-other-request",
+        is_released(grant) || is_revoked(grant) || is_closed(grant.session, false) ||
+            is_closed(grant.session, true),
+        grants_.clue_of_predecessor(grant),
+        "the grant of {} to {} with token {} has a key, and ends although no call has "
+        "meant it",
+        name(), caller_text(stage_, call_for(grant)), grant.token.value);
 }
 
 /// After a restart of all servers, the table is all that is left of a grant.
@@ -137,13 +180,17 @@ void CallModel::check_extras(const lock::Table& table) const {
     const lock::Extras extras = found == nullptr ? lock::Extras() : *found;
     LOCKSTEP_PROMISE(stage_, Http1, "grant-carries-its-value", extras.value.text() == call.value,
                      R"(the log gives token {} of {} the value "{}", but {} has asked for "{}")",
-                     grant->token.value, name(), extras.value.text(), label_of(call), call.value);
+                     grant->token.value, name(), extras.value.text(), caller_text(stage_, call),
+                     call.value);
     const Duration left = grant->began.time + call.at_least - stage_.now.time;
-    LOCKSTEP_PROMISE(stage_, Lock3, "minimum-time-cut", extras.at_least >= left,
-                     "the log leaves {} of the minimum time of {} (token {}), but {} are "
-                     "still to come",
-                     span_in_seconds(extras.at_least), name(), grant->token.value,
-                     span_in_seconds(left));
+    LOCKSTEP_PROMISE_WITH(
+        stage_, Lock3, "minimum-time-cut", extras.at_least >= left,
+        Clue({fmt::format("It was granted at {} to {}, with a minimum time of {}.",
+                          time_text(grant->began.time), caller_text(stage_, call),
+                          span_in_seconds(call.at_least))}),
+        "the log leaves {} of the minimum time of {} (token {}), but {} are "
+        "still to come",
+        span_in_seconds(extras.at_least), name(), grant->token.value, span_in_seconds(left));
 }
 
 /// Either may come first: the end of the grant, or the answer that promises it.
@@ -153,11 +200,12 @@ void CallModel::check_minimum_time(const Grant& grant) const {
     const Duration lasted = grant.ended->time - grant.began.time;
     const bool given_up =
         is_released(grant) || is_revoked(grant) || is_closed(grant.session, false);
-    LOCKSTEP_PROMISE(
-        stage_, Lock3, "minimum-time-cut", lasted >= at_least || (given_up && !grant.expired),
-        "the grant of {} to {} (token {}) ends after {} of its minimum time of {}, "
-        "and no call has ended it",
-        name(), grant.label, grant.token.value, span_in_seconds(lasted), span_in_seconds(at_least));
+    LOCKSTEP_PROMISE(stage_, Lock3, "minimum-time-cut",
+                     lasted >= at_least || (given_up && !grant.expired),
+                     "the grant of {} to {} with token {} ends after {} of its minimum time of {}, "
+                     "and no call has ended it",
+                     name(), caller_text(stage_, call_for(grant)), grant.token.value,
+                     span_in_seconds(lasted), span_in_seconds(at_least));
 }
 
 void CallModel::on_refusal(const HttpCall& call) const {
@@ -174,8 +222,9 @@ void CallModel::on_refusal(const HttpCall& call) const {
     const bool waits = std::ranges::any_of(
         now().queue, [&](const Place& place) { return place.call->fate.log_key == key; });
     LOCKSTEP_PROMISE(stage_, Lock5, "refused-but-done", !holds && !waits,
-                     "{} is refused with {}, but the log says that it {} {}", label_of(call),
-                     call.fate.status, holds ? "holds" : "waits for", name());
+                     "{} is refused with {}, but the log says that it {} {}",
+                     caller_text(stage_, call), call.fate.status, holds ? "holds" : "waits for",
+                     name());
 }
 
 std::span<const CallModel::State> CallModel::since(std::uint64_t step) const {

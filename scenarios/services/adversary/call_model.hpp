@@ -43,6 +43,9 @@ public:
     const State& now() const { return states_.back(); }
     /// The states that the lock has had since that step. There is at least one.
     std::span<const State> since(std::uint64_t step) const;
+    /// Says what the log has made of the lock. Its last change is decisive, or else a later
+    /// `asked`.
+    Clue clue(Moment asked = {}) const;
     /// The first call with the key for which the grant was made.
     const HttpCall& call_for(const Grant& grant) const;
     /// True if a call has asked to close the session, in this way.
@@ -54,6 +57,7 @@ public:
 private:
     Place place_of(const lock::Table& table, SessionId session, bool waits) const;
     void check_queue(const State& before, const State& after, const Place* served) const;
+    std::string queue_text(const State& state) const;
     void check_departure(const Place& place) const;
     void check_end(const Grant& grant) const;
     void check_extras(const lock::Table& table) const;

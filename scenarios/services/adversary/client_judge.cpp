@@ -59,6 +59,38 @@ std::string ClientJudge::text_of(const Claim& claim) const {
                        stage_.settings.locks[claim.lock]);
 }
 
+std::string ClientJudge::calls_text(const Process& process, Moment since) const {
+    const HttpCall* last = nullptr;
+    std::size_t count = 0;
+    for (const HttpCall& call : http_.calls()) {
+        if (call.process != process.number || call.fate.sent.step <= since.step) continue;
+        last = &call;
+        ++count;
+    }
+    if (last == nullptr) return "Since then, its client has made no call to a running member.";
+    const HttpCall::Fate& fate = last->fate;
+    return fmt::format(
+        "Since then, its client has made {} call{}. The last is call {} at {}, which n{} {}.",
+        count, count == 1 ? "" : "s", fate.number, time_text(fate.sent.time), fate.server.value,
+        fate.answered                 ? fmt::format("answered with {}", fate.status)
+        : fate.arrived == LocalTime() ? "did not get"
+                                      : "has not answered");
+}
+
+Clue ClientJudge::clue_of_grant(const Claim& claim) const {
+    return {fmt::format("At {}, its client allowed it to work until {}. {}",
+                        time_text(claim.extended.time), time_text(claim.stops),
+                        calls_text(*claim.process, claim.extended)),
+            claim.extended};
+}
+
+Clue ClientJudge::clue_of_request(const Claim& claim) const {
+    Clue clue = http_.model(claim.lock).clue(claim.asked);
+    clue.facts += fmt::format(" The application asked at {}. {}", time_text(claim.asked.time),
+                              calls_text(*claim.process, claim.asked));
+    return clue;
+}
+
 sim::SimTime ClientJudge::reaches_since(const Process& process) const {
     const Servers usable = stage_.members & process.knows;
     if (usable == 0 || stage_.calm_since == sim::SimTime::never()) return sim::SimTime::never();
@@ -170,17 +202,26 @@ void ClientJudge::on_grant(Claim& claim, FencingToken token, sim::SimTime stops,
 
 void ClientJudge::on_extension(Claim& claim, sim::SimTime stops, sim::SimTime ends) {
     const sim::SimTime now = stage_.now.time;
+    if (stage_.tells())
+        stage_.tell(stage_.caller_id(claim.process->caller),
+                    "may work under {} with token {} until {}", stage_.settings.locks[claim.lock],
+                    claim.token.value, time_text(stops));
     LOCKSTEP_PROMISE(stage_, Act1, "acts-late", !claim.lost && now < claim.stops && now < stops,
                      "{} counts as held, although its deadline has passed", text_of(claim));
     const sim::SimTime promised = http_.find(claim.lock, claim.token)->promised;
-    LOCKSTEP_PROMISE(stage_, Time6, "relies-too-long", stops < ends && ends <= promised,
-                     "{} may be used until {} after the time that the servers have promised",
-                     text_of(claim), span_in_seconds(std::max(stops, ends) - promised));
+    LOCKSTEP_PROMISE_WITH(
+        stage_, Time6, "relies-too-long", stops < ends && ends <= promised,
+        Clue({fmt::format(
+            "The servers have promised it until {}, but the application may work until {}.",
+            time_text(promised), time_text(std::max(stops, ends)))}),
+        "{} may be used until {} after the time that the servers have promised", text_of(claim),
+        span_in_seconds(std::max(stops, ends) - promised));
     LOCKSTEP_PROMISE(
         stage_, Time6, "no-time-to-stop", ends - stops >= time_to_stop(claim.process->lease),
         "{} leaves its holder only {} to stop", text_of(claim), span_in_seconds(ends - stops));
     claim.stops = stops;
     claim.ends = ends;
+    claim.extended = stage_.now;
 }
 
 void ClientJudge::on_loss(Claim& claim, Setback setback) {
@@ -190,16 +231,17 @@ void ClientJudge::on_loss(Claim& claim, Setback setback) {
         setback == Setback::RenewalRefused
             ? grant.ended || model.is_revoked(grant) || http_.has_ended(model.call_for(grant), true)
             : stage_.now.time >= claim.stops;
-    LOCKSTEP_PROMISE(
-        stage_, Keep1, "lost-without-reason", is_true,
+    LOCKSTEP_PROMISE_WITH(
+        stage_, Keep1, "lost-without-reason", is_true, Clue({clue_of_grant(claim).facts}),
         "{} is reported lost, but the servers keep it, and its deadline has not passed",
         text_of(claim));
     const Duration lease = claim.process->lease;
-    LOCKSTEP_PROMISE(
+    LOCKSTEP_PROMISE_WITH(
         stage_, Time5, "lost-beside-healthy-cluster",
         setback == Setback::RenewalRefused || stage_.calm_since > claim.stops - lease ||
             (stage_.members & claim.process->knows) == 0,
-        "{} is lost, although the servers have answered for a whole lease", text_of(claim));
+        clue_of_grant(claim), "{} is lost, although the servers have answered for a whole lease",
+        text_of(claim));
     claim.lost = true;
 }
 
@@ -227,12 +269,13 @@ void ClientJudge::on_refusal(Claim& claim, Setback setback) {
         LOCKSTEP_PROMISE(stage_, Live2, "request-rejected",
                          setback != Setback::Rejected && setback != Setback::Unsupported,
                          "{} fails with an error, although it is valid", text_of(claim));
-        LOCKSTEP_PROMISE(stage_, Live2, "gives-up-on-healthy-cluster",
-                         free_since(*claim.process) > claim.asked.time ||
-                             claim.first_since > claim.asked.time || !had_time_for(claim),
-                         "{} ends without an answer after {}, although the cluster has been "
-                         "healthy all the time",
-                         text_of(claim), span_in_seconds(took));
+        LOCKSTEP_PROMISE_WITH(stage_, Live2, "gives-up-on-healthy-cluster",
+                              free_since(*claim.process) > claim.asked.time ||
+                                  claim.first_since > claim.asked.time || !had_time_for(claim),
+                              Clue({clue_of_request(claim).facts}),
+                              "{} ends without an answer after {}, although the cluster has been "
+                              "healthy all the time",
+                              text_of(claim), span_in_seconds(took));
     }
     on_end(claim);
 }
@@ -241,6 +284,7 @@ void ClientJudge::on_end(Claim& claim) {
     if (claim.over) return;
     if (claim.token) check_belief(claim);
     claim.over = stage_.now.time;
+    claim.gave_up = stage_.now;
     std::erase(open_, &claim);
     if (claim.keeps_minimum_time) kept_.push_back(&claim);
     for (Claim* other : open_)
@@ -251,11 +295,12 @@ void ClientJudge::on_end(Claim& claim) {
 
 void ClientJudge::check_belief(const Claim& claim) {
     const Grant& grant = *http_.find(claim.lock, claim.token);
-    LOCKSTEP_PROMISE(stage_, Belief1, "believes-too-long",
-                     !grant.ended || grant.ended->time >= claim.ends ||
-                         http_.model(claim.lock).is_revoked(grant, true),
-                     "{} ends while its holder may still work for {}", text_of(claim),
-                     span_in_seconds(claim.ends - grant.ended.value_or(stage_.now).time));
+    LOCKSTEP_PROMISE_WITH(stage_, Belief1, "believes-too-long",
+                          !grant.ended || grant.ended->time >= claim.ends ||
+                              http_.model(claim.lock).is_revoked(grant, true),
+                          Clue({clue_of_grant(claim).facts, grant.ended.value_or(Moment())}),
+                          "{} ends while its holder may still work for {}", text_of(claim),
+                          span_in_seconds(claim.ends - grant.ended.value_or(stage_.now).time));
 }
 
 void ClientJudge::check() {
@@ -268,9 +313,9 @@ void ClientJudge::check() {
             claim->process->hold_up(now);
             continue;
         }
-        LOCKSTEP_PROMISE(stage_, Act1, "loss-not-told", now < claim->stops,
-                         "{} is not reported lost, although its deadline has passed",
-                         text_of(*claim));
+        LOCKSTEP_PROMISE_WITH(
+            stage_, Act1, "loss-not-told", now < claim->stops, clue_of_grant(*claim),
+            "{} is not reported lost, although its deadline has passed", text_of(*claim));
         const Process& process = *claim->process;
         if ((stage_.members & process.knows) == 0 || stage_.calm_since > now - lease / 2 ||
             now < claim->granted + stage_.soon() + answer_time * 2 + lease / 5)
@@ -283,19 +328,21 @@ void ClientJudge::check() {
         const Duration gained = process.renew_every.ns > 0
                                     ? lease / renewals_by_default - process.renew_every
                                     : Duration();
-        LOCKSTEP_PROMISE(stage_, Time5, "renews-late",
-                         claim->stops - now >= lease * survived_percent / 100 + gained - late,
-                         "{} would survive only {} without a leader, although the servers "
-                         "answer; the lease is {}",
-                         text_of(*claim), span_in_seconds(claim->stops - now),
-                         span_in_seconds(lease));
+        LOCKSTEP_PROMISE_WITH(stage_, Time5, "renews-late",
+                              claim->stops - now >= lease * survived_percent / 100 + gained - late,
+                              clue_of_grant(*claim),
+                              "{} would survive only {} without a leader, although the servers "
+                              "answer; the lease is {}",
+                              text_of(*claim), span_in_seconds(claim->stops - now),
+                              span_in_seconds(lease));
     }
     std::erase_if(kept_, [&](const Claim* claim) {
         const Grant& grant = *http_.find(claim->lock, claim->token);
-        LOCKSTEP_PROMISE(
+        LOCKSTEP_PROMISE_WITH(
             stage_, Lock3, "minimum-time-cut",
             !grant.ended || grant.ended->time >= grant.began.time + claim->wish.at_least ||
                 http_.model(claim->lock).is_revoked(grant),
+            Clue({"", grant.ended.value_or(Moment())}),
             "{} ends before its minimum time, although its job has run", text_of(*claim));
         return grant.ended.has_value();
     });
@@ -313,11 +360,11 @@ void ClientJudge::check_wait(const Claim& claim) {
     if (claim.asked.time < stage_.calm_since)
         from = from + std::max(claim.process->lease, stage_.calm_since - claim.asked.time) * 2;
     if (claim.wish.wait)
-        LOCKSTEP_PROMISE(
+        LOCKSTEP_PROMISE_WITH(
             stage_, Time4, "wait-too-long",
             stage_.is_within("client: end of a wait", std::max(from, end_of_wait(claim)), enough),
-            "{} still waits after {}, although the cluster is healthy", text_of(claim),
-            span_in_seconds(now - claim.asked.time));
+            clue_of_request(claim), "{} still waits after {}, although the cluster is healthy",
+            text_of(claim), span_in_seconds(now - claim.asked.time));
     const CallModel::State& state = http_.model(claim.lock).now();
     const bool follows_own = std::ranges::any_of(open_, [&](const Claim* other) {
         return other->process == claim.process && other->lock == claim.lock &&
@@ -334,11 +381,12 @@ void ClientJudge::check_wait(const Claim& claim) {
         const Duration waited = revoked->began.time - claim.asked.time;
         from = std::max(from, revoked->began.time + std::max(claim.process->lease, waited) * 2);
     }
-    LOCKSTEP_PROMISE(stage_, Live2, "free-lock-not-taken",
-                     stage_.is_within("client: a free lock", from, enough),
-                     "{} still waits, although the cluster is healthy, and the lock has been free "
-                     "for {}",
-                     text_of(claim), span_in_seconds(now - state.began.time));
+    LOCKSTEP_PROMISE_WITH(
+        stage_, Live2, "free-lock-not-taken", stage_.is_within("client: a free lock", from, enough),
+        clue_of_request(claim),
+        "{} still waits, although the cluster is healthy, and the lock has been free "
+        "for {}",
+        text_of(claim), span_in_seconds(now - state.began.time));
 }
 
 /// A renewal also keeps the grants that the application has given up, or has never heard of.
@@ -363,12 +411,25 @@ void ClientJudge::check_leftover(std::size_t lock) {
         if (claim.process == &process && claim.keeps_minimum_time) return;
         if (uses_it(&claim)) from = std::max(from, claim.over.value_or(from));
     }
-    LOCKSTEP_PROMISE(stage_, Lock5, "client-leaves-grant",
-                     stage_.is_within("client: an unwanted grant", from,
-                                      late_acquire + stage_.soon() + delay_of(process)),
-                     "{} keeps {} with token {}, which its application does not use, although the "
-                     "cluster is healthy",
-                     grant->label, stage_.settings.locks[lock], grant->token.value);
+    const auto clue = [&] {
+        const auto user =
+            std::ranges::find_if(claims_, [&](const Claim& one) { return uses_it(&one); });
+        const bool was_used = user != claims_.end();
+        const Moment since = was_used ? user->gave_up : grant->began;
+        return Clue{fmt::format("The log granted it for call {}. {} at {}. {}", call.fate.number,
+                                was_used ? "The application gave it up"
+                                         : "No application was told of it when it began",
+                                time_text(since.time), calls_text(process, since)),
+                    since};
+    };
+    LOCKSTEP_PROMISE_WITH(
+        stage_, Lock5, "client-leaves-grant",
+        stage_.is_within("client: an unwanted grant", from,
+                         late_acquire + stage_.soon() + delay_of(process)),
+        clue(),
+        "{} keeps {} with token {}, which its application does not use, although the "
+        "cluster is healthy",
+        grant->label, stage_.settings.locks[lock], grant->token.value);
 }
 
 const Grant* ClientJudge::last_revoked(const Claim& claim) const {
@@ -406,25 +467,33 @@ void ClientJudge::check_order(const Claim& claim) {
         // A session cannot join the queue until its revoked grant has ended.
         const Grant* revoked = last_revoked(*other);
         if (revoked != nullptr && revoked->ended.value_or(stage_.now).time > asked_before) continue;
-        LOCKSTEP_PROMISE(stage_, Lock4, "overtaken",
-                         !is_first || !still_waits || other->first_since > asked_before,
-                         "{} overtakes {}, although the cluster has been healthy", text_of(claim),
-                         text_of(*other));
+        LOCKSTEP_PROMISE_WITH(
+            stage_, Lock4, "overtaken",
+            !is_first || !still_waits || other->first_since > asked_before,
+            Clue({fmt::format(
+                "{} asked at {}, and {} at {}. {}", stage_.settings.clients[claim.process->caller],
+                time_text(claim.asked.time), stage_.settings.clients[other->process->caller],
+                time_text(other->asked.time), calls_text(*other->process, other->asked))}),
+            "{} overtakes {}, although the cluster has been healthy", text_of(claim),
+            text_of(*other));
     }
 }
 
 void ClientJudge::on_observed(const Claim& watch, const holder::Answer& answer) {
+    stage_.tell(stage_.caller_id(watch.process->caller), "observes that {} has token {}",
+                stage_.settings.locks[watch.lock], answer.token.value);
     const CallModel& model = http_.model(watch.lock);
     const Grant* grant = http_.find(watch.lock, answer.token);
     const bool has_names = grant == nullptr || (answer.holder == grant->label &&
                                                 answer.value == model.call_for(*grant).value);
     const bool was_true = std::ranges::count(model.since(watch.asked.step), answer.token,
                                              &CallModel::State::token) > 0;
-    LOCKSTEP_PROMISE(stage_, Lin1, "observes-wrong-holder",
-                     answer.kind == holder::Answer::Kind::Yes && was_true && has_names,
-                     R"(an observer of {} gets token {} and value "{}", which was not true )"
-                     "during its call",
-                     stage_.settings.locks[watch.lock], answer.token.value, answer.value);
+    LOCKSTEP_PROMISE_WITH(stage_, Lin1, "observes-wrong-holder",
+                          answer.kind == holder::Answer::Kind::Yes && was_true && has_names,
+                          Clue({model.clue().facts}),
+                          R"(an observer of {} gets token {} and value "{}", which was not true )"
+                          "during its call",
+                          stage_.settings.locks[watch.lock], answer.token.value, answer.value);
     LOCKSTEP_PROMISE(
         stage_, Time4, "wait-too-short",
         answer.token != watch.token ||
@@ -441,10 +510,11 @@ void ClientJudge::check_watch(const Claim& watch) {
     sim::SimTime due = seen == states.rbegin() ? sim::SimTime::never() : seen.base()->began.time;
     if (watch.wish.wait) due = std::min(due, end_of_wait(watch));
     due = std::max({due, watch.asked.time, free_since(*watch.process)});
-    LOCKSTEP_PROMISE(
+    LOCKSTEP_PROMISE_WITH(
         stage_, Wake2, "observer-not-told",
         stage_.now.time - std::max(stage_.soon(), seconds(1)) - delay_of_wait(*watch.process) <=
             due,
+        clue_of_request(watch),
         "an observer of {} still waits {} after its answer was due, although the "
         "cluster is healthy",
         stage_.settings.locks[watch.lock], span_in_seconds(stage_.now.time - due));

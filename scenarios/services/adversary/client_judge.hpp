@@ -66,9 +66,11 @@ struct Claim {
     sim::SimTime granted{};
     sim::SimTime stops{};  ///< the application stops working then, unless this is extended
     sim::SimTime ends{};   ///< by then, it has stopped
+    Moment extended{};     ///< when the application was last given these two times
     bool lost = false;
 
     std::optional<sim::SimTime> over{};  ///< when the application gave it up
+    Moment gave_up{};                    ///< the same, for clues
     bool keeps_minimum_time = false;     ///< after that
 
     bool waits() const { return !over && !token; }
@@ -124,6 +126,11 @@ private:
     bool met_dead_connection(const Process& process) const;
     bool had_time_for(const Claim& claim) const;
     std::string text_of(const Claim& claim) const;
+    /// Says when the grant was last extended, and which calls the client has made since.
+    Clue clue_of_grant(const Claim& claim) const;
+    /// Says what the log has made of the lock, and which calls the client has made for its request.
+    Clue clue_of_request(const Claim& claim) const;
+    std::string calls_text(const Process& process, Moment since) const;
 
     Stage& stage_;
     const HttpJudge& http_;

@@ -3,6 +3,7 @@
 #include "core/raft/codec.hpp"
 #include "core/wire/codec.hpp"
 #include "scenarios/age.hpp"
+#include "scenarios/services/adversary/decisions.hpp"
 #include "scenarios/services/adversary/scale.hpp"
 #include "scenarios/services/raft/server_settings.hpp"
 
@@ -137,6 +138,11 @@ void Cluster::stepped(Host& host, std::uint32_t group, std::span<const raft::Per
     judge(group).on_step(host.id, replica(host, group), writes);
     notice_changes(host, group);
     if (!writes.empty()) host.disks[group].write(writes);
+}
+
+void Cluster::tell_event(const Host& host, std::uint32_t group, const events::Event& event) {
+    tell_decision(stage, host.id, group, event);
+    judge(group).on_event(host.id, event);
 }
 
 void Cluster::send(Packet packet) {
@@ -295,7 +301,10 @@ void Cluster::run_for(Duration span, const std::function<bool()>& done) {
             first = &host;
         }
         pass(std::max(soonest, microseconds(100)));
-        if (first != nullptr) tick(*first);
+        if (first != nullptr) {
+            stage.tell(NoteKind::Detail, first->id, "runs its timers");
+            tick(*first);
+        }
         on_time();
     }
 }

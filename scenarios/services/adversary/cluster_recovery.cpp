@@ -97,6 +97,20 @@ std::string Cluster::unsettled(std::uint32_t group, std::uint64_t since, Servers
     return lack;
 }
 
+/// Returns a sentence with the role, term and log of each running server.
+std::string Cluster::states_text(std::uint32_t group) const {
+    std::vector<std::string> states;
+    for (const Host& host : hosts_) {
+        if (!host.up) continue;
+        const raft::Replica& own = replica(host, group);
+        states.push_back(fmt::format("n{} {} term {}, has {} entries and has committed {}",
+                                     host.id.value, own.leads() ? "leads" : "is in",
+                                     own.term().value, own.last_index().value,
+                                     own.commit_index().value));
+    }
+    return fmt::format("At the end, {}.", joined(states, "; "));
+}
+
 /// True if the others are a majority of the voters in every server's log.
 bool Cluster::can_spare(Servers down) const {
     for (const Host& host : hosts_)
@@ -111,20 +125,21 @@ bool Cluster::can_spare(Servers down) const {
 }
 
 void Cluster::demand_progress(Servers down) {
-    const std::uint64_t healed = stage.now.step;
+    const Moment healed = stage.now;
     for (std::uint32_t group = 0; group < groups_; ++group) {
         // An old call of the operator can still make one of the missing servers necessary.
         const auto lack = [&] {
-            return down == 0 || can_spare(down) ? unsettled(group, healed, down) : "";
+            return down == 0 || can_spare(down) ? unsettled(group, healed.step, down) : "";
         };
         const sim::SimTime from = stage.now.time;
         const Duration limit = stage.settings.election_max * timeouts_to_recover;
         run_for(limit, [&] { return lack().empty(); });
         properties::Margins::note("adversary: recovery", stage.now.time - from, limit);
-        LOCKSTEP_PROMISE(stage, Live1, down == 0 ? "no-recovery" : "majority-stuck", lack().empty(),
-                         "{} election timeouts after the last fault, {} {}{}", timeouts_to_recover,
-                         down == 0 ? "the cluster" : "the healthy majority", lack(),
-                         stage.in_shard(group));
+        LOCKSTEP_PROMISE_WITH(
+            stage, Live1, down == 0 ? "no-recovery" : "majority-stuck", lack().empty(),
+            Clue({states_text(group), healed}),
+            "{} election timeouts after the last fault, {} {}{}", timeouts_to_recover,
+            down == 0 ? "the cluster" : "the healthy majority", lack(), stage.in_shard(group));
     }
 }
 
@@ -199,7 +214,7 @@ void Cluster::recover(Choices& choices) {
         demand_progress(down);
         heal();
     }
-    stage.tell(NoteKind::Fault, {}, "all faults end, and time passes");
+    stage.tell(stage.kind_of_healing(), {}, "all faults end, and time passes");
     demand_progress(0);
 }
 

@@ -1,5 +1,6 @@
 #include "scenarios/services/adversary/decisions.hpp"
 
+#include "core/base/in_seconds.hpp"
 #include "core/base/overloaded.hpp"
 #include "scenarios/services/adversary/stage.hpp"
 #include "scenarios/world/decision_words.hpp"
@@ -21,6 +22,10 @@ void tell_decision(Stage& stage, NodeId server, std::uint32_t group, const event
         [](const events::ExpiryProposed& e) {
             return fmt::format("proposes the expiry of session {}, as entry {}", e.session.value,
                                e.index.value);
+        },
+        [](const events::LeaseInherited& e) {
+            return fmt::format("takes over session {}, with {} left of its lease", e.session.value,
+                               span_in_seconds(e.remaining));
         },
         [](const events::Truncated& e) {
             return fmt::format("removes its log from entry {} on", e.from.value);

@@ -17,6 +17,31 @@ std::string_view name_in(std::string_view label) {
     return {label.begin(), end};
 }
 
+/// Returns false if the entry is no command.
+bool apply_to(lock::Table& table, const raft::Entry& entry, lock::Outcome& outcome) {
+    const auto bytes = entry.command.bytes();
+    outcome.clear();
+    lock::Command command;
+    if (bytes.empty() || entry.kind != raft::EntryKind::Command)
+        table.skip(entry.index);
+    else if (const auto order = lock::decode_order(bytes))
+        table.apply(*order, entry.index, outcome);
+    else if (const auto settings = lock::decode_settings(bytes))
+        table.configure(*settings, entry.index);
+    else if (lock::decode(bytes, command))
+        table.apply(command, entry.index, entry.term, outcome);
+    else
+        return false;
+    return true;
+}
+
+/// For a Grant or a Lease.
+template <class Promised>
+std::string promise_text(const Promised& promised) {
+    return fmt::format("The answer at {} promised it until {}.",
+                       time_text(promised.promised_at.time), time_text(promised.promised));
+}
+
 }  // namespace
 
 GrantJudge::GrantJudge(Stage& stage, std::uint32_t group, ConsentTo consent, bool modelled)
@@ -32,39 +57,87 @@ GrantJudge::GrantJudge(Stage& stage, std::uint32_t group, ConsentTo consent, boo
 }
 
 void GrantJudge::follow(const RaftJudge& log, NodeId server, const lock::Table& table) {
-    while (hashes_.size() <= log.committed()) {
-        const raft::Entry& entry = log.committed_entry(hashes_.size());
+    while (hashes_.size() <= log.committed()) follow_entry(log.committed_entry(hashes_.size()));
+    const std::uint64_t applied = table.applied().value;
+    LOCKSTEP_PROMISE_WITH(stage_, Raft5, "states-differ",
+                          applied < hashes_.size() && hashes_[applied] == table.state_hash(),
+                          clue_of_state(log, server, table),
+                          "after entry {}{}, the table of n{} is not what the committed log gives",
+                          applied, stage_.in_shard(group_), server.value);
+}
+
+Clue GrantJudge::clue_of_state(const RaftJudge& log, NodeId server,
+                               const lock::Table& table) const {
+    if (table.applied().value > log.committed()) return {"That entry is not committed."};
+    lock::Table right = lock::Table::after(first_index_of(stage_.settings));
+    for (lock::Outcome outcome; right.applied() < table.applied();)
+        apply_to(right, log.committed_entry(right.applied().next().value), outcome);
+    const std::string difference = difference_text(table, right);
+    const auto loaded = log.last_snapshot_load(server);
+    if (!loaded) return {difference + " It is built on no snapshot."};
+    return {fmt::format("{} It is built on a snapshot up to entry {}, and is compared with a table "
+                        "that has applied each entry.",
+                        difference, loaded->second.value),
+            loaded->first};
+}
+
+Clue GrantJudge::clue_of_predecessor(const Grant& grant) const {
+    const std::vector<Grant>& all = grants_[grant.lock];
+    const auto own = std::ranges::find(all, grant.token, &Grant::token);
+    if (own == all.begin()) return {};
+    const Grant& before = *(own - 1);
+    return {fmt::format("The grant before it had token {}, and {}.", before.token.value,
+                        consent_(before) == Consent::AfterLease ? "was revoked"
+                        : before.expired                        ? "expired"
+                                                                : "has ended")};
+}
+
+Clue GrantJudge::clue_of_leftover() const {
+    for (const auto& [id, lease] : leases_)
+        if (!lease.ended)
+            return {fmt::format("The log has session {} since {}, with a lease of {}. {}", id.value,
+                                time_text(lease.began.time), span_in_seconds(lease.ttl),
+                                lease.promised_at.step > 0 ? promise_text(lease)
+                                                           : "No answer has named it."),
+                    lease.promised_at.step > 0 ? lease.promised_at : lease.began};
+    for (const std::vector<Grant>& all : grants_)
+        if (!all.empty() && all.back().ended &&
+            table_.number_of(std::string_view(stage_.settings.locks[all.back().lock])))
+            return {fmt::format("All sessions have ended, but the lock is still taken after {}.",
+                                text_of(all.back())),
+                    all.back().ended.value_or(Moment())};
+    return {"All sessions have ended."};
+}
+
+void GrantJudge::follow_entry(const raft::Entry& entry) {
+    if (stage_.tells())
+        if (const std::string text = entry_text(entry, call_of_key); !text.empty())
+            stage_.tell({}, "the log applies entry {}{}: {}", entry.index.value,
+                        stage_.in_shard(group_), text);
+    const Moment applied = stage_.now;
+    try {
         apply(entry);
         follow_sessions();
         for (std::size_t lock = 0; lock < grants_.size(); ++lock) follow_lock(lock);
         if (after_entry) after_entry(table_);
-        LOCKSTEP_PROMISE(stage_, Audit1, "bytes-stay-counted",
-                         table_.size() > 0 || table_.text_bytes() == 0,
-                         "after entry {}{}, the table is empty, but {} bytes of names and values "
-                         "still count against its limit",
-                         entry.index.value, stage_.in_shard(group_), table_.text_bytes());
-        hashes_.push_back(table_.state_hash());
+    } catch (Broken& broken) {
+        Clue& clue = broken.clue;
+        if (clue.decided.note == 0) clue.decided = applied;
+        if (const std::string text = entry_text(entry, call_of_key); !text.empty())
+            clue.facts += fmt::format("{}It happens when the log applies entry {}: {}.",
+                                      clue.facts.empty() ? "" : " ", entry.index.value, text);
+        throw;
     }
-    const std::uint64_t applied = table.applied().value;
-    LOCKSTEP_PROMISE(stage_, Raft5, "states-differ",
-                     applied < hashes_.size() && hashes_[applied] == table.state_hash(),
-                     "after entry {}{}, the table of n{} is not what the committed log gives",
-                     applied, stage_.in_shard(group_), server.value);
+    LOCKSTEP_PROMISE_WITH(stage_, Audit1, "bytes-stay-counted",
+                          table_.size() > 0 || table_.text_bytes() == 0, Clue({"", applied}),
+                          "after entry {}{}, the table is empty, but {} bytes of names and values "
+                          "still count against its limit",
+                          entry.index.value, stage_.in_shard(group_), table_.text_bytes());
+    hashes_.push_back(table_.state_hash());
 }
 
 void GrantJudge::apply(const raft::Entry& entry) {
-    const auto bytes = entry.command.bytes();
-    outcome_.clear();
-    lock::Command command;
-    if (bytes.empty() || entry.kind != raft::EntryKind::Command)
-        table_.skip(entry.index);
-    else if (const auto order = lock::decode_order(bytes))
-        table_.apply(*order, entry.index, outcome_);
-    else if (const auto settings = lock::decode_settings(bytes))
-        table_.configure(*settings, entry.index);
-    else if (lock::decode(bytes, command))
-        table_.apply(command, entry.index, entry.term, outcome_);
-    else
+    if (!apply_to(table_, entry, outcome_))
         throw Broken(properties::PropertyId::Raft5, "entry-unreadable",
                      fmt::format("the committed entry {} is no command", entry.index.value));
     if (!audit_) return;
@@ -89,7 +162,8 @@ void GrantJudge::follow_sessions() {
         lease.ended = stage_.now;
         lease.expired = ended->reason == events::EndReason::Expired;
         if (lease.expired && stage_.tells())
-            stage_.tell({}, "session {} expires{}", ended->session.value, stage_.in_shard(group_));
+            stage_.tell(NoteKind::Answer, {}, "session {} expires{}", ended->session.value,
+                        stage_.in_shard(group_));
         check_end(ended->session, lease);
     }
 }
@@ -113,7 +187,6 @@ void GrantJudge::follow_lock(std::size_t lock) {
     }
     if (!holder) return;
     Grant grant{lock, token, holder};
-    grant.began = stage_.now;
     std::vector<wire::HeldGrant> held;
     table_.grants(holder, held);
     for (const wire::HeldGrant& one : held)
@@ -121,6 +194,7 @@ void GrantJudge::follow_lock(std::size_t lock) {
     if (const auto* caller = table_.callers().find(holder))
         grant.label = name_in(caller->label.text());
     if (stage_.tells()) stage_.tell(NoteKind::Answer, {}, "the log makes {}", text_of(grant));
+    grant.began = stage_.now;
     check_new(grant);
     all.push_back(std::move(grant));
 }
@@ -155,23 +229,27 @@ void GrantJudge::check_end(const Grant& grant) {
                          span_in_seconds(grant.ended->time - grant.began.time));
     if (!grant.named || grant.hold_ended) return;
     const Consent consent = consent_(grant);
-    LOCKSTEP_PROMISE(stage_, Lock6, "ended-by-other-request",
-                     grant.expired || consent != Consent::None,
-                     "an answer has named {}, and it ends although its lease has not expired and "
-                     "no request has meant this grant",
-                     text_of(grant));
-    LOCKSTEP_PROMISE(stage_, Lock3, "expired-early",
-                     consent == Consent::AtOnce || grant.ended->time >= grant.promised,
-                     "{} ends {} before the time that an answer has promised", text_of(grant),
-                     span_in_seconds(grant.promised - grant.ended->time));
+    LOCKSTEP_PROMISE_WITH(
+        stage_, Lock6, "ended-by-other-request", grant.expired || consent != Consent::None,
+        clue_of_predecessor(grant),
+        "an answer has named {}, and it ends although its lease has not expired and "
+        "no request has meant this grant",
+        text_of(grant));
+    LOCKSTEP_PROMISE_WITH(
+        stage_, Lock3, "expired-early",
+        consent == Consent::AtOnce || grant.ended->time >= grant.promised,
+        Clue({promise_text(grant) + (grant.expired ? "" : " A revocation must wait for that.")}),
+        "{} ends {} before the time that an answer has promised", text_of(grant),
+        span_in_seconds(grant.promised - grant.ended->time));
 }
 
 void GrantJudge::check_end(SessionId id, const Lease& lease) {
     if (!lease.expired || !lease.ended) return;
-    LOCKSTEP_PROMISE(stage_, Lock3, "expired-early", lease.ended->time >= lease.promised,
-                     "session {}{} expires {} before the time that an answer has promised",
-                     id.value, stage_.in_shard(group_),
-                     span_in_seconds(lease.promised - lease.ended->time));
+    LOCKSTEP_PROMISE_WITH(stage_, Lock3, "expired-early", lease.ended->time >= lease.promised,
+                          Clue({promise_text(lease)}),
+                          "session {}{} expires {} before the time that an answer has promised",
+                          id.value, stage_.in_shard(group_),
+                          span_in_seconds(lease.promised - lease.ended->time));
 }
 
 Grant& GrantJudge::name(NodeId caller, std::size_t lock, FencingToken token, sim::SimTime until) {
@@ -181,6 +259,7 @@ Grant& GrantJudge::name(NodeId caller, std::size_t lock, FencingToken token, sim
                      "{} is told of a grant of {} with token {}, which the committed log lacks",
                      stage_.name(caller), stage_.settings.locks[lock], token.value);
     grant->named = true;
+    if (until > grant->promised) grant->promised_at = stage_.now;
     grant->promised = std::max(grant->promised, until);
     promised_until_ = std::max(promised_until_, until);
     check_end(*grant);
@@ -192,6 +271,7 @@ Lease& GrantJudge::promise(NodeId caller, SessionId session, sim::SimTime until)
     LOCKSTEP_PROMISE(stage_, Grant1, "session-not-committed", lease != leases_.end(),
                      "{} is told of a session {}{}, which the committed log lacks",
                      stage_.name(caller), session.value, stage_.in_shard(group_));
+    if (until > lease->second.promised) lease->second.promised_at = stage_.now;
     lease->second.promised = std::max(lease->second.promised, until);
     promised_until_ = std::max(promised_until_, until);
     check_end(session, lease->second);

@@ -4,6 +4,7 @@
 #include "scenarios/audit/table_audit.hpp"
 #include "scenarios/services/adversary/raft_judge.hpp"
 #include "scenarios/services/adversary/stage.hpp"
+#include "scenarios/services/adversary/table_words.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -28,6 +29,7 @@ struct Grant {
     bool hold_ended = false;      ///< it ended because of lease.hold_max
     bool named = false;           ///< some answer has named it
     sim::SimTime promised{};      ///< an answer has promised it until then
+    Moment promised_at{};         ///< of that answer
     std::size_t acquired_by = 0;  ///< the HTTP call that got it, or the first with the same key
 
     bool ended_before(std::uint64_t step) const { return ended && ended->step < step; }
@@ -40,7 +42,8 @@ struct Lease {
     std::optional<Moment> ended{};
     bool expired = false;
     sim::SimTime promised{};
-    std::string label{};  ///< the clientId, if the session was opened for an HTTP call
+    std::string label{};   ///< the clientId, if the session was opened for an HTTP call
+    Moment promised_at{};  ///< of the answer that gave `promised`
 };
 
 /// What callers have asked for that could end a grant.
@@ -81,11 +84,19 @@ public:
     /// How many sessions and locks the committed log has.
     std::size_t table_size() const { return table_.size(); }
 
+    /// Names a session that has not ended, and the last answer that renewed it.
+    Clue clue_of_leftover() const;
+    /// Names the lock's grant before this one, for which a late request may have been meant.
+    Clue clue_of_predecessor(const Grant& grant) const;
+
+    CallOfKey call_of_key;  ///< may be empty
     /// If it is set, it is called after each entry, with the table that the log gives.
     std::function<void(const lock::Table&)> after_entry;
 
 private:
+    void follow_entry(const raft::Entry& entry);
     void apply(const raft::Entry& entry);
+    Clue clue_of_state(const RaftJudge& log, NodeId server, const lock::Table& table) const;
     void follow_sessions();
     void follow_lock(std::size_t lock);
     void check_new(const Grant& grant);

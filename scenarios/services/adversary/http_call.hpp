@@ -57,6 +57,7 @@ struct HttpCall {
         std::optional<Moment> died{};     ///< its server restarted while the call was open
         std::optional<Moment> answered{};
         int status = 0;
+        std::size_t number = 0;  ///< as output counts
         FencingToken revoked{};  ///< the grant that the answer to a revocation names
     };
     Fate fate{};
@@ -84,6 +85,11 @@ struct HttpCall {
 /// True in the runs in which each caller has a certificate, and the servers have --bind-holders.
 inline bool binds_holders(const Stage& stage) {
     return hash_words(stage.settings.seed, hash_name("adversary/certificates")) % 3 == 0;
+}
+
+/// Returns "worker-a (call 7)". One caller may have many calls open, even for one lock.
+inline std::string caller_text(const Stage& stage, const HttpCall& call) {
+    return fmt::format("{} (call {})", stage.settings.clients[call.caller], call.fate.number);
 }
 
 /// All calls of a run, in the order of their sending. Output counts them from one.

@@ -62,6 +62,7 @@ private:
     struct Shown {
         FencingToken token{};
         LocalTime since{};
+        Moment seen{};
     };
     struct Host {
         std::vector<std::size_t> open{};
@@ -97,6 +98,8 @@ private:
     // http_times.cpp
     void check_open(std::size_t number, Duration timeout, LocalTime clock);
     void check_told(std::size_t number);
+    Clue clue_of_overdue(const Grant& grant, const HttpCall* revocation, bool has_minimum_time,
+                         sim::SimTime due) const;
     void check_overdue(std::size_t lock, NodeId leader, LocalTime clock);
     bool may_renew(const HttpCall& call, const Grant& grant) const;
 

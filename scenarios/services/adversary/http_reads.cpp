@@ -17,12 +17,12 @@ void HttpJudge::on_shown(const HttpCall& call, const HttpAnswer::Lock& shown) {
     GrantJudge& grants = grants_[group_of(shown.lock)];
     if (shown.token && call.verb != Verb::Watch)
         grants.name(stage_.caller_id(call.caller), shown.lock, shown.token);
-    LOCKSTEP_PROMISE(stage_, Lin1, shown.token ? "names-ended-grant" : "hides-grant",
-                     std::ranges::any_of(model.since(call.fate.sent.step), is_shown),
-                     "{} {} shows {} with token {} and {} waiters, which was not true during the "
-                     "call",
-                     call.method, call.target, name_of(shown.lock), shown.token.value,
-                     shown.waiter_count);
+    LOCKSTEP_PROMISE_WITH(
+        stage_, Lin1, shown.token ? "names-ended-grant" : "hides-grant",
+        std::ranges::any_of(model.since(call.fate.sent.step), is_shown), Clue({model.clue().facts}),
+        "{} {} shows {} with token {} and {} waiters, which was not true during the "
+        "call",
+        call.method, call.target, name_of(shown.lock), shown.token.value, shown.waiter_count);
     const Grant* grant = find(shown.lock, shown.token);
     if (grant == nullptr) return;
     const HttpCall& acquire = model.call_for(*grant);

@@ -49,7 +49,7 @@ void HttpJudge::on_conflict(const HttpCall& call) {
                          (call.verb == Verb::Renew && model.is_closed(grant->session, true)),
                      "{} is told that it does not hold {} with token {}, but the committed log has "
                      "not ended this grant",
-                     label_of(call), name_of(call.lock), call.token.value);
+                     caller_text(stage_, call), name_of(call.lock), call.token.value);
 }
 
 void HttpJudge::on_taken(const HttpCall& call) {
@@ -58,7 +58,7 @@ void HttpJudge::on_taken(const HttpCall& call) {
     LOCKSTEP_PROMISE(stage_, Grant2, "free-lock-refused",
                      std::ranges::any_of(states, &CallModel::State::taken),
                      "{} is told that {} is held, but it was free during the whole call",
-                     label_of(call), name_of(call.lock));
+                     caller_text(stage_, call), name_of(call.lock));
     // A session's second acquire of a lock does not wait.
     const SessionId session = call.session_in(group_of(call.lock));
     const auto has_session = [&](const CallModel::State& state) {
@@ -76,8 +76,9 @@ void HttpJudge::on_taken(const HttpCall& call) {
         return;
     const Duration took = stage_.now.time - call.fate.sent.time;
     LOCKSTEP_PROMISE(stage_, Time4, "wait-too-short", took >= call.wait,
-                     "{} is refused {} after {}, but it wants to wait for {}", label_of(call),
-                     name_of(call.lock), span_in_seconds(took), span_in_seconds(call.wait));
+                     "{} is refused {} after {}, but it wants to wait for {}",
+                     caller_text(stage_, call), name_of(call.lock), span_in_seconds(took),
+                     span_in_seconds(call.wait));
 }
 
 /// A success of such a call fails the checks of its grant or session, as that of any stranger does.

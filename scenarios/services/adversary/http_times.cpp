@@ -28,15 +28,21 @@ void HttpJudge::check_open(std::size_t number, Duration timeout, LocalTime clock
     const HttpCall& call = calls_[number];
     const HttpCall::Fate& fate = call.fate;
     const LocalTime timed_out = fate.arrived + timeout;
-    LOCKSTEP_PROMISE(stage_, Http1, "answer-late", clock <= timed_out + call.wait + stage_.soon(),
-                     "n{} has not answered call {} after {}, although it has run its timers",
-                     fate.server.value, number + 1, span_in_seconds(clock - fate.arrived));
+    LOCKSTEP_PROMISE_WITH(
+        stage_, Http1, "answer-late", clock <= timed_out + call.wait + stage_.soon(),
+        Clue({fmt::format("The call may wait for {}, and the server's timeout is {}.",
+                          span_in_seconds(call.wait), span_in_seconds(timeout)),
+              fate.sent}),
+        "n{} has not answered call {} after {}, although it has run its timers", fate.server.value,
+        number + 1, span_in_seconds(clock - fate.arrived));
     if (call.verb != Verb::Watch) return;
     // Until its timeout, the watch may still be asking the leader how new an answer must be.
     const Shown& shown = hosts_[fate.server.value].locks[call.lock];
-    LOCKSTEP_PROMISE(
+    LOCKSTEP_PROMISE_WITH(
         stage_, Http1, "watch-wakes",
         shown.token == call.token || clock <= std::max(timed_out, shown.since) + stage_.soon(),
+        Clue({models_[call.lock].clue().facts,
+              shown.seen.step > fate.sent.step ? shown.seen : fate.sent}),
         "n{} has known for {} that the token of {} is {}, and has not told call {}, "
         "which watches token {}",
         fate.server.value, span_in_seconds(clock - std::max(fate.arrived, shown.since)),
@@ -58,10 +64,10 @@ void HttpJudge::check_told(std::size_t number) {
     if (!waits && std::any_of(calls_.begin(), calls_.begin() + static_cast<std::ptrdiff_t>(number),
                               was_just_ahead))
         return;
-    LOCKSTEP_PROMISE(stage_, Live2, "healthy-cluster-answers",
-                     waits && age <= call.wait + stage_.soon(),
-                     "call {} has had no answer for {}, although the cluster is healthy",
-                     number + 1, span_in_seconds(age));
+    LOCKSTEP_PROMISE_WITH(stage_, Live2, "healthy-cluster-answers",
+                          waits && age <= call.wait + stage_.soon(), Clue({"", call.fate.sent}),
+                          "call {} has had no answer for {}, although the cluster is healthy",
+                          number + 1, span_in_seconds(age));
     const auto states = model.since(call.fate.sent.step);
     const auto is_news = [&](const CallModel::State& state) {
         if (call.verb == Verb::Watch) return state.token != call.token;
@@ -79,13 +85,14 @@ void HttpJudge::check_told(std::size_t number) {
     const Duration lease = grant == nullptr
                                ? stage_.settings.ttl * 3
                                : grants_[group_of(call.lock)].find(grant->session)->ttl;
-    LOCKSTEP_PROMISE(stage_, Wake2, "waiter-not-told",
-                     stage_.now.time <=
-                         std::max(from + (may_be_lost ? lease : Duration()), since) + stage_.soon(),
-                     "call {} still waits for {}, {} after it could have been answered, although "
-                     "the cluster is healthy",
-                     number + 1, name_of(call.lock),
-                     span_in_seconds(stage_.now.time - std::max(from, since)));
+    LOCKSTEP_PROMISE_WITH(
+        stage_, Wake2, "waiter-not-told",
+        stage_.now.time <=
+            std::max(from + (may_be_lost ? lease : Duration()), since) + stage_.soon(),
+        model.clue(call.fate.sent),
+        "call {} still waits for {}, {} after it could have been answered, although "
+        "the cluster is healthy",
+        number + 1, name_of(call.lock), span_in_seconds(stage_.now.time - std::max(from, since)));
 }
 
 bool HttpJudge::may_renew(const HttpCall& call, const Grant& grant) const {
@@ -105,6 +112,37 @@ bool HttpJudge::may_renew(const HttpCall& call, const Grant& grant) const {
     });
 }
 
+/// `revocation` is the call that should have ended the grant by `due`, or null.
+Clue HttpJudge::clue_of_overdue(const Grant& grant, const HttpCall* revocation,
+                                bool has_minimum_time, sim::SimTime due) const {
+    const Duration lease = grants_[group_of(grant.lock)].find(grant.session)->ttl;
+    Clue clue{fmt::format("The log granted it at {}, in session {}, with a lease of {}.",
+                          time_text(grant.began.time), grant.session.value, span_in_seconds(lease)),
+              grant.began};
+    const HttpCall* last = revocation;
+    if (last == nullptr)
+        for (const HttpCall& call : calls_)
+            if (call.fate.status == 200 && may_renew(call, grant)) last = &call;
+    if (last != nullptr && last->fate.answered && last->fate.answered->step >= grant.began.step) {
+        clue.decided = *last->fate.answered;
+        clue.facts += fmt::format(" It was {} at {}, by call {}.",
+                                  last == revocation ? "revoked" : "last renewed",
+                                  time_text(clue.decided.time), last->fate.number);
+    }
+    if (stage_.calm_since > clue.decided.time)
+        clue.facts +=
+            fmt::format(" The cluster has been healthy since {}.", time_text(stage_.calm_since));
+    clue.facts += fmt::format(" So it should have ended by {}{}.", time_text(due),
+                              has_minimum_time ? ", after the minimum times of its session" : "");
+    // Such a call must not keep the other locks of its session.
+    for (const HttpCall& call : calls_)
+        if (call.verb == Verb::Acquire && !call.end() &&
+            call.session_in(group_of(grant.lock)) == grant.session)
+            clue.facts += fmt::format(" In the same session, call {} still waits for {}.",
+                                      call.fate.number, name_of(call.lock));
+    return clue;
+}
+
 void HttpJudge::check_overdue(std::size_t lock, NodeId leader, LocalTime clock) {
     const CallModel::State& state = models_[lock].now();
     const sim::SimTime now = stage_.now.time;
@@ -114,23 +152,31 @@ void HttpJudge::check_overdue(std::size_t lock, NodeId leader, LocalTime clock) 
         if (!state.taken) return;
         const sim::SimTime from = std::max(
             grants.grants_of(lock).back().ended.value_or(stage_.now).time, stage_.calm_since);
-        LOCKSTEP_PROMISE(stage_, Time2, "ended-late",
-                         now <= from + stage_.settings.lock_delay + stage_.soon(),
-                         "the lock delay of {} has lasted {} in a healthy cluster", name_of(lock),
-                         span_in_seconds(now - from));
+        LOCKSTEP_PROMISE_WITH(stage_, Time2, "ended-late",
+                              now <= from + stage_.settings.lock_delay + stage_.soon(),
+                              Clue({fmt::format("It should last {}, after the expiry of token {}.",
+                                                span_in_seconds(stage_.settings.lock_delay),
+                                                grants.grants_of(lock).back().token.value),
+                                    grants.grants_of(lock).back().ended.value_or(Moment())}),
+                              "the lock delay of {} has lasted {} in a healthy cluster",
+                              name_of(lock), span_in_seconds(now - from));
         return;
     }
     const Duration lease = grants.find(grant->session)->ttl;
     sim::SimTime due = std::max(grant->began.time, stage_.calm_since) + lease;
     sim::SimTime revoked = sim::SimTime::never();
+    const HttpCall* revocation = nullptr;
     for (const HttpCall& call : calls_) {
         const HttpCall::Fate& fate = call.fate;
         const sim::SimTime end =
             call.end().value_or(fate.arrived == LocalTime() ? fate.sent : stage_.now).time;
         if (end + lease > due && may_renew(call, *grant)) due = end + lease;
-        if (call.lock == lock && fate.revoked == grant->token)
+        if (call.lock == lock && fate.revoked == grant->token) {
             revoked = std::min(revoked, std::max(end, stage_.calm_since) + lease);
+            if (revocation == nullptr) revocation = &call;
+        }
     }
+    const sim::SimTime lease_end = due;
     // A minimum time counts from when the leader's own table showed the grant, in this life. If it
     // ends early, a leader need not remember how much of the lease it had promised.
     for (std::size_t other = 0; other < models_.size(); ++other) {
@@ -144,10 +190,12 @@ void HttpJudge::check_overdue(std::size_t lock, NodeId leader, LocalTime clock) 
         }
     }
     due = std::min(due, revoked);
-    LOCKSTEP_PROMISE(stage_, Live3, "grant-overdue", now <= due + stage_.soon(),
-                     "{} still holds {} with token {}, {} after its time is over, although the "
-                     "cluster is healthy",
-                     grant->label, name_of(lock), grant->token.value, span_in_seconds(now - due));
+    LOCKSTEP_PROMISE_WITH(
+        stage_, Live3, "grant-overdue", now <= due + stage_.soon(),
+        clue_of_overdue(*grant, due == revoked ? revocation : nullptr, due > lease_end, due),
+        "{} still holds {} with token {}, {} after its time is over, although the "
+        "cluster is healthy",
+        grant->label, name_of(lock), grant->token.value, span_in_seconds(now - due));
 }
 
 bool HttpJudge::is_idle() const {

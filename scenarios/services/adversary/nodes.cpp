@@ -3,7 +3,6 @@
 #include "core/base/in_seconds.hpp"
 #include "core/node/ask.hpp"
 #include "scenarios/audit/backup_audit.hpp"
-#include "scenarios/services/adversary/decisions.hpp"
 #include "scenarios/services/adversary/scale.hpp"
 
 #include <algorithm>
@@ -130,7 +129,7 @@ void Nodes::hang_up(Host& host, std::size_t number) {
 void Nodes::collect(Host& host) {
     if (stage.tells())
         for (const node::Effects::Report& report : effects_.reports)
-            tell_decision(stage, host.id, report.group, report.event);
+            tell_event(host, report.group, report.event);
     const node::Node& node = node_of(host);
     for (std::uint32_t group = 0; group < groups(); ++group) {
         writes_.clear();

@@ -22,20 +22,36 @@ namespace lockstep::services::adversary {
 
 using world::NoteKind;
 
-/// Ends a run at its first broken promise.
-struct Broken : std::runtime_error {
-    Broken(properties::PropertyId property, const char* its_kind, const std::string& evidence)
-        : std::runtime_error(world::with_short_names(evidence)), id(property), kind(its_kind) {}
-
-    properties::PropertyId id;
-    const char* kind;  ///< a literal. Users store it in fingerprints, so it never changes
-};
-
 /// Steps order everything that happens. The time only serves to judge leases.
 struct Moment {
     std::uint64_t step = 0;
     sim::SimTime time;
+    std::uint64_t note = 0;  ///< the number of the last note, from one; zero if none are kept
 };
+
+/// What a judge knows about the cause of a violation. Only reports read it.
+struct Clue {
+    std::string facts{};  ///< whole sentences, with what was observed and no guess
+    /// Its note tells the decisive step. Without a note, the last step of the run is decisive.
+    Moment decided{};
+};
+
+/// Ends a run at its first broken promise.
+struct Broken : std::runtime_error {
+    Broken(properties::PropertyId property, const char* its_kind, const std::string& evidence,
+           Clue its_clue = {})
+        : std::runtime_error(world::with_short_names(evidence)),
+          id(property),
+          kind(its_kind),
+          clue(std::move(its_clue)) {}
+
+    properties::PropertyId id;
+    const char* kind;  ///< a literal. Users store it in fingerprints, so it never changes
+    Clue clue;
+};
+
+/// Returns the time as a story shows it: "1.250".
+std::string time_text(sim::SimTime time);
 
 /// One bit for each server's id.
 using Servers = std::uint64_t;
@@ -56,11 +72,12 @@ struct Stage {
     Servers members = 0;                           ///< of all groups, while it is calm
     std::optional<std::size_t> subject{};          ///< if set, the next call is about this lock
     std::optional<properties::Violation> noted{};  ///< the first call of note_violation()
+    bool has_had_fault = false;
 
     /// Reports a violation after which the run can go on. It counts unless another one ends the
     /// run, so a stored repro of that other violation keeps its fingerprint.
     void note_violation(properties::PropertyId id, const char* kind, const std::string& evidence) {
-        if (!noted) noted = {id, now.time, 0, evidence, std::nullopt, kind};
+        if (!noted) noted = {id, now.time, now.note, evidence, std::nullopt, kind};
     }
 
     bool is_calm() const { return calm_since <= now.time; }
@@ -95,12 +112,16 @@ struct Stage {
     bool tells() const { return recorder.keeps_notes(); }
     template <class... Args>
     void tell(NodeId who, fmt::format_string<Args...> format, Args&&... args) {
-        recorder.note(who, format, std::forward<Args>(args)...);
+        tell(NoteKind::Plain, who, format, std::forward<Args>(args)...);
     }
     template <class... Args>
     void tell(NoteKind kind, NodeId who, fmt::format_string<Args...> format, Args&&... args) {
+        if (tells()) ++now.note;
+        has_had_fault = has_had_fault || kind == NoteKind::Fault || kind == NoteKind::Restart;
         recorder.note_as(kind, who, format, std::forward<Args>(args)...);
     }
+    /// The end of all faults is no step of a story unless there was one.
+    NoteKind kind_of_healing() const { return has_had_fault ? NoteKind::Fault : NoteKind::Plain; }
     /// Returns " in shard 1", or nothing if there is only one.
     std::string in_shard(std::uint32_t group) const;
     /// Servers have the ids from 1. The callers follow them.
@@ -136,11 +157,16 @@ inline constexpr world::Setting<std::uint64_t> shards{
 
 /// Counts a check of the property, and ends the run unless `condition` holds. The other arguments
 /// are evaluated only then.
-#define LOCKSTEP_PROMISE(stage, property, kind, condition, ...)                        \
-    do {                                                                               \
-        constexpr auto promise_id = ::lockstep::properties::PropertyId::property;      \
-        ++(stage).checks[static_cast<std::size_t>(promise_id)];                        \
-        if (!(condition)) [[unlikely]]                                                 \
-            throw ::lockstep::services::adversary::Broken(promise_id, kind,            \
-                                                          ::fmt::format(__VA_ARGS__)); \
+#define LOCKSTEP_PROMISE(stage, property, kind, condition, ...) \
+    LOCKSTEP_PROMISE_WITH(stage, property, kind, condition, {}, __VA_ARGS__)
+
+/// The same, with a Clue. A promise that breaks because time passes needs one, because the last
+/// step has then nothing to do with it.
+#define LOCKSTEP_PROMISE_WITH(stage, property, kind, condition, clue, ...)                   \
+    do {                                                                                     \
+        constexpr auto promise_id = ::lockstep::properties::PropertyId::property;            \
+        ++(stage).checks[static_cast<std::size_t>(promise_id)];                              \
+        if (!(condition)) [[unlikely]]                                                       \
+            throw ::lockstep::services::adversary::Broken(promise_id, kind,                  \
+                                                          ::fmt::format(__VA_ARGS__), clue); \
     } while (false)
