@@ -4,7 +4,6 @@
 #include "tests/repro/explain_logs.hpp"
 #include "tests/support/catch.hpp"
 #include "tools/repro/explain/failure_report.hpp"
-#include "tools/repro/explain/tell_moves.hpp"
 #include "tools/repro/never_passes.hpp"
 
 #include <string>
@@ -106,32 +105,6 @@ TEST_CASE("background: a story tells what the servers decided, and why") {
     CHECK(shows_step(why, "closes its connection with n2, which has been silent for 2.500 s"));
     CHECK_FALSE(shows_step(why, "closes its connection with n3"));
     CHECK(shows_step(why, "steps down as leader of term 1: its disk does not answer"));
-}
-
-TEST_CASE("background: the adversary's story fits a screen, and keeps what decides") {
-    FailureLog log;
-    const auto note = [&](sim::ProcessId who, const std::string& text) {
-        log.outcome().log.push_back({{}, who, harness::MessageLine{text, true}});
-    };
-    note(worker_a,
-         R"(makes call 7 at n1: POST /locks/job/campaign {"clientId":"worker-a",)"
-         R"("leaseDurationMs":1500,"waitMs":1000,"keepPlace":true,"value":"v8","atLeastMs":2000})");
-    note(n1, R"(answers call 7: 200 {"acquired":true,"fencingToken":3})");
-    note(n1, "* gives up the transfer to n3");
-    for (int i = 10; i < 200; ++i) {
-        note(n2, "FAULT: its disk hangs");
-        note(worker_b, "makes call " + std::to_string(i) + " at n2: GET /status");
-        note(n1, "commits the log up to entry " + std::to_string(i));
-    }
-    auto why = harness::tell_moves(log.outcome(), {}, "worker-a still holds job with token 3");
-    for (const char* step : {"atLeastMs=2000", "fencingToken=3", "gives up the transfer", "FAULT"})
-        CHECK(shows_step(why, step));
-    const auto& names = log.outcome().process_names;
-    CHECK(program::lines_in(harness::explanation_text(why, names)) <= 20);
-    for (const auto& step : why.story) CHECK(step.text.size() <= 100);
-    harness::tell_whole_story(why);
-    CHECK(why.story.size() == log.outcome().log.size());
-    CHECK(shows_step(why, R"("value":"v8")"));
 }
 
 TEST_CASE("background: the adversary notes the decisions of each layer") {

@@ -71,6 +71,17 @@ TEST_CASE("explain: an unanswered request shows whom the client asked") {
           "committed none", "often split", unknown});
 }
 
+TEST_CASE("explain: split votes are blamed only if they repeat") {
+    FailureLog log;
+    for (std::uint64_t term = 1; term <= 3; ++term) {
+        const auto ms = static_cast<std::int64_t>(term) * 1'000;
+        log.at(ms, n1, events::VoteCast{Term(term), n1})
+            .at(ms, n2, events::VoteCast{Term(term), n2});
+        says(log.why(PropertyId::Avail3, 0, "", "elections-too-long"),
+             {term < 3 ? unknown : "split the vote"});
+    }
+}
+
 TEST_CASE("explain: a long name is cut, and the verb behind it stays") {
     const std::string note =
         harness::shortened_note("makes call 7 at n3: POST /locks/" + std::string(1'024, 'x') +

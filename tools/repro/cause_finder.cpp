@@ -5,6 +5,7 @@
 #include "scenarios/resolve.hpp"
 #include "sim/fault_traits.hpp"
 #include "tools/repro/as_kind.hpp"
+#include "tools/repro/same_cause.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -112,6 +113,10 @@ CauseFinder::Rerun CauseFinder::run(const Scenario& scenario) {
             for (Strike& strike : rerun.strikes)
                 if (strike.fault == ended->fault) strike.until = logged.at;
     }
+    for (const properties::Report& report : rerun.outcome.reports)
+        if (report.first)
+            rerun.suspects[report.id] =
+                suspect_in(scenario, rerun.outcome, fingerprint_of(rerun.outcome, *report.first));
     rerun.outcome.log = {};
     stopped_ = stopped_ || rerun.outcome.end == End::OutOfTime;
     return rerun;
@@ -135,7 +140,8 @@ Scenario CauseFinder::with(const std::vector<std::size_t>& strikes) const {
 
 bool CauseFinder::shows(const Rerun& rerun, const Wanted& wanted) {
     const auto at = failed_at(rerun.outcome, wanted.why, true);
-    return at && *at <= wanted.latest;
+    return at && *at <= wanted.latest && wanted.why.property &&
+           (wanted.suspect.empty() || rerun.suspects.at(*wanted.why.property) == wanted.suspect);
 }
 
 std::size_t CauseFinder::fewest_faults(const Wanted& wanted, std::size_t enough) {
@@ -212,8 +218,9 @@ std::optional<Cause> CauseFinder::cause_of(const Fingerprint& why) {
     const auto before = std::count_if(strikes_.begin(), strikes_.end(),
                                       [&](const Strike& strike) { return strike.at <= *at; });
     Cause cause;
-    if (before > 0 && !failed_at(rerun(0).outcome, why, true)) {
-        const Wanted wanted{why, *at, *at + patience};
+    const std::string suspect = rerun(strikes_.size()).suspects.at(*why.property);
+    if (before > 0 && !shows(rerun(0), {why, *at, sim::SimTime::never(), suspect})) {
+        const Wanted wanted{why, *at, *at + patience, suspect};
         cause = worst_trouble(wanted, fewest_faults(wanted, static_cast<std::size_t>(before)));
     }
     return stopped_ ? std::nullopt : std::optional(cause);

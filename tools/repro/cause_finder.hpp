@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <string>
 #include <vector>
 
 namespace lockstep::harness {
@@ -49,12 +50,14 @@ private:
         Outcome outcome;  ///< without its log
         std::vector<Strike> strikes;
         std::vector<Lead> leads;
+        std::map<properties::PropertyId, std::string> suspects{};  ///< see suspect_in()
     };
     /// The failure whose cause is searched.
     struct Wanted {
         const Fingerprint& why;
         sim::SimTime at;
-        sim::SimTime latest;  ///< a later failure may have another cause
+        sim::SimTime latest;    ///< a later failure may have another cause
+        std::string suspect{};  ///< empty if the whole run has none
     };
 
     Rerun run(const scenario::Scenario& scenario);

@@ -4,6 +4,7 @@
 #include "harness/services.hpp"
 #include "scenarios/resolve.hpp"
 #include "tools/repro/fingerprint.hpp"
+#include "tools/repro/same_cause.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -39,6 +40,8 @@ public:
         // Without a harmless fault, the same failure may come a little later.
         options_.until = violation.at + settings.longest_wait();
         options_.stop = stop;
+        if (outcome.end != End::Crashed)
+            suspect_ = suspect_of(pinned_, seed_, why_, violation.at, options_);
     }
 
     bool still_fails(Positions faults) {
@@ -50,7 +53,17 @@ public:
         const Outcome outcome = run_isolated(fewer, seed_, options_);
         events_ += outcome.events;
         is_stopped_ = outcome.end == End::OutOfTime;
-        return violated_at(outcome, why_, true).has_value();
+        const auto at = violated_at(outcome, why_, true);
+        if (!at || suspect_.empty() || outcome.end == End::Crashed) return at.has_value();
+        events_ += outcome.events;
+        return suspect_of(fewer, seed_, why_, *at, options_) == suspect_;
+    }
+    /// As for the fault class "no-fault", the failure may come at any time.
+    bool fails_without_faults() {
+        const auto until = std::exchange(options_.until, RunOptions().until);
+        const bool fails = still_fails({});
+        options_.until = until;
+        return fails;
     }
     /// Some violations are found only when a wait ends, or the run.
     void run_to_end() { options_.until = RunOptions().until; }
@@ -60,6 +73,7 @@ private:
     scenario::Scenario pinned_;
     std::uint64_t seed_;
     Fingerprint why_;
+    std::string suspect_;
     RunOptions options_;
     std::uint64_t events_ = 0;
     bool is_stopped_ = false;
@@ -100,6 +114,7 @@ std::optional<Positions> needed_faults(const scenario::Scenario& scenario, const
     if (is_of_adversary(outcome)) return std::nullopt;
     Positions needed = struck_until(outcome, violation.at);
     FaultTrials trials(scenario, outcome, violation, stop);
+    if (!needed.empty() && trials.fails_without_faults()) return Positions();
     if (!trials.still_fails(needed)) trials.run_to_end();
     for (std::size_t length = needed.size() / 2; length > 1; length /= 2)
         (void)leave_out_stretches(trials, needed, length);

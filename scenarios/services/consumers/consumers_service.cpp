@@ -39,7 +39,7 @@ private:
         KeyClient::on_refreshed();
         const LocalTime now = process().now();
         if (longest_work_ == Duration{} || now < polled_ || now - polled_ < longest_work_) return;
-        note("leaves the group, because its worker has not polled in time");
+        note("leaves the group, because its worker has not polled within max_poll_interval");
         close_session();
     }
 

@@ -1,4 +1,5 @@
 #include "core/base/format.hpp"
+#include "harness/built_in.hpp"
 #include "harness/explore/crash_log.hpp"
 #include "harness/explore/isolated.hpp"
 #include "harness/explore/stop_signals.hpp"
@@ -275,14 +276,14 @@ ExitCode print_repair(const ReplayArguments& arguments, const Repro& tried, cons
     return ExitCode::AsExpected;
 }
 
-void print_next_step(const ReplayArguments& arguments, const Replay& replay) {
+void print_next_step(const ReplayArguments& arguments, const Repro& repro, const Replay& replay) {
     const std::string program = harness::program_word(harness::program_name());
     const std::string file = harness::shell_path(arguments.file);
     if (replay.result == Replay::Result::Held)
         fmt::print("  one seed can hold by luck; try more: {} confirm {}\n", program, file);
     else if (replay.result != Replay::Result::NoLongerExercises)
-        fmt::print("  replay it again after a fix, or see it: {} run {} --html why.html\n", program,
-                   file);
+        fmt::print("  replay it again after a fix, or see it: {} run {} {}\n", program, file,
+                   harness::is_adversary(repro.scenario.service) ? "--verbose" : "--html why.html");
 }
 
 /// Prints where the events first differ from those of another run. Returns an error if the other
@@ -358,7 +359,7 @@ ExitCode replay(const ReplayArguments& arguments) {
         (arguments.verbose || replay.edited || !is_mended(repro, replay)))
         print_digest(repro, replay, paint);
     if (arguments.sets.empty() && is_own_run(repro, replay) && replay.other_seeds == 0)
-        print_next_step(arguments, replay);
+        print_next_step(arguments, repro, replay);
     if (const auto compared = compare(arguments, repro, own); !compared)
         return bad_input(compared.error());
     if (replay.untrustworthy) return ExitCode::Inconclusive;

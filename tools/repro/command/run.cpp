@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
+#include "harness/built_in.hpp"
 #include "harness/debugger.hpp"
 #include "harness/explore/determinism.hpp"
 #include "harness/explore/explore_store.hpp"
@@ -234,6 +235,8 @@ std::string next_step(const scenario::Scenario& scenario, const Outcome& outcome
     if (!repeat.until.empty() || code == ExitCode::Undecided) return "";
     std::string command = harness::repeat_command(repeat, outcome.seed);
     const bool failed = code == ExitCode::Violated || first_violation(outcome) != nullptr;
+    if (failed && scenario.repro && harness::is_adversary(scenario.service))
+        return fmt::format("  all steps  {} --verbose\n", command);
     if (failed && scenario.repro) return fmt::format("  timeline   {} --html why.html\n", command);
     const std::size_t verb = harness::program_word(harness::program_name()).size() + 1;
     command.replace(verb, std::string_view("run").size(), failed ? "shrink" : "explore");

@@ -2,11 +2,13 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
+#include "harness/built_in.hpp"
 #include "harness/services.hpp"
 #include "sim/fault_parts.hpp"
 #include "sim/fault_traits.hpp"
 #include "tools/repro/explain/last_steps.hpp"
 #include "tools/repro/explain/phrases.hpp"
+#include "tools/repro/explain/tell_moves.hpp"
 #include "tools/repro/needed_faults.hpp"
 
 #include <algorithm>
@@ -112,14 +114,19 @@ ToldFaults tell_faults(Explanation& told, const Chronicle& log, const scenario::
     for (std::size_t i = result.left_out; i < untold.size(); ++i) insert_step(told, untold[i]);
     if (last != nullptr) decide_no_earlier(told, step_of_fault(told, log, *last, settings.plan));
     told.begins = told.story.front().at;
-    // The adversary's faults are in no plan.
-    if (!is_of_adversary(log.outcome())) name_in_cause(told, names, is_proven);
+    name_in_cause(told, names, is_proven);
     return result;
 }
 
 Explanation with_every_fault(Explanation told, const Outcome& outcome,
                              const scenario::Resolved& settings, bool is_minimal) {
     if (told.story.empty()) return told;
+    if (is_adversary(settings.service)) {  // its faults are in no plan
+        if (const std::string faults = faults_of_moves(outcome, settings, is_minimal);
+            !faults.empty())
+            add_to_cause(told, faults);
+        return told;
+    }
     const Chronicle log(outcome);
     const Phrases words(log, settings);
     auto [struck, left_out] =

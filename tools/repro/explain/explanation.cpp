@@ -9,6 +9,7 @@
 #include "tools/repro/explain/causality.hpp"
 #include "tools/repro/explain/lost_grant.hpp"
 #include "tools/repro/explain/one_group.hpp"
+#include "tools/repro/explain/overload.hpp"
 #include "tools/repro/explain/tell_background.hpp"
 #include "tools/repro/explain/tell_moves.hpp"
 #include "tools/repro/explain/traces.hpp"
@@ -428,6 +429,7 @@ bool tell_service(Telling& t, const Causality& causes) {
     const properties::Concern concern = properties::traits_of(violation.id).concern;
     if (concern == properties::Concern::Availability || concern == properties::Concern::Liveness)
         tell_lagging_inbox(t);
+    if (concern != properties::Concern::Safety) tell_overload(t);
     show_relied_on(t);
     tell_excuse(t);
     fill_up(t, causes);
@@ -444,11 +446,7 @@ std::string due_text(const Telling& t) {
 
 Explanation explain(const Outcome& outcome, const scenario::Resolved& settings,
                     const properties::Violation& violation) {
-    if (is_adversary(settings.service)) {
-        Explanation told = tell_moves(outcome, violation.at, violation.evidence);
-        told.property = violation.id;
-        return told;
-    }
+    if (is_adversary(settings.service)) return tell_moves(outcome, violation);
     std::optional<Outcome> of_group;
     if (violation.group) of_group = seen_by_group(outcome, *violation.group);
     const Chronicle log(of_group ? *of_group : outcome);

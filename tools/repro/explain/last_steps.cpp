@@ -169,9 +169,7 @@ std::string last_input(const Chronicle& log, const Phrases& words, sim::ProcessI
 Explanation last_steps(const Outcome& outcome, const scenario::Resolved& settings) {
     Explanation out;
     if (outcome.log.empty()) return out;
-    if (is_adversary(settings.service))
-        return tell_moves(outcome, sim::SimTime{} + outcome.simulated,
-                          "The run crashed after these steps:");
+    if (is_adversary(settings.service)) return tell_last_moves(outcome);
     const Chronicle log(outcome);
     const Phrases words(log, settings);
     out.at = sim::SimTime{} + outcome.simulated;

@@ -33,7 +33,7 @@ std::vector<std::string> members_of(std::string_view json) {
     return members;
 }
 
-std::string with_plain_members(std::string_view note) {
+std::string with_plain_members(std::string_view note, std::string_view finding) {
     // They go in this order, as long as the line is too long.
     constexpr std::array<std::string_view, 8> dispensable{
         "cluster=", "members=[", "expiresAt=",   "newExpiresAt=",
@@ -48,7 +48,8 @@ std::string with_plain_members(std::string_view note) {
         return text.append(note.substr(close + 1));
     };
     for (const std::string_view start : dispensable)
-        if (line().size() > widest_note)
+        if (line().size() > widest_note &&
+            finding.find(start.substr(0, start.find('='))) == finding.npos)
             std::erase_if(members, [&](const std::string& one) { return one.starts_with(start); });
     return line();
 }
@@ -83,20 +84,15 @@ std::set<std::string> numbered_names(std::string_view text) {
     return names;
 }
 
-std::string shortened_note(std::string_view note) {
+std::string shortened_note(std::string_view note, std::string_view finding) {
     constexpr std::string_view long_key = " with the Idempotency-Key ";
-    constexpr std::string_view gap = " ... ";
-    constexpr std::size_t kept_end = 30;
     std::string text = world::with_short_names(note);
     if (const std::size_t key = text.find(long_key); key != std::string::npos)
         text.replace(key, long_key.size(), " key=");
-    text = with_plain_members(text);
-    if (text.size() <= widest_note) return text;
-    // The rare options of a request come last, so the middle goes. It goes in whole words.
-    const std::size_t tail = text.find(' ', text.size() - kept_end);
-    const std::string end = tail == std::string::npos ? "" : text.substr(tail + 1);
-    const std::size_t room = widest_note - gap.size() - end.size();
-    return text.substr(0, std::min(text.rfind(' ', room), room)).append(gap) + end;
+    text = with_plain_members(text, finding);
+    // Each member of a request may matter. Only an answer that lists locks gets this long.
+    if (text.size() <= 2 * widest_note) return text;
+    return text.substr(0, text.rfind(' ', 2 * widest_note)) + " ...";
 }
 
 }  // namespace lockstep::harness

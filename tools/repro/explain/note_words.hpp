@@ -11,8 +11,8 @@ namespace lockstep::harness {
 /// in one spelling: "token 20" also stands for `token=20` and `"fencingToken":20`.
 std::set<std::string> numbered_names(std::string_view text);
 
-/// Returns the note in one line of a terminal. Writes a JSON object as `key=value`, and leaves out
-/// the members that tell least.
-std::string shortened_note(std::string_view note);
+/// Writes a JSON object in the note as `key=value`. To fit a line of a terminal, leaves out the
+/// members that tell least, unless `finding` mentions them. The path of a call always stays.
+std::string shortened_note(std::string_view note, std::string_view finding = {});
 
 }  // namespace lockstep::harness

@@ -1,4 +1,8 @@
+#include "core/base/format.hpp"
 #include "tools/repro/explain/traces.hpp"
+
+#include <map>
+#include <vector>
 
 namespace lockstep::harness {
 namespace {
@@ -39,6 +43,25 @@ Consequence consequence_of(PropertyId id) {
     }
 }
 
+/// Looks for terms since the last leader in which several servers voted for themselves.
+void tell_split_votes(Telling& t) {
+    std::map<Term, std::vector<Place>> candidacies;
+    for (Place place = t.at + 1;
+         place-- > 0 && t.log.event<events::BecameLeader>(place) == nullptr;)
+        if (const auto* vote = t.log.event<events::VoteCast>(place);
+            vote != nullptr && vote->candidate == t.log.process(place))
+            candidacies[vote->term].push_back(place);
+    std::erase_if(candidacies, [](const auto& term) { return term.second.size() < 2; });
+    // One split vote is bad luck.
+    if (candidacies.size() < 3) return;
+    for (const auto& [term, places] : candidacies)
+        for (const Place place : places) t.step(place, Rank::Linked);
+    add_fact(t,
+             fmt::format("In {} terms, several servers voted for themselves.", candidacies.size()));
+    t.looks_like = "servers whose election timeouts end together, so that they split the vote";
+    t.decide(candidacies.rbegin()->second.front());
+}
+
 }  // namespace
 
 void tell_effort(Telling& t) {
@@ -53,6 +76,7 @@ void tell_effort(Telling& t) {
                                                                         t.focus.processes.front();
                                          }),
                Rank::Needed);
+    if (t.violation.id == PropertyId::Avail3) tell_split_votes(t);
     if (t.violation.id == PropertyId::Avail4) tell_lagging_follower(t);
     // The last two terms are enough to see how leadership changed.
     Place from = 0;

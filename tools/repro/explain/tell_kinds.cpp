@@ -79,7 +79,14 @@ void tell_late_answer(Telling& t) {
         asked = show_for_session<events::RenewalSent>(t, moved->session);
         const Place received = show_for_session<events::RenewalReceived>(t, moved->session);
         const Place answered = show_for_session<events::RenewalAnswered>(t, moved->session);
-        if (asked < received && received < answered && answered != nowhere)
+        const bool has_steps = asked < received && received < answered && answered != nowhere;
+        if (has_steps && (t.log.time(answered) - t.log.time(received)) * 2 >
+                             t.log.time(t.at) - t.log.time(asked)) {
+            t.looks_like =
+                "servers that are slow to confirm a renewal which the leader has received";
+            t.decide(received);
+        }
+        if (has_steps)
             return add_fact(
                 t, fmt::format("The last of them took {}, and spent {} of that at {}.",
                                t.words.between(asked, t.at), t.words.between(received, answered),

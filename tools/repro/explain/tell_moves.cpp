@@ -1,14 +1,14 @@
-// A run of the adversary has hundreds of notes, and no events. So this file weighs each note by
-// its kind, and by whether it names what the broken promise names.
 #include "tools/repro/explain/tell_moves.hpp"
 
-#include "tools/repro/explain/note_words.hpp"
+#include "core/base/format.hpp"
+#include "scenarios/services/adversary/scheduler.hpp"
+#include "support/text/text.hpp"
+#include "tools/repro/explain/adversary_kinds.hpp"
+#include "tools/repro/explain/main_notes.hpp"
 #include "tools/repro/explain/phrases.hpp"
 
 #include <algorithm>
 #include <array>
-#include <map>
-#include <set>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -16,41 +16,11 @@
 namespace lockstep::harness {
 namespace {
 
-/// With the other lines of a report, these fill a screen.
-constexpr std::size_t most_told_notes = 18;
-
 using world::NoteKind;
 
-struct WeighedNote {
-    ExplainedStep step;
-    NoteKind kind = NoteKind::Plain;
-    std::set<std::string> names = {};  ///< see numbered_names()
-    int weight = 0;
-};
-
-int weight_of(NoteKind kind) {
-    constexpr std::array<std::pair<NoteKind, int>, 7> weights{{{NoteKind::Detail, 0},
-                                                               {NoteKind::Answer, 25},
-                                                               {NoteKind::Call, 40},
-                                                               {NoteKind::Leadership, 55},
-                                                               {NoteKind::Decision, 70},
-                                                               {NoteKind::Fault, 75},
-                                                               {NoteKind::Restart, 75}}};
-    constexpr int of_others = 10;
-    const auto* found = std::ranges::find(weights, kind, &std::pair<NoteKind, int>::first);
-    return found == weights.end() ? of_others : found->second;
+bool is_fault_note(NoteKind kind) {
+    return kind == NoteKind::Fault || kind == NoteKind::Restart;
 }
-
-// What adds to the weight of a kind.
-constexpr int if_named_by_evidence = 65;
-constexpr int if_named_by_such_a_note = 35;
-constexpr int if_about_its_lock = 15;
-constexpr int if_among_the_last = 100;
-constexpr int if_last_change_of_state = 200;
-constexpr std::size_t last_notes = 2;
-/// Each later note that begins with the same words takes this much off. So a hundred faults or
-/// renewals leave room for the one decision among them.
-constexpr int for_each_repetition = 9;
 
 /// All that a caller does counts as a call.
 NoteKind kind_of_note(const Outcome& outcome, sim::ProcessId process, NoteKind kind) {
@@ -59,94 +29,119 @@ NoteKind kind_of_note(const Outcome& outcome, sim::ProcessId process, NoteKind k
     return kind == NoteKind::Plain && of_caller ? NoteKind::Call : kind;
 }
 
-std::vector<WeighedNote> notes_of(const Outcome& outcome) {
-    std::vector<WeighedNote> notes;
+std::vector<MoveNote> notes_until(const Outcome& outcome, sim::SimTime end) {
+    std::vector<MoveNote> notes;
     for (std::size_t place = 0; place < outcome.log.size(); ++place) {
         const LoggedEvent& logged = outcome.log[place];
         const auto* line = std::get_if<MessageLine>(&logged.what);
-        if (line == nullptr) continue;
+        if (line == nullptr || logged.at > end) continue;
         const NoteKind kind = kind_of_note(outcome, logged.process, line->note);
-        notes.push_back({{logged.at, logged.process, line->text, false, place,
-                          kind == NoteKind::Fault || kind == NoteKind::Restart},
-                         kind,
-                         numbered_names(line->text)});
+        notes.push_back(
+            {{logged.at, logged.process, line->text, false, place, is_fault_note(kind)}, kind});
     }
     return notes;
 }
 
-bool share_a_name(const std::set<std::string>& some, const std::set<std::string>& others) {
-    return std::ranges::any_of(some,
-                               [&](const std::string& name) { return others.contains(name); });
+Explanation story_of(const Outcome& outcome, sim::SimTime at, const std::vector<MoveNote>& notes,
+                     const std::string& finding) {
+    Explanation out;
+    out.at = out.begins = at;
+    for (const MoveNote& note : notes) out.whole_story.push_back(note.step);
+    out.story = main_notes(notes, outcome, finding);
+    for (const ExplainedStep& step : out.story) out.chain.push_back(step.position);
+    if (!out.story.empty()) out.begins = out.story.front().at;
+    return out;
 }
 
-/// A server's state is wrong since the last time that it was replaced, or since the snapshot that
-/// it was built from. So the story needs the last restart and snapshots of the blamed server.
-void weigh_changes_of_state(std::vector<WeighedNote>& notes, const Outcome& outcome,
-                            const std::string& ending) {
-    // The evidence begins with the server that it blames.
-    const std::vector<sim::ProcessId> blamed =
-        processes_in(outcome, ending.substr(0, ending.find(' ')));
-    if (blamed.empty()) return;
-    std::set<std::string> told;
-    std::set<std::string> installed;
-    for (auto note = notes.rbegin(); note != notes.rend(); ++note) {
-        if (note->kind != NoteKind::Snapshot && note->kind != NoteKind::Restart) continue;
-        const bool is_own = note->step.process == blamed.front();
-        if (!is_own && !share_a_name(installed, note->names)) continue;
-        const std::string verb = note->step.text.substr(0, note->step.text.find(' '));
-        if (!told.insert(is_own ? verb : "another " + verb).second) continue;
-        note->weight += if_last_change_of_state;
-        if (is_own) installed.insert(note->names.begin(), note->names.end());
-    }
-}
-
-void weigh(std::vector<WeighedNote>& notes, const Outcome& outcome, const std::string& ending) {
-    const std::set<std::string> named = numbered_names(ending);
-    // The evidence names a token. An answer names that token and a call, so that call matters, too.
-    std::set<std::string> linked;
-    for (const WeighedNote& note : notes)
-        if (note.kind != NoteKind::Detail && share_a_name(named, note.names))
-            linked.insert(note.names.begin(), note.names.end());
-    const std::vector<LockId> locks = locks_in(outcome, ending);
-    std::map<std::string, int> repetitions;
-    std::size_t later = 0;
-    for (auto note = notes.rbegin(); note != notes.rend(); ++note) {
-        const std::string& text = note->step.text;
-        const bool is_named = share_a_name(named, note->names);
-        const bool is_linked = share_a_name(linked, note->names);
-        const std::vector<LockId> own = locks_in(outcome, text);
-        note->weight = weight_of(note->kind);
-        if (is_linked) note->weight += is_named ? if_named_by_evidence : if_named_by_such_a_note;
-        if (std::ranges::find_first_of(own, locks) != own.end()) note->weight += if_about_its_lock;
-        if (later++ < last_notes) note->weight += if_among_the_last;
-        const std::string verb = text.substr(0, text.find(' '));
-        note->weight -= for_each_repetition * repetitions[is_linked ? verb + " linked" : verb]++;
-    }
+void add_sentence(std::string& text, const std::string& sentence) {
+    if (!sentence.empty()) text += (text.empty() ? "" : " ") + sentence;
 }
 
 }  // namespace
 
-Explanation tell_moves(const Outcome& outcome, sim::SimTime at, const std::string& ending) {
-    Explanation out;
-    out.at = out.begins = at;
-    out.harm = ending;
-    std::vector<WeighedNote> notes = notes_of(outcome);
-    if (notes.empty()) return out;
-    for (const WeighedNote& note : notes) out.whole_story.push_back(note.step);
-    weigh(notes, outcome, ending);
-    weigh_changes_of_state(notes, outcome, ending);
-    std::ranges::sort(notes, std::greater(), [](const WeighedNote& note) {
-        return std::pair(note.weight, note.step.position);
-    });
-    notes.resize(std::min(notes.size(), most_told_notes));
-    std::ranges::sort(notes, {}, [](const WeighedNote& note) { return note.step.position; });
-    for (WeighedNote& note : notes) {
-        note.step.text = shortened_note(note.step.text);
-        out.chain.push_back(note.step.position);
-        out.story.push_back(std::move(note.step));
+Explanation tell_moves(const Outcome& outcome, const properties::Violation& violation) {
+    std::vector<MoveNote> notes = notes_until(outcome, violation.at);
+    // The judge's last note has what it knows about the cause.
+    std::string facts;
+    if (!notes.empty() && notes.back().kind == NoteKind::Objection) {
+        facts = std::move(notes.back().step.text);
+        notes.pop_back();
     }
-    out.begins = out.story.front().at;
+    // The ordinal is the number of the decisive note. Only a run that keeps its notes knows it.
+    for (const properties::Report& report : outcome.reports)
+        if (report.id == violation.id && report.first && report.first->ordinal > 0 &&
+            report.first->ordinal <= notes.size())
+            notes[report.first->ordinal - 1].step.decisive = true;
+    Explanation out = story_of(outcome, violation.at, notes, violation.evidence + " " + facts);
+    out.property = violation.id;
+    const AdversaryKind* words = find_adversary_kind(violation.id, violation.kind);
+    const bool has_harm = words != nullptr && !words->harm.empty();
+    out.harm = has_harm ? std::string(words->harm) : violation.evidence;
+    if (has_harm)
+        out.cause = fmt::format("At {}, {}.", seconds_text(violation.at.ns), violation.evidence);
+    add_sentence(out.cause, facts);
+    if (words != nullptr) out.looks_like = words->looks_like;
+    add_sentence(out.cause, words != nullptr ? fmt::format("It looks like {}.", out.looks_like)
+                                             : "Lockstep does not know the cause.");
+    if (!out.story.empty() && out.story.back().at < violation.at) {
+        const ExplainedStep last{
+            violation.at,
+            {},
+            fmt::format("{}: the promise is broken", properties::code_of(violation.id)),
+            false,
+            notes.back().step.position};
+        out.story.push_back(last);
+        out.whole_story.push_back(last);
+    }
     return out;
+}
+
+Explanation tell_last_moves(const Outcome& outcome) {
+    const sim::SimTime end = sim::SimTime{} + outcome.simulated;
+    std::vector<MoveNote> notes = notes_until(outcome, sim::SimTime::never());
+    const bool crashed = outcome.end == End::Crashed && !notes.empty();
+    if (crashed) notes.back().step.decisive = true;
+    Explanation out = story_of(outcome, end, notes, "");
+    out.harm = crashed ? "a process crashes, and serves no lock until it starts again"
+                       : "the run does not finish";
+    if (crashed)
+        out.cause = fmt::format("The code stops in the marked step, or just after it ({}). ",
+                                outcome.end_detail);
+    out.cause += "Lockstep does not know which code has led there.";
+    return out;
+}
+
+std::string faults_of_moves(const Outcome& outcome, const scenario::Resolved& settings,
+                            bool is_minimal) {
+    using enum scenario::Move::Kind;
+    constexpr std::array<std::pair<scenario::Move::Kind, std::string_view>, 15> words{
+        {{PowerLoss, "a power loss"},
+         {Kill, "a killed server"},
+         {Stop, "a SIGTERM"},
+         {Pause, "a paused server"},
+         {Stall, "a disk that hangs or fails"},
+         {Cut, "a cut link"},
+         {Reset, "a reset link"},
+         {Drop, "lost messages"},
+         {Mute, "one kind of message that does not arrive"},
+         {Late, "a late message"},
+         {Lag, "a server that falls behind"},
+         {Members, "a change of members"},
+         {Transfer, "a transfer of leadership"},
+         {Forget, "connections that fail"},
+         {Slow, "servers that clients reach slowly or not at all"}}};
+    const std::vector<scenario::Move> moves = services::adversary::moves_of(settings);
+    std::vector<std::string> faults;
+    for (const auto& [kind, text] : words)
+        if (std::ranges::count(moves, kind, &scenario::Move::kind) > 0) faults.emplace_back(text);
+    if (!faults.empty())
+        return fmt::format("{} {}.", is_minimal ? "It needs" : "Its moves include",
+                           Phrases::listed(faults));
+    // Other moves can depose a leader, and each run ends with a minority that hangs.
+    const std::vector<MoveNote> notes = notes_until(outcome, sim::SimTime::never());
+    const bool is_calm = std::ranges::none_of(notes, is_fault_note, &MoveNote::kind) &&
+                         std::ranges::count(moves, Elect, &scenario::Move::kind) <= 1;
+    return is_calm ? "It needs no fault." : "";
 }
 
 }  // namespace lockstep::harness

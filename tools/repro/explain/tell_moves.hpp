@@ -4,10 +4,16 @@
 
 #include <string>
 
+/// Explains runs of the adversary, whose log consists of notes.
 namespace lockstep::harness {
 
-/// Tells a run of the adversary, whose log consists of notes. `ending` is the broken promise or the
-/// crash, and `at` its time.
-Explanation tell_moves(const Outcome& outcome, sim::SimTime at, const std::string& ending);
+Explanation tell_moves(const Outcome& outcome, const properties::Violation& violation);
+/// For a run that crashed or got stuck.
+Explanation tell_last_moves(const Outcome& outcome);
+
+/// Returns a sentence about the faults among the moves of a repro, or "". Set `is_minimal` if the
+/// failure is gone without any one move.
+std::string faults_of_moves(const Outcome& outcome, const scenario::Resolved& settings,
+                            bool is_minimal);
 
 }  // namespace lockstep::harness

@@ -1,6 +1,7 @@
 // Explains what an audit or the tested service has objected to. No event shows such a violation,
 // but the objection has left a note in the log.
 #include "core/base/format.hpp"
+#include "tools/repro/explain/audit_kinds.hpp"
 #include "tools/repro/explain/telling.hpp"
 
 #include <cstddef>
@@ -33,10 +34,15 @@ void tell_objection(Telling& t) {
     if (note == nowhere) return;
     const sim::ProcessId process = t.log.process(note);
     const std::string name = process ? t.name(process) : "the service";
-    if (std::get<MessageLine>(t.log.at(note).what).note == world::NoteKind::Breach)
+    // A user's service may give its own promises any name.
+    const std::string_view bug =
+        t.violation.id == properties::PropertyId::Own1 ? "" : bug_behind_audit(t.violation.kind);
+    if (std::get<MessageLine>(t.log.at(note).what).note != world::NoteKind::Breach)
+        t.pivot = fmt::format("The check ran in {}, but the bug can be in any process", name);
+    else if (bug.empty())
         t.looks_like = fmt::format("a bug in the code that {} runs", name);
     else
-        t.pivot = fmt::format("The check ran in {}, but the bug can be in any process", name);
+        t.looks_like = bug;
     // The objection came in the last step of this process, so show its input and its events.
     constexpr std::size_t most_steps_before = 5;
     std::size_t shown = 0;

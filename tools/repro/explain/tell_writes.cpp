@@ -296,6 +296,17 @@ private:
             if (pause.process == hold.client && pause.from <= hold.belief_end &&
                 hold.belief_end < pause.to)
                 return false;
+        // A note of the client's library says why it gave the lock up before any deadline.
+        if (const auto* loss = log_.event<events::LossTold>(hold.belief_end);
+            loss != nullptr && loss->reason != events::LossReason::DeadlinePassed) {
+            t_.pivot = fmt::format(
+                "{} learned at {} that it had lost {}, but it still sent its write at {}.{}", who,
+                t_.words.when(hold.belief_end), t_.words.lock(hold.lock), t_.words.when(sent),
+                last_note(t_, hold.client, hold.told, hold.belief_end));
+            t_.looks_like = "a client that goes on working after it has lost the lock";
+            t_.decide(hold.belief_end);
+            return true;
+        }
         t_.pivot =
             fmt::format("{}'s own deadline had passed at {}, but it still sent its write at {}.",
                         who, t_.words.when(hold.belief_end), t_.words.when(sent));

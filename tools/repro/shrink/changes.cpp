@@ -24,7 +24,7 @@ namespace lockstep::harness {
 namespace {
 
 /// The order in which changes are told. Other keys only give the size and the length of the run.
-constexpr std::array<std::string_view, 17> told_keys{"workload.mistake",
+constexpr std::array<std::string_view, 19> told_keys{"workload.mistake",
                                                      "lease.",
                                                      "workload.kind",
                                                      "resource.",
@@ -40,6 +40,8 @@ constexpr std::array<std::string_view, 17> told_keys{"workload.mistake",
                                                      "cluster.zones",
                                                      "cluster.timer_resolution",
                                                      "cluster.mixed_settings",
+                                                     "cluster.message_cost",
+                                                     "cluster.age",
                                                      "run.slack"};
 
 std::size_t place_among_told(std::string_view key) {
@@ -57,6 +59,9 @@ constexpr std::string_view service_table = "service_settings.";
 /// Returns the value of the key, also if it is a default of the service.
 std::string value_in(const Scenario& scenario, const std::string& key) {
     if (const auto value = scenario::value_of(scenario, key)) return *value;
+    // A scenario leaves these out while they are zero.
+    if (key == "cluster.message_cost") return "0s";
+    if (key == "cluster.age") return "0";
     if (const ServiceEntry* service = find_service(scenario.service))
         for (const world::SettingFace& setting : service->face.settings)
             if (key == std::string(service_table) + setting.name) return setting.by_default;

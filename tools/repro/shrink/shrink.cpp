@@ -9,6 +9,7 @@
 #include "sim/fault_traits.hpp"
 #include "tools/repro/cause_finder.hpp"
 #include "tools/repro/explain/lost_grant.hpp"
+#include "tools/repro/same_cause.hpp"
 #include "tools/repro/shrink/changes.hpp"
 #include "tools/repro/shrink/end_promises.hpp"
 #include "tools/repro/shrink/search.hpp"
@@ -158,6 +159,7 @@ private:
     /// candidates.
     bool before_bad_end_ = false;
     bool keeps_two_holders_ = false;
+    std::string suspect_;  ///< of the first run; unless it is empty, each candidate must have it
     LostInFailover must_lose_ = LostInFailover::NoGrant;  ///< see keep_lost_grant()
     sim::SimTime lost_at_{};                              ///< when `current_` lost that grant
     std::chrono::milliseconds hangs_after_{0};
@@ -206,9 +208,12 @@ Outcome Shrinker::judge(const Trial& trial, bool to_its_end) const {
         failed && must_lose_ != LostInFailover::NoGrant ? time_of_loss(trial, *failed) : failed;
     if (!failed || !lost) return answer;
     // Both run the trial to its end, where a crash could hide the failure.
-    if (why_.cause
+    const bool has_class =
+        why_.cause
             ? CauseFinder(*trial.scenario, trial.seed, limits(true)).cause_of(why_) == why_.cause
-            : to_its_end || !why_.property || fails(true))
+            : to_its_end || !why_.property || fails(true);
+    if (has_class && (suspect_.empty() || suspect_of(*trial.scenario, trial.seed, why_, *failed,
+                                                     limits(true)) == suspect_))
         answer.measured = {failed->ns, lost->ns};
     return answer;
 }
@@ -393,6 +398,9 @@ Shrunk Shrinker::shrink(const Scenario& scenario, std::uint64_t seed) {
     result.failed_again = failed.has_value() || outcome.end == End::OutOfTime;
     if (failed) {
         if (why_.property) step_limit_ = outcome.steps * most_longer + free_steps;
+        // A run that ends its process must not be repeated in this one.
+        if (!is_fatal(outcome.end_detail) && !over())
+            suspect_ = suspect_of(current_, seed_, why_, *failed, limits(true));
         const bool loses_entries =
             std::ranges::count(result.original_violations, properties::PropertyId::Raft4,
                                &properties::Violation::id) > 0;

@@ -228,7 +228,9 @@ void tell_where(FailureFacts& facts, const std::string& path, std::uint64_t seed
     const bool without_config = fs::exists(settings_file, code);
     const std::string again = repeat_command({path, {}, without_config, facts.until}, seed);
     if (facts.doubt.empty()) facts.story_again = again;
-    facts.look = again + " --html why.html";
+    // The adversary's runs have no events, so their timeline would be empty.
+    if (facts.explanation.whole_story.empty() && facts.before_end.whole_story.empty())
+        facts.look = again + " --html why.html";
     facts.keep = fmt::format("{} accept {}", program_word(program_name()), shell_path(path));
 }
 

@@ -1,0 +1,105 @@
+#include "tools/repro/explain/audit_kinds.hpp"
+
+#include <utility>
+
+namespace lockstep::harness {
+namespace {
+
+constexpr std::pair<std::string_view, std::string_view> bugs_of_audits[] = {
+    {"application-knows-its-locks",
+     "a client that does not keep its application's view of its session and locks up to date"},
+    {"one-result-for-each-call",
+     "a client that does not give each request one number and one result"},
+    {"client-wakes-by-deadline", "a client that sets no timer for its deadline"},
+    {"result-is-the-answer", "a client that misreads or drops an answer of the service"},
+    {"deadline-within-lease",
+     "a client that counts its lease from too late a sending, or leaves out its drift or margin"},
+    {"deadline-within-hold",
+     "a client that counts the limit on holds from too late, or not at all"},
+    {"old-reply-changes-nothing", "a client that takes an old reply for a new one"},
+    {"events-tell-all", "a change of state that is made without its event"},
+    {"damaged-log-is-refused",
+     "a recovery that takes damage to synced data for a torn write, or overlooks it"},
+    {"refused-log-is-unchanged", "a recovery that writes to a log file before it has accepted it"},
+    {"pre-vote-needs-complete-log",
+     "a pre-vote that does not compare the candidate's log with all of the voter's"},
+    {"vote-needs-complete-log",
+     "a voter that does not compare the candidate's log with all of its own"},
+    {"commit-needs-own-term",
+     "a leader that commits an entry of an earlier term by counting its copies"},
+    {"disk-and-memory-agree", "a state that is not stored, or not read back, as it is in memory"},
+    {"round-follows-request", "a request that is confirmed by answers to messages from before it"},
+    {"round-needs-majority",
+     "a leader that answers without hearing from a majority after the request"},
+    {"ids-are-used-once", "a list of members that forgets the ids of removed servers"},
+    {"messages-keep-limits", "a leader that ignores a limit on the size of its messages"},
+    {"operator-hears-truth",
+     "an answer about a change of members that does not follow from the committed log"},
+    {"resource-follows-model", "a resource that checks or remembers tokens and calls wrongly"},
+    {"one-answer-for-each-request", "a request that is dropped or answered twice"},
+    {"renewal-tells-truth", "an answer to a renewal that does not follow from the lock table"},
+    {"table-follows-model",
+     "a lock table that applies a command, or restores a snapshot, differently than the reference "
+     "model"},
+    {"names-never-share-a-lock", "a lock table that mixes up the names of locks and their numbers"},
+    {"snapshot-restores-table",
+     "a part of the lock table that its snapshot does not write or read back"},
+    {"backup-covers-leases", "a backup whose quiet time leaves out a lease or the lock delay"},
+    {"backup-covers-tokens", "a backup that is taken from a state which lacks earlier grants"},
+    {"restore-is-quiet", "a restored cluster that does not keep all of its quiet time"},
+    {"refusal-changes-nothing",
+     "a server that refuses a call which has taken effect, or still can"},
+    {"refusal-changes-no-member",
+     "a server that refuses a change of members which has taken effect, or still can"},
+    {"one-place-for-a-key", "a repeated acquire that the service takes for a new one"},
+    {"told-grant-stays",
+     "a grant that is given back although its caller has it, or can still get it"},
+    {"waiter-keeps-place",
+     "a wait that is ended, or not kept alive, although its caller still wants the lock"},
+    {"grant-is-true", "an answer that names an ended grant, or that of another call"},
+    {"refusal-is-true", "a refusal that does not come from the state of this lock during the call"},
+    {"wait-lasts", "a wait that is ended before the time that its caller has asked for"},
+    {"release-is-true",
+     "a release that is confirmed although the log has not ended this caller's grant"},
+    {"session-answer-is-true",
+     "an answer about a session that does not follow from the lock table"},
+    {"reads-show-table", "a read that is out of date, or is written wrongly into its answer"},
+    {"answer-comes-in-time", "a call that its server has lost, or whose timeout does not fire"},
+    {"one-answer-for-each-call",
+     "a server that answers a call twice, or mixes up the numbers of its calls"},
+    {"answer-is-well-formed", "an answer that is written wrongly"},
+    {"status-is-true", "an answer whose status does not fit what became of its call"},
+    {"overload-spares-renewals", "a limit on open calls that refuses the wrong ones"},
+    {"crowd-spares-others",
+     "a limit that lets the calls about one lock or session crowd out the others"},
+    {"answers-fit-memory", "large answers that no limit holds back"},
+    {"lease-lasts", "an answer that promises more time than the leader keeps the lease"},
+    {"healthy-cluster-serves", "a server that fails a call which the cluster could serve"},
+    {"copy-acts-only-in-its-term", "a leader that does not check the term of a forwarded call"},
+    {"address-is-corrected", "a member whose new address does not get into the log"},
+    {"member-catches-up", "a replication that is stuck, and that no timer gets going again"},
+    {"sigterm-stops-server", "a server whose orderly stop waits for something that never comes"},
+    {"sigterm-hands-over", "a leader that stops before it has handed over"},
+    {"revoked-grant-ends", "a revocation that is lost, or that a holder can outlast"},
+    {"only-holder-releases", "a request or timer that ends a grant for which it was not meant"},
+    {"revocation-waits",
+     "a revocation that does not wait for all the time that an answer has promised"},
+    {"damaged-frame-is-refused",
+     "a frame that is used although its checksum is wrong or does not cover it"},
+    {"dead-connection-is-closed", "a server that does not time out a silent connection"},
+    {"grant-carries-its-value",
+     "a value or holder that is lost or mixed up between an acquire and its grant"},
+    {"watch-is-current",
+     "a watch that is answered from a state which was out of date when it began"},
+    {"watch-wakes", "a server that does not wake a watch when the holder changes"},
+};
+
+}  // namespace
+
+std::string_view bug_behind_audit(std::string_view promise) {
+    for (const auto& [known, bug] : bugs_of_audits)
+        if (known == promise) return bug;
+    return "";
+}
+
+}  // namespace lockstep::harness

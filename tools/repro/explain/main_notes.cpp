@@ -1,0 +1,149 @@
+// A run of the adversary has hundreds of notes. This file weighs each by its kind, and by whether
+// it names what the judge or the decisive step names.
+#include "tools/repro/explain/main_notes.hpp"
+
+#include "tools/repro/explain/note_words.hpp"
+#include "tools/repro/explain/phrases.hpp"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+namespace lockstep::harness {
+namespace note_weights {
+namespace {
+
+using world::NoteKind;
+using Names = std::set<std::string>;  // see numbered_names()
+
+constexpr std::size_t most_told = 12;
+/// A lighter note is not told even if there is room.
+constexpr int least_told = 50;
+
+// What adds to the weight of a kind.
+constexpr int if_named = 65;
+constexpr int if_named_by_such_a_note = 30;
+constexpr int if_about_its_lock = 15;
+constexpr int if_indispensable = 1'000;
+/// Each later note that begins with the same words takes this much off. So a hundred faults or
+/// renewals leave room for the one decision among them.
+constexpr int for_each_repetition = 7;
+
+int weight_of(NoteKind kind) {
+    switch (kind) {
+        case NoteKind::Detail:
+            return -10;
+        case NoteKind::Answer:
+        case NoteKind::Call:
+            return 25;
+        case NoteKind::Decision:
+        case NoteKind::Snapshot:
+            return 55;
+        case NoteKind::Leadership:
+            return 70;
+        case NoteKind::Fault:
+        case NoteKind::Restart:
+            return 80;
+        default:
+            return 0;
+    }
+}
+
+bool share_a_name(const Names& some, const Names& others) {
+    return std::ranges::any_of(some,
+                               [&](const std::string& name) { return others.contains(name); });
+}
+
+/// Nearly each message names a term, so a term does not tell which notes matter.
+Names names_in(std::string_view text) {
+    Names names = numbered_names(text);
+    std::erase_if(names, [](const std::string& name) { return name.starts_with("term "); });
+    return names;
+}
+
+std::string first_words(const std::string& text) {
+    const std::size_t words = text.starts_with("the ") || text.starts_with("FAULT") ? 3 : 1;
+    std::size_t end = 0;
+    for (std::size_t left = words; left > 0 && end != std::string::npos; --left)
+        end = text.find(' ', end + 1);
+    return text.substr(0, end);
+}
+
+/// Returns the place of the message, sync or timer on which a server took this step.
+std::size_t input_of(const std::vector<MoveNote>& notes, std::size_t place) {
+    const ExplainedStep& step = notes[place].step;
+    if (!step.process || notes[place].kind == NoteKind::Call || step.is_trouble) return place;
+    for (std::size_t i = place; i-- > 0 && notes[i].step.at == step.at;) {
+        if (notes[i].step.process != step.process) return place;
+        if (notes[i].kind == NoteKind::Detail) return i;
+    }
+    return place;
+}
+
+std::vector<int> weights_of(const std::vector<MoveNote>& notes, const Outcome& outcome,
+                            const std::string& finding) {
+    Names named = names_in(finding);
+    std::vector<Names> names;
+    names.reserve(notes.size());
+    for (const MoveNote& note : notes) {
+        names.push_back(names_in(note.step.text));
+        if (note.step.decisive) named.insert(names.back().begin(), names.back().end());
+    }
+    // The judge names a token. An answer names that token and a call, so that call matters, too.
+    Names linked;
+    for (std::size_t i = 0; i < notes.size(); ++i)
+        if (notes[i].kind != NoteKind::Detail && share_a_name(named, names[i]))
+            for (const std::string& name : names[i])
+                if (!name.starts_with("entry ")) linked.insert(name);
+    const std::vector<LockId> locks = locks_in(outcome, finding);
+    std::map<std::pair<std::string, int>, int> repetitions;
+    std::vector<int> weights(notes.size());
+    for (std::size_t i = notes.size(); i-- > 0;) {
+        const std::string& text = notes[i].step.text;
+        const int link = share_a_name(named, names[i])    ? if_named
+                         : share_a_name(linked, names[i]) ? if_named_by_such_a_note
+                                                          : 0;
+        weights[i] = weight_of(notes[i].kind) + link -
+                     for_each_repetition * repetitions[{first_words(text), link}]++;
+        if (const std::vector<LockId> own = locks_in(outcome, text);
+            std::ranges::find_first_of(own, locks) != own.end())
+            weights[i] += if_about_its_lock;
+    }
+    const auto decisive =
+        std::ranges::find(notes, true, [](const MoveNote& note) { return note.step.decisive; });
+    if (decisive == notes.end()) return weights;
+    const auto place = static_cast<std::size_t>(decisive - notes.begin());
+    // What the decisive step does at once belongs to it.
+    if (decisive->step.at == notes.back().step.at)
+        for (std::size_t i = place; i < notes.size(); ++i)
+            if (notes[i].kind == NoteKind::Answer) weights[i] += if_named;
+    weights[place] = weights[input_of(notes, place)] = if_indispensable;
+    return weights;
+}
+
+}  // namespace
+}  // namespace note_weights
+
+std::vector<ExplainedStep> main_notes(const std::vector<MoveNote>& notes, const Outcome& outcome,
+                                      const std::string& finding) {
+    using namespace note_weights;
+    if (notes.empty()) return {};
+    const std::vector<int> weights = weights_of(notes, outcome, finding);
+    std::vector<std::size_t> places;
+    for (std::size_t i = 0; i < notes.size(); ++i)
+        if (weights[i] >= least_told) places.push_back(i);
+    std::ranges::sort(places, std::greater(),
+                      [&](std::size_t i) { return std::pair(weights[i], i); });
+    places.resize(std::min(places.size(), most_told));
+    std::ranges::sort(places);
+    std::vector<ExplainedStep> story;
+    story.reserve(places.size());
+    for (const std::size_t i : places) {
+        story.push_back(notes[i].step);
+        story.back().text = shortened_note(story.back().text, finding);
+    }
+    return story;
+}
+
+}  // namespace lockstep::harness

@@ -1,0 +1,11 @@
+#pragma once
+
+#include "tools/repro/explain/telling.hpp"
+
+namespace lockstep::harness {
+
+/// If messages waited long for a server's processor (cluster.message_cost) before a time limit was
+/// missed, tells the longest of these waits.
+void tell_overload(Telling& telling);
+
+}  // namespace lockstep::harness
