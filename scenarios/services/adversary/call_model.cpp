@@ -2,6 +2,7 @@
 
 #include "core/base/in_seconds.hpp"
 #include "core/base/joined.hpp"
+#include "scenarios/services/adversary/queue_order.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -72,35 +73,12 @@ CallModel::Place CallModel::place_of(const lock::Table& table, SessionId session
 }
 
 void CallModel::check_queue(const State& before, const State& after, const Place* served) const {
-    std::vector<Place> stayed;  // with the one that is served
-    for (const Place& place : before.queue) {
-        if (std::ranges::count(after.queue, place) > 0 || (served != nullptr && place == *served))
-            stayed.push_back(place);
-        else
+    for (const Place& place : before.queue)
+        if (std::ranges::count(after.queue, place) == 0 && (served == nullptr || place != *served))
             check_departure(place);
-    }
-    std::vector<Place> order = after.queue;
-    if (served != nullptr) order.insert(order.begin(), *served);
-    order.resize(stayed.size());
-    const auto overtaken = std::ranges::mismatch(stayed, order).in1;
-    const auto overtaker = order.begin() + (overtaken - stayed.begin());
-    const auto place_in = [](const State& state, const Place& place) {
-        const auto found = std::ranges::find(state.queue, place);
-        return found == state.queue.end()
-                   ? std::string("no place")
-                   : fmt::format("place {}", found - state.queue.begin() + 1);
-    };
-    const auto move_of = [&](const Place& place) {
-        return fmt::format("call {} had {}, and now {}", place.call->fate.number,
-                           place_in(before, place),
-                           served != nullptr && place == *served ? "holds the lock"
-                                                                 : "has " + place_in(after, place));
-    };
-    LOCKSTEP_PROMISE_WITH(
-        stage_, Lock4, "overtaken", overtaken == stayed.end(),
-        Clue({fmt::format("In the queue, {}; {}.", move_of(*overtaker), move_of(*overtaken))}),
-        "{} overtakes {} in the queue of {}", caller_text(stage_, *overtaker->call),
-        caller_text(stage_, *overtaken->call), name());
+    ++stage_.checks[static_cast<std::size_t>(properties::PropertyId::Lock4)];
+    check_queue_order(name(), before.queue, after.queue, served,
+                      [this](const Place& place) { return caller_text(stage_, *place.call); });
     LOCKSTEP_PROMISE(stage_, Wake1, "free-with-waiters", after.taken || after.queue.empty(),
                      "{} is free, but {} still waits", name(),
                      caller_text(stage_, *after.queue.front().call));

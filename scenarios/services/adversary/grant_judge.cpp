@@ -1,10 +1,13 @@
 #include "scenarios/services/adversary/grant_judge.hpp"
 
 #include "core/base/in_seconds.hpp"
+#include "core/base/joined.hpp"
 #include "scenarios/audit/objection.hpp"
+#include "scenarios/services/adversary/queue_order.hpp"
 #include "scenarios/services/adversary/scale.hpp"
 
 #include <algorithm>
+#include <iterator>
 
 namespace lockstep::services::adversary {
 namespace {
@@ -50,7 +53,8 @@ GrantJudge::GrantJudge(Stage& stage, std::uint32_t group, ConsentTo consent, boo
       consent_(std::move(consent)),
       table_(lock::Table::after(first_index_of(stage.settings))),
       hashes_(table_.applied().value),
-      grants_(stage.settings.locks.size()) {
+      grants_(stage.settings.locks.size()),
+      queues_(stage.settings.locks.size()) {
     hashes_.push_back(lock::Table().state_hash());
     hashes_.push_back(table_.state_hash());
     if (modelled) audit_.emplace(table_.applied());
@@ -141,11 +145,39 @@ void GrantJudge::apply(const raft::Entry& entry) {
         throw Broken(properties::PropertyId::Raft5, "entry-unreadable",
                      fmt::format("the committed entry {} is no command", entry.index.value));
     if (!audit_) return;
+    follow_queues();
     ++stage_.checks[static_cast<std::size_t>(properties::PropertyId::Audit1)];
     try {
         audit_->applied(entry, hashes_.back(), table_.state_hash());
     } catch (const audit::Objection& objection) {
         throw Broken(properties::PropertyId::Audit1, objection.promise(), objection.what());
+    }
+}
+
+/// The model would notice a queue out of order, too, but only later, and could name no waiter.
+void GrantJudge::follow_queues() {
+    const auto name_of = [this](SessionId session) {
+        const Lease* lease = find(session);
+        return fmt::format("{} (session {})",
+                           lease == nullptr ? "nobody" : stage_.name(lease->client), session.value);
+    };
+    std::vector<SessionId> queue;
+    for (std::size_t lock = 0; lock < queues_.size(); ++lock) {
+        const std::string& name = stage_.settings.locks[lock];
+        const LockId id = table_.number_of(std::string_view(name));
+        queue.clear();
+        table_.for_each_waiter(id, [&](const lock::Waiter& one) { queue.push_back(one.session); });
+        if (queue == queues_[lock]) continue;
+        if (stage_.tells()) {
+            std::vector<std::string> names;
+            std::ranges::transform(queue, std::back_inserter(names), name_of);
+            stage_.tell(NoteKind::Answer, {}, "the queue of {} is now {}", name,
+                        names.empty() ? "empty" : joined(names));
+        }
+        const SessionId holder = table_.holder(id);
+        const bool is_new = table_.token_of(id).value == table_.applied().value;
+        check_queue_order(name, queues_[lock], queue, is_new ? &holder : nullptr, name_of);
+        queues_[lock] = queue;
     }
 }
 

@@ -97,6 +97,7 @@ private:
     void follow_entry(const raft::Entry& entry);
     void apply(const raft::Entry& entry);
     Clue clue_of_state(const RaftJudge& log, NodeId server, const lock::Table& table) const;
+    void follow_queues();
     void follow_sessions();
     void follow_lock(std::size_t lock);
     void check_new(const Grant& grant);
@@ -110,8 +111,9 @@ private:
     std::optional<audit::TableAudit> audit_;
     lock::Table table_;
     lock::Outcome outcome_;
-    ByIndex<std::uint64_t> hashes_;           ///< of the table
-    std::vector<std::vector<Grant>> grants_;  ///< by lock
+    ByIndex<std::uint64_t> hashes_;               ///< of the table
+    std::vector<std::vector<Grant>> grants_;      ///< by lock
+    std::vector<std::vector<SessionId>> queues_;  ///< by lock; only with `audit_`
     std::map<SessionId, Lease> leases_;
     sim::SimTime promised_until_;
 };

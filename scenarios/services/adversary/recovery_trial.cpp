@@ -55,7 +55,7 @@ private:
     }
 
     void restart() {
-        tell("is killed, and reads its log file");
+        tell("FAULT: is killed, and reads its log file");
         disk_.kill();
         disk_.open({});
         finish_syncs();
@@ -111,7 +111,7 @@ private:
     }
 
     void cut(std::size_t left) {
-        tell("reads a copy of its log file that was cut short");
+        tell("FAULT: reads a copy of its log file that was cut short");
         LOCKSTEP_PROMISE(stage_, Raft7, "damage-unnoticed",
                          !starts_with_(disk_.identity(), disk_.content().first(left)),
                          "n{} would start if its disk cut a rewritten and synced log file "
@@ -129,7 +129,7 @@ private:
         if (first == std::ssize(copy)) return;
         // A crash may also have left the beginning of one more write.
         if (prng_.below(4) == 0) copy.resize(copy.size() + 1 + prng_.below(64));
-        tell("reads a copy of its log file with damaged bytes");
+        tell("FAULT: reads a copy of its log file with damaged bytes");
         LOCKSTEP_PROMISE(stage_, Raft7, "damage-unnoticed", !starts_with_(disk_.identity(), copy),
                          "n{} would start if its disk damaged byte {} of the {} bytes of its log "
                          "file, although the rest of the file shows that this byte was synced",
@@ -154,7 +154,7 @@ private:
         if (field == 2) ++other.group;
         if (field == 3) ++other.groups;
         constexpr std::array fields{"cluster", "member id", "group", "number of groups"};
-        tell("gives a copy of its log file to another server");
+        tell("FAULT: gives a copy of its log file to another server");
         LOCKSTEP_PROMISE(stage_, Raft7, "foreign-log-used", !starts_with_(other, disk_.content()),
                          "a server with another {} would start with the log file of n{}",
                          fields.at(field), server());

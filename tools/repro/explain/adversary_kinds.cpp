@@ -108,7 +108,7 @@ constexpr AdversaryKind kinds[] = {
     {Lock3, "lease-not-timed", ends_early,
      "an answer that promises more time than the leader's timer has left"},
     {Lock3, "minimum-time-cut", as_evidence,
-     "a minimum time that is dropped, or counted down too early or for the wrong grant"},
+     "a minimum time that an entry, a request or the leader's timer cuts short"},
     {Lock4, "overtaken", as_evidence, "a waiter that does not keep its place in the queue"},
     {Lock4, "place-lost", as_evidence,
      "a wait that is ended, or not kept alive, although its caller still wants the lock"},

@@ -28,7 +28,7 @@ constexpr int if_about_its_lock = 15;
 constexpr int if_indispensable = 1'000;
 /// Each later note that begins with the same words takes this much off. So a hundred faults or
 /// renewals leave room for the one decision among them.
-constexpr int for_each_repetition = 7;
+constexpr int for_each_repetition = 10;
 
 int weight_of(NoteKind kind) {
     switch (kind) {
@@ -44,7 +44,7 @@ int weight_of(NoteKind kind) {
             return 70;
         case NoteKind::Fault:
         case NoteKind::Restart:
-            return 80;
+            return 100;
         default:
             return 0;
     }
@@ -104,7 +104,8 @@ std::vector<int> weights_of(const std::vector<MoveNote>& notes, const Outcome& o
         const int link = share_a_name(named, names[i])    ? if_named
                          : share_a_name(linked, names[i]) ? if_named_by_such_a_note
                                                           : 0;
-        weights[i] = weight_of(notes[i].kind) + link -
+        const bool heals = notes[i].kind == NoteKind::Fault && !text.starts_with("FAULT");
+        weights[i] = weight_of(heals ? NoteKind::Decision : notes[i].kind) + link -
                      for_each_repetition * repetitions[{first_words(text), link}]++;
         if (const std::vector<LockId> own = locks_in(outcome, text);
             std::ranges::find_first_of(own, locks) != own.end())

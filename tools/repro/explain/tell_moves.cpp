@@ -139,7 +139,10 @@ std::string faults_of_moves(const Outcome& outcome, const scenario::Resolved& se
                            Phrases::listed(faults));
     // Other moves can depose a leader, and each run ends with a minority that hangs.
     const std::vector<MoveNote> notes = notes_until(outcome, sim::SimTime::never());
-    const bool is_calm = std::ranges::none_of(notes, is_fault_note, &MoveNote::kind) &&
+    const auto tells_fault = [](const MoveNote& note) {
+        return note.step.text.starts_with("FAULT") || is_fault_note(note.kind);
+    };
+    const bool is_calm = std::ranges::none_of(notes, tells_fault) &&
                          std::ranges::count(moves, Elect, &scenario::Move::kind) <= 1;
     return is_calm ? "It needs no fault." : "";
 }

@@ -1,7 +1,9 @@
 // Explains how a holder lost its lock without noticing, for services that report few events.
 #include "core/base/format.hpp"
 #include "core/base/in_seconds.hpp"
+#include "harness/built_in.hpp"
 #include "harness/services.hpp"
+#include "scenarios/services/lockstepd/settings.hpp"
 #include "tools/repro/explain/telling.hpp"
 
 #include <algorithm>
@@ -173,7 +175,33 @@ const SpanTale* forgetful_restart(const Telling& t, const HoldTale& hold, Place 
     return nullptr;
 }
 
+/// A cluster that is restored from a backup knows no grant, by design. It must wait instead.
+bool blame_restore(Telling& t, const HoldTale& hold, Place by) {
+    if (!is_lockstepd(t.settings.service) || hold.freed < by) return false;
+    const Duration lost =
+        std::min(services::lockstepd::lost_at.in(t.settings), t.settings.faults_for);
+    if (lost == Duration()) return false;
+    for (Place place = 0; place < by; ++place) {
+        const auto* line = std::get_if<MessageLine>(&t.log.at(place).what);
+        if (line == nullptr || line->note != world::NoteKind::Milestone ||
+            t.log.time(place) < sim::SimTime() + lost)
+            continue;
+        if (place < hold.granted) return false;
+        t.pivot = fmt::format(
+            "The cluster was lost while {} held {}, and was restored from a backup at {}. It "
+            "granted the lock again {} later.",
+            t.name(hold.client), t.words.lock(hold.lock), t.words.when(place),
+            t.words.between(place, by));
+        t.looks_like = "a restored cluster that does not wait until the old leases are over";
+        t.step(place, Rank::Needed, line->text);
+        t.decide(by);
+        return true;
+    }
+    return false;
+}
+
 bool blame_restart(Telling& t, const HoldTale& hold, Place by) {
+    if (blame_restore(t, hold, by)) return true;
     const SpanTale* down = hold.freed < by ? nullptr : forgetful_restart(t, hold, by);
     if (down == nullptr) return false;
     const bool power =
