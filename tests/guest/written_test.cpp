@@ -12,7 +12,7 @@
 #include "tests/support/catch.hpp"
 #include "tests/support/effort.hpp"
 #include "tools/repro/cause_finder.hpp"
-#include "tools/repro/explain/every_fault.hpp"
+#include "tools/repro/every_fault.hpp"
 #include "tools/repro/shrink/shrunk_failure.hpp"
 
 #include <algorithm>

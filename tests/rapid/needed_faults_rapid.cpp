@@ -6,7 +6,7 @@
 #include "tests/support/effort.hpp"
 #include "tests/support/rapid.hpp"
 #include "tests/support/scenario_text.hpp"
-#include "tools/repro/explain/every_fault.hpp"
+#include "tools/repro/every_fault.hpp"
 #include "tools/repro/shrink/shrink.hpp"
 
 #include <algorithm>

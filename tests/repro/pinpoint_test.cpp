@@ -1,4 +1,4 @@
-#include "tools/repro/explain/pinpoint.hpp"
+#include "tools/repro/pinpoint.hpp"
 
 #include "harness/catalogue.hpp"
 #include "tests/repro/explain_logs.hpp"

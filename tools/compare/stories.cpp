@@ -7,7 +7,7 @@
 #include "tools/compare/explanations.hpp"
 #include "tools/compare/verdict.hpp"
 #include "tools/repro/cause_finder.hpp"
-#include "tools/repro/explain/every_fault.hpp"
+#include "tools/repro/every_fault.hpp"
 #include "tools/repro/fingerprint.hpp"
 #include "tools/repro/repro.hpp"
 #include "tools/repro/shrink/shrink.hpp"

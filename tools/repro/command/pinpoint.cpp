@@ -1,4 +1,4 @@
-#include "tools/repro/explain/pinpoint.hpp"
+#include "tools/repro/pinpoint.hpp"
 
 #include "core/base/format.hpp"
 #include "harness/explore/isolated.hpp"

@@ -13,7 +13,7 @@
 #include "tools/cli/input.hpp"
 #include "tools/cli/output.hpp"
 #include "tools/repro/command/commands.hpp"
-#include "tools/repro/explain/every_fault.hpp"
+#include "tools/repro/every_fault.hpp"
 #include "tools/repro/explain/failure_report.hpp"
 #include "tools/repro/never_passes.hpp"
 #include "tools/repro/original_trial.hpp"

@@ -10,7 +10,7 @@
 #include "harness/verdict/set_options.hpp"
 #include "support/text/paths.hpp"
 #include "support/text/program_word.hpp"
-#include "tools/repro/explain/every_fault.hpp"
+#include "tools/repro/every_fault.hpp"
 #include "tools/repro/explain/last_steps.hpp"
 #include "tools/repro/never_passes.hpp"
 #include "tools/repro/shrink/changes.hpp"

@@ -3,7 +3,7 @@
 #include "harness/run.hpp"
 #include "scenarios/resolve.hpp"
 #include "tools/repro/explain/explanation.hpp"
-#include "tools/repro/explain/pinpoint.hpp"
+#include "tools/repro/pinpoint.hpp"
 
 #include <functional>
 #include <optional>

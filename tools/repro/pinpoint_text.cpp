@@ -1,5 +1,5 @@
 #include "core/base/format.hpp"
-#include "tools/repro/explain/pinpoint.hpp"
+#include "tools/repro/pinpoint.hpp"
 
 #include <algorithm>
 

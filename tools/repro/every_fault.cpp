@@ -1,4 +1,4 @@
-#include "tools/repro/explain/every_fault.hpp"
+#include "tools/repro/every_fault.hpp"
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"

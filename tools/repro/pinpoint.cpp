@@ -1,10 +1,10 @@
-#include "tools/repro/explain/pinpoint.hpp"
+#include "tools/repro/pinpoint.hpp"
 
 #include "core/base/format.hpp"
 #include "core/base/hash.hpp"
 #include "core/base/prng.hpp"
 #include "harness/services.hpp"
-#include "tools/repro/explain/every_fault.hpp"
+#include "tools/repro/every_fault.hpp"
 
 #include <algorithm>
 #include <cmath>
