@@ -82,6 +82,16 @@ TEST_CASE("explain: split votes are blamed only if they repeat") {
     }
 }
 
+TEST_CASE("explain: a jumped queue names both waiters and their places") {
+    FailureLog log;
+    log.begin(n1).at(800, n1, events::Queued{job, of_a, RequestSeq(1), LogIndex(5), 0});
+    log.at(900, n1, events::Queued{job, of_b, RequestSeq(1), LogIndex(6), 1});
+    log.at(950, n1, events::Granted{job, of_b, RequestSeq(1), FencingToken(7)});
+    says(log.why(PropertyId::Lock4, 0, "", "queue-jumped",
+                 {.sessions = {of_a, of_b}, .requests = {RequestSeq(1)}}),
+         {"in place 1, and still waits", "in place 2, and gets the lock", "keep its place"});
+}
+
 TEST_CASE("explain: a long name is cut, and the verb behind it stays") {
     const std::string note =
         harness::shortened_note("makes call 7 at n3: POST /locks/" + std::string(1'024, 'x') +

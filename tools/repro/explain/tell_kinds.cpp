@@ -211,6 +211,25 @@ void tell_stalled_work(Telling& t) {
                                 t.words.when(asked)));
 }
 
+/// Tells when the new holder and the first waiter joined the queue.
+void tell_jumped_queue(Telling& t) {
+    const auto* granted = t.log.event<events::Granted>(t.at);
+    if (granted == nullptr) return;
+    t.looks_like = "a waiter that does not keep its place in the queue";
+    for (const SessionId session : t.mentions().sessions) {
+        const Place joined = t.last<events::Queued>(t.at, [&](const auto& e, Place) {
+            return e.lock == granted->lock && e.session == session &&
+                   t.mentions().requests.contains(e.seq);
+        });
+        if (joined == nowhere) continue;
+        t.step(joined, Rank::Needed);
+        add_fact(t, fmt::format("{} (session {}) joined the queue at {}, in place {}, and {}.",
+                                t.words.client(session), session.value, t.words.when(joined),
+                                t.log.event<events::Queued>(joined)->position + 1,
+                                session == granted->session ? "gets the lock" : "still waits"));
+    }
+}
+
 struct OwnKind {
     properties::PropertyId id;
     std::string_view kind;
@@ -224,6 +243,7 @@ bool tell_own_kind(Telling& t) {
     static constexpr OwnKind kinds[] = {
         {Id::Lock3, "answer-did-not-renew", tell_worthless_answer},
         {Id::Lock3, "new-leader-cuts-lease", tell_inherited_lease},
+        {Id::Lock4, "queue-jumped", tell_jumped_queue},
         {Id::Lock6, "request-applied-twice", tell_repeated_effect},
         {Id::Lock6, "answers-disagree", tell_repeated_effect},
         {Id::Avail1, "renewal-refused", tell_refused_renewal},
