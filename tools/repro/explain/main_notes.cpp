@@ -74,8 +74,8 @@ std::string first_words(const std::string& text) {
 std::size_t input_of(const std::vector<MoveNote>& notes, std::size_t place) {
     const ExplainedStep& step = notes[place].step;
     if (!step.process || notes[place].kind == NoteKind::Call || step.is_trouble) return place;
-    for (std::size_t i = place; i-- > 0 && notes[i].step.at == step.at;) {
-        if (notes[i].step.process != step.process) return place;
+    for (std::size_t i = place; i-- > 0;) {
+        if (notes[i].step.at != step.at || notes[i].step.process != step.process) return place;
         if (notes[i].kind == NoteKind::Detail) return i;
     }
     return place;
@@ -128,15 +128,14 @@ std::vector<int> weights_of(const std::vector<MoveNote>& notes, const Outcome& o
 
 std::vector<ExplainedStep> main_notes(const std::vector<MoveNote>& notes, const Outcome& outcome,
                                       const std::string& finding) {
-    using namespace note_weights;
     if (notes.empty()) return {};
-    const std::vector<int> weights = weights_of(notes, outcome, finding);
+    const std::vector<int> weights = note_weights::weights_of(notes, outcome, finding);
     std::vector<std::size_t> places;
     for (std::size_t i = 0; i < notes.size(); ++i)
-        if (weights[i] >= least_told) places.push_back(i);
+        if (weights[i] >= note_weights::least_told) places.push_back(i);
     std::ranges::sort(places, std::greater(),
                       [&](std::size_t i) { return std::pair(weights[i], i); });
-    places.resize(std::min(places.size(), most_told));
+    places.resize(std::min(places.size(), note_weights::most_told));
     std::ranges::sort(places);
     std::vector<ExplainedStep> story;
     story.reserve(places.size());
