@@ -1,6 +1,9 @@
 # Gates a pull request. Also builds its base, to test upgrades and to tell new failures from old ones.
 name: gate
-on: [pull_request]
+on:
+  pull_request:
+  push:
+    branches: [main]  # fills the cache. A pull request sees only its own cache, and that of main
 env:
   SCENARIOS: ""  # names or files; empty: the whole catalogue
   CCACHE_DIR: /tmp/ccache
@@ -12,14 +15,14 @@ jobs:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0  # script/gate takes the base from the history
-      - uses: actions/cache@v4  # the two builds share this cache, so only changed files are compiled
+      - uses: actions/cache/restore@v4  # the two builds share this cache, so only changed files are compiled
         with:
           path: /tmp/ccache
           key: ccache-${{ github.sha }}
           restore-keys: ccache-
       - run: git config --global --add safe.directory "$PWD" && script/bootstrap --gate
       - run: |
-          # The checkout is a merge into the base branch, so its first parent is the base.
+          # A pull request is checked out as a merge into main, so the first parent is the base.
           # shellcheck disable=SC2086  # SCENARIOS is a list
           script/gate HEAD^1 $SCENARIOS --pr --junit gate.xml --out gate-results
       - run: LOCKSTEP_ALL_CASES=1 script/test small_worlds  # tests the core with every timing of a few faults
@@ -31,3 +34,8 @@ jobs:
           path: |
             gate.xml
             gate-results
+      - uses: actions/cache/save@v4
+        if: always()  # the next attempt at a red gate needs the cache most
+        with:
+          path: /tmp/ccache
+          key: ccache-${{ github.sha }}

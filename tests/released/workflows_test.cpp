@@ -77,7 +77,7 @@ private:
         const auto path = with["path"].as<std::string>(".");
         const auto name = with["name"].as<std::string>(with["pattern"].as<std::string>("*"));
         if (action.starts_with("actions/checkout@")) return "cp -r $ROOT/repo/. " + path;
-        if (action.starts_with("actions/cache@")) return ":";  // the first run finds none
+        if (action.starts_with("actions/cache")) return ":";  // the first run finds none
         // An artifact has the contents of a folder, and loses the permission to execute.
         if (action.starts_with("actions/upload-artifact@"))
             return fmt::format(
@@ -148,6 +148,17 @@ TEST_CASE("workflows: each example passes, and fails after a violation") {
     check_workflow("github-nightly.yml", {"merge"});
     check_workflow("github-own-lock.yml", {"lock"});
     check_workflow("gitlab-ci.yml", {"gate", "gate-change", "merge"});
+}
+
+TEST_CASE("workflows: main and red gates fill the cache of pull requests") {
+    const YAML::Node workflow =
+        YAML::LoadFile(fmt::format("{}/examples/ci/github-pull-request.yml", places::source_dir));
+    CHECK(workflow["on"]["push"]["branches"][0].Scalar() == "main");
+    const YAML::Node steps = workflow["jobs"]["gate"]["steps"];
+    const YAML::Node last = steps[steps.size() - 1];
+    CHECK(last["uses"].Scalar().starts_with("actions/cache/save@"));
+    CHECK(last["if"].Scalar() == "always()");
+    CHECK(last["with"]["key"].Scalar() == steps[1]["with"]["key"].Scalar());
 }
 
 }  // namespace lockstep::test::workflows
