@@ -175,6 +175,18 @@ def places(path: Path, lines: list[int]) -> str:
     return f"{path}:" + ",".join(str(a) if a == b else f"{a}-{b}" for a, b in spans)
 
 
+def take_origin(file: Path, base: Path, deleted: list[Path]) -> Path | None:
+    """If the new `file` has most lines of a deleted one, it was moved. Takes that one out of `deleted`."""
+    def likeness(path: Path) -> float:
+        return difflib.SequenceMatcher(None, (base / path).read_bytes().splitlines(), lines, autojunk=False).ratio()
+    lines = file.read_bytes().splitlines()
+    best = max(deleted, key=likeness, default=None)
+    if best is None or likeness(best) < 0.5:
+        return None
+    deleted.remove(best)
+    return best
+
+
 class Changes:
     """The changes in core/ between two source trees, `base` (old) and `tree` (new).
 
@@ -186,18 +198,19 @@ class Changes:
         self.not_measured: list[str] = []
         self.counted: dict[Path, str] = {}  # each file's source code with counters inserted
         files = {file.relative_to(top) for top in (base, tree) for file in top.glob("core/**/*.[ch]pp")}
-        for path in sorted(files):
-            if not (tree / path).is_file():
-                self.not_measured.append(f"{path} (deleted)")
-            elif not (base / path).is_file() or (base / path).read_bytes() != (tree / path).read_bytes():
+        deleted = [path for path in sorted(files) if not (tree / path).is_file()]
+        for path in sorted(files.difference(deleted)):
+            origin = path if (base / path).is_file() else take_origin(tree / path, base, deleted)
+            if origin is None or (base / origin).read_bytes() != (tree / path).read_bytes():
                 try:
-                    self.add(base, Source(tree, path))
+                    self.add(Source(base, origin) if origin else None, Source(tree, path))
                 except (LookupError, ValueError):
                     self.not_measured.append(f"{path} (its statements could not be told apart)")
+        self.not_measured += [f"{path} (deleted)" for path in deleted]
 
-    def add(self, base: Path, source: Source) -> None:
+    def add(self, before: Source | None, source: Source) -> None:
         path = source.path
-        old = list(lines_of(Source(base, path)).values()) if (base / path).is_file() else []
+        old = list(lines_of(before).values()) if before else []
         changed = list(changed_words(old, source))
         if changed and path.suffix == ".hpp":
             # Do not measure coverage in headers. Only core/ is recompiled with counters, so a call

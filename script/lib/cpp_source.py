@@ -6,6 +6,7 @@ from pathlib import Path
 
 TOKEN = re.compile(r"""
     (?P<skipped> //[^\n]* | /\*.*?\*/ | ^\#(?:\\\n|[^\n])* )
+    | (?:u8|[uUL])?R"(?P<delimiter>[^()\\\s"]*)\(.*?\)(?P=delimiter)"
     | "(?:\\.|[^"\\])*" | '(?:\\.|[^'\\])*' | \d[\w'.]* | \w+
     | <=> | <<=? | >>=? | -> | :: | && | \|\| | \+\+ | -- | [-+*/%&|^<>=!]= | \S
 """, re.VERBOSE | re.DOTALL | re.MULTILINE)
