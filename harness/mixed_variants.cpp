@@ -39,6 +39,19 @@ std::vector<scenario::Choice> full_table() {
             {"limits.waiters", {"10000", "1"}}};
 }
 
+/// Grants last long, so that a revocation or a checkpoint still matters to the next leader.
+std::vector<scenario::Choice> rare_entries() {
+    return {{"service_settings.client", {"drawn", "library", "wrapper"}},
+            {"service_settings.at_least", {"0s", "2s..5s"}},
+            {"service_settings.leave_every", {"0s"}},
+            {"cluster.servers", {"3"}},
+            {"cluster.shards", {"1"}},
+            {"lease.checkpoint_every", {"off", "100ms..1s"}},
+            {"lease.lock_delay", {"off", "off", "1ms..1s"}},
+            {"raft.snapshot_every", {"1..10", "2000"}},
+            {"workload.hold", {"2s..3s"}}};
+}
+
 void draw_instead(scenario::Scenario& scenario, std::vector<scenario::Choice> draws) {
     for (scenario::Choice& draw : draws) {
         scenario::forget_choices(scenario, draw.key);
@@ -54,15 +67,24 @@ bool has_mixed_variant(const scenario::Scenario& scenario) {
 
 std::string_view source_of_mixed(std::string_view name) {
     if (name == full_table_variant) return "lockstepd-chaos";
+    if (name == rare_entries_variant) return "lockstepd-promises";
     return name.ends_with(mixed_suffix) ? name.substr(0, name.size() - mixed_suffix.size()) : "";
 }
 
 void make_mixed(scenario::Scenario& scenario, std::string_view name) {
     scenario.name = name;
     scenario.draws.push_back({"service_settings.upgrade", {"complete", "rollback", "partial"}});
+    scenario.service_settings.emplace_back("both_sides", "true");
     // Draw low limits, because two versions often behave differently only when a limit is reached.
     draw_instead(scenario, unseen_limits());
     if (name == full_table_variant) draw_instead(scenario, full_table());
+    if (name == rare_entries_variant) {
+        draw_instead(scenario, rare_entries());
+        scenario.swarm.reset();
+    }
+    // Crowds bring the largest inputs. These must also get into snapshots.
+    if (name == "lockstepd-crowds-mixed")
+        draw_instead(scenario, {{"raft.snapshot_every", {"10..100", "2000"}}});
     // Drop the scenario's coverage requirements. They were tuned for the original settings, and may
     // be out of reach with the settings changed above.
     scenario.required_marks.clear();

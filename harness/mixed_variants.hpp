@@ -13,6 +13,8 @@ namespace lockstep::harness {
 inline constexpr std::string_view mixed_suffix = "-mixed";
 /// An extra upgrade test, in which low limits make the lock table refuse many requests.
 inline constexpr std::string_view full_table_variant = "lockstepd-limits-mixed";
+/// Another one without faults, in which leaders often stop just after a rare entry.
+inline constexpr std::string_view rare_entries_variant = "lockstepd-rare-entries-mixed";
 
 /// True if the scenario runs `lockstepd` with random faults. Only such scenarios get an upgrade
 /// test.

@@ -111,6 +111,12 @@ void Recorder::on_disk(sim::SimTime, sim::ProcessId process, std::uint32_t opera
     for (Observer* observer : observers_) observer->on_disk(process, operation);
 }
 
+/// These audits hold a reader against a writer of another version. Either may be the wrong one.
+static bool is_between_versions(std::string_view promise) {
+    return promise == "call-is-understood" || promise == "answer-is-understood" ||
+           promise == "greeting-is-understood";
+}
+
 void Recorder::object(Judge judge, sim::ProcessId process, std::string_view promise,
                       std::string_view evidence) {
     LOCKSTEP_ASSERT(world_ != nullptr, "process {} objected before Recorder::attach was called",
@@ -125,7 +131,7 @@ void Recorder::object(Judge judge, sim::ProcessId process, std::string_view prom
     // An audit looks inside one process, and a server answers for what it says over HTTP. All other
     // checks depend on what others did.
     const bool is_culprit =
-        !process || judge == Judge::Audits ||
+        !process || (judge == Judge::Audits && !is_between_versions(promise)) ||
         (judge == Judge::Http && world_->process(process).kind() == sim::ProcessKind::Server);
     const std::string text = fmt::format(
         "{} {}: {}", is_culprit ? "breaks the promise" : "notices a breach of the promise",

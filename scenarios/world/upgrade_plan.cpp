@@ -2,10 +2,11 @@
 
 #include "core/base/format.hpp"
 #include "core/base/hash.hpp"
+#include "core/base/joined.hpp"
 #include "core/base/prng.hpp"
-#include "core/events/event.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "scenarios/world/base_calls.hpp"
+#include "scenarios/world/base_events.hpp"
 
 #include <algorithm>
 
@@ -59,17 +60,31 @@ std::string linked_base() {
     return lockstep_base_commit == nullptr ? "" : lockstep_base_commit();
 }
 
-std::string base_misfit() {
-    const std::string ours = base_calls::shapes_of(events::Event());
-    const std::string theirs = lockstep_base_events();
-    if (ours.starts_with(theirs)) return "";
-    const auto equal =
-        static_cast<std::size_t>(std::ranges::mismatch(theirs, ours).in1 - theirs.begin());
-    const std::size_t line = theirs.substr(0, equal).rfind('\n') + 1;
-    return fmt::format(
-        "the event {} has other fields or another place than in the base, so the checkers cannot "
-        "follow old servers; keep it as it was, and append a new kind of event",
-        theirs.substr(line, theirs.find(' ', line) - line));
+bool has_both_sides(const scenario::Resolved& settings) {
+    return both_sides.in(settings) && upgrade.in(settings) != Upgrade::None;
+}
+
+std::vector<std::string> gaps_of_base() {
+    std::vector<std::string> parts;
+    if (lockstep_base_client == nullptr)
+        parts.emplace_back("old clients, and the clients' check of the cluster's name");
+    if (lockstep_base_request == nullptr)
+        parts.emplace_back("its limits, and how it reads the calls of clients");
+    if (lockstep_base_greeting == nullptr) parts.emplace_back("its greetings");
+    std::vector<std::string> settings;
+    const std::string_view known = lockstep_base_settings();
+#define ADD(name, field) \
+    if (known.find(" " name " ") == known.npos) settings.emplace_back(name);
+    LOCKSTEP_BASE_SETTINGS(ADD)
+#undef ADD
+    std::vector<std::string> gaps;
+    const auto add = [&gaps](const char* what, const std::vector<std::string>& names) {
+        if (!names.empty()) gaps.push_back(what + joined(names, "; "));
+    };
+    add("left out, because the base is too old for it: ", parts);
+    add("settings that do not reach the base: ", settings);
+    add("what the events of old servers do not tell the checkers: ", base_events().gaps());
+    return gaps;
 }
 
 bool needs_base(const scenario::Scenario& scenario) {
@@ -95,8 +110,6 @@ std::optional<scenario::Objection> check_base(const scenario::Scenario& scenario
                         "lacks; type `script/gate {} --exec` in place of `lockstep`",
                         named.empty() ? "another commit" : "commit " + named,
                         named.empty() ? "BASE" : named)};
-    if (std::string why = base_misfit(); !why.empty())
-        return scenario::Objection{base_key, std::move(why)};
     return std::nullopt;
 }
 
@@ -123,12 +136,23 @@ PlannedLife life_from(const scenario::Resolved& settings, sim::ProcessId server,
         }
         Prng draws = upgrade_draws(settings, "upgrade/stop", number * 64 + server.value);
         life.ends = opens + draws.between(Duration(), slot);
+        life.opens = opens;
         life.is_killed = draws.below(4) == 0;
         break;
     }
-    if (const Versions only = versions.in(settings); only != Versions::Both)
-        life.is_old = only == Versions::Old;
+    life.has_switched = !life.is_old;
+    life.is_old = is_old_in(settings, life.is_old);
     return life;
+}
+
+bool is_old_in(const scenario::Resolved& settings, bool drawn) {
+    const Versions only = versions.in(settings);
+    return only == Versions::Both ? drawn : only == Versions::Old;
+}
+
+bool is_old_client(const scenario::Resolved& settings, sim::ProcessId client) {
+    return is_old_in(settings,
+                     upgrade_draws(settings, "upgrade/client", client.value).below(2) == 0);
 }
 
 }  // namespace lockstep::world

@@ -2,19 +2,25 @@
 // tests the gate with real builds of two versions.
 #include "harness/catalogue.hpp"
 #include "harness/services.hpp"
+#include "scenarios/services/lockstepd/version.hpp"
+#include "scenarios/world/base_calls.hpp"
+#include "scenarios/world/base_events.hpp"
 #include "scenarios/world/upgrade_plan.hpp"
 #include "tests/cli/program.hpp"
 #include "tools/gate/changed_code.hpp"
 #include "tools/gate/comparison.hpp"
 #include "tools/gate/gate.hpp"
 #include "tools/gate/mixed_runs.hpp"
+#include "tools/gate/needed_budget.hpp"
 
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <filesystem>
 #include <string>
+#include <variant>
 #include <vector>
 
 namespace lockstep::test::gate_change {
@@ -86,6 +92,76 @@ TEST_CASE("change: adjacent statements that never ran are one annotation, and bl
     CHECK(says(said, "not measured: core/a.hpp:3 (a header)"));
     CHECK(says(said, "::warning file=core/a.cpp,line=11,endLine=12,title=never ran::"));
     CHECK(exit_code(report) == exit_code(harness::GateReport()));
+
+    harness::forget_never_ran(report.change.changed.value());
+    const program::Answer early{0, gate_text(report, {}) + gate_annotations(report)};
+    CHECK(says(early, "stopped early, before 3 of them had run"));
+    CHECK_FALSE(says(early, "never ran"));
+}
+
+TEST_CASE("change: a changed file is named if mixed runs leave out its part") {
+    CHECK(harness::files_left_out(
+              {"core/holder/http.cpp", "core/node/greeting.cpp", "core/raft/wal.cpp"})
+              .empty());
+    for (const std::string file :
+         {"core/holder/session.cpp", "core/node/links.hpp", "serve/daemon/peers.cpp"})
+        CHECK(harness::files_left_out({file}).at(0).starts_with(file));
+}
+
+TEST_CASE("change: an equal core is no second version") {
+    harness::GateReport report;
+    report.change.upgrades = {
+        .base = "abcdef012345", .least = 100, .runs = 100, .has_same_core = true};
+    const program::Answer said{0, gate_text(report, {})};
+    CHECK(says(said, "no second version"));
+    CHECK_FALSE(says(said, "both versions"));
+    CHECK(harness::gate_doubts(report) == harness::gate_doubts({}));
+}
+
+TEST_CASE("change: if mixed runs use up the budget, the advice goes by their speed") {
+    harness::GateReport report;
+    report.budget = report.elapsed = std::chrono::seconds(40);
+    report.searches = {{.name = "random faults", .least = 5'000}};
+    report.change.upgrades = {.base = "abcdef012345", .least = 100};
+    CHECK(harness::needed_budget(report).count() == 0);
+    report.change.upgrades = {.base = "abcdef012345", .least = 100, .runs = 96, .wall_ms = 9'600};
+    CHECK(harness::needed_budget(report) > 5'100 * std::chrono::milliseconds(100));
+    CHECK(harness::needed_budget(report) < std::chrono::minutes(30));
+}
+
+/// events::Applied, as another commit might have had it.
+struct FormerApplied {
+    static constexpr const char* name = "applied";
+    std::uint32_t term = 7;
+    std::uint32_t dropped = 8;
+    std::uint64_t index = 9;
+    void visit(auto&& f) const {
+        f("term", term);
+        f("dropped", dropped);
+        f("index", index);
+    }
+};
+struct FormerKind {
+    static constexpr const char* name = "no-longer-known";
+    void visit(auto&& /*f*/) const {}
+};
+
+TEST_CASE("change: the fields of an old server's events arrive by name") {
+    const world::BaseEvents former(
+        base_calls::shapes_of(std::variant<FormerKind, FormerApplied>()));
+    const FormerApplied sent;
+    const auto read = former.read(1, {reinterpret_cast<const char*>(&sent), sizeof sent});
+    const auto applied = std::get<events::Applied>(read.value());
+    CHECK((applied.index == LogIndex(9) && applied.term == Term(7) && applied.state_hash == 0));
+    CHECK_FALSE(former.read(0, ""));
+    CHECK(former.gaps() == std::vector<std::string>{"no-longer-known", "applied.state_hash"});
+    CHECK(world::BaseEvents(base_calls::shapes_of(events::Event())).gaps().empty());
+}
+
+TEST_CASE("change: the measured limits are the documented ones") {
+    using services::lockstepd::Version;
+    constexpr std::uint64_t year_ms = 365ULL * 86'400'000;
+    CHECK(Version().limits() == Version::Sizes{1'024, 256, 1'024, 256, year_ms, year_ms, 4'096});
 }
 
 TEST_CASE("change: an intended difference excuses only the mixed runs with its base") {

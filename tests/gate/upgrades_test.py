@@ -34,9 +34,15 @@ def setUpModule():
     run("git", "-c", "user.name=test", "-c", "user.email=test@example.org", "commit", "--quiet", "--message=Base")
 
 
-def gate(*options, code=0):
-    text = run("script/gate", "HEAD", *SHORT, "--json", "build/gate.json", *options, code=code)
+def gate(*options, code=0, base=("HEAD",), scenarios=SHORT):
+    text = run("script/gate", *base, *scenarios, "--json", "build/gate.json", *options, code=code)
     return " ".join(text.split()), json.loads((CLONE / "build/gate.json").read_text()), text
+
+
+class Changed(unittest.TestCase):
+    def apply(self, name: str) -> None:
+        run("git", "apply", f"tests/gate/changes/{name}.patch")
+        self.addCleanup(run, "git", "checkout", ".")
 
 
 class Unchanged(unittest.TestCase):
@@ -44,7 +50,8 @@ class Unchanged(unittest.TestCase):
         run("script/gate", "HEAD", "--exec", "version")
         program = next(CLONE.glob(f"build/against/{run('git', 'rev-parse', 'HEAD')[:12]}/exec/lockstep"))
         grants = 0
-        for scenario in ("lockstepd-chaos-mixed", "lockstepd-restore-mixed", "lockstepd-moves-mixed"):
+        for scenario in ("lockstepd-chaos-mixed", "lockstepd-restore-mixed", "lockstepd-moves-mixed",
+                         "lockstepd-library-mixed", "lockstepd-crowds-mixed"):
             for seed in range(1, 11):
                 def figures(versions):
                     report = json.loads(run(str(program), "run", scenario, "--seed", str(seed), "--json", "-",
@@ -61,21 +68,88 @@ class Unchanged(unittest.TestCase):
         said, report, _ = gate()
         self.assertIn("no run differs", said)
         self.assertEqual(report["changed"]["statements"], 0)
-        for course in ("upgraded", "rolled_back", "left_mixed"):
-            self.assertGreater(report["upgrades"][course], 30)
+        self.assertIn("there is no second version", said)
+        self.assertEqual(report["upgrades"]["with_both_versions"], 0)
+        kept = run("du", "-sm", f"build/against/{report['upgrades']['base']}")
+        self.assertLessEqual(int(kept.split()[0]), 250)
         self.assertEqual(run("git", "status", "--porcelain"), "")
 
 
-class RealBreak(unittest.TestCase):
-    def setUp(self):
-        run("git", "apply", "tests/gate/changes/reply-flags-share-a-byte.patch")
-        self.addCleanup(run, "git", "checkout", "core")
+class Harmless(Changed):
+    def passes(self) -> dict:
+        _, report, _ = gate("--mixed-runs", "400")
+        self.assertEqual(report["failures"], [])
+        for course in ("upgraded", "rolled_back", "left_mixed"):
+            self.assertGreater(report["upgrades"][course], 60)
+        return report
+
+    def test_a_line_among_raw_strings(self) -> None:
+        self.apply("one-line-in-render")
+        report = self.passes()
+        self.assertEqual(report["changed"], {"statements": 1, "not_reached": 0, "never_ran": [], "not_measured": []})
+        self.assertEqual(report["upgrades"]["gaps"], [])
+
+    def test_a_new_field_of_an_event(self) -> None:
+        self.apply("event-gains-a-field")
+        self.assertIn("transfer-aborted.last_index", self.passes()["upgrades"]["gaps"][0])
+
+    def test_a_renamed_setting(self) -> None:
+        self.addCleanup(run, "git", "checkout", ".")
+        for name in run("git", "grep", "-lw", "calls_max", "*.[ch]pp").split():
+            (CLONE / name).write_text(re.sub(r'\bcalls_max\b(?!")', "open_calls_max", (CLONE / name).read_text()))
+        self.assertEqual(self.passes()["upgrades"]["gaps"],
+                         ["changed, but left out: serve/daemon/main.cpp (the real server and clients)"])
+
+
+class Breaks(Changed):
+    def blocked(self, name: str) -> str:
+        """Returns the report, with single blanks."""
+        self.apply(name)
+        said, report, _ = gate("--mixed-runs", "400", "--no-shrink", code=1)
+        self.assertEqual({failure["fails_with"] for failure in report["failures"]}, {"both"})
+        self.assertNotIn("never ran", said)
+        self.assertNotIn("It looks like", said)
+        return said
+
+    def test_a_request_that_old_servers_ignore(self) -> None:
+        self.assertRegex(self.blocked("client-renames-a-member"), r"old version, and reads .*\(new\) with minimum-time=0ms")
+
+    def test_an_answer_that_old_clients_misread(self) -> None:
+        self.assertRegex(self.blocked("answer-renames-a-member"), r"old version, and reads the answer 200 of n\d \(new\)")
+
+    def test_a_lower_limit(self) -> None:
+        self.assertRegex(self.blocked("shorter-keys"), r"n\d \(new\)")
+
+    def test_another_greeting(self) -> None:
+        self.assertRegex(self.blocked("greeting-gains-a-field"), r"old version, and misreads the greeting of n\d \(new\)")
+
+    def test_a_rare_entry(self) -> None:
+        self.blocked("revocation-has-another-mark")
+
+    def test_a_misread_reply_is_named(self) -> None:
+        self.assertRegex(self.blocked("two-statuses-change-places"),
+                         r"n\d \(\w+\) reads the forward-reply of n\d \(\w+\) with status="
+                         "(LimitReached in place of SessionOver|SessionOver in place of LimitReached)")
+
+    def test_replicas_that_differ_name_both_outcomes(self) -> None:
+        self.assertRegex(self.blocked("table-answers-otherwise"),
+                         r'\(\w+\) applies entry \d+ \(Acquire \S+\) with the outcome "[^"]+"; n\d \(\w+\) had "')
+
+    def test_a_commit_on_main_is_gated_against_its_parent(self) -> None:
+        first = run("git", "rev-parse", "HEAD").strip()
+        self.apply("seal-gains-a-term")
+        self.addCleanup(run, "git", "reset", "--hard", first)
+        run("git", "-c", "user.name=test", "-c", "user.email=test@example.org", "commit", "--all", "--message=Seal")
+        _, report, _ = gate("--no-shrink", code=1, base=(), scenarios=(*SHORT[1:], SHORT[0]))
+        self.assertEqual((report["upgrades"]["base"], report["failures"][0]["fails_with"]), (first[:12], "both"))
 
     def test_it_blocks_and_replays(self):
+        self.apply("reply-flags-share-a-byte")
         said, report, text = gate("--shrink-for", "5s", code=1)
         failure = report["failures"][0]
         self.assertEqual(failure["fails_with"], "both")
         self.assertRegex(said, r"versions The old version is commit [0-9a-f]{12}\. n1: old")
+        self.assertRegex(said, r"cause n\d crashes\. .* n\d \(\w+\) reads the forward-reply of n\d \(\w+\) as malformed")
         self.assertGreater(report["changed"]["statements"], 0)
         replay = re.search(r"^timeline +(.*) --html", text, re.MULTILINE)[1]
         self.assertIn("refuses a peer's frame", run(*shlex.split(replay), code=1))

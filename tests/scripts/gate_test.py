@@ -7,7 +7,9 @@ from pathlib import Path
 from scratch import ROOT, Scratch
 
 sys.path.insert(0, str(ROOT / "script/lib"))
-from changed_statements import Changes  # noqa: E402
+from changed_statements import Changes, Statements  # noqa: E402
+from cpp_source import Source  # noqa: E402
+from mixed_program import joining_linker, with_first_names  # noqa: E402
 
 
 class Base(Scratch):
@@ -38,6 +40,18 @@ class Base(Scratch):
         self.git("checkout", "-b", "work", self.fork)
         self.commit("0.10.1")
         self.assertIn(f"the base is {self.fork}", self.expect(125, "script/gate", "--budget", "1s").said)
+
+    def test_on_main_the_default_is_the_last_pushed_commit(self) -> None:
+        def base() -> str:
+            return self.expect(125, "script/gate").said.split("the base is ")[1][:12]
+        self.commit("0.10.1")
+        parent = self.commit("0.10.2")
+        last = self.commit("0.10.3")
+        self.assertEqual(base(), parent)
+        self.write("core/new.cpp", "")
+        self.assertEqual(base(), last)
+        self.git("update-ref", "refs/remotes/origin/main", self.fork)
+        self.assertEqual(base(), self.fork)
 
     def test_a_bad_base_is_refused(self):
         self.refuses("'chaos' is no commit", "chaos")
@@ -109,12 +123,41 @@ class ChangedStatements(Scratch):
         changes = self.changes("    sum += 1;\n", "    // Why.\n    sum +=\n        1;\n")
         self.assertEqual((changes.statements, changes.not_measured), ([], []))
 
+    def test_a_raw_string_is_one_word(self) -> None:
+        changes = self.changes("    sum += 1;\n", '    sum += sizeof(R"x({"a":")"(})x");\n')
+        self.assertEqual((len(changes.statements), changes.not_measured), (1, []))
+
+    def test_each_file_of_the_core_can_be_measured(self) -> None:
+        for path in ROOT.glob("core/**/*.cpp"):
+            with self.subTest(path):
+                self.assertTrue(Statements(Source(ROOT, path.relative_to(ROOT))).all)
+
+    def test_a_moved_file_has_only_its_edits(self) -> None:
+        self.write("old/core/a.cpp", OLD)
+        self.write("old/core/gone.cpp", MAIN)
+        for text, lines in ((OLD, []), (OLD.replace("+= 2", "+= 3"), [7])):
+            self.write("new/core/sub/b.cpp", text)
+            changes = Changes(self.folder / "old", self.folder / "new")
+            self.assertEqual([one["first"] for one in changes.statements], lines)
+            self.assertEqual(changes.not_measured, ["core/gone.cpp (deleted)"])
+
     def test_what_has_no_counter_is_named(self):
         self.assertEqual(self.changes("limit = 3", "limit = 4").not_measured, ["core/a.cpp:2 (no statement)"])
         self.assertEqual(self.changes("    sum += 1;", "    // Only serve/ runs this.\n    sum += 5;").not_measured,
                          ["core/a.cpp:7 (only serve/ runs it)"])
         self.assertIn("core/a.hpp:6 (a header)", self.changes("+= 1", "+= 5", "core/a.hpp").not_measured)
         self.assertIn("could not be told apart", self.changes("sum += 1;", "sum += 1);").not_measured[0])
+
+
+class MixedProgram(Scratch):
+    def test_a_linker_without_the_needed_option_is_passed_over(self) -> None:
+        self.program("old-lld", "echo --gc-sections")
+        self.write("CMakeCache.txt", f"CMAKE_LINKER:FILEPATH={self.folder}/old-lld\n")
+        self.assertIn("GNU ld", self.expect(0, joining_linker(self.folder), "--version").said)
+
+    def test_a_renamed_setting_is_also_tried_by_its_first_name(self) -> None:
+        self.assertEqual(with_first_names('X("server.calls-max", open_calls)'),
+                         'X("server.calls-max", open_calls) X("server.calls-max", server.calls_max)')
 
 
 if __name__ == "__main__":

@@ -4,6 +4,9 @@
 #include "core/base/joined.hpp"
 #include "harness/verdict/result_lines.hpp"
 
+#include <algorithm>
+#include <map>
+#include <string_view>
 #include <utility>
 
 namespace lockstep::harness {
@@ -18,7 +21,40 @@ std::string list_of(std::vector<std::string> items, const char* separator, bool 
     return joined(items, separator);
 }
 
+constexpr const char* old_decisions = "the decisions of old clients";
+constexpr const char* old_connections =
+    "the old version's connections, apart from greetings and addresses";
+constexpr const char* check_of_releases = "the check of each member's release";
+constexpr const char* owners = "the owners of grants";
+constexpr const char* old_restores = "restores by the old version";
+constexpr const char* native_protocol = "the protocol of the service raft";
+
+/// The first row that begins a file's path counts. A row without a part is not left out.
+constexpr std::pair<std::string_view, const char*> parts_of_files[] = {
+    {"core/holder/http.", nullptr},
+    {"core/holder/", old_decisions},
+    {"core/node/links.", old_connections},
+    {"core/node/send_queue.", old_connections},
+    {"core/node/releases.", check_of_releases},
+    {"core/node/ownership.", owners},
+    {"core/node/backup.", old_restores},
+    {"core/client/", native_protocol},
+    {"core/resource/", native_protocol},
+    {"core/wire/codec.", native_protocol},
+    {"core/wire/roster.", native_protocol},
+    {"serve/", "the real server and clients"},
+};
+
 void add_upgrades(const Upgrades& upgrades, std::vector<ResultLine>& lines) {
+    if (upgrades.has_same_core) {
+        lines.push_back(
+            {"upgrades",
+             fmt::format("not tested: core/ is the same as in commit {}, so there is no second "
+                         "version. {} had rolling restarts",
+                         upgrades.base, counted(upgrades.runs, "run"))});
+        for (const std::string& gap : upgrades.gaps) lines.push_back({"upgrades", gap, Tone::Warn});
+        return;
+    }
     if (upgrades.runs == 0) {
         lines.push_back(
             {"upgrades", "not tested: no run had servers of both versions", Tone::Warn});
@@ -30,7 +66,8 @@ void add_upgrades(const Upgrades& upgrades, std::vector<ResultLine>& lines) {
                      "mixed. The old version is commit {}",
                      counted(upgrades.with_both(), "run"), grouped(upgrades.upgraded),
                      grouped(upgrades.rolled_back), grouped(upgrades.left_mixed), upgrades.base)});
-    lines.push_back({"upgrades", "left out: " + joined(left_out_of_upgrades())});
+    lines.push_back({"upgrades", "left out: " + joined(left_out_of_upgrades(), "; ")});
+    for (const std::string& gap : upgrades.gaps) lines.push_back({"upgrades", gap, Tone::Warn});
 }
 
 void add_changed(const ChangedCode& code, bool is_whole, std::vector<ResultLine>& lines) {
@@ -43,6 +80,10 @@ void add_changed(const ChangedCode& code, bool is_whole, std::vector<ResultLine>
     const std::string all = counted(code.statements, "statement") + " in core/";
     if (code.statements == 0)
         lines.push_back({"changed", "no statement of core/ that can be measured"});
+    else if (code.not_reached > 0)
+        lines.push_back(
+            {"changed", fmt::format("{}; the gate stopped early, before {} of them had run", all,
+                                    code.not_reached)});
     else if (unrun == 0)
         lines.push_back(
             {"changed", all + "; each ran at least once, which does not mean that it is tested"});
@@ -82,13 +123,36 @@ void add_compared(const Comparison& compared, std::vector<ResultLine>& lines) {
 }  // namespace
 
 std::vector<std::string> left_out_of_upgrades() {
-    return {"old clients",
-            "the old version's greeting and connections",
-            "the check of each member's release",
+    return {old_decisions,
+            old_connections,
+            check_of_releases,
+            owners,
+            old_restores,
+            native_protocol,
             "all of serve/",
             "the adversary",
             "the limit of requests in a session",
             "audits inside old servers and of log files"};
+}
+
+std::vector<std::string> files_left_out(const std::vector<std::string>& files) {
+    std::map<std::string_view, std::vector<std::string>> by_part;
+    for (const std::string& file : files) {
+        const auto* row = std::ranges::find_if(
+            parts_of_files, [&](const auto& one) { return file.starts_with(one.first); });
+        if (row != std::end(parts_of_files) && row->second != nullptr)
+            by_part[row->second].push_back(file);
+    }
+    std::vector<std::string> named;
+    named.reserve(by_part.size());
+    for (const auto& [part, its_files] : by_part)
+        named.push_back(fmt::format("{} ({})", joined(its_files), part));
+    return named;
+}
+
+void forget_never_ran(ChangedCode& code) {
+    for (const UnrunLines& lines : std::exchange(code.never_ran, {}))
+        code.not_reached += lines.statements;
 }
 
 std::string place_of(const UnrunLines& lines) {

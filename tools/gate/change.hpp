@@ -25,7 +25,13 @@ struct Upgrades {
     std::uint64_t rolled_back = 0;
     std::uint64_t left_mixed = 0;
     bool out_of_time = false;
-    std::string impossible = {};  ///< why upgrades cannot be tested; empty if they can
+    std::string impossible = {};  ///< always empty; for programs of release 0.9.0
+    /// The base has the same core/. Then the runs have one version, and the three counters stay
+    /// zero.
+    bool has_same_core = false;
+    /// Sentences about what this base lacks, and about changed files that the runs leave out.
+    std::vector<std::string> gaps = {};
+    std::int64_t wall_ms = 0;  ///< the time that the runs took
 
     std::uint64_t with_both() const { return upgraded + rolled_back + left_mixed; }
 };
@@ -44,6 +50,9 @@ struct ChangedCode {
     std::vector<UnrunLines> never_ran = {};
     /// Changes whose coverage is unknown, each with the reason: "core/a.hpp:12 (a header)".
     std::vector<std::string> not_measured = {};
+    /// If the gate stops early, this counts the statements that had not run, in place of
+    /// `never_ran`.
+    std::uint64_t not_reached = 0;
 };
 
 /// A metric, such as the takeover time, whose mean differs clearly between the old program and the
@@ -74,6 +83,10 @@ struct ChangeReport {
 
 /// Returns a list, for the user, of what the upgrade tests do not cover.
 std::vector<std::string> left_out_of_upgrades();
+/// Groups the files that lie in such a part: "core/a.cpp, core/a.hpp (the owners of grants)".
+std::vector<std::string> files_left_out(const std::vector<std::string>& files);
+/// For a gate that has stopped early. Its remaining runs might have reached any statement.
+void forget_never_ran(ChangedCode& code);
 /// Formats the lines as in "core/server/handover.cpp:48-55".
 std::string place_of(const UnrunLines& lines);
 /// Formats `change` for the gate's verdict. Shortens long lists unless `is_whole` is set.

@@ -42,6 +42,13 @@ std::optional<ChangedCode> changed_code() {
     return changed_code(lockstep_changed_statements(), statement_flags);
 }
 
+std::optional<std::vector<std::string>> changed_files() {
+    if (lockstep_changed_statements == nullptr) return std::nullopt;
+    return nlohmann::json::parse(lockstep_changed_statements())
+        .at("files")
+        .get<std::vector<std::string>>();
+}
+
 ChangedCode changed_code(std::string_view list, std::span<const unsigned char> ran) {
     const auto json = nlohmann::json::parse(list);
     ChangedCode code{.not_measured = json.at("not_measured")};

@@ -4,7 +4,9 @@
 
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
+#include <vector>
 
 /// Finds the changed statements that no run executes. script/gate adds a call of
 /// lockstep_statement_ran() to each changed statement, and links a list of these statements into
@@ -16,6 +18,10 @@ namespace lockstep::harness {
 void watch_changed_code();
 /// Returns the coverage of the changed statements, or std::nullopt if it was not recorded.
 std::optional<ChangedCode> changed_code();
+
+/// Returns the files in core/ and serve/ that differ from the base's, or std::nullopt if
+/// script/gate has not listed them.
+std::optional<std::vector<std::string>> changed_files();
 
 /// For tests. `list` has the changed statements, as JSON from script/lib/changed_statements.py.
 /// `ran[i]` is nonzero if a run has executed statement i.

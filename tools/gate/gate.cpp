@@ -79,6 +79,7 @@ std::string missing_runs(const GateReport& report) {
         parts.emplace_back("no time was left to repeat a sample of the runs");
     if (parts.empty()) return "";
     const std::int64_t budget = needed_budget(report).count();
+    if (budget == 0) return joined(parts, "; ") + "; increase --budget";
     return fmt::format(
         "{}; on this machine, --budget {} should be enough", joined(parts, "; "),
         budget % 60 == 0 ? fmt::format("{}m", budget / 60) : fmt::format("{}s", budget));
@@ -89,7 +90,8 @@ std::string missing_runs(const GateReport& report) {
 /// all servers are old.
 std::string doubt_about_upgrades(const GateReport& report) {
     const std::optional<Upgrades>& mixed = report.change.upgrades;
-    if (!mixed || mixed->runs < std::max(mixed->least, enough_to_see) || report.stopped_at_failure)
+    if (!mixed || mixed->has_same_core || mixed->runs < std::max(mixed->least, enough_to_see) ||
+        report.stopped_at_failure)
         return "";
     std::uint64_t telling = mixed->with_both();
     for (const GateFailure& failure : report.failures)
@@ -294,8 +296,6 @@ std::vector<std::string> gate_doubts(const GateReport& report) {
         if (regression.result == Replayed::InDoubt && blocks(regression.standing))
             all.push_back(fmt::format("{}: {}, or accept the fingerprint in known.toml",
                                       regression.file, regression.evidence));
-    if (const auto& mixed = report.change.upgrades; mixed && !mixed->impossible.empty())
-        all.push_back(mixed->impossible + ", or gate without upgrades: --mixed-runs 0");
     for (const UnfiredKind& fault : report.unfired)
         if (fault.has_tried_all) all.push_back(unfired_text(report, fault));
     if (std::string doubt = doubt_about_upgrades(report); !doubt.empty())

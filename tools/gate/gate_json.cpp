@@ -139,7 +139,9 @@ void add_change(const ChangeReport& change, Json& json) {
                             {"rolled_back", mixed->rolled_back},
                             {"left_mixed", mixed->left_mixed},
                             {"not_as_expected", mixed->failed},
-                            {"left_out", left_out_of_upgrades()}};
+                            {"left_out", left_out_of_upgrades()},
+                            {"same_core", mixed->has_same_core},
+                            {"gaps", mixed->gaps}};
     if (const auto& code = change.changed) {
         Json never_ran = Json::array();
         for (const UnrunLines& one : code->never_ran)
@@ -149,6 +151,7 @@ void add_change(const ChangeReport& change, Json& json) {
                                  {"function", one.function},
                                  {"statements", one.statements}});
         json["changed"] = {{"statements", code->statements},
+                           {"not_reached", code->not_reached},
                            {"never_ran", never_ran},
                            {"not_measured", code->not_measured}};
     }

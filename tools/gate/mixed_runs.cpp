@@ -1,6 +1,7 @@
 #include "tools/gate/mixed_runs.hpp"
 
 #include "core/base/format.hpp"
+#include "core/base/joined.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "harness/mixed_variants.hpp"
@@ -9,6 +10,7 @@
 #include "properties/facts/property_traits.hpp"
 #include "scenarios/scenario_fields.hpp"
 #include "scenarios/world/upgrade_plan.hpp"
+#include "tools/gate/changed_code.hpp"
 #include "tools/gate/seed_order.hpp"
 #include "tools/repro/examine.hpp"
 
@@ -85,12 +87,13 @@ public:
         const auto own_begin = std::chrono::steady_clock::now();
         Upgrades& upgrades = result_.upgrades;
         // Scenarios that vary limits.waiters can fill the lock table. Give them twice as many
-        // seeds, so that more upgrades happen while the table is full.
+        // seeds, so that more upgrades happen while the table is full. Rare entries need as many.
         SeedOrder order{{}, seed_of(plan_.base), upgrades.planned};
         for (std::size_t i = 0; i < result_.scenarios.size(); ++i) {
             const bool fills = std::ranges::count(result_.scenarios[i].draws, "limits.waiters",
                                                   &scenario::Choice::key) > 0;
-            (fills ? order.major : order.minor).push_back(i);
+            (fills || result_.scenarios[i].name == rare_entries_variant ? order.major : order.minor)
+                .push_back(i);
         }
         for (std::uint64_t place = 0; place < upgrades.planned && !result_.blocks;) {
             const auto left = upgrades.runs < upgrades.least ? time_left(plan_, begin_, 92)
@@ -100,6 +103,8 @@ public:
             const std::uint64_t runs =
                 std::min(upgrades.planned - place, std::uint64_t{16} * plan_.jobs);
             take_turn(order, std::exchange(place, place + runs), runs);
+            upgrades.wall_ms =
+                (std::chrono::steady_clock::now() - own_begin) / std::chrono::milliseconds(1);
             if (on_progress)
                 on_progress("mixed runs", {upgrades.runs, upgrades.planned, 0,
                                            std::chrono::duration_cast<std::chrono::milliseconds>(
@@ -154,6 +159,7 @@ private:
         Upgrades& upgrades = result_.upgrades;
         ++upgrades.runs;
         if (outcome.measured.empty()) return;  // the worker process died before it sent a result
+        if (upgrades.has_same_core) return;
         if (outcome.measured[0] == VersionMeter::Upgraded) ++upgrades.upgraded;
         if (outcome.measured[0] == VersionMeter::RolledBack) ++upgrades.rolled_back;
         if (outcome.measured[0] == VersionMeter::LeftMixed) ++upgrades.left_mixed;
@@ -257,6 +263,17 @@ private:
     MixedRuns& result_;
 };
 
+void describe_base(Upgrades& upgrades) {
+    const std::optional<std::vector<std::string>> files = changed_files();
+    upgrades.has_same_core = files && std::ranges::none_of(*files, [](const std::string& file) {
+                                 return file.starts_with("core/");
+                             });
+    if (!upgrades.has_same_core) upgrades.gaps = world::gaps_of_base();
+    if (const auto named = files_left_out(files.value_or(std::vector<std::string>()));
+        !named.empty())
+        upgrades.gaps.push_back("changed, but left out: " + joined(named, "; "));
+}
+
 /// Adds the counts of the upgrade tests (`mixed`) to the gate's totals (`all`). `first` is the
 /// index of the first upgrade scenario in the gate's list of scenarios.
 void add_counts(const RunCounts& mixed, std::size_t first, std::vector<RunCounts>& all) {
@@ -300,11 +317,12 @@ Result<MixedRuns> run_mixed(const GatePlan& plan, std::uint64_t runs,
                             std::chrono::steady_clock::time_point begin,
                             const GateProgress& on_progress) {
     MixedRuns result{{.base = world::linked_base()}};
-    if (runs > 0) result.upgrades.impossible = world::base_misfit();
-    if (runs == 0 || !result.upgrades.impossible.empty()) return result;
+    describe_base(result.upgrades);
+    if (runs == 0) return result;
     result.upgrades.planned = runs;
     result.upgrades.least = std::min(runs, least_mixed_runs);
-    std::vector<std::string> names{std::string(full_table_variant)};
+    std::vector<std::string> names{std::string(full_table_variant),
+                                   std::string(rare_entries_variant)};
     for (const CatalogueFile& file : catalogue_files()) {
         // Only scenarios with random faults (a [swarm] table) are needed. Search the text first,
         // because parsing all files would take a second.

@@ -25,7 +25,18 @@ std::chrono::seconds needed_budget(const GateReport& report) {
     // Double the estimate: optional runs take time too, and the remaining scenarios may be slower.
     constexpr double allowance = 2;
     const double wall = Seconds(report.elapsed).count();
-    const double estimate = used.count() > 0 ? wall * (needed / used) * allowance : 0;
+    double estimate = used.count() > 0 ? wall * (needed / used) * allowance : 0;
+    // The mixed runs come first, and may leave too few other runs to go by.
+    if (const auto& mixed = report.change.upgrades;
+        mixed && totals(report.all).runs <= mixed->runs * 2) {
+        if (mixed->runs == 0 && used.count() == 0) return {};
+        std::uint64_t runs =
+            mixed->least + (report.corpus_seeds + report.min_seeds) * report.own_scenarios();
+        for (const RandomSearch& search : report.searches) runs += search.least;
+        if (mixed->runs > 0)  // `wall` stands for the comparison with the baseline
+            estimate = wall + real(runs) * static_cast<double>(mixed->wall_ms) / 1'000 /
+                                  real(mixed->runs) * allowance;
+    }
     const double enough = std::max(estimate, Seconds(report.budget).count() * 2);
     const double unit = enough > 60 ? 60 : enough > 10 ? 10 : 1;
     return std::chrono::seconds(static_cast<std::int64_t>(std::ceil(enough / unit) * unit));

@@ -2,10 +2,9 @@
 
 #include "core/lock/order.hpp"
 #include "core/node/ask.hpp"
+#include "scenarios/world/base_events.hpp"
 #include "sim/disk.hpp"
 
-#include <array>
-#include <cstring>
 #include <utility>
 
 namespace lockstep::services::lockstepd {
@@ -26,17 +25,9 @@ std::uint32_t read_small(Reading& in) {
     return static_cast<std::uint32_t>(in.word());
 }
 
-/// Decodes an event that the old server version sent as raw bytes. The memcpy is safe, because
-/// world::base_misfit() has checked that events have the same layout in both versions.
-template <class... Kinds>
-void read_event(Reading& in, std::variant<Kinds...>& event) {
-    using Event = std::variant<Kinds...>;
-    static constexpr std::array<void (*)(Event&, const char*), sizeof...(Kinds)> copy{
-        [](Event& to, const char* from) {
-            std::memcpy(static_cast<void*>(&to.template emplace<Kinds>()), from, sizeof(Kinds));
-        }...};
+std::optional<events::Event> read_event(Reading& in) {
     const std::uint64_t kind = in.word();
-    copy.at(kind)(event, in.text().data());
+    return world::base_events().read(kind, in.text());
 }
 
 void read_members(Reading& in, raft::Membership& members) {
@@ -49,8 +40,8 @@ void read_members(Reading& in, raft::Membership& members) {
 }
 
 /// Converts log entries that the old server version writes into the current format (lock::Order).
-/// Keeps only the request's key and the lock's name, because the simulator only needs to match each
-/// entry with its acquire request (see claims.hpp).
+/// Keeps only the request's kind and key and the lock's name, because the simulator only needs to
+/// match each entry with its acquire request (see claims.hpp).
 node::Effects::Write read_orders(Reading& in) {
     node::Effects::Write write{read_small(in), {}};
     for (std::uint64_t left = in.word(); left > 0; --left) {
@@ -58,7 +49,10 @@ node::Effects::Write read_orders(Reading& in) {
         const Term term(in.word());
         if (in.word() == 0) continue;
         Writer out;
-        lock::encode(lock::Order{.key = in.word(), .name = node::blob_of(in.text())}, out);
+        lock::encode(lock::Order{.kind = static_cast<lock::Order::Kind>(in.word()),
+                                 .key = in.word(),
+                                 .name = node::blob_of(in.text())},
+                     out);
         write.persist.entries.push_back({index, term, Blob::copy_of(out.bytes())});
     }
     return write;
@@ -77,10 +71,10 @@ BaseNode::BaseNode(sim::Process& process, const node::Config& config, Owner owne
       groups_(config.groups) {
     base_calls::Words out;
     out.put(base_calls::Configure, config.address);
-#define PUT(field) out.put(#field, config.field);
+#define PUT(name, field) out.put(name, config.field);
     LOCKSTEP_BASE_SETTINGS(PUT)
 #undef PUT
-    if (const auto every = config.server.checkpoint_every) out.put("checkpoint_every", every->ns);
+    if (const auto every = config.server.checkpoint_every) out.put("checkpoint-every", every->ns);
     server_.call(server_.self, out.bytes);
 }
 
@@ -88,11 +82,11 @@ BaseNode::~BaseNode() {
     server_(base_calls::Destroy);
 }
 
-void BaseNode::open_next_log(const std::optional<FirstState>& first) {
+void BaseNode::open_next_log(const std::optional<FirstState>& first, Term term) {
     base_calls::Words out;
     out.put(base_calls::OpenLog);
     if (first) {
-        out.put(first->first.value, first->quiet.ns);
+        out.put(first->first.value, first->quiet.ns, term.value);
         for (const raft::Member& member : first->members.members)
             out.put(member.id.value, member.votes, member.address);
     }
@@ -161,8 +155,8 @@ std::string BaseNode::take_results(Reading in, Effects& effects) {
         effects.writes.push_back(read_orders(in));
     const std::uint64_t reports = in.word();
     for (std::uint64_t left = reports; left > 0; --left) {
-        effects.reports.push_back({read_small(in), {}});
-        read_event(in, effects.reports.back().event);
+        const std::uint32_t group = read_small(in);
+        if (const auto event = read_event(in)) effects.reports.push_back({group, *event});
     }
     for (Group& group : groups_) {
         group.leader_ = NodeId(read_small(in));
@@ -180,9 +174,7 @@ void BaseNode::tell_owner(base_calls::ToSimulator what, std::uint32_t group, Rea
     if (what == base_calls::Durable) owner_.on_durable(group, PersistId(in.word()));
     if (what == base_calls::Failed) process_.fail();
     if (what != base_calls::LogEvent) return;
-    events::Event event;
-    read_event(in, event);
-    owner_.on_event(group, event);
+    if (const auto event = read_event(in)) owner_.on_event(group, *event);
 }
 
 /// Performs a disk operation, such as a read or a sync, for the Raft log of the old server version.

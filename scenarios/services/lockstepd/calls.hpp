@@ -76,6 +76,7 @@ struct Call {
     bool after_at_least = false;
     Duration at_least{};
     std::string value{};
+    bool is_at_limits = false;  ///< of one version, so VersionAudit judges a refusal
 };
 
 struct Text {

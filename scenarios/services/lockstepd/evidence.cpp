@@ -13,9 +13,6 @@ namespace lockstep::services::lockstepd {
 
 using properties::PropertyId;
 
-namespace {
-
-/// Every replica reports these when it applies an entry. Properties expect them once.
 bool comes_from_table(const events::Event& event) {
     return [&event]<class... E>(const std::variant<E...>& /*kinds*/) {
         return (std::holds_alternative<E>(event) || ...);
@@ -23,8 +20,6 @@ bool comes_from_table(const events::Event& event) {
                    events::Released, events::Cancelled, events::SessionEnded, events::DelayStarted,
                    events::DelayEnded, events::LeasesCheckpointed, events::CheckpointCleared>());
 }
-
-}  // namespace
 
 // What servers do
 

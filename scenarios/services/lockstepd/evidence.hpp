@@ -15,6 +15,9 @@ namespace lockstep::services::lockstepd {
 struct Claim;
 struct Scene;
 
+/// Every replica reports these when it applies an entry. Properties expect them once.
+bool comes_from_table(const events::Event& event);
+
 /// The events of a run give each acquire a session of its own (see Claims). So they show neither
 /// the leases that the leader times, nor what a refusal meant. This class closes both gaps. It
 /// passes on the servers' own events, and compares what callers hear with the replicated table.

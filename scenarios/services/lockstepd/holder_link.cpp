@@ -55,7 +55,11 @@ HolderLink::HolderLink(sim::Process& process, Scene& scene, std::string client,
       client_(std::move(client)),
       machine_(machine),
       owner_(owner),
-      first_server_(process.prng().below(scene.groups[0].directory.servers.size())) {}
+      first_server_(process.prng().below(scene.groups[0].directory.servers.size())) {
+    if (!scene.versions.has_both_sides) return;
+    if (const Version own = scene.versions.version_of(process.id()); own.has_client())
+        version_ = own;
+}
 
 void HolderLink::send(const holder::Call& call) {
     // In the order of holder::Call::Verb.
@@ -86,14 +90,25 @@ void HolderLink::send(const holder::Call& call) {
     const std::vector<NodeId>& voters = scene_.groups[0].directory.servers;
     const sim::ProcessId server = voters[(first_server_ + call.server) % voters.size()];
     const node::CallId id = scene_.audit.sent(process_.id(), http);
-    connections_.emplace(id, Connection{call.id, http.verb, server, process_.now() + call.patience,
+    connections_.emplace(id, Connection{call, http.verb, server, process_.now() + call.patience,
                                         process_.true_now()});
-    process_.send_value(server,
-                        HttpRequest{id, http.verb, text_of(http, call.lock, process_.prng())});
+    process_.send_value(server, HttpRequest{id, http.verb,
+                                            version_ ? version_->write(call, client_)
+                                                     : text_of(http, call.lock, process_.prng())});
+}
+
+holder::Answer HolderLink::read(const Connection& connection, const HttpResponse& response,
+                                const Answer& meant) {
+    if (!version_) return for_holder(meant);
+    holder::Answer answer = version_->read(connection.call, response.status, response.body);
+    scene_.versions.check_answer(process_.id(), connection.server, connection.call, meant, answer);
+    // A client that knows the name accepts no answer without it, as documented.
+    if (!scene_.versions.names_clusters()) answer.cluster.clear();
+    return answer;
 }
 
 void HolderLink::finish(node::CallId id, const holder::Answer& answer) {
-    const holder::CallId call = connections_.extract(id).mapped().call;
+    const holder::CallId call = connections_.extract(id).mapped().call.id;
     machine_.on_answer(call, answer, process_.now(), effects);
     carry_out();
 }
@@ -108,7 +123,7 @@ bool HolderLink::on_response(const HttpResponse& response) {
         const Duration used = std::max(scene_.times.lease - answer.valid_for, Duration());
         lease_since_ = call.verb == Verb::Acquire ? call.sent - used : call.sent;
     }
-    finish(response.id, for_holder(answer));
+    finish(response.id, read(call, response, answer));
     return true;
 }
 
@@ -140,7 +155,7 @@ void HolderLink::carry_out() {
     const holder::Effects due = std::exchange(effects, {});
     for (const holder::CallId call : due.hang_ups) {
         const auto found = std::ranges::find_if(
-            connections_, [call](const auto& item) { return item.second.call == call; });
+            connections_, [call](const auto& item) { return item.second.call.id == call; });
         process_.send_value(found->second.server, HangUp{found->first});
         connections_.erase(found);
     }

@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -45,7 +46,7 @@ public:
 
 private:
     struct Connection {
-        holder::CallId call;
+        holder::Call call;
         Verb verb;
         sim::ProcessId server;
         LocalTime timeout;
@@ -53,6 +54,8 @@ private:
     };
 
     void send(const holder::Call& call);
+    holder::Answer read(const Connection& connection, const HttpResponse& response,
+                        const Answer& meant);
     void finish(node::CallId id, const holder::Answer& answer);
     void carry_out();
 
@@ -62,6 +65,8 @@ private:
     holder::Machine& machine_;
     Owner& owner_;
     const std::size_t first_server_;
+    /// Whose code writes and reads HTTP. Without one, the simulator's own code does.
+    std::optional<Version> version_;
     std::map<node::CallId, Connection> connections_;
     std::map<std::string, std::pair<std::string, AskId>> asks_;  ///< the latest key of each lock
     sim::SimTime lease_since_;

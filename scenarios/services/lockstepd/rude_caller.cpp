@@ -23,6 +23,8 @@ void RudeCaller::start(sim::Process& process) {
         }
     });
     if (crowds.in(scene_.settings)) process.spawn("crowds", [this] { keep_crowding(); });
+    if (crowds.in(scene_.settings) && scene_.versions.has_both_sides)
+        process.spawn("limits", [this] { keep_reaching_limits(); });
     if (watches.in(scene_.settings)) process.spawn("watches", [this] { keep_watching(); });
 }
 

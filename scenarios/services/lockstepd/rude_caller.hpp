@@ -39,6 +39,7 @@ private:
 
     // crowds.cpp
     void keep_crowding();
+    void keep_reaching_limits();
     void crowd_session();
     void crowd_lock();
 

@@ -6,7 +6,9 @@
 #include "scenarios/services/lockstepd/claims.hpp"
 #include "scenarios/services/lockstepd/hosts.hpp"
 #include "scenarios/services/lockstepd/http_audit.hpp"
+#include "scenarios/services/lockstepd/rare_entries.hpp"
 #include "scenarios/services/lockstepd/settings.hpp"
+#include "scenarios/services/lockstepd/version_audit.hpp"
 #include "scenarios/services/lockstepd/weather.hpp"
 #include "scenarios/services/raft/groups.hpp"
 #include "scenarios/world/log_audits.hpp"
@@ -57,6 +59,8 @@ struct Scene {
     Arrivals arrivals;
     std::map<std::string_view, std::uint64_t> marks;
     Hosts hosts{*this};
+    VersionAudit versions{*this};
+    RareEntries rare_entries;
     world::LogAudits log_audits{settings, recorder};
     /// By group: the highest commit index of any server. Only with `hosts.used()`.
     std::vector<LogIndex> committed = std::vector<LogIndex>(groups.size());

@@ -1,11 +1,13 @@
 // Lets the simulator run the server code of an older commit (the "base"), to test upgrades.
 // script/gate compiles and links this file against that commit's headers and libraries. It then
-// hides all symbols except the three functions at the end of this file.
+// hides all symbols except the functions at the end of this file.
 #include "core/lock/order.hpp"
+#include "core/node/greeting.hpp"
 #include "core/node/node.hpp"
 #include "core/raft/log_file.hpp"
 #include "scenarios/world/base_calls.hpp"
 
+#include <algorithm>
 #include <deque>
 #include <memory>
 #include <optional>
@@ -75,18 +77,32 @@ private:
     std::uint32_t group_;
 };
 
-/// Sets the field of `config` that is called `name`. This function is a template, so that it also
-/// compiles against an older commit that lacks some of the fields.
-void set(auto& config, std::string_view name, std::uint64_t value) {
+/// Sets the field of `config` that is called `name`, and returns false if there is none. This
+/// function is a template, so that it also compiles against a commit that lacks some of the fields.
+bool set(auto& config, std::string_view name, std::uint64_t value) {
     // NOLINTBEGIN(bugprone-macro-parentheses): the argument is a member's name
-#define SET(field)                            \
-    if constexpr (requires { config.field; }) \
-        if (name == #field) config.field = static_cast<decltype(config.field)>(value);
+#define SET(fixed_name, field)                                         \
+    if constexpr (requires { config.field; })                          \
+        if (name == fixed_name) {                                      \
+            config.field = static_cast<decltype(config.field)>(value); \
+            return true;                                               \
+        }
     // NOLINTEND(bugprone-macro-parentheses)
     LOCKSTEP_BASE_SETTINGS(SET)
 #undef SET
-    if (name == "checkpoint_every")
-        config.server.checkpoint_every = Duration{static_cast<std::int64_t>(value)};
+    if (name != "checkpoint-every") return false;
+    config.server.checkpoint_every = Duration{static_cast<std::int64_t>(value)};
+    return true;
+}
+
+std::string known_settings() {
+    node::Config config;
+    std::string names = " ";
+#define ADD(fixed_name, field) \
+    if (set(config, fixed_name, 0)) names += fixed_name " ";
+    LOCKSTEP_BASE_SETTINGS(ADD)
+#undef ADD
+    return names;
 }
 
 void put_members(const raft::Membership& members, calls::Words& out) {
@@ -143,12 +159,15 @@ private:
         if (in.rest.empty()) return log.file.open(std::nullopt);
         const LogIndex first(in.word());
         const Duration quiet{in.signed_word()};
+        const Term term(in.word());
         raft::Membership members;
         while (!in.rest.empty())
             members.members.push_back({NodeId(static_cast<std::uint32_t>(in.word())),
                                        in.word() != 0, std::string(in.text())});
-        log.file.open(members.members.empty() ? raft::Stored()
-                                              : node::restored_state(members, first, quiet));
+        if (members.members.empty()) return log.file.open(raft::Stored());
+        raft::Stored state = node::restored_state(members, first, quiet);
+        state.hard.term = std::max(state.hard.term, term);
+        log.file.open(std::move(state));
     }
 
     /// Passes one input from the simulator to the server. If the input is a network frame that the
@@ -220,7 +239,8 @@ private:
                                    ? lock::decode_order(entry.command.bytes())
                                    : std::nullopt;
             out.put(entry.index.value, entry.term.value, order.has_value());
-            if (order) out.put(order->key, order->name.text());
+            if (order)
+                out.put(static_cast<std::uint64_t>(order->kind), order->key, order->name.text());
         }
     }
 
@@ -252,6 +272,15 @@ const char* lockstep_base_commit() {
 const char* lockstep_base_events() {
     static const std::string shapes = base_calls::shapes_of(lockstep::events::Event());
     return shapes.c_str();
+}
+
+const char* lockstep_base_settings() {
+    static const std::string names = lockstep::known_settings();
+    return names.c_str();
+}
+
+std::uint32_t lockstep_base_link_version() {
+    return lockstep::node::link_version;
 }
 
 base_calls::Side lockstep_base_server(base_calls::Side simulator) {

@@ -440,6 +440,9 @@ ExitCode gate(const GateArguments& arguments) {
     harness::set_standings(report, in.known, today());
     report.minimums = harness::minimums(report.all, in.rates);
     harness::add_minimums_of_promises(report);
+    if (report.change.changed &&
+        (report.stopped_at_failure || !harness::too_little(report).empty()))
+        harness::forget_never_ran(*report.change.changed);
     write_repros(arguments, in, begin, report);
     report.elapsed = std::chrono::duration_cast<std::chrono::milliseconds>(
         std::chrono::steady_clock::now() - begin);

@@ -12,6 +12,7 @@
 #include "tools/repro/explain/overload.hpp"
 #include "tools/repro/explain/tell_background.hpp"
 #include "tools/repro/explain/tell_moves.hpp"
+#include "tools/repro/explain/tell_versions.hpp"
 #include "tools/repro/explain/traces.hpp"
 #include "tools/repro/explain/versions.hpp"
 
@@ -369,8 +370,7 @@ void tell_lagging_inbox(Telling& t) {
     }
 }
 
-/// Says what went wrong, and which kind of bug it looks like. The story has the details.
-std::string cause_of(const Telling& t) {
+std::string facts_of_cause(const Telling& t) {
     // If `harm` is a general sentence, the reader does not know the evidence yet. So it comes
     // first.
     const bool evidence_first =
@@ -379,6 +379,12 @@ std::string cause_of(const Telling& t) {
                            ? sentence(t.broke == t.violation.evidence ? capital(t.broke) : t.broke)
                            : "";
     if (!t.pivot.empty()) text += (text.empty() ? "" : " ") + sentence(t.pivot);
+    return text;
+}
+
+/// Says what went wrong, and which kind of bug it looks like. The story has the details.
+std::string cause_of(const Telling& t) {
+    const std::string text = facts_of_cause(t);
     std::string next;
     if (t.violation.excuse &&
         row_of(*t.violation.excuse).kind == properties::ExcuseKind::TightSettings)
@@ -494,6 +500,8 @@ Explanation explain(const Outcome& outcome, const scenario::Resolved& settings,
     out.harm = t.harm.empty() ? violation.evidence : t.harm;
     out.cause = of_worker != nullptr ? of_worker->cause : cause_of(t);
     out.looks_like = violation.is_excused() ? excuse(t) : t.looks_like;
+    if (of_worker == nullptr && !violation.is_excused())
+        tell_versions(log, words, settings, facts_of_cause(t), out);
     // No event tells what the store of a user's worker did.
     if (settings.workload.worker.empty()) out.fencing = t.fencing;
     out.processes = t.focus.processes;

@@ -4,6 +4,7 @@
 #include "harness/built_in.hpp"
 #include "support/text/text.hpp"
 #include "tools/repro/explain/tell_moves.hpp"
+#include "tools/repro/explain/tell_versions.hpp"
 #include "tools/repro/explain/versions.hpp"
 
 #include <algorithm>
@@ -197,6 +198,12 @@ Explanation last_steps(const Outcome& outcome, const scenario::Resolved& setting
             out.cause += open_change(log, words, active);
     }
     if (outcome.is_flooded) out.cause = flood_in(log, words);
+    // A server of a mixed run notes its own crash.
+    if (const auto* note = std::get_if<MessageLine>(&last.what);
+        active && !out.versions.empty() && note != nullptr && note->note == world::NoteKind::Breach)
+        out.cause = fmt::format("{} {}. {}", words.who(active), note->text,
+                                last_input(log, words, active, out.at, log.size() - 1));
+    tell_versions(log, words, settings, out.cause, out);
     return out;
 }
 

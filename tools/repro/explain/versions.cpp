@@ -5,6 +5,7 @@
 #include "scenarios/world/upgrade_plan.hpp"
 #include "support/text/text.hpp"
 
+#include <algorithm>
 #include <optional>
 #include <variant>
 
@@ -36,6 +37,19 @@ std::string versions_of(const Outcome& outcome, const scenario::Resolved& settin
         was_old = is_old;
     }
     return text;
+}
+
+bool has_client_version(const Outcome& outcome, const scenario::Resolved& settings,
+                        sim::ProcessId process) {
+    const auto is_real = [](const auto& setting) {
+        return setting.first == "client" &&
+               (setting.second == "library" || setting.second == "wrapper");
+    };
+    return world::has_both_sides(settings) &&
+           std::ranges::any_of(settings.service_settings, is_real) &&
+           outcome.process_kinds.at(process.value - 1) == sim::ProcessKind::Client &&
+           std::ranges::count(settings.rude_clients, outcome.process_names.at(process.value - 1)) ==
+               0;
 }
 
 std::string versions_text(const Outcome& outcome, const scenario::Resolved& settings) {
