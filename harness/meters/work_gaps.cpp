@@ -56,8 +56,16 @@ void WorkGaps::count(const world::Stamp& now, LockId lock) {
         left = left - own;
         passed = passed - own;
     }
+    if (lock && has_choice() && gap.use == Use::None)
+        gap.left_alone += passed;
+    else
+        lengthen(now, lock, passed);
+}
+
+void WorkGaps::lengthen(const world::Stamp& now, LockId lock, Duration by) {
+    Gap& gap = gaps_[lock.value];
     const bool was_in_time = gap.length <= limit_;
-    gap.length += passed;
+    gap.length += by;
     if (gap.length > longest_.length) longest_ = {gap.length, Duration{gap.from.ns}, longest_.seed};
     if (!was_in_time || gap.length <= limit_) return;
     const sim::SimTime due{now.at.ns - (gap.length - limit_).ns};
@@ -68,7 +76,7 @@ void WorkGaps::restart(const world::Stamp& now, LockId lock) {
     count(now, lock);
     Gap& gap = gaps_[lock.value];
     gap.from = gap.counted_to = now.at;
-    gap.length = {};
+    gap.length = gap.left_alone = {};
     gap.hold_left = hold_;
     gap.rest_left = rest_;
     if (lock) return;
@@ -99,6 +107,8 @@ void WorkGaps::on_use(const world::Stamp& now, LockId lock, Use use) {
     if (!has_gap(lock)) return;
     count(now, lock);
     Gap& gap = gaps_[lock.value];
+    if (gap.is_open() && gap.use != Use::None && use == Use::None)
+        lengthen(now, lock, std::exchange(gap.left_alone, {}));
     gap.use = use;
     if (has_choice() && use == Use::None && !gap.is_wanted) gap.from = sim::SimTime::never();
 }
@@ -171,10 +181,10 @@ void WorkGaps::amend(Outcome& outcome) const {
         return;
     }
     if (outcome.end != End::Finished) return;
-    const bool is_opposed =
-        effects[Effect::HolderCrashes] + effects[Effect::LeasesLost] + effects[Effect::Failovers] >
-            0 ||
-        longest_.length > limit_ / 2;
+    const bool waited_for_leader =
+        effects[Effect::Failovers] > 0 && longest_.length > settings_.election_min / 2;
+    const bool is_opposed = effects[Effect::HolderCrashes] + effects[Effect::LeasesLost] > 0 ||
+                            waited_for_leader || longest_.length > limit_ / 2;
     if (is_cut_short_)
         effects.add(Effect::WorkCutShort);
     else if (!is_opposed)

@@ -20,8 +20,9 @@ namespace lockstep::harness {
 /// * the time in which no worker holds it or asks for it, up to one think time or period.
 ///
 /// Workers that choose among several locks may leave one alone for any time. So such a lock has no
-/// gap from the end of a turn that wrote until the next request for it. Instead, one further gap
-/// lasts from each request or write of any lock to the next.
+/// gap from the end of a turn that wrote until the next request for it. After a turn that did not
+/// write, the time until the next request counts only if that request fails, too. Instead, one
+/// further gap lasts from each request or write of any lock to the next.
 class WorkGaps {
 public:
     /// What the workers do with a lock.
@@ -46,7 +47,8 @@ private:
     struct Gap {
         sim::SimTime from = sim::SimTime::never();  ///< `never` if the gap is not open
         sim::SimTime counted_to = {};
-        Duration length = {};  ///< without the workload's own times
+        Duration length = {};      ///< without the workload's own times
+        Duration left_alone = {};  ///< since the last turn; not yet part of `length`
         Duration hold_left = {};
         Duration rest_left = {};
         Use use = Use::None;
@@ -64,6 +66,7 @@ private:
     bool has_gap(LockId lock) const { return lock.value < gaps_.size(); }
     bool has_choice() const { return gaps_.size() > 2; }
     void count(const world::Stamp& now, LockId lock);
+    void lengthen(const world::Stamp& now, LockId lock, Duration by);
     void restart(const world::Stamp& now, LockId lock);
     properties::Violation violation_of(const Miss& miss) const;
     bool has_skipped_ticks(const Outcome& outcome) const;

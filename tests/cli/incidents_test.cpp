@@ -164,6 +164,40 @@ TEST_CASE("incidents: new leaders restart a dead holder's lease, and the cause s
     in.expect("replay r.toml", 1, {"no work was done"});
 }
 
+TEST_CASE("incidents: of several locks, only one that is refused again is without work") {
+    const Incidents in;
+    const std::string short_waits =
+        "lease.ttl = '60s'\nworkload = { wait_max = '1s', work_within = '20s' }\n";
+    in.write("wide.toml",
+             short_waits +
+                 "cluster.locks = 30\nfault = [{ kind = 'failover', at = '10s', for = '3s' }]");
+    in.expect("explore wide.toml --seeds 5 -j1 --set lease.ttl=10s", 0, {});
+    in.write(
+        "dead.toml",
+        short_waits +
+            "cluster.locks = 3\nfault = [{ kind = 'crash-kill', aim = 'holder', at = '10s' }]");
+    in.expect("run dead.toml", 1, {"no work was done"});
+}
+
+TEST_CASE(
+    "incidents: a limit on work names an outage, and a failover that delays nobody tests none") {
+    const Incidents in;
+    const std::string limit = "lease.ttl = '10s'\nworkload.work_within = '20s'\n";
+    in.write(
+        "down.toml",
+        limit + "fault = [{ kind = 'crash-kill', aim = ['n1', 'n2'], at = '10s', for = '50s' }]");
+    in.expect("run down.toml --set service=etcd", 1, {"cause .*a service without a majority"});
+    in.write("cut.toml",
+             limit +
+                 "cluster.locks = 3\nrun.exact_times = true\nfault = [{ kind = 'partition', aim = "
+                 "'clients', peers = ['servers'], at = '0s', for = '50s' }]");
+    in.expect("run cut.toml", 1, {"cause .*during a fault"});
+    in.write("calm.toml",
+             "lease.ttl = '60s'\nworkload = { kind = 'election', hold = '10m', work_within = '15s' "
+             "}\nfault = [{ kind = 'crash-kill', aim = 'leader', at = '20s', for = '3s' }]");
+    in.expect("gate calm.toml --seeds 0 --corpus 2 -j1", 0, {"warning .*work_within"});
+}
+
 TEST_CASE("incidents: a key that outlasts the period skips ticks") {
     const Incidents in;
     const std::string gate = "gate stale-key.toml --seeds 0 --no-shrink -j1 --corpus " +

@@ -30,7 +30,14 @@ void Recount::read(std::string_view line) {
     if (event.name == "stopping") stopped_ = now_;
     if (event.is_one_of({"write-accepted", "call-accepted"}))
         work_[number_in(event.process)].push_back(now_);
-    if (is_worker(event.process)) follow_turns(event);
+    if (!is_worker(event.process)) return;
+    const std::size_t turns = turns_.size();
+    follow_turns(event);
+    if (turns_.size() >= turns) return;
+    for (const auto& [lock, asked] : requests_)
+        if (std::ranges::count(turns_, lock,
+                               [](const Turn& turn) { return number_in(turn.lock); }) == 0)
+            left_alone_[lock].push_back(now_);
 }
 
 void Recount::follow_turns(const Event& event) {
@@ -69,6 +76,13 @@ void Recount::follow_turns(const Event& event) {
     });
 }
 
+Nanoseconds Recount::left_alone_from(int lock, Nanoseconds time) const {
+    const auto times = left_alone_.find(lock);
+    if (times == left_alone_.end()) return end();
+    const auto next = std::ranges::lower_bound(times->second, time);
+    return next == times->second.end() ? end() : *next;
+}
+
 Bounds Recount::without_work(const OwnTimes& own) const {
     Bounds longest;
     auto requests = requests_;
@@ -95,7 +109,9 @@ Bounds Recount::without_work(const OwnTimes& own) const {
                 // may guard nothing.
                 const auto wanted = std::ranges::upper_bound(asked, from);
                 if (wanted != asked.end() && (work_.contains(lock) || lock == 1))
-                    longest.least = std::max(longest.least, to - *wanted - own.hold - own.rest);
+                    longest.least =
+                        std::max(longest.least, std::min(to, left_alone_from(lock, *wanted)) -
+                                                    *wanted - own.hold - own.rest);
             }
             from = to;
         }

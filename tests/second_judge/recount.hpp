@@ -61,6 +61,7 @@ private:
         std::uint64_t token = 0;
     };
 
+    Nanoseconds left_alone_from(int lock, Nanoseconds time) const;
     void follow_turns(const Event& event);
     void follow_grants(const Event& event);
     void interrupt(const SessionId& session);
@@ -73,6 +74,8 @@ private:
     std::vector<Span> own_spans_;
     /// By the number at the end of the name of the lock and of its resource.
     std::map<int, std::vector<Nanoseconds>> requests_;
+    /// By lock: the times at which its last turn ended.
+    std::map<int, std::vector<Nanoseconds>> left_alone_;
     std::map<int, std::vector<Nanoseconds>> work_;
 
     std::vector<Grant> grants_;  ///< that a worker knows of, and has not given up

@@ -68,6 +68,19 @@ public:
         return true;
     }
 
+    /// For a time in which no lock at all was asked for or used.
+    void tell_standstill() {
+        const Duration limit = t_.settings.workload.work_within.value_or(Duration{});
+        const LockPhase phase{.from = t_.log.last_by(t_.violation.at - limit), .to = t_.at};
+        const auto is_taken = [&](const HoldTale& hold) {
+            return std::min(hold.granted, hold.told) <= t_.at &&
+                   known_end(t_, hold) > middle(phase);
+        };
+        if (phase.from >= t_.at || std::ranges::any_of(t_.log.holds(), is_taken)) return;
+        t_.pivot = "Nobody held a lock.";
+        if (!blame_no_leader(phase) && !blame_lost_majority(phase)) blame_unserved(phase);
+    }
+
 private:
     Place last_work() const {
         const auto is_own = [this](const auto&, Place place) {
@@ -249,6 +262,7 @@ private:
                                     : reserve;
         // Only a leader can end a lease.
         if (t_.log.leader_at(phase.to) == nullptr && blame_no_leader(phase)) return;
+        if (blame_lost_majority(phase)) return;
         // Some services do not report when a lease has expired. The lock may then have been free.
         const Duration lease = t_.settings.ttl * reserve_of(t_).leases + reserve_of(t_).lock_delay;
         if (phase.length > lease * 2) blame_absent_workers(t_, middle(phase));
@@ -271,6 +285,26 @@ private:
         return true;
     }
 
+    /// Not each service reports its leaders.
+    bool blame_lost_majority(const LockPhase& phase) {
+        const std::size_t servers = t_.settings.servers.size();
+        std::vector<sim::ProcessId> absent;
+        Place last = 0;
+        for (std::uint32_t server = 1; server <= servers; ++server) {
+            const Place since = t_.log.still_since(sim::ProcessId(server), phase.to);
+            if (since > middle(phase)) continue;
+            absent.emplace_back(server);
+            last = std::max(last, since);
+        }
+        if (absent.size() * 2 <= servers) return false;
+        t_.pivot += fmt::format(" From {} on, {} of {} servers were down or paused.",
+                                t_.words.when(last), absent.size(), servers);
+        t_.looks_like = "a service without a majority";
+        t_.troubles(absent, middle(phase), middle(phase), Rank::Needed);
+        t_.decide(last);
+        return true;
+    }
+
     void blame_free(const LockPhase& phase) {
         if (blame_absent_workers(t_, middle(phase))) return;
         t_.pivot = fmt::format("Nobody held {} {}.", t_.words.lock(lock_), span_of(phase));
@@ -284,7 +318,7 @@ private:
             t_.pivot += reserve_text(t_, reserve);
             t_.looks_like = "a lock delay that keeps the lock from all workers";
             t_.decide(phase.from);
-        } else if (!blame_no_leader(phase)) {
+        } else if (!blame_no_leader(phase) && !blame_lost_majority(phase)) {
             blame_unserved(phase);
         }
     }
@@ -313,10 +347,10 @@ private:
 
 void tell_missing_work(Telling& t) {
     if (t.at >= t.log.size()) return;
-    if (t.mentions().locks.empty())
-        MissingWork::blame_absent_workers(t, t.at);
-    else
+    if (!t.mentions().locks.empty())
         MissingWork(t, *t.mentions().locks.begin()).tell();
+    else if (!MissingWork::blame_absent_workers(t, t.at))
+        MissingWork(t, LockId(1)).tell_standstill();
 }
 
 }  // namespace lockstep::harness
