@@ -50,6 +50,7 @@ TEST_CASE("advice-safety: only a lever gives up today's room for a reply") {
     const Cases cases;
     CHECK(cases.lease(question).says("lever without --now"));
     CHECK(cases.lease(question + " --rtt 100ms").code == 0);
+    CHECK(cases.lease("--preset kubernetes --outages '1/week x 60s'").says("slowest with --rtt"));
 }
 
 TEST_CASE("advice-safety: a lever warns as its own answer would, and suits the program") {
@@ -71,7 +72,7 @@ TEST_CASE("advice-safety: a lease whose renewals all time out cannot be kept") {
     }));
     const Advice advice = Cases().lease("--preset " + question);
     CHECK(advice.says("cannot be kept") == !is_kept);
-    CHECK((advice.report.at("now").at("figures").at("renewals").at("value") > 0) == is_kept);
+    CHECK(advice.report.at("now").at("cannot_be_kept") == !is_kept);
 }
 
 TEST_CASE("advice-safety: no lease is advised that lockstepd refuses") {

@@ -201,6 +201,8 @@ TEST_CASE("lease-laws: the best setting does not depend on --now") {
     const Cases cases;
     const auto law = [&cases] {
         Question question = drawn();
+        // For client-go, the advice keeps today's room for a reply.
+        RC_PRE(question.preset != "kubernetes" && question.preset != "openshift");
         question.now.clear();
         const Advice fresh = ask(cases, question.options(cases));
         question.now = drawn_question::drawn_now();

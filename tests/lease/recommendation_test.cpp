@@ -37,8 +37,7 @@ TEST_CASE("lease-recommendation: a setting is found if one meets the targets") {
         CHECK(
             cases.lease(outages + "--lease 15s,20s" + few).says("among those that were simulated"));
 
-        const std::string elections =
-            "--preset kubernetes --now 15s/10s/2s --failovers 1/month --want ";
+        const std::string elections = "--preset kubernetes --failovers 1/month --want ";
         const Advice quick = cases.lease(elections + "'crash takeover p99 < 5s'");
         CHECK(quick.lease_s() == 4);
         CHECK(quick.advised().at("outage_borne_s") > 2.5);
@@ -59,8 +58,8 @@ TEST_CASE("lease-recommendation: more frequent renewals survive a stop in spite 
     const Cases cases;
     const std::string question =
         "--preset kubernetes --pauses '1/day x 14s' --outages 0 --want 'crash takeover p99 < 20s'";
-    for (const char* more : first_or_all(
-             1, {"", " --want 'losses < 1/month'", " --now 15s/10s/2s --emit kubernetes"})) {
+    for (const char* more :
+         first_or_all(1, {"", " --want 'losses < 1/month'", " --emit kubernetes"})) {
         const Advice advice = cases.lease(question + more);
         CHECK(advice.lease_s() == 18);
         CHECK(advice.says("a deadline of 16 s and a renewal every 0.5 s."));

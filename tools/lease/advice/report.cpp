@@ -81,7 +81,8 @@ std::string csv_row(const std::string& name, const SettingResult& one) {
                                    figure.data.low, figure.data.high})
             out += "," + csv_number(value);
     }
-    return out + fmt::format(",{:.6g},{:.6g},{:.6g}\n", f.skew_ratio, s(f.skew), s(f.outage_borne));
+    return out + fmt::format(",{:.6g},{:.6g},{:.6g},{:d}\n", f.skew_ratio, s(f.skew),
+                             s(f.outage_borne), cannot_be_kept(one));
 }
 
 }  // namespace
@@ -95,7 +96,7 @@ std::string sweep_csv(const Sweep& sweep) {
              {"", "_simulation_low", "_simulation_high", "_data_low", "_data_high"})
             out += fmt::format(",{}{}", name, suffix);
     }
-    out += ",skew_ratio,skew_s,outage_borne_s\n";
+    out += ",skew_ratio,skew_s,outage_borne_s,cannot_be_kept\n";
     for (const SettingResult& one : sweep.results) out += csv_row(one.setting.name, one);
     for (const SettingResult& one : sweep.marked) out += csv_row(one.setting.name, one);
     if (sweep.now) out += csv_row("now", *sweep.now);

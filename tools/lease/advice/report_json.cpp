@@ -83,6 +83,7 @@ Json result_json(const SettingResult& result) {
         json["counted_losses"] = figure_json(*result.counted_losses, "a month");
     json["skew_ratio"] = result.figures.skew_ratio;
     json["skew_s"] = in_seconds(result.figures.skew);
+    json["cannot_be_kept"] = cannot_be_kept(result);
     json["outage_borne_s"] = in_seconds(result.figures.outage_borne);
     json["pause_borne_s"] = pause_survived(result);
     if (const auto& expected = result.expected)

@@ -141,14 +141,15 @@ std::vector<AnswerLine> client_lines(const Sweep& sweep, std::string_view comman
 }
 
 std::vector<AnswerLine> notes_on_less_room(const Sweep& sweep, const Setting& advised) {
-    const systems::System* system = system_named(advised.system);
-    if (!sweep.now || system == nullptr || system->deadline != systems::Deadline::FromNextRenewal)
-        return {};
     // If the user gave round trips with --rtt, the advised setting already leaves time for the
     // slowest of them, so no warning is needed.
-    if (sweep.round_trips.slowest.ns > 0 ||
-        room_for_answer(advised) >= room_for_answer(sweep.now->setting))
-        return {};
+    if (advised.system != systems::kubernetes.name || sweep.round_trips.slowest.ns > 0) return {};
+    const Duration room = room_for_answer(advised);
+    if (!sweep.now && room < room_for_answer(preset(advised.system)->setting))
+        return {warning_line(fmt::format(
+            "A reply that takes over {} can give two leaders. Give your slowest with --rtt.",
+            seconds_text(in_seconds(room))))};
+    if (!sweep.now || room >= room_for_answer(sweep.now->setting)) return {};
     return {warning_line(
         "The change adds a risk of two leaders if replies are slow. Give your slowest with --rtt.",
         AnswerLine::Rank::Caveat)};
