@@ -110,7 +110,7 @@ struct Effects {
 
 /// One client of the lock service. It keeps a session alive, computes the deadline of the lease and
 /// repeats unanswered requests. It is a state machine without IO. All times are readings of this
-/// client's own monotonic clock.
+/// client's own monotonic clock, which must run on during a suspend, as CLOCK_BOOTTIME does.
 ///
 /// The deadline of a session is start + TTL x (1 - drift bound) - margin. The start is the time at
 /// which the client sent the last renewal that was answered. In a new session, the start is the

@@ -22,7 +22,7 @@ echo 'cp "$LOCKSTEP_ARCHIVE" "$3"' >bin/curl
 echo true >bin/git
 echo true >bin/apt-get
 echo 'touch "$HOME/packages"' >repo/script/bootstrap
-echo 'test -n "$LOCKSTEP_ALL_CASES"' >repo/script/test
+echo 'test -n "$LOCKSTEP_ALL_CASES" || test "$1" = tests_large_life' >repo/script/test
 echo 'to=$(dirname "$0")/../build/$1
       test -f "$HOME/packages" && mkdir -p "$to" && cp "$ROOT/unpacked/$2" "$to"' >repo/script/build
 echo 'test -f "$HOME/packages" && shift && exec "$PROGRAM" gate "$@"' >repo/script/gate
