@@ -26,6 +26,7 @@ const std::vector<Arrows>& arrows() {
         {"core/server", {"core/raft", "core/lock"}},
         {"core/node", {"core/server"}},
         {"core/holder", {"core/base"}},
+        {"core/etcd", {"core/holder"}},
         {"sim", {"core/base"}},
         {"properties/facts", {"core/events", "sim"}},
         {"properties/linearizable", {"properties/facts"}},
@@ -40,6 +41,7 @@ const std::vector<Arrows>& arrows() {
         {"scenarios/world", {"scenarios", "scenarios/audit", "properties/facts"}},
         {"scenarios/services/kv", {"scenarios/world"}},
         {"scenarios/services", {"scenarios/services/kv"}},
+        {"scenarios/services/etcd", {"scenarios/services/kv", "core/etcd"}},
         {"scenarios/services/lockstepd",
          {"scenarios/services", "core/node", "core/holder", "properties"}},
         {"scenarios/services/adversary",
@@ -54,7 +56,7 @@ const std::vector<Arrows>& arrows() {
         {"tools/real/sandbox/calls", {"tools/real/sandbox/kernel"}},
         {"serve/common", {"support/text", "support/posix", "core/holder"}},
         {"serve/daemon", {"serve/common", "core/node"}},
-        {"serve/client", {"serve/common", "core/holder", "support/locks"}},
+        {"serve/client", {"serve/common", "core/etcd", "support/locks"}},
         {"serve/ctl", {"serve/client"}},
         {"harness", {"support/text", "properties", "scenarios/services", "scenarios/workloads"}},
         {"harness/models", {"harness"}},
@@ -188,6 +190,7 @@ const std::vector<Guest>& guests() {
           "scenarios/services/lockstepd/status_body",
           "scenarios/services/adversary/http_answer.",
           "core/holder/http",
+          "core/etcd/gateway.cpp",
           "tools/real/wire/etcd_calls.cpp",
           "tests/"}},
         {"rapidcheck",
@@ -281,8 +284,10 @@ bool is_of_system(std::string_view name) {
 const Arrows* arrows_of(std::string_view room) {
     // Each service has a folder of its own. All of them may use the store in `kv`.
     // Only `lockstepd` and `adversary` may use the node, and the parts of another service.
+    // Only `etcd` may use the translator.
     if (room.starts_with("scenarios/services/") && room != "scenarios/services/kv" &&
-        room != "scenarios/services/lockstepd" && room != "scenarios/services/adversary")
+        room != "scenarios/services/etcd" && room != "scenarios/services/lockstepd" &&
+        room != "scenarios/services/adversary")
         room = "scenarios/services";
     const auto it = std::ranges::find(arrows(), room, &Arrows::room);
     return it == arrows().end() ? nullptr : &*it;

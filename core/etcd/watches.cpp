@@ -1,0 +1,47 @@
+// A watch is only a hint to look at a queue again. A compaction can end it, and it can miss a
+// change.
+#include "core/etcd/translator.hpp"
+
+#include <algorithm>
+
+namespace lockstep::etcd {
+namespace {
+
+constexpr Duration longest_between_looks = seconds(3);
+/// If every watch fails, as behind some proxies, a waiter looks this often.
+constexpr Duration after_failed_watch = milliseconds(250);
+constexpr Duration longest_stream = seconds(86'400);
+
+}  // namespace
+
+void Translator::wait_for(Task& task, Request watch, LocalTime now) {
+    const Duration pause =
+        lease_.id == 0 ? longest_between_looks : std::min(lease_.length / 3, longest_between_looks);
+    task.due = std::min(now + pause, task.wait_end());
+    const bool is_first = task.watched != Subject(task.call.server, watch.key);
+    task.watched = {task.call.server, watch.key};
+    Stream& stream = streams_[task.watched];
+    stream.needed_until = now + longest_between_looks * 2;
+    const bool may_be_dead = is_first && task.call.fresh;
+    if (stream.id && stream.from <= watch.from && !may_be_dead) return;
+    if (stream.id) end_request(stream.id);
+    stream.id = last_request_ = last_request_.next();
+    stream.from = watch.from;
+    traffic_.sendings.push_back(
+        {stream.id, task.call.server, std::move(watch), login_.value_or(""), longest_stream});
+}
+
+void Translator::on_stream(RequestId id, const Response& response, LocalTime now) {
+    const auto found =
+        std::ranges::find_if(streams_, [id](const auto& item) { return item.second.id == id; });
+    if (found == streams_.end() || (response.problem == Problem::None && !response.has_changes))
+        return;
+    for (auto& [call, task] : tasks_)
+        if (task.watched == found->first && !task.open)
+            task.due =
+                std::min(task.due, response.has_changes ? now : task.sent + after_failed_watch);
+    end_request(id);
+    streams_.erase(found);
+}
+
+}  // namespace lockstep::etcd
