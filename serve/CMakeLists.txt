@@ -1,10 +1,11 @@
 # lockstepd, lockstepctl and the client library.
 if(CURL_FOUND AND OpenSSL_FOUND)
   lockstep_library(lock_client COLD FOLDERS common client
-    LINKS lockstep::text lockstep::holder lockstep::posix OpenSSL::SSL CURL::libcurl Threads::Threads
+    LINKS lockstep::text lockstep::holder lockstep::etcd lockstep::posix OpenSSL::SSL CURL::libcurl
+      Threads::Threads
     HEADERS_OF nlohmann_json::nlohmann_json)
   # So that the client can be a part of a shared library.
-  foreach(part IN ITEMS lock_client holder posix text plain_text base assertions)
+  foreach(part IN ITEMS lock_client holder etcd posix text plain_text base assertions)
     set_target_properties(lockstep_${part} PROPERTIES POSITION_INDEPENDENT_CODE ON)
     target_compile_options(lockstep_${part} PRIVATE -fno-semantic-interposition)
   endforeach()

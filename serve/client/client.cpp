@@ -32,6 +32,9 @@ ClientOptions completed(ClientOptions options) {
     complete(options.tls_cert, "LOCKSTEP_TLS_CERT");
     complete(options.tls_key, "LOCKSTEP_TLS_KEY");
     complete(options.tls_ca, "LOCKSTEP_TLS_CA");
+    complete(options.etcd_user, "LOCKSTEP_ETCD_USER");
+    complete(options.etcd_password_file, "LOCKSTEP_ETCD_PASSWORD_FILE");
+    complete(options.etcd_prefix, "LOCKSTEP_ETCD_PREFIX");
     if (options.servers.empty()) options.servers = "127.0.0.1:7400";
     if (options.name.empty()) options.name = serve::default_client_id();
     if (!options.warn)
@@ -71,16 +74,17 @@ struct Client::Parts {
     explicit Parts(ClientOptions given) : options(completed(std::move(given))) { session->start(); }
 
     holder::Terms terms() const {
-        holder::Terms made = holder::library_terms(servers.size(), Duration{options.lease.count()},
-                                                   overtime, serve::random_key());
+        holder::Terms made =
+            holder::library_terms(destination.servers.size(), Duration{options.lease.count()},
+                                  overtime, serve::random_key());
         made.renew_every = Duration{options.renew_every.count()};
-        made.addresses = serve::addresses_to_follow(servers, options.fixed_servers);
+        made.addresses = serve::addresses_to_follow(destination, options.fixed_servers);
         return made;
     }
     serve::Courier new_courier() const {
-        serve::HttpClient http = or_throw(serve::HttpClient::open(tls));
-        http.prepare(servers, seconds(5));
-        return {std::move(http), servers, options.name, cluster};
+        serve::HttpClient http = or_throw(serve::HttpClient::open(destination.tls));
+        http.prepare(destination.servers, seconds(5));
+        return {std::move(http), destination, options.name, cluster};
     }
     void check_process() const {
         if (!session->owner.is_this_process())
@@ -91,8 +95,9 @@ struct Client::Parts {
 
     const ClientOptions options;
     const Duration overtime{options.overtime.count()};
-    const serve::TlsFiles tls{options.tls_cert, options.tls_key, options.tls_ca};
-    const std::vector<std::string> servers = or_throw(serve::parse_servers(options.servers, tls));
+    const serve::Destination destination = or_throw(serve::destination_of(
+        options.servers, {options.tls_cert, options.tls_key, options.tls_ca},
+        {options.etcd_user, options.etcd_password_file, options.etcd_prefix}));
     const std::shared_ptr<serve::OwnCluster> cluster = std::make_shared<serve::OwnCluster>();
     const std::shared_ptr<serve::SharedSession> session =
         std::make_shared<serve::SharedSession>(terms(), new_courier(), options);

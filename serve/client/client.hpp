@@ -12,12 +12,14 @@
 #include <string>
 #include <string_view>
 
-/// The client of lockstepd (docs/server/client.md). Link lockstep::lock_client.
+/// The client of lockstepd (docs/server/client.md) and etcd (docs/server/etcd.md). Link
+/// lockstep::lock_client.
 namespace lockstep {
 
 /// An empty text stands for the environment variable that lockstepctl reads, too.
 struct ClientOptions {
-    /// "HOST:PORT,HOST:PORT". Default: LOCKSTEP_SERVER, or else 127.0.0.1:7400.
+    /// "HOST:PORT,HOST:PORT", for etcd after "etcd://". Default: LOCKSTEP_SERVER, or else
+    /// 127.0.0.1:7400.
     std::string servers{};
     /// How long the locks outlive this process. They survive 45% of this time without a leader.
     std::chrono::nanoseconds lease = std::chrono::seconds(10);
@@ -37,6 +39,9 @@ struct ClientOptions {
     /// How often held locks are renewed: from 10 ms to a third of the lease, which is the default.
     /// More often, they survive longer pauses and outages. `lockstep lease` advises on both times.
     std::chrono::nanoseconds renew_every{};
+    std::string etcd_user{};           ///< default: LOCKSTEP_ETCD_USER, or else no login
+    std::string etcd_password_file{};  ///< default: LOCKSTEP_ETCD_PASSWORD_FILE
+    std::string etcd_prefix{};  ///< of the keys; default: LOCKSTEP_ETCD_PREFIX, or else "lockstep/"
 };
 
 /// All addresses have led to another cluster for 30 s, as after a restore. A client never changes

@@ -6,6 +6,7 @@
 
 #include <climits>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstdint>
@@ -64,12 +65,13 @@ std::string random_key() {
     return fmt::format("{:016x}{:016x}", bits[0], bits[1]);
 }
 
-std::vector<std::string> addresses_to_follow(const std::vector<std::string>& servers, bool fixed) {
+std::vector<std::string> addresses_to_follow(const Destination& destination, bool fixed) {
     const char* const variable = secure_getenv("LOCKSTEP_FIXED_SERVERS");
     const std::string_view value = variable == nullptr ? "" : variable;
     std::vector<std::string> addresses;
-    if (!fixed && (value.empty() || value == "0" || value == "false"))
-        for (const std::string& server : servers) addresses.push_back(address_in(server));
+    if (!fixed && !destination.etcd && (value.empty() || value == "0" || value == "false"))
+        for (const std::string& server : destination.servers)
+            addresses.push_back(address_in(server));
     return addresses;
 }
 
@@ -78,6 +80,18 @@ std::string cluster_changed_text() {
         "all addresses have led to another cluster for {} s; if that one has replaced yours, as "
         "after a restore, restart this program",
         holder::other_cluster_patience.ns / seconds(1).ns);
+}
+
+Courier::Courier(HttpClient client, const Destination& destination, std::string client_id,
+                 std::shared_ptr<OwnCluster> cluster)
+    : client_(std::move(client)),
+      servers_(destination.servers),
+      client_id_(std::move(client_id)),
+      cluster_(std::move(cluster)) {
+    if (!destination.etcd) return;
+    etcd::Settings settings = *destination.etcd;
+    settings.client = client_id_;
+    etcd_ = std::make_unique<EtcdLink>(std::move(settings), servers_);
 }
 
 /// A member is called with the scheme of the given servers, so its certificate is checked as
@@ -90,9 +104,25 @@ std::string Courier::url_of(const holder::Call& call) const {
 bool Courier::note_timeout(holder::Effects& effects) {
     const auto found = open_.find(std::exchange(effects.timed_out, {}));
     if (found == open_.end()) return false;
+    if (etcd_) {
+        trouble = {url_of(found->second), {}, "the call timed out", etcd::Problem::Silence};
+        return true;
+    }
     const HttpAnswer answer = client_.timeout_of(found->first.value);
     trouble = {url_of(found->second), answer, answer.body};
     return true;
+}
+
+void Courier::wait(LocalTime until, int other) {
+    client_.wait(etcd_ ? std::min(until, etcd_->translator.wake_at()) : until, other);
+}
+
+bool Courier::has_open_calls() const {
+    return !open_.empty() || (etcd_ && etcd_->translator.wake_at() != LocalTime::never());
+}
+
+std::vector<std::string> Courier::take_warnings() {
+    return etcd_ ? std::exchange(etcd_->warnings, {}) : std::vector<std::string>();
 }
 
 void Courier::close() {
@@ -102,19 +132,42 @@ void Courier::close() {
 
 void Courier::send(holder::Effects& effects) {
     for (const holder::CallId id : std::exchange(effects.hang_ups, {})) {
-        client_.hang_up(id.value);
+        etcd_ ? etcd_->translator.hang_up(id) : client_.hang_up(id.value);
         open_.erase(id);
     }
     for (const holder::Call& call : std::exchange(effects.calls, {})) {
+        open_.emplace(call.id, call);
+        if (etcd_) {
+            etcd_->translator.start(call, boot_time());
+            continue;
+        }
         const holder::CallText text = holder::text_of(call, client_id_);
         client_.start(call.id.value, url_of(call),
                       {text.method, text.target, text.body, call.key, call.patience, call.fresh,
                        call.uses_session_connection(), call.wait.ns > 0, call.cluster});
-        open_.emplace(call.id, call);
     }
+    if (etcd_) etcd_->carry_out(client_);
+}
+
+std::optional<std::pair<holder::CallId, holder::Answer>> Courier::next_answer_of(EtcdLink& etcd) {
+    std::optional<etcd::Ending> ending = etcd.next_ending(client_);
+    if (!ending) return std::nullopt;
+    holder::Answer& answer = ending->answer;
+    if (const std::scoped_lock guard(cluster_->mutex); answer.decides()) {
+        if (cluster_->name.empty()) cluster_->name = answer.cluster;
+        if (cluster_->name != answer.cluster) {  // as in read_for()
+            answer = {.kind = holder::Answer::Kind::Silence, .is_of_other_cluster = true};
+            ending->reason = etcd::other_cluster_text;
+        }
+    }
+    if (answer.kind != holder::Answer::Kind::Yes)
+        trouble = {url_of(ending->call), {}, std::move(ending->reason), ending->problem};
+    open_.erase(ending->call.id);
+    return std::pair(ending->call.id, std::move(answer));
 }
 
 std::optional<std::pair<holder::CallId, holder::Answer>> Courier::next_answer() {
+    if (etcd_) return next_answer_of(*etcd_);
     const auto ended = client_.next_answer();
     if (!ended) return std::nullopt;
     const auto& [id, http] = *ended;

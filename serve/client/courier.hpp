@@ -1,6 +1,8 @@
 #pragma once
 
 #include "core/holder/calls.hpp"
+#include "serve/client/destination.hpp"
+#include "serve/client/etcd_link.hpp"
 #include "serve/common/http_client.hpp"
 
 #include <map>
@@ -18,8 +20,9 @@ std::string default_client_id();
 /// For holder::Terms::key.
 std::string random_key();
 
-/// For holder::Terms::addresses. Returns none if `fixed`, or if LOCKSTEP_FIXED_SERVERS says so.
-std::vector<std::string> addresses_to_follow(const std::vector<std::string>& servers, bool fixed);
+/// For holder::Terms::addresses. Returns none for etcd, if `fixed`, or if LOCKSTEP_FIXED_SERVERS
+/// says so.
+std::vector<std::string> addresses_to_follow(const Destination& destination, bool fixed);
 
 /// The message for holder::Setback::ClusterChanged.
 std::string cluster_changed_text();
@@ -38,17 +41,13 @@ public:
         std::string server;  ///< empty if there was no trouble
         HttpAnswer answer;
         std::string reason;
+        std::optional<etcd::Problem> of_etcd{};  ///< if it is set, `answer` says nothing
 
         std::string text() const { return server + ": " + reason; }
     };
 
-    /// `servers` come from parse_servers().
-    Courier(HttpClient client, std::vector<std::string> servers, std::string client_id,
-            std::shared_ptr<OwnCluster> cluster = std::make_shared<OwnCluster>())
-        : client_(std::move(client)),
-          servers_(std::move(servers)),
-          client_id_(std::move(client_id)),
-          cluster_(std::move(cluster)) {}
+    Courier(HttpClient client, const Destination& destination, std::string client_id,
+            std::shared_ptr<OwnCluster> cluster = std::make_shared<OwnCluster>());
 
     /// Takes the hang-ups and calls from `effects`. The notices stay.
     void send(holder::Effects& effects);
@@ -57,23 +56,28 @@ public:
     /// Sends, and gives the machine one answer or tick. Returns false if it has neither.
     bool step(holder::Machine& machine, holder::Effects& effects);
     /// Returns when there may be an answer, when `other` is readable, or at `until`.
-    void wait(LocalTime until, int other = -1) { client_.wait(until, other); }
+    void wait(LocalTime until, int other = -1);
     /// Takes Effects::timed_out for `trouble`. Returns false if no call has timed out.
     bool note_timeout(holder::Effects& effects);
     /// Closes all connections. Open calls get no answer.
     void close();
-    bool has_open_calls() const { return !open_.empty(); }
+    /// True while wait() has connections to look after.
+    bool has_open_calls() const;
+    /// What the user should know, although no call has failed.
+    std::vector<std::string> take_warnings();
 
     Trouble trouble;  ///< the last answer that was no success
 
 private:
     std::string url_of(const holder::Call& call) const;
+    std::optional<std::pair<holder::CallId, holder::Answer>> next_answer_of(EtcdLink& etcd);
 
     HttpClient client_;
     std::vector<std::string> servers_;
     std::string client_id_;
     std::shared_ptr<OwnCluster> cluster_;
     std::map<holder::CallId, holder::Call> open_;
+    std::unique_ptr<EtcdLink> etcd_;  ///< null for lockstepd
 };
 
 }  // namespace lockstep::serve

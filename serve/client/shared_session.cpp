@@ -14,7 +14,8 @@ namespace lockstep::serve {
 ClientError client_error(std::string reason) {
     using Words = std::pair<std::string_view, std::string_view>;
     for (const auto& [theirs, ours] :
-         {Words("--tls-", "tls_"), Words("leaseDurationMs", "the lease in milliseconds"),
+         {Words("--tls-", "tls_"), Words("--etcd-password-file", "etcd_password_file"),
+          Words("--etcd-", "etcd_"), Words("leaseDurationMs", "the lease in milliseconds"),
           Words("clientId", "the client's name"), Words("resource key", "lock's name")})
         for (auto at = reason.find(theirs); at != std::string::npos; at = reason.find(theirs))
             reason.replace(at, theirs.size(), ours);
@@ -168,6 +169,7 @@ bool SharedSession::after_step(const Courier::Trouble& last, bool has_failed) {
         warn_later(last.text() + "; still trying");
     if (std::ranges::count(talker_.effects.notices, holder::Notice::OtherCluster) > 0)
         warn_later(last.text());
+    for (const std::string& warning : talker_.take_warnings()) warn_later(warning);
     return !session_.is_closed();
 }
 

@@ -6,7 +6,9 @@
 
 #include <functional>
 #include <mutex>
+#include <string>
 #include <thread>
+#include <vector>
 
 namespace lockstep::serve {
 
@@ -23,6 +25,8 @@ public:
 
     void start(AfterStep after_step);
     void ring() const { bell_.ring(); }
+    /// Only for AfterStep.
+    std::vector<std::string> take_warnings() { return courier_.take_warnings(); }
     void join() {
         if (thread_.joinable()) thread_.join();
     }

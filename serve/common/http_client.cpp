@@ -57,9 +57,10 @@ int verify_server_role(int verified, X509_STORE_CTX* chain) {
 }
 
 /// libcurl calls this once TCP is connected.
+template <SSL_verify_cb verify>
 CURLcode begin_handshake(CURL*, void* context, void* began) {
     *static_cast<LocalTime*>(began) = boot_time();
-    SSL_CTX_set_verify(static_cast<SSL_CTX*>(context), SSL_VERIFY_PEER, verify_server_role);
+    SSL_CTX_set_verify(static_cast<SSL_CTX*>(context), SSL_VERIFY_PEER, verify);
     return CURLE_OK;
 }
 
@@ -152,6 +153,18 @@ public:
 
     bool has_answer() const { return answer_.has_value(); }
 
+    /// Takes a whole line that a stream has delivered.
+    std::optional<HttpAnswer> next_line() {
+        const std::size_t end = call_.streams && !answer_ ? body_.find('\n') : std::string::npos;
+        long status = 0;
+        if (end == std::string::npos ||
+            curl_easy_getinfo(easy_, CURLINFO_RESPONSE_CODE, &status) != CURLE_OK || status != 200)
+            return std::nullopt;
+        HttpAnswer line{.status = 200, .body = body_.substr(0, end), .goes_on = true};
+        body_.erase(0, end + 1);
+        return line;
+    }
+
     /// Empty until the call has ended.
     std::optional<HttpAnswer> answer() const {
         if (answer_ || easy_ == nullptr || boot_time() < limit()) return answer_;
@@ -202,6 +215,8 @@ private:
                 header("Idempotency-Key: " + call.idempotency_key)) &&
                (call.cluster.empty() ||
                 header("Lockstep-Cluster: " + percent_encoded(call.cluster))) &&
+               std::ranges::all_of(call.headers,
+                                   [this](const auto& line) { return header(line); }) &&
                set(CURLOPT_URL, (server + call.target).c_str()) && set(CURLOPT_PATH_AS_IS, 1L) &&
                set(CURLOPT_PROXY, "") && set(CURLOPT_NOSIGNAL, 1L) && keep_alive() &&
                abandon_lookups() && use_own_sockets(easy_) && pool_ &&
@@ -256,11 +271,14 @@ private:
     }
 
     bool secure(const TlsFiles& tls) {
-        return set(CURLOPT_SSLCERT, tls.cert.c_str()) && set(CURLOPT_SSLKEY, tls.key.c_str()) &&
+        return (tls.cert.empty() ||
+                (set(CURLOPT_SSLCERT, tls.cert.c_str()) && set(CURLOPT_SSLKEY, tls.key.c_str()))) &&
                set(CURLOPT_CAINFO, tls.ca.c_str()) && reread_authorities() &&
                set(CURLOPT_CAPATH, static_cast<const char*>(nullptr)) &&
                set(CURLOPT_SSLVERSION, long{CURL_SSLVERSION_TLSv1_2}) &&
-               set(CURLOPT_SSL_CTX_FUNCTION, begin_handshake) &&
+               set(CURLOPT_SSL_CTX_FUNCTION, tls.for_etcd
+                                                 ? &begin_handshake<refuse_sister_authorities>
+                                                 : &begin_handshake<verify_server_role>) &&
                set(CURLOPT_SSL_CTX_DATA, &handshake_began_);
     }
 
@@ -325,6 +343,7 @@ std::string url_part(CURLU* url, CURLUPart which) {
 
 Result<std::string> parse_server(std::string_view text, const TlsFiles& tls) {
     const std::string shown = harness::printable(text);
+    const std::string usual_port = tls.for_etcd ? "2379" : "7400";
     const std::string wanted = tls.any() ? "https" : "http";
     const bool has_scheme = text.find("://") != std::string_view::npos;
     const std::string whole = (has_scheme ? "" : wanted + "://") + std::string(text);
@@ -336,20 +355,27 @@ Result<std::string> parse_server(std::string_view text, const TlsFiles& tls) {
         !(part(CURLUPART_QUERY) + part(CURLUPART_USER) + part(CURLUPART_FRAGMENT)).empty()) {
         return failure(
             fmt::format("the server \"{}\" is not valid; expected a URL without a path, "
-                        "such as {}://127.0.0.1:7400",
-                        shown, wanted));
+                        "such as {}://127.0.0.1:{}",
+                        shown, tls.for_etcd ? "etcd" : wanted, usual_port));
     }
     if (scheme != wanted) {
         return failure(tls.any() ? shown + " does not use TLS; write https, or omit the TLS files"
                                  : shown + " uses TLS; add --tls-cert, --tls-key and --tls-ca");
     }
     const std::string port = part(CURLUPART_PORT);
-    return fmt::format("{}://{}:{}", scheme, part(CURLUPART_HOST), port.empty() ? "7400" : port);
+    return fmt::format("{}://{}:{}", scheme, part(CURLUPART_HOST),
+                       port.empty() ? usual_port : port);
 }
 
 }  // namespace
 
 Result<std::vector<std::string>> parse_servers(std::string_view list, const TlsFiles& tls) {
+    // What stands before an @ may be a password, so the message does not show it.
+    if (const std::size_t at = list.rfind('@'); at != std::string_view::npos)
+        return failure(
+            fmt::format("the server \"...{}\" is not valid; expected a URL without a user{}",
+                        harness::printable(list.substr(at)),
+                        tls.for_etcd ? ", so use --etcd-user and --etcd-password-file" : ""));
     std::vector<std::string> servers;
     for (std::size_t begin = 0; begin <= list.size();) {
         const std::size_t end = std::min(list.find(',', begin), list.size());
@@ -524,7 +550,8 @@ std::optional<std::pair<std::uint64_t, HttpAnswer>> HttpClient::next_answer() {
     auto& transfers = state_->transfers;
     const auto has_ended = [](const auto& item) { return item.second.has_answer(); };
     if (std::ranges::none_of(transfers, has_ended)) state_->perform();
-    for (const auto& [id, transfer] : transfers) {
+    for (auto& [id, transfer] : transfers) {
+        if (auto line = transfer.next_line()) return std::pair(id, std::move(*line));
         std::optional<HttpAnswer> answer = transfer.answer();
         if (!answer) continue;
         if (answer->status == 0 && NameCache::needs_lookup(transfer.host()))

@@ -24,6 +24,8 @@ struct HttpCall {
     bool apart = false;     ///< shares its connections only with other such calls
     bool waits = false;     ///< it may stay open for long
     std::string cluster{};  ///< unless empty, the server of another cluster must not act
+    std::vector<std::string> headers{};  ///< further ones, as "Name: value"
+    bool streams = false;  ///< each line of a 200 is an answer; see HttpAnswer::goes_on
 };
 
 struct HttpAnswer {
@@ -39,6 +41,7 @@ struct HttpAnswer {
     bool has_changed_files = false;  ///< with Credentials: the client's own files are unusable now
     std::string address{};           ///< with a status: the IP address that has answered
     bool is_overloaded = false;  ///< with NotSent: the server let the TLS handshake wait in vain
+    bool goes_on = false;        ///< the body is one line of a stream, and the call is still open
 };
 
 /// The description of a problem that no retry can cure, although no certificate was refused.
@@ -46,7 +49,8 @@ inline constexpr std::string_view server_without_tls =
     "this server does not use TLS, so omit the TLS files";
 
 /// Splits "URL[,URL...]" into URLs of the form scheme://host:port. HOST:PORT alone means https with
-/// TLS files, and http without. The default port is 7400. Refuses http together with TLS files.
+/// TLS files, and http without. The default port is 7400, or 2379 for etcd. Refuses http together
+/// with TLS files.
 Result<std::vector<std::string>> parse_servers(std::string_view list, const TlsFiles& tls);
 
 /// Returns HOST:PORT of a URL from parse_servers().
@@ -56,8 +60,8 @@ std::string address_in(std::string_view server);
 std::string percent_encoded(std::string_view text);
 
 /// A client that keeps its connections open. It ignores proxy variables and redirects. With TLS, it
-/// accepts only a certificate with the role `server` and the host of the URL. Each `server` comes
-/// from parse_servers().
+/// accepts only a certificate with the host of the URL and, except from etcd, the role `server`.
+/// Each `server` comes from parse_servers().
 class HttpClient {
 public:
     static Result<HttpClient> open(const TlsFiles& tls);

@@ -43,24 +43,27 @@ void TlsContext::Free::operator()(SSL_CTX* context) const {
 }
 
 Result<TlsContext> TlsContext::load(const TlsFiles& files, bool accepting) {
-    if (files.cert.empty() || files.key.empty() || files.ca.empty())
-        return failure("TLS needs all three of --tls-cert, --tls-key and --tls-ca");
+    const bool is_anonymous = files.for_etcd && files.cert.empty() && files.key.empty();
+    if (!is_anonymous && (files.cert.empty() || files.key.empty() || files.ca.empty()))
+        return failure(std::string("TLS needs all three of --tls-cert, --tls-key and --tls-ca") +
+                       (files.for_etcd ? ", or --tls-ca alone" : ""));
     TlsContext result;
     result.context_.reset(SSL_CTX_new(accepting ? TLS_server_method() : TLS_client_method()));
     SSL_CTX* const context = result.get();
     if (context == nullptr || SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) != 1)
         return failure("cannot set up TLS: " + take_tls_error());
     SSL_CTX_set_default_passwd_cb(context, no_passphrase);
-    if (SSL_CTX_use_certificate_chain_file(context, files.cert.c_str()) != 1)
+    if (!is_anonymous && SSL_CTX_use_certificate_chain_file(context, files.cert.c_str()) != 1)
         return unusable("--tls-cert", files.cert, "a certificate");
-    if (SSL_CTX_use_PrivateKey_file(context, files.key.c_str(), SSL_FILETYPE_PEM) != 1 ||
-        SSL_CTX_check_private_key(context) != 1)
+    if (!is_anonymous &&
+        (SSL_CTX_use_PrivateKey_file(context, files.key.c_str(), SSL_FILETYPE_PEM) != 1 ||
+         SSL_CTX_check_private_key(context) != 1))
         return unusable("--tls-key", files.key, "the unencrypted key of " + files.cert);
     if (SSL_CTX_load_verify_locations(context, files.ca.c_str(), nullptr) != 1)
         return unusable("--tls-ca", files.ca, "the certificate of your authority");
     if (const std::string complaint = complaint_if_expired(files.cert); !complaint.empty())
         return failure(complaint);
-    complete_chain(context);
+    if (!is_anonymous) complete_chain(context);
     // Lets an intermediate authority be trusted without its root.
     if (X509_STORE_set_flags(SSL_CTX_get_cert_store(context), X509_V_FLAG_PARTIAL_CHAIN) != 1)
         return failure("cannot set up TLS: " + take_tls_error());

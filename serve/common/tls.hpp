@@ -14,14 +14,16 @@ struct TlsFiles {
     std::string cert;
     std::string key;
     std::string ca;
+    /// The servers are etcd's. Their certificates have no role, and they may want none of ours.
+    bool for_etcd = false;
 
     bool any() const { return !cert.empty() || !key.empty() || !ca.empty(); }
 };
 
 /// Owns an OpenSSL context with a certificate, its key, and the only authorities that it trusts.
-/// It speaks TLS 1.2 or later. Both factories need all three files, and refuse a certificate that
-/// has expired. Another context may be assigned to one that is in use: open connections keep the
-/// old OpenSSL context alive.
+/// It speaks TLS 1.2 or later. Both factories need all three files, unless etcd needs only `ca`.
+/// They refuse a certificate that has expired. Another context may be assigned to one that is in
+/// use: open connections keep the old OpenSSL context alive.
 class TlsContext {
 public:
     /// A caller with a wrong certificate fails the handshake. A caller without one passes it, and

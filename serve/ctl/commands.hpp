@@ -1,5 +1,6 @@
 #pragma once
 
+#include "serve/client/destination.hpp"
 #include "serve/common/tls.hpp"
 #include "serve/ctl/failure.hpp"
 
@@ -16,6 +17,7 @@ namespace lockstep::ctl {
 struct Options {
     std::string servers = "127.0.0.1:7400";
     serve::TlsFiles tls;
+    serve::EtcdOptions etcd;
     std::string timeout = "10s";
     bool fixed_servers = false;
     bool json = false;

@@ -1,3 +1,4 @@
+#include "core/base/format.hpp"
 #include "serve/ctl/commands.hpp"
 #include "serve/ctl/failure.hpp"
 #include "serve/ctl/guardian_start.hpp"
@@ -6,6 +7,7 @@
 #include <CLI/CLI.hpp>
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <cstddef>
 #include <cstdint>
@@ -17,6 +19,7 @@
 #include <string_view>
 #include <system_error>
 #include <unistd.h>
+#include <utility>
 
 namespace lockstep::ctl {
 namespace {
@@ -53,7 +56,8 @@ void add_access_options(CLI::App& app, Options& options) {
     const auto add = [&](const char* name, std::string& value, const char* type, const char* help) {
         return app.add_option(name, value, help)->type_name(type);
     };
-    add("--server", options.servers, "URL,...", "Servers to try (default 127.0.0.1:7400)")
+    add("--server", options.servers, "URL,...",
+        "Servers to try (default 127.0.0.1:7400), or etcd://HOST:PORT,...")
         ->envname("LOCKSTEP_SERVER");
     add("--tls-cert", options.tls.cert, "FILE", "Your TLS certificate")
         ->envname("LOCKSTEP_TLS_CERT");
@@ -61,6 +65,12 @@ void add_access_options(CLI::App& app, Options& options) {
         ->envname("LOCKSTEP_TLS_KEY");
     add("--tls-ca", options.tls.ca, "FILE", "CA certificate for verifying the servers")
         ->envname("LOCKSTEP_TLS_CA");
+    add("--etcd-user", options.etcd.user, "NAME", "Log in to etcd as this user")
+        ->envname("LOCKSTEP_ETCD_USER");
+    add("--etcd-password-file", options.etcd.password_file, "FILE", "Has that user's password")
+        ->envname("LOCKSTEP_ETCD_PASSWORD_FILE");
+    add("--etcd-prefix", options.etcd.prefix, "TEXT", "Of the keys in etcd (default lockstep/)")
+        ->envname("LOCKSTEP_ETCD_PREFIX");
     app.add_flag("--fixed-servers", options.fixed_servers,
                  "Use only the --server addresses, such as a proxy (LOCKSTEP_FIXED_SERVERS=1)");
     add("--timeout", options.timeout, "TIME", "How long to retry during an outage (default 10s)");
@@ -131,9 +141,28 @@ void add_other_commands(CLI::App& app, Options& options) {
     backup.add_flag("--force", options.force, "Overwrite FILE if it exists");
 }
 
+void refuse_for_etcd(const std::string& command) {
+    constexpr std::array<std::pair<std::string_view, std::string_view>, 6> instead = {{
+        {"status", "etcdctl endpoint status --cluster"},
+        {"locks", "etcdctl get --prefix lockstep/"},
+        {"release", "etcdctl del KEY, which lets the next holder start at once"},
+        {"member", "etcdctl member --help"},
+        {"leader", "etcdctl move-leader ID"},
+        {"backup", "etcdctl snapshot save FILE"},
+    }};
+    for (const auto& [ours, theirs] : instead)
+        if (command == ours)
+            throw Failure(Exit::Refused,
+                          fmt::format("`{}` needs the API of lockstepd, so only `lock` and `watch` "
+                                      "work with etcd; type: {}",
+                                      ours, theirs));
+}
+
 int run_command(const CLI::App& app, const Options& options) {
     if (app.got_subcommand("lock")) return run_under_lock(options);
     if (!options.command.empty()) throw Failure(Exit::Usage, "only `lock` takes -- COMMAND");
+    if (serve::names_etcd(options.servers) && !app.get_subcommands().empty())
+        refuse_for_etcd(app.get_subcommands().front()->get_name());
     if (app.got_subcommand("status")) return static_cast<int>(show_status(options));
     if (app.got_subcommand("locks"))
         show_locks(options);

@@ -70,11 +70,16 @@ Access access_in(const Options& options) {
         throw Failure(Exit::Usage, "--timeout is too short; expected a duration such as 10s");
     if (const auto complaint = serve::complaint_if_expired(options.tls.cert); !complaint.empty())
         throw Failure(Exit::Credentials, complaint);
-    return {valid(serve::parse_servers(options.servers, options.tls)), options.tls, timeout};
+    return {valid(serve::destination_of(options.servers, options.tls, options.etcd)), timeout};
 }
 
 Failure Reply::failure() const {
     const std::string text = server + ": " + reason;
+    // These reasons come with their advice.
+    if (of_etcd == etcd::Problem::BadCertificate || of_etcd == etcd::Problem::Denied)
+        return {Exit::Credentials, text};
+    if (of_etcd == etcd::Problem::Invalid) return {Exit::Usage, in_our_words(text)};
+    if (of_etcd) return {Exit::Unavailable, text};
     if (problem == Problem::Credentials || status == 401 || status == 403)
         return {Exit::Credentials, text + "; check --tls-cert, --tls-key and --tls-ca"};
     if (status == 200) return {Exit::Unavailable, text + "; check that --server names a lockstepd"};
@@ -96,6 +101,7 @@ serve::HttpClient client_for(const Access& access) {
 Reply reply_of(const serve::Courier::Trouble& trouble) {
     Reply reply = reply_in(trouble.server, trouble.answer, nullptr);
     reply.reason = trouble.reason;
+    reply.of_etcd = trouble.of_etcd;
     return reply;
 }
 

@@ -10,6 +10,7 @@
 #include <nlohmann/json.hpp>
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,9 +19,7 @@ namespace lockstep::ctl {
 using Json = nlohmann::ordered_json;
 
 /// The options that all commands have.
-struct Access {
-    std::vector<std::string> servers;
-    serve::TlsFiles tls;
+struct Access : serve::Destination {
     Duration timeout;  ///< for how long to try while no server answers
 };
 
@@ -32,6 +31,7 @@ struct Reply {
     int status = 0;  ///< 0 if no answer came, or one that is not from lockstepd
     Json body = Json::object();
     std::string reason{};  ///< why this is no success
+    std::optional<etcd::Problem> of_etcd{};
 
     /// True if another server or a later attempt may give a better answer.
     bool is_transient() const { return status == 0 || status == 408 || status >= 500; }

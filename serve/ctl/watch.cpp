@@ -33,11 +33,11 @@ std::string holder_line(const Options& options, const holder::Answer& seen) {
 void watch_lock(const Options& options) {
     if (options.name.empty()) throw Failure(Exit::Usage, "NAME is empty; expected a lock's name");
     const Access access = access_in(options);
-    serve::Courier courier(client_for(access), access.servers, "");
+    serve::Courier courier(client_for(access), access, "");
     holder::Watcher watcher(
         {.servers = access.servers.size(),
          .timeout = access.timeout,
-         .addresses = serve::addresses_to_follow(access.servers, options.fixed_servers)});
+         .addresses = serve::addresses_to_follow(access, options.fixed_servers)});
     holder::Effects effects;
     watcher.watch(options.name, {}, serve::boot_time());
     while (true) {

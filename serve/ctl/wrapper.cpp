@@ -94,7 +94,7 @@ public:
           client_id_(options.client_id.value_or(serve::default_client_id())),
           waker_(watched_signals()),
           guardian_(job, waker_),
-          courier_(client_for(access), access.servers, client_id_),
+          courier_(client_for(access), access, client_id_),
           holder_(terms, wish, serve::boot_time()) {}
 
     int run() {
@@ -140,6 +140,8 @@ private:
 
     /// Returns true if the job must be killed.
     bool follow_notices() {
+        for (const std::string& warning : courier_.take_warnings())
+            if (holder_.phase() == Phase::Asking) note(warning);
         for (const Notice notice : std::exchange(effects_.notices, {})) {
             switch (notice) {
                 case Notice::StartJob:
@@ -176,8 +178,9 @@ private:
         holder_.on_job_end(serve::boot_time(), effects_);
     }
 
-    /// For servers before 0.4.0, leaves a process behind that gives the lock back when --at-least
-    /// is over. If it is killed, the lock stays taken until its lease ends, which is never earlier.
+    /// For etcd and servers before 0.4.0, leaves a process behind that gives the lock back when
+    /// --at-least is over. If it is killed, the lock stays taken until its lease ends, which is
+    /// never earlier.
     void release_later() {
         if (fork() != 0) return;
         try {
@@ -189,7 +192,7 @@ private:
             checked(std::signal(SIGPIPE, SIG_IGN) == SIG_ERR ? -1 : 0, "signal");
             checked(sigprocmask(SIG_SETMASK, &none, nullptr), "sigprocmask");
             const Waker waker(none);
-            serve::Courier courier(client_for(access_), access_.servers, client_id_);
+            serve::Courier courier(client_for(access_), access_, client_id_);
             while (holder_.phase() != Phase::Done) advance(courier, waker);
             _exit(0);
         } catch (const std::exception&) {
@@ -277,7 +280,9 @@ private:
     }
 
     std::string how_to_see_holder() const {
-        return "to see its holder, type: lockstepctl locks " + harness::shell_word(options_.name);
+        return fmt::format("to see its holder, type: lockstepctl {} {}",
+                           access_.etcd ? "watch --once" : "locks",
+                           harness::shell_word(options_.name));
     }
 
     const Options& options_;
@@ -300,7 +305,7 @@ int run_under_lock(const Options& options) {
     const Access access = access_in(options);
     terms.servers = access.servers.size();
     terms.timeout = access.timeout;
-    terms.addresses = serve::addresses_to_follow(access.servers, options.fixed_servers);
+    terms.addresses = serve::addresses_to_follow(access, options.fixed_servers);
     if (const char* const outer = secure_getenv("LOCKSTEP_LOCK");
         outer != nullptr && outer == wish.lock && wish.wait != Duration())
         note(

@@ -174,6 +174,9 @@ class Client:
             variable = os.environ.get("LOCKSTEP_SERVER") or "127.0.0.1:7400"
             servers = [_with_port(server.strip()) for server in variable.split(",")]
         servers = [server.strip() for server in servers.split(",")] if isinstance(servers, str) else list(servers)
+        if any(server.lstrip().lower().startswith("etcd://") for server in servers):
+            raise ValueError("the Python client speaks only the protocol of lockstepd, so it cannot use etcd://; "
+                             "use the C++ client, or run your program with: lockstepctl lock NAME -- COMMAND")
         files = {"CERT": tls_cert, "KEY": tls_key, "CA": tls_ca}
         if not all(server.startswith("http://") for server in servers):
             files = {part: path or os.environ.get("LOCKSTEP_TLS_" + part) for part, path in files.items()}

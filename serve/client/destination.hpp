@@ -1,0 +1,34 @@
+#pragma once
+
+#include "core/base/result.hpp"
+#include "core/etcd/translator.hpp"
+#include "serve/common/tls.hpp"
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace lockstep::serve {
+
+/// The values of --etcd-user, --etcd-password-file and --etcd-prefix. Only etcd:// reads them.
+struct EtcdOptions {
+    std::string user{};
+    std::string password_file{};
+    std::string prefix{};
+};
+
+/// The servers of a client, and how it speaks to them.
+struct Destination {
+    std::vector<std::string> servers;  ///< as from parse_servers()
+    TlsFiles tls;
+    std::optional<etcd::Settings> etcd{};  ///< empty for lockstepd
+};
+
+/// True if the list of servers begins with etcd://.
+bool names_etcd(std::string_view list);
+
+/// Reads the password file. No error shows a password, even one that was typed in the wrong place.
+Result<Destination> destination_of(std::string_view list, TlsFiles tls, const EtcdOptions& options);
+
+}  // namespace lockstep::serve
