@@ -552,7 +552,7 @@ bool has_evidence(const ServiceEntry& service, properties::PropertyId id) {
         case GrantsAndTokens:
             return service.face.reports_grants && service.face.gives_tokens;
         case OwnChecks:
-            return service.built_in_as.empty();
+            return service.built_in_as.empty() || service.built_in_as == "etcd";
         case Internals:
         case Http:
             return false;

@@ -31,6 +31,7 @@ constexpr FormerBehaviour former_table[] = {
     {"0.8.0", Former::ModelDefault, "real_connections", "false"},
     {"0.9.0", Former::CountedNonces},
     {"0.9.0", Former::ModelDefault, "real_timeouts", "false"},
+    {"0.9.0", Former::ModelDefault, "real_leases", "false", "etcd"},
 };
 
 }  // namespace

@@ -18,12 +18,24 @@ void GuestClient::open() {
     open_ = true;
 }
 
+SessionId GuestClient::report_ask(LockId lock, Duration wait_max) {
+    asking_ = reporter_.new_session();
+    // The deadline comes with the grant.
+    report(events::SessionTold{asking_, Nonce(asking_.value), LocalTime::never()});
+    report(events::AcquireCalled{lock, asking_, Reporter::seq, wait_max});
+    return asking_;
+}
+
+SessionId GuestClient::ask_again(LockId lock, Duration wait_max) {
+    report(
+        events::AcquireReturned{lock, asking_, Reporter::seq, events::AcquireOutcome::SessionOver});
+    has_asked_again_ = true;
+    return report_ask(lock, wait_max);
+}
+
 Acquired GuestClient::acquire(LockId lock, Duration wait_max) {
     end_overdue();
-    const SessionId session = reporter_.new_session();
-    // The deadline comes with the grant.
-    report(events::SessionTold{session, Nonce(session.value), LocalTime::never()});
-    report(events::AcquireCalled{lock, session, Reporter::seq, wait_max});
+    SessionId session = report_ask(lock, wait_max);
     if (const Held* held = held_.find(lock)) {
         const FencingToken token = held->name;
         report(events::AcquireReturned{lock, session, Reporter::seq,
@@ -33,6 +45,7 @@ Acquired GuestClient::acquire(LockId lock, Duration wait_max) {
     lost_grants_.erase(lock);
     attempted_.reset();
     Answer answer = ask({lock, session, wait_max});
+    if (std::exchange(has_asked_again_, false)) session = asking_;
     // Do not tell the application about a grant that has already expired, because it would act on
     // it.
     if (answer.outcome == events::AcquireOutcome::Granted &&

@@ -77,6 +77,10 @@ protected:
     static Answer session_over() { return {events::AcquireOutcome::SessionOver, {}}; }
     static Answer held_by_another() { return {events::AcquireOutcome::Held, {}}; }
 
+    /// For a client that joins a queue again during one `ask`. Reports the end of the request so
+    /// far, and returns the session of the one that takes its place.
+    SessionId ask_again(LockId lock, Duration wait_max);
+
     /// Prepares for requests, for example connects to a server. May block.
     virtual void connect() {}
     /// Blocks until the lock is granted or refused, or until wait_max is over. Must return some
@@ -181,6 +185,7 @@ private:
 
     void report(const events::Event& event) { reporter_.emit(process_.id(), event); }
     void report_renewal(SessionId session);
+    SessionId report_ask(LockId lock, Duration wait_max);
     void begin(LockId lock, SessionId session, const Grant& grant);
     void release_lost(LockId lock, Duration patience);
     bool renew_all();
@@ -193,6 +198,8 @@ private:
     Reporter& reporter_;
     const sim::TimerId first_timer_;
     bool open_ = false;
+    SessionId asking_;  ///< of the latest request
+    bool has_asked_again_ = false;
     bool renewing_ = false;  ///< keep_renewing was called
     bool has_ended_renewals_ = false;
     FlatMap<LockId, Held> held_;

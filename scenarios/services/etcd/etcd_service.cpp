@@ -1,18 +1,34 @@
 #include "scenarios/services/etcd/etcd_service.hpp"
 
 #include "scenarios/known_systems.hpp"
+#include "scenarios/services/etcd/api.hpp"
+#include "scenarios/services/etcd/library_client.hpp"
 #include "scenarios/services/kv/library.hpp"
 #include "scenarios/services/kv/lock_services.hpp"
 #include "scenarios/services/kv/queue_client.hpp"
 #include "scenarios/world/guest_settings.hpp"
 
+#include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
+#include <variant>
 
 namespace lockstep::services {
 namespace etcd_model {
 namespace {
 
+enum class Style : std::uint8_t { Mutex, Library };
+
+constexpr world::Choice<Style, 2> style{
+    "client",
+    Style::Mutex,
+    "the Mutex of etcd's Go client, or the logic of Lockstep's C++ client (library)",
+    {"mutex", "library"}};
+constexpr world::Setting<bool> real_leases{
+    "real_leases", true,
+    "a leader renews a lease without asking a majority, so a deposed one does, too. A new leader "
+    "adds an election timeout to each lease. Repros up to version 0.9.0 run without this"};
 constexpr world::Setting<bool> checks_own_key{
     "checks_own_key", true,
     "after the wait, the client checks that its own key still exists (issues 9921 and 11456)"};
@@ -34,6 +50,10 @@ constexpr world::Setting<bool> leaves_silent_server{
     "renewals go to another server if no answer comes. By default, the library stays until the "
     "connection breaks or the server has no leader. careful_client implies true"};
 
+bool has_library(const scenario::Resolved& settings) {
+    return style.in(settings) == Style::Library;
+}
+
 bool stays_with_server(const scenario::Resolved& settings) {
     if (settings.client_link.mode != sim::LinkMode::Ordered) return false;  // no connections
     return !(kv::is_named(leaves_silent_server, settings) ? leaves_silent_server
@@ -42,7 +62,7 @@ bool stays_with_server(const scenario::Resolved& settings) {
 }
 
 bool refreshes_in_turn(const scenario::Resolved& settings) {
-    return kv::has_real_connections(settings) &&
+    return !has_library(settings) && kv::has_real_connections(settings) &&
            settings.server_link.mode == sim::LinkMode::Ordered;
 }
 
@@ -103,13 +123,22 @@ private:
     const bool keeps_session_;
 };
 
+kv::ConsensusOptions server_options(const scenario::Resolved& settings) {
+    const bool is_real = real_leases.in(settings);
+    return {.late_expiries = old_leader_revokes.in(settings),
+            .request_timeout = kv::etcd_request_timeout(settings),
+            .refreshes_in_turn = refreshes_in_turn(settings),
+            .unconfirmed_refreshes = is_real,
+            .extra_after_election = is_real ? settings.election_min : Duration(),
+            .expires_under_load = is_real,
+            .tells_term = has_library(settings),
+            .unreliable_watches = has_library(settings) && compacts.in(settings)};
+}
+
 class Etcd final : public kv::QueueService {
 public:
     Etcd(const scenario::Resolved& settings, world::Recorder& recorder)
-        : QueueService(settings, recorder,
-                       {.late_expiries = old_leader_revokes.in(settings),
-                        .request_timeout = kv::etcd_request_timeout(settings),
-                        .refreshes_in_turn = refreshes_in_turn(settings)}) {}
+        : QueueService(settings, recorder, server_options(settings)) {}
 
     std::unique_ptr<world::LockClient> make_client(sim::Process& process,
                                                    world::ClientSlot slot) override {
@@ -117,12 +146,84 @@ public:
     }
 };
 
+/// The same servers, for Lockstep's own client.
+class EtcdWithLibrary final : public kv::ConsensusService {
+public:
+    EtcdWithLibrary(const scenario::Resolved& settings, world::Recorder& recorder)
+        : ConsensusService(settings, recorder, server_options(settings)),
+          queues_(reporter()),
+          scene_{settings, reporter(), servers()} {}
+
+    std::unique_ptr<world::LockClient> make_client(sim::Process& process,
+                                                   world::ClientSlot slot) override {
+        return make_library_client(process, scene_, slot);
+    }
+    void on_event(const world::Stamp& stamp, const events::Event& event) override {
+        const auto* became = std::get_if<events::BecameLeader>(&event);
+        if (became != nullptr && became->term > scene_.term) {
+            scene_.term = became->term;
+            scene_.led_since = stamp.at;
+        }
+        ConsensusService::on_event(stamp, event);
+    }
+
+private:
+    void on_change(sim::ProcessId server, const kv::Change& change) override {
+        const kv::Record& record = change.item.record;
+        if (record.owner.empty()) return;  // a lease
+        kv::Change reported = change;
+        const LockId lock = lock_in(record.value);
+        reported.item.key = kv::queue_of(lock);
+        if (change.removes()) {
+            scene_.keys.erase(record.created);
+        } else {
+            scene_.keys.emplace(record.created, change.item);
+            // To etcd, a put that comes after its delete is a new request. The client must remove
+            // it, which its check client-leaves-no-key demands.
+            if (!requests_.insert(record.value).second)
+                reported.item.record.value = stored_value(reporter().new_session(), lock);
+        }
+        queues_.on_change(server, reported);
+    }
+
+    std::set<std::string> requests_;  ///< that have had a key
+    kv::LockQueues queues_;
+    LibraryScene scene_;
+};
+
+/// etcd rounds the library's lease up.
+Duration recovery(const scenario::Resolved& settings) {
+    if (!has_library(settings)) return {};
+    return granted_ttl(settings.ttl, settings.election_min) - settings.ttl;
+}
+
+void add_conditions(world::ServiceFace& face) {
+    const auto add = [&face](const std::string& key, bool of_library) {
+        face.conditions.push_back(
+            {"service_settings." + key,
+             of_library ? "service_settings.client = library" : "service_settings.client = mutex",
+             of_library ? has_library
+                        : +[](const scenario::Resolved& given) { return !has_library(given); }});
+    };
+    for (const world::SettingFace& setting :
+         std::vector<world::SettingFace>{observes, cancels, compacts, login_lasts, key_deleted_at,
+                                         restored_at, bumps_revision}) {
+        face.settings.push_back(setting);
+        add(setting.name, true);
+    }
+    for (const char* name :
+         {checks_own_key.name, release_compares.name, keeps_session.name, kv::careful_client.name,
+          kv::renewal_thread.name, leaves_silent_server.name, kv::real_connections.name})
+        add(name, false);
+}
+
 }  // namespace
 }  // namespace etcd_model
 
 std::unique_ptr<world::Service> make_etcd(const scenario::Resolved& settings,
                                           world::Recorder& recorder) {
     using namespace etcd_model;
+    if (has_library(settings)) return std::make_unique<EtcdWithLibrary>(settings, recorder);
     return std::make_unique<Etcd>(settings, recorder);
 }
 
@@ -130,15 +231,25 @@ world::ServiceFace etcd_face() {
     using namespace etcd_model;
     world::ServiceFace face;
     face.about = "etcd's lock: a queue of keys that belong to leases";
-    face.settings = {checks_own_key,       old_leader_revokes, release_compares,
-                     keeps_session,        kv::careful_client, kv::renewal_thread,
-                     leaves_silent_server, kv::real_errors,    kv::real_connections};
+    face.settings = {checks_own_key,
+                     old_leader_revokes,
+                     release_compares,
+                     keeps_session,
+                     kv::careful_client,
+                     kv::renewal_thread,
+                     leaves_silent_server,
+                     kv::real_errors,
+                     kv::real_connections,
+                     real_leases,
+                     style};
     face.keys = kv::client_keys();
     face.conditions = {kv::if_careful("lease.margin"),
                        {"service_settings.leaves_silent_server", "ordered network.client_links",
                         [](const scenario::Resolved& settings) {
                             return settings.client_link.mode == sim::LinkMode::Ordered;
                         }}};
+    add_conditions(face);
+    face.recovery = recovery;
     kv::add_consensus(face);
     face.reports_grants = true;
     face.has_sessions = true;

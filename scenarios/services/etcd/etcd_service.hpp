@@ -26,6 +26,10 @@
 /// so a short lease can expire. After the wait, the client opens a new stream, which may connect to
 /// the hung leader.
 ///
+/// A leader renews leases without asking a majority, so a deposed one can renew a lease that its
+/// successor lets expire (etcd 3.4.23, LeaseRenew). With client = "library", Lockstep's own client
+/// takes the place of the Go library (library_client.hpp).
+///
 /// Sources: etcd 3.7.1, client/v3/lease.go (recvKeepAliveLoop, sendKeepAliveLoop, deadlineLoop),
 /// server/etcdserver/api/v3rpc/interceptor.go (monitorLeader), v3rpc/lease.go (leaseKeepAlive),
 /// v3_server.go (LeaseRenew), client/v3/client.go, client/v3/concurrency/mutex.go and key.go, and

@@ -106,8 +106,15 @@ void ConsensusMember::on_message(sim::Process&, sim::Envelope& message) {
         Relay& relay = message.payload.get<Relay>();
         reply_to(relay.client, std::move(relay.reply));
     } else if (message.payload.holds<Watch>()) {
-        watchers_.add(process_, message.from, message.payload.get<Watch>(), table_);
+        add_watch(message.from, message.payload.get<Watch>());
     }
+}
+
+void ConsensusMember::add_watch(sim::ProcessId client, const Watch& watch) {
+    if (!options_.unreliable_watches || process_.prng().below(4) != 0)
+        watchers_.add(process_, client, watch, table_);
+    else if (process_.prng().below(2) == 0)
+        process_.send(client, sim::Payload::make(Notice{watch.id, 0}));
 }
 
 void ConsensusMember::on_timer(sim::Process&, sim::TimerId timer) {
@@ -164,7 +171,12 @@ void ConsensusMember::take(const Command& command) {
         std::vector<Change> none;
         return answer(command, {0, table_.execute(command.transaction, now(), none), 0, false, {}});
     }
-    if (!replica_->leads()) {
+    if (answers_alone(command.transaction)) {
+        std::vector<Change> refreshed;
+        Result result = table_.execute(command.transaction, now(), refreshed);
+        answer(command, reply_with(std::move(result), replica_->term()));
+        set_expire_timer();
+    } else if (!replica_->leads()) {
         const NodeId leader = replica_->leader();
         if (leader && leader != process_.id())
             process_.send(leader, sim::Payload::make(Command(command)));
@@ -176,6 +188,23 @@ void ConsensusMember::take(const Command& command) {
         unconfirmed_.emplace(++last_context_, command);
         replica_->confirm(last_context_, process_.now(), effects_);
     }
+}
+
+/// A leader does not save a record whose time is over by its own clock.
+bool ConsensusMember::answers_alone(const Transaction& transaction) const {
+    const bool feels_leader = leads_ == replica_->term() ||
+                              (paused_term_ == replica_->term() && process_.now() < unaware_until_);
+    if (!options_.unconfirmed_refreshes || !feels_leader || transaction.then.size() != 1)
+        return false;
+    const Operation& operation = transaction.then.front();
+    const auto found = table_.records().find(operation.key);
+    return operation.what == Operation::Do::ListOwned ||
+           (operation.what == Operation::Do::Refresh &&
+            (found == table_.records().end() || now() < found->second.expires));
+}
+
+Reply ConsensusMember::reply_with(Result result, Term term) const {
+    return {0, std::move(result), 0, false, {}, options_.tells_term ? term : Term()};
 }
 
 void ConsensusMember::answer(const Command& command, Reply reply) {
@@ -224,7 +253,8 @@ void ConsensusMember::answer_confirmed(const raft::Confirmation& confirmation) {
         });
     if (too_late) return answer(command, {0, {false, table_.revision(), {}}, 0, false, {}});
     std::vector<Change> refreshed;
-    answer(command, {0, table_.execute(command.transaction, now(), refreshed), 0, false, {}});
+    answer(command,
+           reply_with(table_.execute(command.transaction, now(), refreshed), replica_->term()));
     set_expire_timer();
 }
 
@@ -236,7 +266,7 @@ void ConsensusMember::apply(const raft::Entry& entry) {
     if (command.expired.empty()) {
         Result result = table_.execute(command.transaction, now(), changes);
         if (command.server == process_.id() && command.life == process_.life())
-            answer(command, {0, std::move(result), 0, false, {}});
+            answer(command, reply_with(std::move(result), entry.term));
     } else {
         table_.expire(command.expired, command.created, now(), changes);
         expired_.erase(command.expired);
@@ -252,6 +282,12 @@ void ConsensusMember::apply(const raft::Entry& entry) {
 
 /// Notices when this server begins to lead, or leads no more.
 void ConsensusMember::lead() {
+    // etcd counts ticks, so after a pause its leader needs an election timeout to miss its quorum.
+    const Duration idle = process_.now() - std::exchange(last_step_, process_.now());
+    if (leads_ && idle > options_.raft.election_min) {
+        paused_term_ = *leads_;
+        unaware_until_ = process_.now() + options_.raft.election_min;
+    }
     if (!replica_->committed_in_own_term()) {
         // The thread with the timers learns of this too late.
         if (leads_ && options_.late_expiries) find_expired();
@@ -261,7 +297,7 @@ void ConsensusMember::lead() {
     }
     if (leads_ == replica_->term()) return;
     leads_ = replica_->term();
-    table_.restart_clock(now());
+    table_.restart_clock(now() + options_.extra_after_election);
     if (reports_.on_leader) reports_.on_leader(process_.id(), *leads_);
     set_expire_timer();
 }
@@ -275,6 +311,7 @@ void ConsensusMember::compact_if_due() {
 // Expiry. A record is found to have expired, and a little later this goes into the log.
 
 void ConsensusMember::expire() {
+    expire_at_ = LocalTime::never();
     for (const Command& expiry : expiries_)
         if (leads_ || options_.late_expiries) take(expiry);
     expiries_.clear();
@@ -291,13 +328,17 @@ void ConsensusMember::find_expired() {
 }
 
 void ConsensusMember::set_expire_timer() {
-    if (!expiries_.empty())
-        return process_.set_timer(ExpireTimer, process_.now() + options_.expiry_lag);
-    if (!leads_ || table_.next_expiry() == ServerTime::never())
-        return process_.cancel_timer(ExpireTimer);
-    const Duration left = table_.next_expiry() - now();
-    process_.set_timer(ExpireTimer,
-                       process_.now() + std::max(left, expired_.empty() ? Duration{} : look_again));
+    LocalTime at = process_.now() + options_.expiry_lag;
+    if (expiries_.empty()) {
+        if (!leads_ || table_.next_expiry() == ServerTime::never()) {
+            expire_at_ = LocalTime::never();
+            return process_.cancel_timer(ExpireTimer);
+        }
+        const Duration left = table_.next_expiry() - now();
+        at = process_.now() + std::max(left, expired_.empty() ? Duration{} : look_again);
+    }
+    expire_at_ = options_.expires_under_load ? std::min(expire_at_, at) : at;
+    process_.set_timer(ExpireTimer, expire_at_);
 }
 
 }  // namespace lockstep::kv

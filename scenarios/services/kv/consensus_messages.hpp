@@ -49,6 +49,6 @@ namespace lockstep::sim {
 template <>
 struct PayloadTraits<kv::Command> : world::PlainPayload<kv::Command, world::StoreFamily + 7> {};
 template <>
-struct PayloadTraits<kv::Relay> : world::PlainPayload<kv::Relay, world::StoreFamily + 8> {};
+struct PayloadTraits<kv::Relay> : kv::ReplyPayload<kv::Relay, world::StoreFamily + 8> {};
 
 }  // namespace lockstep::sim

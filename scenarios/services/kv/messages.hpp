@@ -30,6 +30,9 @@ struct Reply {
     std::uint32_t replicas = 0;  ///< how many replicas have the changes
     bool refused = false;        ///< this server does not accept the request, or has given it up
     sim::ProcessId primary;      ///< if refused: whom to ask instead, if the server knows
+    /// With ConsensusOptions::tells_term: that of the log entry, or of the leader that has
+    /// answered.
+    Term term{};
     static void visit(auto&& self, auto&& field) {
         field("id", self.id);
         field("result", self.result);
@@ -61,10 +64,32 @@ struct Watch {
 struct Notice {
     static constexpr const char* name = "kv-notice";
     std::uint64_t id = 0;
-    std::uint64_t revision = 0;
+    std::uint64_t revision = 0;  ///< zero: the server has ended the watch
     static void visit(auto&& self, auto&& field) {
         field("id", self.id);
         field("revision", self.revision);
+    }
+};
+
+inline auto& term_of(auto& message) {
+    if constexpr (requires { message.reply; })
+        return message.reply.term;
+    else
+        return message.term;
+}
+
+/// For a message that ends in a Reply. A term of zero takes no byte, so that stored repros with
+/// network.per_kib keep their times.
+template <class T, std::uint16_t number>
+struct ReplyPayload : world::PlainPayload<T, number> {
+    static void encode(const T& message, Writer& out) {
+        world::PlainPayload<T, number>::encode(message, out);
+        if (term_of(message)) out.id(term_of(message));
+    }
+    static bool decode(Reader& in, T& message) {
+        if (world::PlainPayload<T, number>::decode(in, message) && !in.done())
+            term_of(message) = in.id<Term>();
+        return !in.failed();
     }
 };
 
@@ -75,7 +100,7 @@ namespace lockstep::sim {
 template <>
 struct PayloadTraits<kv::Request> : world::PlainPayload<kv::Request, world::StoreFamily + 0> {};
 template <>
-struct PayloadTraits<kv::Reply> : world::PlainPayload<kv::Reply, world::StoreFamily + 1> {};
+struct PayloadTraits<kv::Reply> : kv::ReplyPayload<kv::Reply, world::StoreFamily + 1> {};
 template <>
 struct PayloadTraits<kv::Watch> : world::PlainPayload<kv::Watch, world::StoreFamily + 2> {};
 template <>

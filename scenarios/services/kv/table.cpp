@@ -19,8 +19,8 @@ std::string to_string(const Condition& condition) {
 }
 
 std::string to_string(const Operation& operation) {
-    constexpr std::array<const char*, 6> names{"put",   "put-next", "refresh",
-                                               "erase", "get",      "list"};
+    constexpr std::array<const char*, 8> names{"put", "put-next", "refresh",    "erase",
+                                               "get", "list",     "list-owned", "rewind"};
     std::string text =
         fmt::format("{}({}", names.at(static_cast<std::size_t>(operation.what)), operation.key);
     if (!operation.value.empty()) text += " = " + operation.value;
@@ -80,11 +80,17 @@ Operation get(std::string key) {
 Operation list(std::string prefix) {
     return {Operation::Do::List, std::move(prefix), {}, {}, {}, {}};
 }
+Operation list_owned(std::string owner) {
+    return {Operation::Do::ListOwned, std::move(owner), {}, {}, {}, {}};
+}
+Operation rewind(std::uint64_t backup, std::uint64_t revision) {
+    return {Operation::Do::Rewind, std::to_string(backup), std::to_string(revision), {}, {}, {}};
+}
 
 bool Transaction::writes() const {
     const auto write = [](const Operation& operation) {
         return operation.what == Operation::Do::Put || operation.what == Operation::Do::PutNext ||
-               operation.what == Operation::Do::Erase;
+               operation.what == Operation::Do::Erase || operation.what == Operation::Do::Rewind;
     };
     return std::ranges::any_of(then, write) || std::ranges::any_of(otherwise, write);
 }
@@ -180,7 +186,24 @@ void Table::run(const Operation& operation, ServerTime now, Result& result,
                  it != records_.end() && it->first.starts_with(key); ++it)
                 result.items.push_back({it->first, it->second});
             return;
+        case Operation::Do::ListOwned:
+            for (auto it = owned_.lower_bound({key, {}}); it != owned_.end() && it->first == key;
+                 ++it)
+                result.items.push_back({it->second, records_.at(it->second)});
+            return;
+        case Operation::Do::Rewind:
+            rewind_to(std::stoull(key), now, changes);
+            revision_ = std::stoull(operation.value);
     }
+}
+
+/// The newest record goes first, so that no waiter seems to get a lock on the way.
+void Table::rewind_to(std::uint64_t backup, ServerTime now, std::vector<Change>& changes) {
+    std::map<std::uint64_t, std::string> newer;
+    for (const auto& [key, record] : records_)
+        if (record.created > backup) newer.emplace(record.created, key);
+    for (auto it = newer.rbegin(); it != newer.rend(); ++it)
+        remove(it->second, Change::How::Erased, now, changes);
 }
 
 void Table::write(const std::string& key, const Operation& operation, ServerTime now,

@@ -82,7 +82,11 @@ struct Operation {
         Refresh,  ///< the record expires after its whole TTL again; nothing else changes
         Erase,
         Get,
-        List,  ///< all records whose key begins with `key`, in the order of their keys
+        List,       ///< all records whose key begins with `key`, in the order of their keys
+        ListOwned,  ///< all records that the record `key` owns, likewise
+        /// As in a restore: erases the records that were created after the revision `key`, and
+        /// sets the table's revision to `value`.
+        Rewind,
     };
     Do what = Do::Get;
     std::string key;
@@ -107,6 +111,8 @@ Operation refresh(std::string key);
 Operation erase(std::string key);
 Operation get(std::string key);
 Operation list(std::string prefix);
+Operation list_owned(std::string owner);
+Operation rewind(std::uint64_t backup, std::uint64_t revision);
 
 /// If all conditions are met, `then` happens, and otherwise `otherwise`. Nothing else happens in
 /// between.
@@ -211,6 +217,7 @@ private:
                 std::vector<Change>& changes);
     void delay(const std::string& key, Duration delay, ServerTime now,
                std::vector<Change>& changes);
+    void rewind_to(std::uint64_t backup, ServerTime now, std::vector<Change>& changes);
     void store(const std::string& key, Record record);
     void drop(const std::string& key);
 
