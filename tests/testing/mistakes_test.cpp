@@ -127,6 +127,11 @@ TEST_CASE("mistakes: a worker's own status needs no token") {
     CHECK_THAT(Test("pause-past-lease").workers(2, turn).run(1), MutualExclusion());
 }
 
+TEST_CASE("mistakes: a worker runs on the client of etcd") {
+    const Test test = Test("etcd-library").workers(3, write_without_token(true));
+    CHECK_THAT(test.explore(20), MutualExclusion() && NoLostUpdate());
+}
+
 TEST_CASE("mistakes: one setting changes the service", "[long]") {
     const Test test = Test("chaos").workers(3, write_without_token(true));
     for (const char* service : {"lockstepd", "etcd", "zookeeper"})

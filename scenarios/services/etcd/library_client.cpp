@@ -71,9 +71,9 @@ private:
         LocalTime key_gone = LocalTime::never();  ///< when its granted key was first missing
     };
 
-    /// The first lock's name is the beginning of all others, which must not block it.
+    /// The second lock's name is the beginning of all others, which must not stand in its queue.
     static std::string name_of(LockId lock) {
-        return lock.value == 1 ? "1" : fmt::format("1/{}", lock.value);
+        return lock.value == 2 ? "job" : fmt::format("job/{}", lock.value);
     }
 
     void connect() override {

@@ -40,7 +40,8 @@ inline LockId lock_in(const std::string& value) {
     return LockId(static_cast<std::uint32_t>(std::stoul(value.substr(value.find(' ')))));
 }
 
-/// What the clients of one run share. They use what it knows of the servers only for checks.
+/// What the clients of one run share. Only their checks and the operator use what it knows of the
+/// servers.
 struct LibraryScene {
     const scenario::Resolved& settings;
     world::Reporter& reporter;

@@ -1,7 +1,5 @@
 #include "scenarios/services/etcd/operator.hpp"
 
-#include "scenarios/services/kv/lock_queue.hpp"
-
 #include <algorithm>
 #include <utility>
 
@@ -25,11 +23,11 @@ kv::Result Operator::call(kv::Operation operation) {
 
 void Operator::delete_key(Duration at) {
     sleep_until(at);
-    const kv::Result queue = call(kv::list(kv::queue_of(LockId(1))));
-    if (queue.items.empty()) return;
-    const auto created = [](const kv::Item& item) { return item.record.created; };
+    const auto holder = std::ranges::find_if(
+        scene_.keys, [](const auto& key) { return lock_in(key.second.record.value) == LockId(1); });
+    if (holder == scene_.keys.end()) return;
     scene_.reporter.milestone(process_.id(), "an operator deletes the holder's key");
-    call(kv::erase(std::ranges::min(queue.items, {}, created).key));
+    call(kv::erase(holder->second.key));
 }
 
 /// Unlike a real restore, this one stops no server, and brings no deleted key back.

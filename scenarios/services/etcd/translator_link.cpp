@@ -15,8 +15,7 @@ TranslatorLink::TranslatorLink(sim::Process& process, LibraryScene& scene, holde
       first_id_(first_id),
       first_server_(process.prng().below(scene.servers.size())),
       login_lasts_(login_lasts.in(scene.settings)),
-      translator_({.prefix = "lock/",  // as in kv::queue_of
-                   .user = login_lasts_.ns > 0 ? "worker" : "",
+      translator_({.user = login_lasts_.ns > 0 ? "worker" : "",
                    .client = process.name(),
                    .drift_bound = scene.settings.drift_bound}) {}
 
