@@ -162,6 +162,7 @@ private:
 
     // watches.cpp
     void wait_for(Task& task, Request watch, LocalTime now);
+    void close_idle_streams();
     void on_stream(RequestId id, const Response& response, LocalTime now);
 
     const Settings settings_;

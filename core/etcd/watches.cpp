@@ -10,6 +10,8 @@ namespace {
 constexpr Duration longest_between_looks = seconds(3);
 /// If every watch fails, as behind some proxies, a waiter looks this often.
 constexpr Duration after_failed_watch = milliseconds(250);
+/// Short waits for many locks must not use up the descriptors.
+constexpr std::size_t most_idle_streams = 16;
 constexpr Duration longest_stream = seconds(86'400);
 
 }  // namespace
@@ -20,6 +22,7 @@ void Translator::wait_for(Task& task, Request watch, LocalTime now) {
     task.due = std::min(now + pause, task.wait_end());
     const bool is_first = task.watched != Subject(task.call.server, watch.key);
     task.watched = {task.call.server, watch.key};
+    if (streams_.size() > tasks_.size() + most_idle_streams) close_idle_streams();
     Stream& stream = streams_[task.watched];
     stream.needed_until = now + longest_between_looks * 2;
     const bool may_be_dead = is_first && task.call.fresh;
@@ -29,6 +32,16 @@ void Translator::wait_for(Task& task, Request watch, LocalTime now) {
     stream.from = watch.from;
     traffic_.sendings.push_back(
         {stream.id, task.call.server, std::move(watch), login_.value_or(""), longest_stream});
+}
+
+void Translator::close_idle_streams() {
+    std::set<Subject> watched;
+    for (const auto& [call, task] : tasks_) watched.insert(task.watched);
+    std::erase_if(streams_, [&](const auto& item) {
+        if (watched.contains(item.first)) return false;
+        end_request(item.second.id);
+        return true;
+    });
 }
 
 void Translator::on_stream(RequestId id, const Response& response, LocalTime now) {

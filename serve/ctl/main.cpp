@@ -213,6 +213,13 @@ int run(std::span<char*> arguments) {
     const auto dashes =
         std::ranges::find_if(arguments, [](std::string_view word) { return word == "--"; });
     if (dashes != arguments.end()) options.command.assign(dashes + 1, arguments.end());
+    // The usual error for an unknown option would repeat the password.
+    for (const std::string_view word : std::span(arguments.begin(), dashes)) {
+        const std::string_view option = word.substr(0, word.find('='));
+        if (option == "--password" || option == "--etcd-password" || option == "--user")
+            throw Failure(Exit::Usage,
+                          "no option takes a password; use --etcd-user and --etcd-password-file");
+    }
 
     CLI::App app("Runs jobs under the locks of lockstepd, and operates its cluster.",
                  "lockstepctl");

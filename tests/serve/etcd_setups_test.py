@@ -52,6 +52,7 @@ class WithoutServers(Messages):
         server = DEAD_URL.replace("http", "etcd")
         self.check(server, 2, "needs both", LOCKSTEP_ETCD_USER=f"worker:{PASSWORD}")
         self.check(server, 2, "cannot read", LOCKSTEP_ETCD_USER="worker", LOCKSTEP_ETCD_PASSWORD_FILE=PASSWORD)
+        self.check(server, 2, "no option takes a password", f"--etcd-password={PASSWORD}", "watch", "a")
         self.check(server, 2, "expected one line", **self.login(""))
         self.check(server, 2, "--tls-ca alone", LOCKSTEP_TLS_CERT="cert.pem")
         self.check(server, 2, "expected at least 100ms", "lock", "a", "--lease", "10ms", "--", "true")

@@ -5,6 +5,16 @@
 #include <utility>
 
 namespace lockstep::services::etcd_model {
+namespace {
+
+etcd::Settings translator_settings(const sim::Process& process,
+                                   const scenario::Resolved& settings) {
+    return {.user = login_lasts.in(settings).ns > 0 ? "worker" : "",
+            .client = process.name(),
+            .drift_bound = settings.drift_bound};
+}
+
+}  // namespace
 
 TranslatorLink::TranslatorLink(sim::Process& process, LibraryScene& scene, holder::Machine& machine,
                                Owner& owner, std::uint64_t first_id)
@@ -15,9 +25,7 @@ TranslatorLink::TranslatorLink(sim::Process& process, LibraryScene& scene, holde
       first_id_(first_id),
       first_server_(process.prng().below(scene.servers.size())),
       login_lasts_(login_lasts.in(scene.settings)),
-      translator_({.user = login_lasts_.ns > 0 ? "worker" : "",
-                   .client = process.name(),
-                   .drift_bound = scene.settings.drift_bound}) {}
+      translator_(translator_settings(process, scene.settings)) {}
 
 void TranslatorLink::advance() {
     carry_out();

@@ -28,7 +28,9 @@ struct Rig {
         REQUIRE(ending().kind == Result::Yes);
     }
     void collect() {
-        for (etcd::Sending& sending : translator.take_traffic().sendings) {
+        etcd::Traffic traffic = translator.take_traffic();
+        hang_ups += traffic.hang_ups.size();
+        for (etcd::Sending& sending : traffic.sendings) {
             kinds.push_back(sending.request.kind);
             last = std::move(sending);
         }
@@ -71,6 +73,7 @@ struct Rig {
     holder::CallId calls;
     etcd::Sending last;
     std::vector<Kind> kinds;
+    std::size_t hang_ups = 0;
 };
 
 }  // namespace
@@ -115,6 +118,19 @@ TEST_CASE("etcd: a waiter watches only the key before its own, and then only rea
     rig.show(key, true);
     CHECK(rig.ending().kind == Result::Yes);
     CHECK(rig.kinds == std::vector{Kind::Read, Kind::Read});
+}
+
+TEST_CASE("etcd: short waits for many locks leave few watches open, and none for long") {
+    Rig rig;
+    for (int lock = 0; lock < 200; ++lock) {
+        const holder::CallId call =
+            rig.start({.verb = Verb::Watch, .lock = std::to_string(lock), .wait = seconds(1)});
+        rig.respond({});
+        rig.translator.hang_up(call);
+    }
+    CHECK(rig.hang_ups > 150);
+    rig.pass(seconds(60));
+    CHECK(rig.hang_ups == 200);
 }
 
 TEST_CASE("etcd: a grant renews a lease that is too old for the machine") {
