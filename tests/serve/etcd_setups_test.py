@@ -171,7 +171,7 @@ class WithServers(Messages):
         self.assertTrue(line_of(holder))
         waiter = etcd.job("a", "waiter")
         etcd.clients_are("a", "holder", "waiter")
-        until(lambda: "error" in etcd.members[0].call("kv/put", {"key": "eA==", "value": "eHh4" * 20_000}))
+        until(lambda: "code" in etcd.members[0].call("kv/put", {"key": "eA==", "value": "eHh4" * 20_000}))
         self.check(etcd.urls(), 69, "etcd is full", "lock", "b", "--wait", "0", "--", "true")
         late = etcd.start(PROGRAMS / "holder_probe", "b", 10_000, 0)
         self.assertRegex(late.stderr.readline() if late.stderr else "", "etcd is full.*still trying")
