@@ -35,7 +35,7 @@ std::string key_in(const std::string& queue, LeaseId lease, std::uint64_t counte
 }
 
 std::string client_of(const std::string& queue, const std::string& key) {
-    const std::string own = key.substr(std::min(queue.size(), key.size()));
+    std::string own = key.substr(std::min(queue.size(), key.size()));
     const std::size_t first = own.find_first_not_of("0123456789abcdef");
     if (first == std::string::npos || own[first] != '-') return own;
     const std::size_t second = own.find_first_not_of("0123456789", first + 1);

@@ -54,7 +54,8 @@ class Bench:
             before = self.total(REQUESTS) - self.total(RENEWALS)
             print(file=process.stdin, flush=True)
             took = float(line_of(process))
-            return (self.total(REQUESTS) - self.total(RENEWALS) - before) / PAIRS, took
+            requests = self.total(REQUESTS) - self.total(RENEWALS) - before
+        return requests / PAIRS, took
 
     def pairs(self, peer: Path) -> None:
         rounds = [(self.pairs_of(self.build / "bench/bench_pairs"), self.pairs_of(peer)) for _ in range(ROUNDS)]
@@ -77,7 +78,8 @@ class Bench:
             time.sleep(1)
             if len(select.select([waiter.stdout for waiter in waiters], [], [], 0)[0]) != 1:
                 raise Failure("expected exactly one new holder")
-            return self.total("etcd_debugging_mvcc_events_total") - before
+            notices = self.total("etcd_debugging_mvcc_events_total") - before
+        return notices
 
     def losses(self, trial: int) -> tuple[int, int]:
         """Both kinds of holders meet the same hung leader. They start in turn, and so renew at different times."""
@@ -95,7 +97,7 @@ class Bench:
             leader.stop()
             leader.start()
             wait_for("the old leader", lambda: call(leader.port, "POST", "/v3/kv/put", {"key": "eA=="})[0] == 200)
-            return ours, theirs
+        return ours, theirs
 
     def run(self, peer: Path) -> None:
         self.pairs(peer)
