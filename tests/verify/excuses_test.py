@@ -83,6 +83,38 @@ while True:
         self.says(self.replay(1, output), "the same as in the repro")
 
 
+class WaitsThatAreCutShort(Verifying):
+    # After a kill, the worker fails the check. If it gets more than --for, it is busy for hours.
+    COMMAND = ("redis", "--worker", "./worker", "--for", "2s", "--faults", "kill", *ONE_FAULT, "--max-runs", "4",
+               "--check", equals("redis-cli get starts", 1), "--json", "r.json", "--junit", "r.xml")
+
+    def setUp(self):
+        super().setUp()
+        self.script("worker", "redis-cli incr starts; sleep 10; while :; do /bin/true; done")
+
+    def assert_reported(self, output, reason):
+        self.says(output, f"UNDECIDED a run has failed, and {reason} cut short", "is killed", "prints: found 2")
+        self.says(self.replay(1, output), "FAILS AGAIN", "the same as in the repro")
+        self.assertEqual([one["group"] for one in json.loads((self.folder / "r.json").read_text())["set_aside"]],
+                         ["cut-short"])
+        self.assertIn("<error", (self.folder / "r.xml").read_text())
+
+    def test_a_limit_drops_no_failed_check(self):
+        for limit in ("--budget", "--watchdog"):
+            self.assert_reported(self.verify(3, *self.COMMAND, limit, "8s"), limit)
+
+    def test_ctrl_c_drops_no_failed_check(self):
+        with subprocess.Popen([LOCKSTEP, "--no-config", "verify", *self.COMMAND], cwd=self.folder, text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.PIPE) as search:
+            next((line for line in search.stderr if "Waiting for a late recovery" in line), "")
+            search.send_signal(signal.SIGINT)
+            output = search.communicate()[0]
+        if search.returncode == 2:
+            self.skipTest("this machine has no sandbox")
+        self.assertEqual(search.returncode, 3, output)
+        self.assert_reported(output, "Ctrl-C")
+
+
 class Skips(Verifying):
     def test_a_hang_is_seen_also_where_the_first_skip_comes_late(self):
         program = SET_ASIDE["renews_for_ever"]

@@ -116,13 +116,26 @@ void play_batch(verify::Runner runner, const verify::Batch& batch) {
         plan.budget = std::max(
             std::chrono::ceil<milliseconds>(*batch.deadline - std::chrono::steady_clock::now()),
             milliseconds(1));
+    const adapter::RunnerOf<verify::Subject, verify::WatchedEpisode, verify::RunResult> watcher{
+        runner.subject, runner.workers};
+    // An aborted run may still leave its file, which the next batch must not take for its own.
+    const auto began = std::chrono::steady_clock::now().time_since_epoch().count();
+    const auto failure_file = [&](std::uint64_t i) {
+        return runner.workers.folder / fmt::format("failure-{}-{}", began, i);
+    };
     const harness::Exploration exploration = runner.play_all(
-        plan, [&](std::uint64_t i) { return runner.play_in_worker(batch.episodes[i]); },
+        plan,
+        [&](std::uint64_t i) {
+            return watcher.play_in_worker({batch.episodes[i], failure_file(i)});
+        },
         [&](std::uint64_t i, verify::Played played) {
             wants_more = wants_more && batch.take(i, std::move(played));
         });
     for (const harness::GivenUp& lost : exploration.given_up)
         batch.take(lost.seed, {.result = {}, .timed_out = true});
+    for (std::size_t i = 0; i < batch.episodes.size(); ++i)
+        if (auto failure = verify::take_failure(failure_file(i)))
+            batch.on_failure(i, *std::move(failure));
 }
 
 verify::Player player_of(const verify::Runner& runner) {

@@ -85,6 +85,11 @@ std::uint64_t Report::failures_set_aside() const {
     return sum;
 }
 
+std::uint64_t Report::failures_cut_short() const {
+    const auto found = std::ranges::find(set_aside, cut_short_group, &adapter::Finding::group);
+    return found == set_aside.end() ? 0 : found->runs.size();
+}
+
 std::vector<std::string> Report::sampled_kinds() const {
     std::set<FaultKind> of_cases;
     for (const CaseRow& row : cases) of_cases.insert(row.kinds.begin(), row.kinds.end());
@@ -169,7 +174,7 @@ harness::ExitCode Report::exit_code() const {
     if (!error.empty()) return adapter::is_own_bug(error) ? Inconclusive : BadInput;
     if (!doubt.empty()) return Inconclusive;
     if (interrupted || !coverage.is_listed || coverage[Part::Likeliest].left > 0 ||
-        !numbers_with(cases, "timed-out").empty())
+        !numbers_with(cases, "timed-out").empty() || failures_cut_short() > 0)
         return Undecided;
     return doubts().empty() ? AsExpected : Inconclusive;
 }

@@ -21,6 +21,9 @@ struct CaseRow : adapter::RunRow {
     std::uint64_t runs = 1;  ///< more only in a shard of 0.6.0
 };
 
+/// The Finding::group of failures that are set aside because the runs that judge them were aborted.
+inline constexpr const char* cut_short_group = "cut-short";
+
 /// What has come of a search.
 struct Report : adapter::Tally {
     std::uint64_t workers = 0;
@@ -50,6 +53,8 @@ struct Report : adapter::Tally {
     /// How many faults with this name have struck.
     std::uint64_t fired(std::string_view kind) const;
     std::uint64_t failures_set_aside() const;
+    /// How many of those are in the cut_short_group. With any, the search cannot pass.
+    std::uint64_t failures_cut_short() const;
     /// The kinds that only random seeds have had.
     std::vector<std::string> sampled_kinds() const;
     std::vector<std::string> sampled() const;

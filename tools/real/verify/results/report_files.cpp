@@ -192,6 +192,8 @@ std::string report_junit(const Report& report) {
             suite.cases.push_back({range + ": the rest", CaseResult::Skipped, "left",
                                    text.substr(0, text.find('\n')), text});
     }
+    if (report.failures_cut_short() > 0 && report.failed() == 0)
+        add_error("undecided", "a run has failed, and the runs that judge it were cut short");
     if (report.exit_code() == ExitCode::Inconclusive)
         add_error("inconclusive", joined(report.doubts(), "; "));
     if (report.exit_code() == ExitCode::AsExpected)

@@ -102,7 +102,12 @@ std::string answer_of(const Report& report, const harness::Paint& paint) {
         case ExitCode::Undecided:
             return fmt::format(
                 "{}  {}{}", paint(Tone::Warn, "UNDECIDED"),
-                report.interrupted ? "interrupted after " + runs
+                report.failures_cut_short() > 0
+                    ? fmt::format("a run has failed, and {} cut short the runs that judge it",
+                                  report.interrupted   ? "Ctrl-C"
+                                  : report.out_of_time ? "--budget"
+                                                       : "--watchdog")
+                : report.interrupted ? "interrupted after " + runs
                 : !numbers_with(report.cases, "timed-out").empty()
                     ? "a run did not end in time; raise --watchdog"
                     : fmt::format("{} ended the search after {}, among the likeliest cases",
@@ -209,7 +214,7 @@ std::string summary_text(const Report& report, const harness::Printing& printing
         code == ExitCode::Violated && left != counts.npos)
         counts.resize(left + 1);
     text += counts;
-    if (may_go_on && report.coverage.all().left > 0)
+    if (may_go_on && report.coverage.all().left > 0 && report.failures_cut_short() == 0)
         text += labelled("not tried", joined(report.untried_kinds()), width);
     text += labelled("failovers", failovers_text(report));
     if (code != ExitCode::Violated) text += labelled("limits", report.limits, width);

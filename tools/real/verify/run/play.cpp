@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <fstream>
 #include <map>
+#include <sstream>
 #include <utility>
 
 namespace lockstep::verify {
@@ -112,6 +113,19 @@ std::map<std::uint64_t, Duration> late_news(const Observed& of) {
     return all;
 }
 
+/// Writes or removes a WatchedEpisode::failure_file. Its reader never sees a part of the file.
+void keep_failure(const RunResult& result, const std::filesystem::path& file) {
+    if (file.empty()) return;
+    if (!result.error.empty() || !is_failure(result.verdict.outcome)) {
+        std::filesystem::remove(file);
+        return;
+    }
+    RunResult brief{result, {}};
+    brief.observed.has_unasked_pause = result.observed.has_unasked_pause;
+    const std::string draft = file.string() + ".part";
+    if ((std::ofstream(draft) << live::packed(brief)).flush()) std::filesystem::rename(draft, file);
+}
+
 }  // namespace
 
 std::vector<Duration> recoveries_between(Duration shortest, Duration longest) {
@@ -153,16 +167,33 @@ void set_last_news(Observed& run, const Observed& longer) {
 
 RunResult play_episode(const Subject& subject, const Episode& episode,
                        const adapter::EpisodeFiles& files) {
+    return play_episode(subject, WatchedEpisode{episode, {}}, files);
+}
+
+std::optional<RunResult> take_failure(const std::filesystem::path& file) {
+    std::ostringstream text;
+    if (!(text << std::ifstream(file).rdbuf())) return std::nullopt;
+    std::filesystem::remove(file);
+    return live::unpacked<RunResult>(text.str());
+}
+
+RunResult play_episode(const Subject& subject, const WatchedEpisode& watched,
+                       const adapter::EpisodeFiles& files) {
     using adapter::Outcome;
+    const Episode& episode = watched.episode;
     const Application& application = subject.application;
     RunResult result;
     result.error = why_episode_cannot_play(subject, episode);
     if (!result.error.empty()) return result;
     result = play_once(subject, episode, files, {.recovery = episode.more_work});
     if (episode.more_work > Duration()) return result;
+    keep_failure(result, watched.failure_file);
     const Patience first{.pauses_only_if_allowed = is_users_objection(result.verdict.outcome) &&
                                                    result.observed.has_unasked_pause};
-    if (first.pauses_only_if_allowed) result = play_once(subject, episode, files, first);
+    if (first.pauses_only_if_allowed) {
+        result = play_once(subject, episode, files, first);
+        keep_failure(result, watched.failure_file);
+    }
     const Outcome outcome = result.verdict.outcome;
     const bool was_disturbed = (episode.has_faults() && !episode.choices.has_faults_after_work) ||
                                result.observed.longest_hold > longest_hiccup;

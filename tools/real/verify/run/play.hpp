@@ -3,6 +3,8 @@
 #include "tools/real/episodes/runner.hpp"
 #include "tools/real/verify/model/episode.hpp"
 
+#include <filesystem>
+#include <optional>
 #include <string>
 
 namespace lockstep::verify {
@@ -11,6 +13,18 @@ namespace lockstep::verify {
 /// Needs a process of its own, as a sandbox::World does.
 RunResult play_episode(const Subject& subject, const Episode& episode,
                        const adapter::EpisodeFiles& files);
+
+/// An episode whose failure must outlive its process, which a limit or Ctrl-C may end while it
+/// waits for a late recovery.
+struct WatchedEpisode {
+    const Episode& episode;
+    std::filesystem::path failure_file;  ///< exists from the failure on, unless the run then passes
+};
+RunResult play_episode(const Subject& subject, const WatchedEpisode& watched,
+                       const adapter::EpisodeFiles& files);
+/// Reads and removes a WatchedEpisode::failure_file. Returns std::nullopt if there is none.
+std::optional<RunResult> take_failure(const std::filesystem::path& file);
+
 /// Says which fault of an episode, perhaps one edited by hand, cannot be played. Empty: none.
 std::string why_episode_cannot_play(const Subject& subject, const Episode& episode);
 

@@ -160,6 +160,8 @@ void FollowUp::judge_first_skip() {
 /// from the cache, so that similar test cases do not inherit its failure.
 bool FollowUp::judge_unskipped(Case& one, const Unskipped& again) {
     const bool is_tried = judge(one, again.episode, again.played);
+    if (!is_tried && harness::StopSignals::caught())
+        parts_.ledger.cut_short(again.episode, again.played.result);
     std::erase_if(unskipped_, [&](const auto& kept) { return &kept.second == &again; });
     return is_tried;
 }
@@ -169,20 +171,25 @@ bool FollowUp::judge(Case& one, const Episode& episode, Played played) {
     const CalmPace calm = parts_.application.calm;
     is_judging_ = true;
     const Controls::Blame blame = parts_.controls.blame(one, episode, played.result);
+    if (!blame.excuse && harness::StopSignals::caught()) {
+        is_judging_ = false;
+        parts_.ledger.add_other(played);
+        return false;
+    }
     const bool is_known =
         std::ranges::any_of(parts_.report.findings, [&](const adapter::Finding& other) {
             return other.kind == played.result.kind && other.group == group_of(played.result);
         });
     if (!blame.excuse && !is_known)
         if (const std::optional<Played> second = play_(episode, "it has failed, and is repeated")) {
-            played.repeats = is_same_run(played.common(), second->common());
+            if (!second->timed_out) played.repeats = is_same_run(played.common(), second->common());
             played.processor += second->processor;
         }
     is_judging_ = false;
     LOCKSTEP_ASSERT(blame.excuse || !blame.tries_again, "case {} would lose its failure",
                     one.ticket);
     if (blame.excuse) parts_.ledger.excuse(*blame.excuse, calm, episode, played);
-    if (blame.tries_again || harness::StopSignals::caught()) {
+    if (blame.tries_again) {
         parts_.ledger.add_other(played);
         return false;
     }

@@ -120,6 +120,23 @@ void Ledger::excuse_by_skip(const Episode& unskipped, const Played& failure) {
     set_aside(skipped_time, subject_, unskipped, failure);
 }
 
+void Ledger::cut_short(Episode episode, const RunResult& failure) {
+    episode.is_hasty = true;
+    episode.recoveries.clear();
+    set_aside(cut_short_group, subject_, episode, {failure});
+    adapter::Finding& finding =
+        *std::ranges::find(report_.set_aside, cut_short_group, &adapter::Finding::group);
+    if (finding.runs.size() > 1) return;
+    finding.excuse =
+        "This may be a bug. The wait for a late recovery, or another run that would show whether "
+        "the program is to blame, was cut short. Search again with more time (--budget, "
+        "--watchdog).";
+    if (subject_.application.stop_after != Duration())
+        finding.excuse += " With --longest-recovery 0s, a failed check needs no wait.";
+    if (failure.observed.has_unasked_pause && is_users_objection(failure.verdict.outcome))
+        finding.doubt = "Lockstep skipped time in this run. A replay does not, so it may pass.";
+}
+
 std::string Ledger::recovery_text(bool has_news) const {
     if (!has_news)
         return "The check passes after more work than --for allows. But the workers only repeat "
@@ -143,9 +160,9 @@ void Ledger::finish(const Controls& controls) {
     for (adapter::Finding& finding : report_.set_aside)
         if (const auto found = excuses_.find(finding.group); found != excuses_.end())
             finding.excuse = controls.text_of(found->second);
-        else if (finding.group != skipped_time)
+        else if (finding.group == slow_recovery || finding.group == more_rounds)
             finding.excuse = recovery_text(finding.group == slow_recovery);
-        else
+        else if (finding.group == skipped_time)
             finding.excuse =
                 "This run passes if Lockstep skips time, because a lease then expires between two "
                 "renewals. Without a skip, the holder may keep it for ever. Stop the renewals on "

@@ -14,6 +14,7 @@
 #include "tools/real/verify/search/turns.hpp"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 namespace lockstep::verify {
@@ -42,6 +43,9 @@ public:
 
     void run() {
         if (play_first_runs()) try_cases();
+        // Whether a run beyond --max-runs has begun depends on the number of jobs.
+        if (harness::StopSignals::caught() || is_out_of_time() || !report_.error.empty())
+            for (const auto& [ticket, one] : unjudged_) ledger_.cut_short(one.episode, one.result);
         report_.out_of_time =
             is_out_of_time() && (!coverage().is_listed || coverage().all().left > 0);
         if (report_.out_of_time && !coverage().is_listed) coverage()[Part::Likeliest].left = 1;
@@ -55,6 +59,12 @@ private:
         FollowUp& follow_up;
     };
 
+    struct Failure {
+        Episode episode;
+        RunResult result;
+    };
+    using Failures = std::map<std::uint64_t, Failure>;
+
     std::uint64_t runs() const { return ledger_.runs(); }
     Coverage& coverage() { return report_.coverage; }
     std::chrono::milliseconds elapsed() const {
@@ -66,6 +76,7 @@ private:
     bool has_limit() const { return options_.most_runs || options_.budget.count() > 0; }
     bool must_end() const {
         return harness::StopSignals::caught() || errors_ >= most_errors ||
+               report_.failures_cut_short() >= most_errors ||
                (report_.failed() > 0 && !options_.keeps_going) ||
                runs() >= options_.most_runs.value_or(UINT64_MAX) || is_out_of_time();
     }
@@ -103,9 +114,10 @@ private:
     }
 
     /// Makes one run for each episode, and passes each result to `take`. Drops the results of runs
-    /// that were aborted by Ctrl-C or by the search's time limit.
-    void play_all(std::span<const Episode> episodes,
-                  const std::function<bool(std::size_t, Played)>& take) {
+    /// that were aborted by Ctrl-C or by the search's time limit. Returns the failures of all runs,
+    /// also of those, by their places in `episodes`.
+    Failures play_all(std::span<const Episode> episodes,
+                      const std::function<bool(std::size_t, Played)>& take) {
         const bool has_deadline =
             options_.budget.count() > 0 && (follow_up_ == nullptr || !follow_up_->is_judging());
         const auto take_if_whole = [&](std::size_t i, Played played) {
@@ -115,32 +127,43 @@ private:
             report_.processor += played.processor;
             return false;
         };
+        Failures failures;
         player_.play({episodes, take_if_whole, report_.takes_turns,
                       has_deadline ? std::optional(began_ + options_.budget) : std::nullopt,
-                      [this] { show_progress(); }});
+                      [this] { show_progress(); },
+                      [&](std::size_t i, RunResult result) {
+                          failures[i] = {episodes[i], std::move(result)};
+                      }});
+        return failures;
     }
 
-    std::optional<Played> play_one(const Episode& episode, const char* stage) {
+    /// With `may_blame`, this is no control run, so its failure is reported even if it is aborted.
+    std::optional<Played> play_one(const Episode& episode, const char* stage, bool may_blame) {
         std::optional<Played> played;
         stage_ = stage;
-        play_all({&episode, 1}, [&](std::size_t, Played one) {
+        const Failures failures = play_all({&episode, 1}, [&](std::size_t, Played one) {
             played = std::move(one);
             return true;
         });
         stage_.clear();
-        return harness::StopSignals::caught() ? std::nullopt : played;
+        if (harness::StopSignals::caught()) played.reset();
+        if (may_blame && !failures.empty() && (!played || played->timed_out))
+            ledger_.cut_short(episode, failures.at(0).result);
+        return played;
     }
 
     /// Makes an auxiliary run, which the report does not count as a test case.
-    std::optional<Played> play_other(const Episode& episode, const char* stage) {
-        std::optional<Played> played = play_one(episode, stage);
+    std::optional<Played> play_other(const Episode& episode, const char* stage,
+                                     bool may_blame = false) {
+        std::optional<Played> played = play_one(episode, stage, may_blame);
         if (played) ledger_.add_other(*played);
         return played;
     }
 
     /// Runs all workers together without a fault. Returns std::nullopt after Ctrl-C or an error.
-    std::optional<Played> play_together() {
-        std::optional<Played> played = play_other(together(application_), "without a fault");
+    std::optional<Played> play_together(bool may_blame) {
+        std::optional<Played> played =
+            play_other(together(application_), "without a fault", may_blame);
         if (!played || played->has_verdict()) return played;
         report_.error = !played->timed_out
                             ? played->result.error
@@ -152,7 +175,7 @@ private:
     /// Runs the programs twice without faults, to check that they are deterministic. The runs are
     /// sequential, because they may share files. Returns false if the search cannot go on.
     bool play_first_runs() {
-        std::optional<Played> first = play_together();
+        std::optional<Played> first = play_together(true);
         if (!first) return false;
         if (!first->result.version.empty()) report_.server = first->result.version;
         if (const Observed& seen = first->result.observed; !seen.doubt.empty()) {
@@ -160,7 +183,8 @@ private:
             return false;
         }
         report_.takes_turns = !first->result.observed.outputs.empty();
-        const std::optional<Played> second = play_together();
+        const std::optional<Played> second = play_together(!first->failed());
+        if (!second && first->failed()) ledger_.cut_short(together(application_), first->result);
         if (!second) return false;
         if (!is_same_run(first->common(), second->common())) {
             report_.doubt =
@@ -173,7 +197,8 @@ private:
         // The values stored above decide when later runs jump ahead in time. If the first run
         // jumped while programs were busy, repeat it with these values. Faults are aimed at the
         // requests of the first run, so later runs must send the same requests.
-        if (!first->failed() && first->result.observed.has_unasked_pause) first = play_together();
+        if (!first->failed() && first->result.observed.has_unasked_pause)
+            first = play_together(true);
         if (!first) return false;
         first_ = first->result.observed;
         remarks_.add(first->result);
@@ -222,7 +247,10 @@ private:
         coverage().is_listed = true;
         FollowUp follow_up(
             {application_, first_, report_, ledger_, remarks_, list, controls},
-            [this](const Episode& one, const char* stage) { return play_one(one, stage); });
+            [this](const Episode& one, const char* stage) {
+                return play_one(one, stage,
+                                one.unskipped_from && !one.is_hasty && !follow_up_->is_judging());
+            });
         follow_up_ = &follow_up;
         const Tools tools{list, controls, follow_up};
         if (shard_.index == 1 && calm_failure_.empty()) follow_up.judge_first_skip();
@@ -288,16 +316,20 @@ private:
             episodes.back().recoveries = recoveries_between({}, application_.longest_recovery());
         }
         std::vector<bool> is_played(batch_.size());
+        std::vector<bool> is_judged(batch_.size());
         std::optional<std::pair<std::size_t, Played>> doubtful;
         const auto settle = [&](std::size_t i, Played played) {
             episodes[i].recoveries.clear();
             const std::size_t rows = report_.cases.size();
+            const std::uint64_t set_aside = report_.failures_set_aside();
+            const bool has_verdict = played.has_verdict();
             const bool is_tried = tools.follow_up.settle(batch_[i], episodes[i], std::move(played));
+            is_judged[i] = has_verdict && (is_tried || report_.failures_set_aside() > set_aside);
             LOCKSTEP_ASSERT(report_.cases.size() == rows + (is_tried ? 1 : 0),
                             "case {} is lost, or counted twice", batch_[i].ticket);
             if (!is_tried) frontier_.put_back(batch_[i]);
         };
-        play_all(episodes, [&](std::size_t i, Played played) {
+        Failures failures = play_all(episodes, [&](std::size_t i, Played played) {
             LOCKSTEP_ASSERT(!is_played.at(i), "case {} has two results", batch_[i].ticket);
             if (doubtful) return false;
             is_played[i] = true;
@@ -310,6 +342,15 @@ private:
             return !doubtful && !must_end();
         });
         if (doubtful) settle(doubtful->first, std::move(doubtful->second));
+        for (std::size_t i = 0; i < batch_.size(); ++i) {
+            if (is_played[i]) unjudged_.erase(batch_[i].ticket);
+            const auto failure = failures.find(i);
+            if (failure == failures.end() || is_judged[i]) continue;
+            if (is_played[i])
+                ledger_.cut_short(failure->second.episode, failure->second.result);
+            else
+                unjudged_[batch_[i].ticket] = std::move(failure->second);
+        }
         for (std::size_t i = batch_.size(); i-- > 0;)
             if (is_played[i]) batch_.erase(batch_.begin() + static_cast<std::ptrdiff_t>(i));
         played_of_batch_ = 0;
@@ -357,6 +398,7 @@ private:
     std::string calm_failure_;
     bool has_estimated_ = false;
     std::vector<Case> batch_;  ///< the test cases to run next
+    Failures unjudged_;        ///< of those cases that have to run again, by Case::ticket
     std::size_t played_of_batch_ = 0;
     std::size_t errors_ = 0;
     std::string stage_;

@@ -46,6 +46,9 @@ struct Batch {
     /// No run begins after this, and those that are under way time out.
     std::optional<std::chrono::steady_clock::time_point> deadline{};
     std::function<void()> on_wait{};  ///< see adapter::Workers
+    /// Is called at the end for each run that has failed, with its result before any wait for a
+    /// late recovery. That includes the runs which were aborted, or which `take` did not want.
+    std::function<void(std::size_t, RunResult)> on_failure{};
 };
 
 /// All that the search needs from outside.
