@@ -162,6 +162,35 @@ class Clocks(Verifying):
         self.says(self.verify(1, "redis", "--worker", "./worker", "--faults", "clock-skew", *DONE), "behind")
 
 
+class Jumps(Verifying):
+    def test_a_clock_jumps_as_far_as_the_limit_and_no_further(self):
+        self.write("worker", CLIENT + '''
+db, last = Redis(), time.time() - time.monotonic()
+for _ in range(15):
+    db("SET", "done", 1); time.sleep(4)
+    before, last = last, time.time() - time.monotonic()
+    if abs(last - before) > float(sys.argv[1]): print("JUMP")''')
+        for code, tolerated, *limits in ((1, 44, "45s", "--longest-pause", "1s"), (1, 3500, "1h"), (0, 46, "45s")):
+            output = self.verify(code, "redis", "--worker", f"./worker {tolerated}", "--fail-on", "JUMP", *DONE,
+                                 "--faults", "clock-step", "--seeds", "6", "--no-shrink", "--clock-error", *limits)
+        self.says(output, "clocks wrong by 45 s")
+
+    def test_a_heartbeat_that_expires_shortens_no_jump_of_a_worker(self):
+        self.write("worker", CLIENT + '''
+db, clock = Redis(), getattr(time, sys.argv[1])
+while True:
+    due = clock() + 2
+    db("SET", "done", 1, "EX", 6)
+    while clock() < due: time.sleep(0.5)''')
+        command = ("redis", "--for", "10s", "--faults", "clock-step", "--seeds", "6", *DONE, "--strict", "--no-shrink")
+        self.verify(1, *command, "--worker", "./worker time")
+        self.says(self.verify(0, *command, "--worker", "./worker monotonic"), "clock jumps of servers were cut to")
+
+    def test_data_that_expires_during_a_jump_is_not_blamed(self):
+        self.says(self.verify(0, "redis", "--worker", "redis-cli set done 1 ex 6", "--faults", "clock-step",
+                              "--seeds", "6", *DONE, "--strict"), "clocks jumped back within 4 s")
+
+
 class KeepGoing(Verifying):
     def test_each_different_failure_gets_one_story_up_to_five(self):
         self.script("worker", '[ "$(redis-cli setnx begun 1)" = 1 ] || exit 0\n'

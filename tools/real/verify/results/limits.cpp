@@ -71,7 +71,7 @@ std::string limits_text(const Application& application) {
     if (application.allows(FaultKind::Outage))
         all.push_back(fmt::format("outages of up to {} (--longest-outage)",
                                   length_text(application.longest_outage)));
-    if (application.allows(FaultKind::ClockAhead))
+    if (application.allows(FaultKind::ClockAhead) || application.allows(FaultKind::ClockStep))
         all.push_back(fmt::format("clocks wrong by {} (--clock-error)",
                                   length_text(application.clock_error)));
     return joined(all, "; ");

@@ -117,6 +117,8 @@ inline std::optional<std::size_t> end_of(const Hint& hint) {
     return hint.last_receive ? hint.last_receive : hint.last_send;
 }
 
+/// No fault of a random seed lasts longer.
+inline constexpr Duration longest_drawn_span = seconds(45);
 /// In random_seeds.cpp. The faults come at the places of that run, or during its work.
 Episode drawn_episode(const Application& application, std::size_t servers, const Observed& first,
                       std::uint64_t seed);

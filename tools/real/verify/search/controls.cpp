@@ -101,6 +101,41 @@ bool Controls::passes_with_clock_step(Duration step) {
     return passes_with(clock_steps_[step > Duration()], std::max(step, -step), control);
 }
 
+/// True if the episode passes when its clock steps last as long, but move no clock.
+bool Controls::passes_with_idle_steps(Episode episode, std::optional<Duration> check_at) {
+    for (sim::Fault& fault : episode.faults)
+        if (fault.kind == sim::FaultKind::ClockStep) fault.amount = {};
+    episode.check_at = check_at;
+    episode.is_hasty = true;
+    return !fails_check_(episode);
+}
+
+bool Controls::is_at_server(const sim::Fault& fault) const {
+    return adapter::party_called(fault.aim.name, setup_, 0).has_value();
+}
+
+void Controls::limit_clock_steps() {
+    if (!application_.allows(FaultKind::ClockStep)) return;
+    // Data that a server gets while its clock is behind ages by the jump and by its duration.
+    if (!passes_after_wait(application_.clock_error + longest_drawn_span))
+        lower(step_of_servers_.emplace(application_.clock_error), [this](Duration step) {
+            return passes_after_wait(step + std::min(step, longest_drawn_span));
+        });
+    // Workers that run until SIGTERM may keep their data alive while the step lasts.
+    const auto passes = [this](Duration length) {
+        if (passes_after_wait(length)) return true;
+        if (application_.stop_after == Duration()) return false;
+        Episode control = together(application_);
+        sim::Fault& step = control.faults.emplace_back();
+        step.kind = sim::FaultKind::ClockStep;
+        step.aim = {sim::Aim::By::Process, setup_.client_names.at(0)};
+        step.start = first_.places.empty() ? Duration() : first_.places.back().at;
+        step.duration = length;
+        return passes_with_idle_steps(control, std::nullopt);
+    };
+    if (!passes(longest_drawn_span)) lower(longest_step_.emplace(longest_drawn_span), passes);
+}
+
 void Controls::limit_pauses() {
     // With --for, the longest pause is also the time that workers get to recover.
     if (!application_.allows_waits() &&
@@ -130,13 +165,21 @@ void Controls::limit_restarts() {
 
 /// The check may compare a worker's time stamps with its own clock, or with that of the setup.
 std::optional<Controls::Blame> Controls::blame_clocks(const Episode& episode) {
-    for (const RequestFault& fault : episode.choices.faults) {
-        const auto passes = [&](Duration error) {
-            return passes_with_clock_step(fault.kind == FaultKind::ClockAhead ? -error : error);
+    std::vector<Duration> errors;
+    for (const RequestFault& fault : episode.choices.faults)
+        if (is_skew(fault.kind))
+            errors.push_back(fault.kind == FaultKind::ClockAhead ? fault.lasts : -fault.lasts);
+    for (const sim::Fault& fault : episode.faults)
+        if (fault.kind == sim::FaultKind::ClockStep && !is_at_server(fault))
+            errors.push_back(fault.amount);
+    for (const Duration error : errors) {
+        const auto passes = [&](Duration size) {
+            return passes_with_clock_step(error > Duration() ? -size : size);
         };
-        if (!is_skew(fault.kind) || passes(fault.lasts)) continue;
+        const Duration size = std::max(error, -error);
+        if (passes(size)) continue;
         lower(application_.clock_error, passes);
-        return Blame{Excuse::WrongClock, application_.clock_error < fault.lasts};
+        return Blame{Excuse::WrongClock, application_.clock_error < size};
     }
     return std::nullopt;
 }
@@ -188,6 +231,9 @@ Controls::Blame Controls::blame(Case& one, const Episode& episode, const RunResu
     if (const auto blame = blame_clocks(episode)) return *blame;
     const Duration checked_at = failure.observed.checked_at;
     if (passes_with_check_at(checked_at)) return {};
+    if (std::ranges::count(episode.faults, sim::FaultKind::ClockStep, &sim::Fault::kind) > 0 &&
+        passes_with_idle_steps(episode, checked_at))
+        return {};
     const std::vector<Duration> waits = waits_in(episode);
     const Duration longest = std::ranges::max(waits);
     const Duration limit = std::min(longest, one.longest_wait);
@@ -258,7 +304,20 @@ Episode Controls::within_limits(Episode episode, Duration longest_wait) const {
     std::erase_if(episode.faults, [this](const sim::Fault& fault) {
         return left_out_.contains({fault.kind, fault.aim.name});
     });
-    for (sim::Fault& fault : episode.faults) fault.duration = std::min(fault.duration, longest);
+    for (sim::Fault& fault : episode.faults) {
+        if (fault.kind != sim::FaultKind::ClockStep) {
+            fault.duration = std::min(fault.duration, longest);
+            continue;
+        }
+        fault.duration =
+            std::min({fault.duration, longest_wait, longest_step_.value_or(longest_wait)});
+        Duration furthest = application_.clock_error;
+        if (step_of_servers_ && is_at_server(fault)) {
+            furthest = std::min(furthest, *step_of_servers_);
+            fault.duration = std::min(fault.duration, *step_of_servers_);
+        }
+        fault.amount = std::clamp(fault.amount, -furthest, furthest);
+    }
     for (RequestFault& fault : episode.choices.faults)
         if (is_skew(fault.kind))
             fault.lasts = std::min(fault.lasts, application_.clock_error);
@@ -293,6 +352,9 @@ std::vector<std::string> Controls::lowered() const {
     add("outages", application_.allows(FaultKind::Outage), application_.longest_outage,
         wanted_outage_);
     add("clock errors", true, application_.clock_error, wanted_clock_error_);
+    if (step_of_servers_)
+        add("clock jumps of servers", true, *step_of_servers_, application_.clock_error);
+    if (longest_step_) all.push_back("clocks jumped back within " + length_text(*longest_step_));
     add("recoveries", application_.stop_after != Duration() && !application_.own_longest_recovery,
         pause, wanted_pause_);
     for (const auto& [excuse, shortest] : shortest_waits_)

@@ -50,6 +50,8 @@ public:
     void limit_restarts();
     /// Likewise. If the user demands a length, each case gets it, and is set aside if need be.
     void limit_outages();
+    /// Likewise. Data may expire while a jump lasts, or when a server's clock jumps.
+    void limit_clock_steps();
     /// For a case that has failed as `episode`. May lower its longest wait.
     Blame blame(Case& one, const Episode& episode, const RunResult& failure);
     /// Leaves out what has failed a control run.
@@ -75,6 +77,8 @@ private:
     bool is_late_start(const Episode& episode, Duration start) const;
     bool passes_after_wait(Duration wait);
     bool passes_with_clock_step(Duration step);
+    bool passes_with_idle_steps(Episode episode, std::optional<Duration> check_at);
+    bool is_at_server(const sim::Fault& fault) const;
     std::string server_called(const std::string& party) const;
     bool is_own(std::size_t server) const;
     bool has_lost_data(const Episode& episode, const Observed& failure);
@@ -88,6 +92,8 @@ private:
     const Duration wanted_pause_;
     const Duration wanted_outage_ = application_.longest_outage;
     const Duration wanted_clock_error_ = application_.clock_error;
+    std::optional<Duration> longest_step_;     ///< until a clock jumps back, if that was lowered
+    std::optional<Duration> step_of_servers_;  ///< how far and how long their clocks jump, likewise
     KnownLengths check_;
     KnownLengths late_workers_;
     std::map<Excuse, Duration> shortest_waits_;  ///< to which single cases were shortened

@@ -53,11 +53,28 @@ public:
     }
 
 private:
-    Duration span() {
-        constexpr std::array lengths{milliseconds(100), seconds(3), seconds(15), seconds(45)};
+    Duration any_span() {
+        constexpr std::array lengths{milliseconds(100), seconds(3), seconds(15),
+                                     longest_drawn_span};
         const Duration most = lengths.at(random_.below(lengths.size()));
-        return std::min(milliseconds(random_.between(most / 10, most).ns / milliseconds(1).ns),
-                        application_.calm.longest_pause);
+        return milliseconds(random_.between(most / 10, most).ns / milliseconds(1).ns);
+    }
+    Duration span() { return std::min(any_span(), application_.calm.longest_pause); }
+
+    /// A jump is no pause, so only --clock-error limits it. The jumps of one machine share that
+    /// limit. A seed's first fault takes all of it, and lasts until a slow loop has looked, too.
+    void draw_jump(sim::Fault& fault) {
+        constexpr Duration shortest_full_jump = seconds(10);
+        Duration room = application_.clock_error;
+        for (const sim::Fault& other : episode_.faults)
+            if (other.kind == fault.kind && other.aim.name == fault.aim.name)
+                room -= std::max(other.amount, -other.amount);
+        const bool is_first = !episode_.has_faults();
+        fault.duration = std::max(any_span(), is_first ? shortest_full_jump : Duration());
+        const std::int64_t thousandths = any_span().ns * 1'000 / longest_drawn_span.ns;
+        fault.amount =
+            is_first ? room : milliseconds(room.ns / milliseconds(1).ns * thousandths / 1'000);
+        if (random_.below(2) == 0) fault.amount = -fault.amount;
     }
 
     /// A send and its reply mostly have the same number, so either stands for both.
@@ -87,12 +104,12 @@ private:
             if (restarts || random_.below(3) == 0) fault.aim.name = server;
         }
         fault.start = microseconds(at.ns / microseconds(1).ns + random_.between(0, 20'000));
-        fault.duration = kind == FaultKind::Restart ? std::min(span(), seconds(3)) : span();
-        if (kind == FaultKind::Cut)
-            fault.duration = std::min(fault.duration, application_.longest_outage);
         if (kind == FaultKind::ClockStep) {
-            fault.amount = std::min(span(), application_.clock_error);
-            if (random_.below(2) == 0) fault.amount = -fault.amount;
+            draw_jump(fault);
+            if (fault.amount == Duration()) return;
+        } else {
+            fault.duration =
+                std::min(span(), kind == FaultKind::Cut ? application_.longest_outage : seconds(3));
         }
         episode_.length = std::max(episode_.length, fault.start + fault.duration);
         episode_.faults.push_back(fault);

@@ -234,6 +234,7 @@ private:
         controls.limit_pauses();
         controls.limit_restarts();
         controls.limit_outages();
+        if (options_.seeds.count > 0) controls.limit_clock_steps();
         if (harness::StopSignals::caught()) return;
         CaseList list(application_, first_, options_.most_faults, frontier_);
         LOCKSTEP_ASSERT(runs() < most_runs_of_first_part, "{} runs come before the first case",
