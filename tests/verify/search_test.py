@@ -208,6 +208,12 @@ class Assertions(Verifying):
                              "--faults", "pause", "--seeds", "0", "--max-runs", "40")
         self.says(output, "although no fault had touched it", "ASSERTION FAILED: two workers are inside", "--fail-on")
 
+    def test_a_line_that_comes_in_parts_is_shown_whole(self):
+        output = self.verify(1, "redis", "--worker", "redis-cli get a; printf 'BUG of'; printf ' 7'; echo ' s'; echo x",
+                             "--check", "true", "--fail-on", "BUG")
+        self.assertIn("prints: BUG of 7 s\n", output)
+        self.assertIn("BUG of 7 s\n", (self.folder / re.search(r"\S+\.log", output).group()).read_text())
+
     def test_the_text_counts_in_any_line(self):
         for printing in ("echo '    at BUG 7' >&2", "printf 'BUG 7'; sleep 9999999", "printf '%9000s\\n' 'BUG 7'",
                          "printf BU; sleep 1; echo 'G 7'"):

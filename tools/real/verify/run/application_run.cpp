@@ -91,6 +91,11 @@ public:
         const std::vector<Request> requests = crew_.finish();
         if (are_faults_later) play_faults_after_work();
         if (result_.verdict.outcome == Outcome::Passed) check();
+        if (result_.verdict.outcome == Outcome::AssertionFailed) {
+            // The run ends at the forbidden text, so the rest of its line is not in the digest.
+            result_.digest = engine_.world().digest();
+            crew_.finish_forbidden_lines();
+        }
         conclude(requests, files);
         return std::move(result_);
     }
@@ -420,7 +425,7 @@ RunResult play_once(const Subject& subject, const Episode& episode, const Episod
     }
     if (engine == nullptr) return result;
     const sandbox::World& world = engine->world();
-    result.digest = world.digest();
+    if (result.digest == 0) result.digest = world.digest();
     result.lacks = world.lacks();
     result.inputs = world.inputs();
     if (!result.error.empty() && !result.lacks.empty())

@@ -493,6 +493,11 @@ Duration Crew::last_news() const {
     return last;
 }
 
+void Crew::finish_forbidden_lines() {
+    for (Program& program : programs_)
+        if (program.process.output) program.output.finish_forbidden_line(*program.process.output);
+}
+
 std::vector<Request> Crew::finish() {
     std::vector<Request> all;
     for (std::size_t number = 0; number < programs_.size(); ++number) {

@@ -84,6 +84,8 @@ public:
     Duration last_news() const;
     /// Returns the requests in the order of their times. Call it once.
     std::vector<Request> finish();
+    /// Call this after finish(). See Output::finish_forbidden_line().
+    void finish_forbidden_lines();
 
 private:
     struct Lasting {

@@ -92,8 +92,11 @@ void Output::read(sandbox::Channel& channel, bool is_muted) {
         site_.tell({Happening::Kind::Judged, {}, name, "prints: " + site_.secrets.hidden(line)});
         wanted.reset();
     };
-    for (const std::string& line : buffer_.add(bytes)) {
+    const std::vector<std::string> lines = buffer_.add(bytes);
+    for (const std::string& line : lines) {
         last_.add(line);
+        if (wanted && lacks_break && &line == &lines.back() && line.find(*wanted) != line.npos)
+            unfinished_ = {site_.happenings.size(), line};
         if (wanted && line.find(*wanted) != std::string::npos)
             tell_failure(line);
         else if (tells_of_dead_thread(line) && ++dead_threads_ <= most_dead_threads)
@@ -107,6 +110,26 @@ void Output::read(sandbox::Channel& channel, bool is_muted) {
             site_.engine.transcript().add(name, line);
     }
     if (wanted) tell_failure("..." + *wanted);
+}
+
+void Output::finish_forbidden_line(sandbox::Channel& channel) {
+    if (!unfinished_) return;
+    sandbox::World& world = site_.engine.world();
+    const adapter::Time end = world.now() + milliseconds(1).ns;
+    std::string rest;
+    try {
+        while (rest.find('\n') == rest.npos && channel.is_open() && world.now() < end) {
+            world.run_until(end);
+            rest += channel.receive();
+        }
+    } catch (const sandbox::Failure&) {
+        return;  // The run has its verdict, which later trouble must not replace.
+    }
+    rest.resize(std::min(rest.find('\n'), rest.size()));
+    if (rest.empty()) return;
+    Happening& told = site_.happenings.at(unfinished_->happening);
+    told.text = "prints: " + site_.secrets.hidden(unfinished_->text + rest);
+    site_.engine.transcript().add("run", told.who + " " + told.text);
 }
 
 std::vector<std::string> Output::last_words() const {

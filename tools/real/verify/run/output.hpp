@@ -32,6 +32,9 @@ public:
 
     /// Only the log gets the lines of a program that `is_muted`.
     void read(sandbox::Channel& channel, bool is_muted);
+    /// A program may print one line in several calls. If the text of --fail-on came in an
+    /// unfinished line, this lets the world run for a moment, and adds the rest to the story.
+    void finish_forbidden_line(sandbox::Channel& channel);
     void on_start();
     /// The story has room for more lines.
     void forget() { lines_ = dead_threads_ = 0; }
@@ -52,6 +55,11 @@ private:
     LastWords last_;
     std::string tail_;  ///< a text of --fail-on may have begun in these bytes
     std::optional<std::string> forbidden_;
+    struct Unfinished {
+        std::size_t happening;  ///< its place in Site::happenings
+        std::string text;
+    };
+    std::optional<Unfinished> unfinished_;
 };
 
 }  // namespace lockstep::verify
