@@ -134,6 +134,25 @@ while True:
         self.says(output, "Stop the renewals")
         self.assertIn("skipped-time", (self.folder / "r.json").read_text())
 
+    def test_a_skip_that_outlasts_a_timeout_fails_no_program(self):
+        self.write("worker", CLIENT + '''
+db = Redis()
+try: db("SET", "done", 1)
+except OSError:
+    for _ in range(10):
+        before = time.monotonic()
+        time.sleep(10)
+        if time.monotonic() - before > 30: print("TIMEOUT"); sys.exit(0)
+    if sys.argv[1] == "repaired": db("SET", "done", 1)
+time.sleep(float(sys.argv[2]))''')
+        command = ("redis", "--faults", "lost-request,pause", *ONE_FAULT, *DONE, "--max-runs", "12", "--no-shrink")
+        for more in ((), ("--fail-on", "TIMEOUT")):
+            self.says(self.verify(0, *command, *more, "--worker", "./worker repaired 1e6", "--for", "5s"), "set --for")
+        output = self.verify(0, *command, "--worker", "./worker repaired 0")
+        self.says(output, "fails only if Lockstep skips time")
+        self.verify(0, *command, "--worker", "./worker repaired 0", "--strict", "--longest-pause", "50m")
+        self.verify(1, *command, "--worker", "./worker wrong 0")
+
     def test_a_heartbeat_beside_the_long_lease_of_a_dead_holder_is_no_hang(self):
         for lease in (600, 20000):
             self.write("worker", CLIENT + f'''

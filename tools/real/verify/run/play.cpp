@@ -61,14 +61,20 @@ void announce_wait(const RunResult& failure, Duration longest, const adapter::Ep
 /// `failure` keeps its outcome and digest, because replays are compared with them.
 bool take_later_story(RunResult& failure, RunResult later, Duration recovery) {
     if (!later.error.empty() || !is_failure(later.verdict.outcome)) return false;
+    const std::string skipped = later.observed.skip ? " Lockstep skipped most of that time." : "";
+    // The search repeats such a failure without skips. An unasked one has come after an hour.
+    if (!failure.observed.skip &&
+        (!later.observed.has_unasked_pause || later.verdict.outcome != failure.verdict.outcome))
+        failure.observed.skip = later.observed.skip;
     if (later.verdict.outcome == failure.verdict.outcome &&
         later.observed.complaint == failure.observed.complaint) {
         failure.verdict.details =
-            fmt::format("It also fails with {} more than --for.", length_text(recovery));
+            fmt::format("It also fails with {} more than --for.{}", length_text(recovery), skipped);
         return false;
     }
-    failure.verdict.details = fmt::format(
-        "The story shows what is still wrong with {} more than --for.", length_text(recovery));
+    failure.verdict.details =
+        fmt::format("The story shows what is still wrong with {} more than --for.{}",
+                    length_text(recovery), skipped);
     failure.story = std::move(later.story);
     failure.observed.places = std::move(later.observed.places);
     failure.observed.hints = std::move(later.observed.hints);
@@ -140,14 +146,27 @@ Episode working_longer(const Application& application, Duration more) {
     return episode;
 }
 
+/// Without time skips, the whole run is limited to `longest_unskipped`. A recovery gets at most 3/4
+/// of this limit, to leave time for the normal work before it.
+constexpr Duration longest_unskipped_recovery = longest_unskipped * 3 / 4;
+
+std::optional<Episode> failing_without_skips(const Application& application, Episode episode,
+                                             const Observed& failed) {
+    if (!failed.skip || failed.has_unasked_pause || episode.unskipped_from) return std::nullopt;
+    episode.unskipped_from = failed.skip->from;
+    episode.is_hasty = true;
+    const Duration longest = std::min(application.longest_recovery(), longest_unskipped_recovery);
+    episode.recoveries = recoveries_between({}, longest);
+    if (longest > Duration()) episode.recoveries.push_back(longest);
+    return episode;
+}
+
 std::optional<Episode> recovering_without_skips(Episode episode, const Observed& recovered) {
     if (!recovered.recovery || !recovered.skip || !may_have_ended_lease(*recovered.skip))
         return std::nullopt;
     episode.unskipped_from = recovered.skip->from;
     episode.is_hasty = true;
-    // Without time skips, the whole run is limited to `longest_unskipped`. Give recovery at most
-    // 3/4 of this limit, to leave time for the normal work before it.
-    episode.recoveries = {std::min(recovered.recovery->given, longest_unskipped * 3 / 4)};
+    episode.recoveries = {std::min(recovered.recovery->given, longest_unskipped_recovery)};
     return episode;
 }
 

@@ -166,6 +166,27 @@ bool FollowUp::judge_unskipped(Case& one, const Unskipped& again) {
     return is_tried;
 }
 
+/// Handles a failure that its run without jumps of simulated time, `again`, has not confirmed.
+bool FollowUp::settle_without_skips(const Case& one, const Episode& episode, Played failure,
+                                    std::optional<Played> again) {
+    if (!again) {
+        parts_.ledger.add_other(failure);
+        return false;
+    }
+    // With equal digests, the two runs differ only in their wait for a late recovery.
+    if (again->result.observed.recovery && again->result.digest == failure.result.digest) {
+        again->processor = failure.processor;
+        return settle_recovery(one, episode, *std::move(again));
+    }
+    if (again->timed_out)
+        parts_.ledger.cut_short(episode, failure.result);
+    else
+        parts_.ledger.excuse_by_own_pause(episode, failure);
+    failure.result.verdict = {};
+    parts_.ledger.add_case(one, episode, failure, true);
+    return true;
+}
+
 bool FollowUp::judge(Case& one, const Episode& episode, Played played) {
     LOCKSTEP_ASSERT(played.failed() && !is_judging_, "case {} needs no verdict", one.ticket);
     const CalmPace calm = parts_.application.calm;
@@ -180,6 +201,18 @@ bool FollowUp::judge(Case& one, const Episode& episode, Played played) {
         std::ranges::any_of(parts_.report.findings, [&](const adapter::Finding& other) {
             return other.kind == played.result.kind && other.group == group_of(played.result);
         });
+    if (const auto unskipped =
+            failing_without_skips(parts_.application, episode, played.result.observed);
+        unskipped && !blame.excuse && !is_known) {
+        std::optional<Played> again =
+            play_(*unskipped, "it has failed, and is repeated without skipping time");
+        if (again) played.processor += again->processor;
+        if (!again || again->timed_out ||
+            (again->has_verdict() && again->result.verdict.outcome == Outcome::Passed)) {
+            is_judging_ = false;
+            return settle_without_skips(one, episode, std::move(played), std::move(again));
+        }
+    }
     if (!blame.excuse && !is_known)
         if (const std::optional<Played> second = play_(episode, "it has failed, and is repeated")) {
             if (!second->timed_out) played.repeats = is_same_run(played.common(), second->common());

@@ -19,6 +19,7 @@ constexpr std::array excuse_names{"late-check",  "long-wait",    "long-outage", 
 constexpr const char* slow_recovery = "slow-recovery";
 constexpr const char* more_rounds = "more-rounds";
 constexpr const char* skipped_time = "skipped-time";
+constexpr const char* own_pause = "failed-by-skip";
 
 CaseRow row_of(const Subject& subject, const Case& one, const Episode& episode) {
     CaseRow row;
@@ -120,6 +121,10 @@ void Ledger::excuse_by_skip(const Episode& unskipped, const Played& failure) {
     set_aside(skipped_time, subject_, unskipped, failure);
 }
 
+void Ledger::excuse_by_own_pause(const Episode& episode, const Played& failure) {
+    set_aside(own_pause, subject_, episode, failure);
+}
+
 void Ledger::cut_short(Episode episode, const RunResult& failure) {
     episode.is_hasty = true;
     episode.recoveries.clear();
@@ -162,6 +167,10 @@ void Ledger::finish(const Controls& controls) {
             finding.excuse = controls.text_of(found->second);
         else if (finding.group == slow_recovery || finding.group == more_rounds)
             finding.excuse = recovery_text(finding.group == slow_recovery);
+        else if (finding.group == own_pause)
+            finding.excuse =
+                "This run fails only if Lockstep skips time, which pauses all machines, perhaps "
+                "beyond a timeout. With --longest-pause 50m, skips come only after an hour.";
         else if (finding.group == skipped_time)
             finding.excuse =
                 "This run passes if Lockstep skips time, because a lease then expires between two "
