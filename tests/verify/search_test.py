@@ -25,6 +25,15 @@ class Limits(Verifying):
             self.assertGreater(self.report()["cases"]["parts"][0]["left"], 0)
             self.assertIn("<error", (self.folder / "r.xml").read_text())
 
+    def test_an_undecided_search_advises_the_smallest_limit_that_gives_a_verdict(self):
+        self.script("worker", "redis-cli -r 80 incr n >/dev/null")
+        output = self.verify(3, "redis", "--worker", "./worker", "--check", "true", "--faults", "kill,pause,restart",
+                             "--longest-pause", "1s", "--seeds", "0", "--max-runs", "6", "--json", "r.json")
+        *command, limit = shlex.split(self.report()["cases"]["go_on"])[1:]
+        self.says(output, f"{limit} runs always give a verdict, and take about")
+        self.lockstep(0, *command, limit)
+        self.lockstep(3, *command, str(int(limit) - 1))
+
     def test_a_pass_counts_what_is_left_and_its_command_goes_on(self):
         one_step = ("redis", "--worker", "redis-cli -e sadd s 1", "--check", equals("redis-cli scard s", 1),
                     "--faults", "kill,lost-request", "--seeds", "0")

@@ -45,6 +45,11 @@ std::string command_to_go_on(const verify::Report& report, const VerifyArguments
     if (arguments.is_strict) command += " --strict";
     if (arguments.keeps_going) command += " --keep-going";
     if (report.shard) command += " --shard " + to_string(*report.shard);
+    // A failure that was cut short may have come after that many runs.
+    if (report.exit_code() == ExitCode::Undecided)
+        return fmt::format(
+            "{} --max-runs {}", command,
+            std::max(report.runs_for_verdict, report.lacks_only_runs() ? 0 : 2 * report.runs()));
     const verify::Coverage& coverage = report.coverage;
     const std::uint64_t of_first_parts = coverage[verify::Part::Likeliest].left +
                                          coverage[verify::Part::Infrastructure].left +

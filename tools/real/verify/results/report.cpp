@@ -168,6 +168,11 @@ std::vector<std::string> Report::not_tested() const {
     return gaps;
 }
 
+bool Report::lacks_only_runs() const {
+    return exit_code() == harness::ExitCode::Undecided && runs_for_verdict > 0 &&
+           failures_cut_short() == 0 && numbers_with(cases, "timed-out").empty();
+}
+
 harness::ExitCode Report::exit_code() const {
     using enum harness::ExitCode;
     if (failed() > 0) return Violated;

@@ -47,6 +47,8 @@ struct Report : adapter::Tally {
     /// `missing_kinds`.
     bool has_reasons = true;
     std::set<std::string> warnings{};
+    /// The smallest --max-runs that is sure to give a verdict. Zero in a merged report.
+    std::uint64_t runs_for_verdict = 0;
     std::string doubt{};  ///< why no search can prove anything: a line, and then details
 
     std::uint64_t runs() const;
@@ -64,6 +66,8 @@ struct Report : adapter::Tally {
     std::vector<std::string> doubts() const;
     std::string why_not_fired(const std::string& kind) const;
     std::vector<std::string> not_tested() const;
+    /// True if the search is undecided, and `runs_for_verdict` is all that it needs.
+    bool lacks_only_runs() const;
     harness::ExitCode exit_code() const;
 };
 

@@ -151,6 +151,17 @@ std::string counts_text(const Coverage& coverage, std::size_t width) {
            labelled("left", left.empty() ? "" : listed(left) + ". Each can lead to more", width);
 }
 
+std::string needed_text(const Report& report) {
+    if (!report.lacks_only_runs()) return "";
+    std::string text =
+        fmt::format("{} always give a verdict", counted(report.runs_for_verdict, "run"));
+    if (report.runs() == 0) return text;
+    const Duration processor = report.processor / static_cast<std::int64_t>(report.runs()) *
+                               static_cast<std::int64_t>(report.runs_for_verdict);
+    return fmt::format("{}, and take about {} of processor time", text,
+                       harness::long_span_text(std::max(processor, seconds(1))));
+}
+
 std::string held_text(const Report& report) {
     std::uint64_t calm = 0;
     std::uint64_t singles = 0;
@@ -226,6 +237,7 @@ std::string summary_text(const Report& report, const harness::Printing& printing
     }
     for (const std::string& warning : report.warnings) text += labelled("warning", warning, width);
     text += labelled("lacking", joined(report.lacks, "\n"), width);
+    text += labelled("needed", needed_text(report), width);
     return text + labelled("go on", may_go_on ? report.coverage.go_on : "");
 }
 

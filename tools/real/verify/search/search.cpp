@@ -42,6 +42,7 @@ public:
           shard_(report.shard.value_or(harness::Shard{})) {}
 
     void run() {
+        report_.runs_for_verdict = most_runs_of_first_part;
         if (play_first_runs()) try_cases();
         // Whether a run beyond --max-runs has begun depends on the number of jobs.
         if (harness::StopSignals::caught() || is_out_of_time() || !report_.error.empty())
@@ -255,8 +256,11 @@ private:
         follow_up_ = &follow_up;
         const Tools tools{list, controls, follow_up};
         if (shard_.index == 1 && calm_failure_.empty()) follow_up.judge_first_skip();
-        play_in_turns(most_runs_of_first_part - 1 - reserved, tools);
+        report_.runs_for_verdict = most_runs_of_first_part - 1 - reserved;
+        play_in_turns(report_.runs_for_verdict, tools);
         count_left();
+        if (coverage()[Part::Likeliest].left == 0)
+            report_.runs_for_verdict = std::min(report_.runs_for_verdict, runs());
         for (const FaultKind kind : list.kinds())
             report_.listed_kinds.emplace(traits_of(kind).name);
         report_.limits = limits_text(application_);
