@@ -107,6 +107,16 @@ r eval "redis.call('lrem', KEYS[1], 0, ARGV[1]) redis.call('sadd', KEYS[2], ARGV
                              "--check", equals("redis-cli scard done", 1))
         self.says(output.lower(), "did: rpoplpush waiting active", "is killed")
 
+    def test_a_missing_script_is_shown_unless_it_is_loaded_again(self):
+        self.write("worker", SHELL + '''exec >/dev/null 2>&1
+load() { r script load "return redis.call('incr', 'steps')"; }
+sha=$(load)
+for _ in 1 2 3 4 5; do r evalsha $sha 0 || [ $1 = never ] || load; sleep 2; done; exit 0''')
+        for reloads, times in (("never", 1), ("always", 0)):
+            output = self.verify(1, "redis", "--worker", f"./worker {reloads}", "--faults", "restart", "--seeds", "0",
+                                 "--check", equals("redis-cli get steps", 5))
+            self.assertEqual(output.count("NOSCRIPT"), times, output)
+
     def test_a_fault_is_not_called_needed_after_an_interrupted_shrink(self):
         self.write("worker", SHELL + '''broken=0
 for round in 1 2 3 4 5; do

@@ -6,6 +6,8 @@
 #include "tools/real/wire/wire.hpp"
 
 #include <algorithm>
+#include <array>
+#include <cctype>
 #include <map>
 #include <optional>
 #include <ranges>
@@ -34,9 +36,62 @@ std::string with_name(const std::string& who, const std::string& text) {
     return who.empty() ? text : fmt::format("{:<8}  {}", who, text);
 }
 
+bool has_reply(const Request& request, std::string_view start) {
+    return request.reply.starts_with(start) ||
+           request.reply.find(fmt::format("; {}", start)) != std::string::npos;
+}
+
+/// Knows the errors of Redis, and those of the databases, which the decoders begin with ERROR.
+/// Clients try optional commands when they connect, so a routine ERR means nothing.
+bool has_error(const Request& request) {
+    constexpr std::array codes{"ERROR",    "NOSCRIPT ",  "NOAUTH ", "READONLY ",   "WRONGTYPE ",
+                               "LOADING ", "EXECABORT ", "OOM ",    "MASTERDOWN ", "NOGROUP "};
+    return std::ranges::any_of(codes, [&](const char* code) { return has_reply(request, code); }) ||
+           (!request.is_routine && has_reply(request, "ERR "));
+}
+
+bool loads_script(const Request& request) {
+    std::string text = request.text;
+    for (char& c : text) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    return text.find("script load ") != text.npos || text.find("eval ") != text.npos ||
+           text.find("eval_ro ") != text.npos;
+}
+
+/// Returns the first errors that their program never gets past: the same request does not succeed
+/// later, and a missing script is not loaded again. An error that came before any fault, too, is
+/// the program's habit.
+std::set<const Request*> lasting_errors(const std::vector<Request>& requests,
+                                        Duration first_fault) {
+    constexpr std::size_t most_errors = 2;
+    std::map<std::pair<std::string_view, std::uint64_t>, Duration> successes;  // the last ones
+    std::map<std::string_view, Duration> loads;
+    for (const Request& request : requests) {
+        if (!request.answered || has_error(request)) continue;
+        const Duration last = std::max(request.at, request.until);
+        Duration& success = successes[{request.who, request.question}];
+        success = std::max(success, last);
+        if (loads_script(request)) loads[request.who] = std::max(loads[request.who], last);
+    }
+    std::set<std::string_view> known;
+    std::set<const Request*> errors;
+    for (const Request& request : requests) {
+        if (!has_error(request)) continue;
+        const Duration last = std::max(request.at, request.until);
+        const bool lacks_script = has_reply(request, "NOSCRIPT ");
+        if (successes[{request.who, request.question}] > last ||
+            (lacks_script && loads[request.who] > last))
+            continue;
+        if (known.insert(request.reply).second && (lacks_script || request.at >= first_fault) &&
+            errors.size() < most_errors)
+            errors.insert(&request);
+    }
+    return errors;
+}
+
 /// A request stands at the time of its reply, when it has taken effect. One that is held stands
 /// where it was sent.
-void add_requests(std::vector<RankedLine>& lines, const std::vector<Request>& requests) {
+void add_requests(std::vector<RankedLine>& lines, const std::vector<Request>& requests,
+                  const std::set<const Request*>& errors) {
     // True for an `open` or `close` call right next to a write to the same file. The report omits
     // these calls, and shows only the write.
     const auto frames_write = [&](const Request& call) {
@@ -48,7 +103,8 @@ void add_requests(std::vector<RankedLine>& lines, const std::vector<Request>& re
                requests[next].who == call.who && requests[next].path == call.path;
     };
     for (const Request& request : requests)
-        if (request.was_struck || !(request.is_routine || frames_write(request)))
+        if (request.was_struck || errors.contains(&request) ||
+            !(request.is_routine || frames_write(request)))
             lines.push_back({{.at = request.answered.value_or(request.at),
                               .text = "",
                               .who = request.who,
@@ -193,11 +249,17 @@ std::vector<adapter::StoryLine> story_of(const std::vector<Request>& requests,
     const std::vector<Request> folded =
         with_loops_folded(with_databases_folded(requests, happenings), checked);
     std::vector<RankedLine> lines;
-    add_requests(lines, folded);
+    const auto fault =
+        std::ranges::find(happenings, Happening::Kind::FaultBegins, &Happening::kind);
+    const std::set<const Request*> errors =
+        lasting_errors(folded, fault == happenings.end() ? Duration::max() : fault->at);
+    add_requests(lines, folded, errors);
     add_happenings(lines, happenings, secrets);
     std::ranges::stable_sort(lines, {}, [](const RankedLine& line) { return line.told.at; });
     fold_prints(lines);
-    rank(lines, std::ranges::count(happenings, Happening::Kind::FaultBegins, &Happening::kind) > 0);
+    rank(lines, fault != happenings.end());
+    for (RankedLine& line : lines)
+        if (errors.contains(line.request)) line.told.rank = 1;
     std::vector<RankedRequest> ranked;
     for (RankedLine& line : lines)
         if (line.request != nullptr) ranked.push_back({line.request, &line.told.rank});
