@@ -41,6 +41,16 @@ for key in a b c d e f g h i j k l; do r exists "after:$key"; done
                              "--fail-on", "BROKEN", "--check", "true")
         self.assertRegex(output, r"worker-b +redis: rpush rows one")
 
+    def test_a_lock_that_writes_nothing_is_shown_before_both_writes(self):
+        self.write("worker", SHELL + '''exec >/dev/null
+for key in a b c d e f g h i j k l; do r exists "before:$key"; done
+r pubsub numsub seat
+[ "$(r hlen tickets)" != 0 ] || { sleep 1; r hset tickets "$(hostname)" seat; }
+for key in a b c d e f g h i j k l; do r exists "after:$key"; done''')
+        output = self.verify(1, "redis", "--worker", "./worker", "--copies", "2", "--no-shrink", "--check",
+                             equals("redis-cli hlen tickets", 1))
+        self.assertEqual(output.count("pubsub numsub seat -> seat 0"), 2, output)
+
     def test_work_that_outlasts_for_names_that_option(self):
         self.write("worker", SHELL + "r set begun 1; sleep 20; r set done 1; sleep 1000")
         self.says(self.verify(1, "redis", "--worker", "./worker", "--for", "5s", "--check",

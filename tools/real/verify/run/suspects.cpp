@@ -111,6 +111,9 @@ public:
             lower(write.read, rank + (write.is_in_race ? 0 : 1));
             if (write.commit && !at(*write.commit).is_stored) lower(write.commit, rank + 2);
         }
+        if (all.size() < 2 || at(all[0]->place).who == at(all[1]->place).who) return;
+        for (const SuspectWrite* write : {all[0], all[1]})
+            if (!write->takeover) lower_requests_before(write->read.value_or(write->place));
     }
 
 private:
@@ -124,6 +127,17 @@ private:
     const Request& at(std::size_t place) const { return *requests_[place].request; }
     void lower(std::optional<std::size_t> place, std::uint32_t rank) {
         if (place) *requests_[*place].rank = std::min(*requests_[*place].rank, rank);
+    }
+
+    /// Some locks write nothing, such as advisory locks and subscriptions. If two programs both did
+    /// the work, their last requests before it show how each got such a lock.
+    void lower_requests_before(std::size_t work) {
+        constexpr std::size_t most_requests = 2;
+        for (std::size_t place = work, shown = 0; place-- > 0 && shown < most_requests;)
+            if (at(place).who == at(work).who && !at(place).is_failed_connection) {
+                lower(place, 1);
+                ++shown;
+            }
     }
 
     void follow(std::size_t place) {
