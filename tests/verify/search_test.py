@@ -4,7 +4,9 @@ import re
 import shlex
 import signal
 import subprocess
+import sys
 import unittest
+from pathlib import Path
 
 from programs import FALSE_ALARMS, ONE_IN_STOCK, ONE_SOLD, PYTHON, SHOP, WRONG_PASSES, equals
 from verifying import LOCKSTEP, Verifying
@@ -67,6 +69,15 @@ class Limits(Verifying):
         self.assertEqual(search.returncode, 3, output)
         self.assertRegex(output, r"UNDECIDED  interrupted after \d+ runs; [\d,]+ cases are left\n")
         self.says(output, "likeliest cases", "go on")
+
+
+class Processors(Verifying):
+    def test_a_pass_warns_if_and_only_if_rdrand_cannot_be_hidden(self):
+        command = ("redis", "--worker", "redis-cli incr n", "--faults", "none", "--check", equals("redis-cli get n", 1))
+        self.assertNotEqual("rdrand" in self.verify(0, *command), "cpuid_fault" in Path("/proc/cpuinfo").read_text())
+        output = subprocess.check_output([sys.executable, Path(__file__).with_name("without_cpuid_fault.py"), LOCKSTEP,
+                                          "--no-config", "verify", *command], cwd=self.folder, text=True)
+        self.says(output, "PASSED", "cannot hide its random numbers (rdrand)", "/dev/urandom")
 
 
 class Faults(Verifying):

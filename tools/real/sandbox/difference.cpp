@@ -71,9 +71,11 @@ std::string first_difference(const std::filesystem::path& one, const std::filesy
         const TraceLine a(ours), b(theirs);
         const auto position =
             static_cast<std::size_t>(std::ranges::mismatch(a.bytes, b.bytes).in1 - a.bytes.begin());
+        const std::string rdrand = warning_of_rdrand();
         return fmt::format(
-            "The first difference:\n  one run:   {}\n  the other: {}\nThe likely source: {}.",
-            a.text(position), b.text(position), likely_source(a, b, since_spin < recent, outside));
+            "The first difference:\n  one run:   {}\n  the other: {}\nThe likely source: {}.{}",
+            a.text(position), b.text(position), likely_source(a, b, since_spin < recent, outside),
+            rdrand.empty() ? "" : "\nBut any program may be the source: " + rdrand + ".");
     }
     return "";
 }

@@ -6,11 +6,13 @@
 #include "tools/real/sandbox/world.hpp"
 
 #include <array>
+#include <asm/prctl.h>
 #include <csignal>
 #include <sys/personality.h>
 #include <sys/prctl.h>
 #include <sys/ptrace.h>
 #include <sys/shm.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -74,6 +76,16 @@ std::string find_obstacle() {
 }
 
 }  // namespace
+
+std::string warning_of_rdrand() {
+    // This allows `cpuid`, as is usual. It fails where `cpuid` could not be trapped either.
+    static const bool can_trap = ::syscall(SYS_arch_prctl, ARCH_SET_CPUID, 1) == 0;
+    if (can_trap) return "";
+    return "this processor lacks cpuid_fault, so Lockstep cannot hide its random numbers (rdrand). "
+           "If a program uses them, as std::random_device and MongoDB do, equal calls can give "
+           "different verdicts. Let it read /dev/urandom, or use a machine with cpuid_fault in "
+           "/proc/cpuinfo";
+}
 
 std::string why_unavailable() {
     static const std::string obstacle = find_obstacle();

@@ -252,6 +252,9 @@ public:
 
 /// Says why this machine or build cannot run guests, and what to change. Empty if it can.
 std::string why_unavailable();
+/// Returns a warning with its remedy if this machine lets programs see the processor's random
+/// numbers, which no seed decides. Returns "" if the sandbox hides them.
+std::string warning_of_rdrand();
 /// Throws Failure.
 std::unique_ptr<World> make_world(const Options& options);
 

@@ -152,6 +152,7 @@ void print_sameness(const OpenRepro& open, const adapter::EpisodeResult& result,
     fmt::print("  digest {}; the repro has {}, {}\n", digest, repro.digest,
                reasons.empty() ? "perhaps from another processor or kernel"
                                : "because " + joined(reasons, ", and "));
+    fmt::print("{}", labelled("warning", sandbox::warning_of_rdrand()));
 }
 
 /// True if the failure is absent from a run that is neither the recorded one nor an edited one.

@@ -11,6 +11,10 @@ std::string why_unavailable() {
 #endif
 }
 
+std::string warning_of_rdrand() {
+    return "";
+}
+
 std::unique_ptr<World> make_world(const Options& /*options*/) {
     throw Failure(why_unavailable());
 }
