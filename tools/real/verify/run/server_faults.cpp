@@ -122,8 +122,9 @@ ServerFaults::Step ServerFaults::tell_sentinels(Active& one) {
     return Step::Announcing;
 }
 
-/// Disconnects the clients of the old primary at the end of a planned failover. Redis Sentinel does
-/// the same, so that the clients reconnect and find the new primary.
+/// Disconnects the clients of the old primary at the end of a planned failover, so that they
+/// reconnect and find the new primary. Until then, their writes get READONLY. SENTINEL FAILOVER
+/// differs: the old primary accepts writes, and loses them, until it is demoted and disconnected.
 ServerFaults::Step ServerFaults::close_connections(const Active& one) {
     const Duration waited = site_.now() - one.since;
     if (waited < one.hit.fault.lasts) return one.step;
