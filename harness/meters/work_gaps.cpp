@@ -56,7 +56,10 @@ void WorkGaps::count(const world::Stamp& now, LockId lock) {
         left = left - own;
         passed = passed - own;
     }
-    if (lock && has_choice() && gap.use == Use::None)
+    // A request that waits longer than an election shows that the lock was blocked all along.
+    if (gap.use == Use::Asked && now.at - gap.asked_at > settings_.election_max)
+        passed += std::exchange(gap.left_alone, {});
+    if (lock && has_choice() && gap.use == Use::None && gap.was_refused)
         gap.left_alone += passed;
     else
         lengthen(now, lock, passed);
@@ -109,6 +112,8 @@ void WorkGaps::on_use(const world::Stamp& now, LockId lock, Use use) {
     Gap& gap = gaps_[lock.value];
     if (gap.is_open() && gap.use != Use::None && use == Use::None)
         lengthen(now, lock, std::exchange(gap.left_alone, {}));
+    if (gap.use != Use::None) gap.was_refused = gap.use == Use::Asked;
+    if (gap.use != Use::Asked) gap.asked_at = now.at;
     gap.use = use;
     if (has_choice() && use == Use::None && !gap.is_wanted) gap.from = sim::SimTime::never();
 }

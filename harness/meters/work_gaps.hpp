@@ -20,8 +20,8 @@ namespace lockstep::harness {
 /// * the time in which no worker holds it or asks for it, up to one think time or period.
 ///
 /// Workers that choose among several locks may leave one alone for any time. So such a lock has no
-/// gap from the end of a turn that wrote until the next request for it. After a turn that did not
-/// write, the time until the next request counts only if that request fails, too. Instead, one
+/// gap from the end of a turn that wrote until the next request for it. After a request that
+/// failed, the time until the next one counts only if that one fails or waits, too. Instead, one
 /// further gap lasts from each request or write of any lock to the next.
 class WorkGaps {
 public:
@@ -47,12 +47,14 @@ private:
     struct Gap {
         sim::SimTime from = sim::SimTime::never();  ///< `never` if the gap is not open
         sim::SimTime counted_to = {};
-        Duration length = {};      ///< without the workload's own times
-        Duration left_alone = {};  ///< since the last turn; not yet part of `length`
+        Duration length = {};  ///< without the workload's own times
+        sim::SimTime asked_at = {};
+        Duration left_alone = {};  ///< since a request failed; not yet part of `length`
         Duration hold_left = {};
         Duration rest_left = {};
         Use use = Use::None;
-        bool is_wanted = false;  ///< a worker has asked for the lock, and no work has followed
+        bool was_refused = false;  ///< the last turn ended without the lock
+        bool is_wanted = false;    ///< a worker has asked for the lock, and no work has followed
 
         bool is_open() const { return from != sim::SimTime::never(); }
     };

@@ -172,10 +172,9 @@ TEST_CASE("incidents: of several locks, only one that is refused again is withou
              short_waits +
                  "cluster.locks = 30\nfault = [{ kind = 'failover', at = '10s', for = '3s' }]");
     in.expect("explore wide.toml --seeds 5 -j1 --set lease.ttl=10s", 0, {});
-    in.write(
-        "dead.toml",
-        short_waits +
-            "cluster.locks = 3\nfault = [{ kind = 'crash-kill', aim = 'holder', at = '10s' }]");
+    in.write("dead.toml", short_waits +
+                              "cluster.locks = 3\nfault = [{ kind = 'crash-kill', aim = 'holder', "
+                              "at = '10s', for = '1s' }]");
     in.expect("run dead.toml", 1, {"no work was done"});
 }
 
