@@ -39,8 +39,10 @@ Place known_end(const Telling& t, const HoldTale& hold) {
 }
 
 void blame_hung_work(Telling& t, const HoldTale& hold) {
-    // Work that does not hang would have kept the lock until now, too.
-    if (t.violation.at - t.log.time(hold.told) < t.settings.workload.hold.min) return;
+    // Work that does not hang would have kept a waiter out until now, too.
+    if (t.violation.kind != "too-long-without-work" &&
+        t.violation.at - t.log.time(hold.told) < t.settings.workload.hold.min)
+        return;
     const auto stall = std::ranges::find_if(t.log.pauses(), [&](const PauseTale& pause) {
         return pause.process == hold.client && pause.strand > 0 && pause.from <= t.at &&
                pause.to > hold.told;
