@@ -90,8 +90,8 @@ const std::array<ShownClaim, 21>& shown_claims() {
           "every 9 s \\(etcd\\) +[1-6] "}},
         {"redlock-drift",
          {"clock of redis-. 5% fast", "faults +5 clock drifts, 1 partition$",
-          "5% fast, 1% allowed +two holders at once", "0.9% fast, 1% allowed +safe",
-          "5% fast, 6% allowed +safe"}},
+          "5% fast, 1% allowed +two holders at once", "5% fast, 6% allowed +safe",
+          "0.9% fast, 1% allowed +safe"}},
     }};
     return all;
 }

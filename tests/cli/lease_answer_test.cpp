@@ -141,8 +141,10 @@ TEST_CASE("lease-answer: the fullest answers fit on one screen, with their warni
 TEST_CASE("lease-answer: advice that leaves less room for a slow answer says so") {
     const std::string lease =
         "lease --preset kubernetes --now 15s/10s/2s --pauses '1/day x 11s' --span 2d --jobs 1";
-    CHECK(tells(Folder().lockstep_says(lease), "risk of two leaders if replies are slow"));
-    CHECK_FALSE(tells(Folder().lockstep_says(lease + " --rtt 5ms"), "risk of two leaders"));
+    const std::string tight = lease + " --deadline lease-3s --renew 2s";
+    CHECK(tells(Folder().lockstep_says(tight), "risk of two leaders if replies are slow"));
+    for (const std::string& roomy : {lease, tight + " --rtt 5ms"})
+        CHECK_FALSE(tells(Folder().lockstep_says(roomy), "risk of two leaders"));
 }
 
 TEST_CASE("lease-answer: no option is ignored in silence", "[long]") {
