@@ -75,10 +75,12 @@ holder::Answer Version::read(const holder::Call& call, int status, std::string_v
     return sides::take_answer({ask_client(*this, call, body, status)});
 }
 
-Facts Version::read_request(const Text& request, std::uint32_t groups) const {
-    return facts_in({ask_part(is_old ? lockstep_base_request : lockstep_own_request,
-                              base_calls::Words().put(groups, request.method, request.target,
-                                                      request.body, request.key))});
+Facts Version::read_request(const Text& request, std::uint32_t groups, Settings settings) const {
+    return facts_in(
+        {ask_part(is_old ? lockstep_base_request : lockstep_own_request,
+                  base_calls::Words().put(groups, settings == Settings::Widest, request.method,
+                                          request.target, request.body, request.key,
+                                          sides::enumerator_name(request.role)))});
 }
 
 const Version::Sizes& Version::limits() const {

@@ -24,6 +24,8 @@ struct Version {
     /// The sizes in an acquire. The two times are in milliseconds.
     enum Size : std::uint8_t { Key, ClientId, Value, IdempotencyKey, Lease, MinimumTime, Body };
     using Sizes = std::array<std::uint64_t, Body + 1>;
+    /// A server's limits of leases and waits.
+    enum class Settings : std::uint8_t { Default, Widest };
 
     bool is_old = false;
 
@@ -34,7 +36,8 @@ struct Version {
     Text write(const holder::Call& call, const std::string& client) const;
     holder::Answer read(const holder::Call& call, int status, std::string_view body) const;
 
-    Facts read_request(const Text& request, std::uint32_t groups) const;
+    Facts read_request(const Text& request, std::uint32_t groups,
+                       Settings settings = Settings::Widest) const;
     /// The largest sizes that a server accepts, found by trying. All are zero if that is unknown.
     const Sizes& limits() const;
 

@@ -3,6 +3,7 @@
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "core/lock/order.hpp"
+#include "scenarios/services/lockstepd/limit_probes.hpp"
 #include "scenarios/services/lockstepd/scene.hpp"
 #include "scenarios/services/lockstepd/sides/sides.hpp"
 #include "scenarios/world/audited.hpp"
@@ -56,6 +57,11 @@ bool fits_status(int status, holder::Answer::Kind kind) {
     if (status == 409) return kind == Kind::No;
     if (status != 429 && status != 503 && status != 504) return true;  // HttpAudit objects
     return kind == Kind::Unknown || (kind == Kind::NotNow && status != 504);
+}
+
+/// A client may keep a margin. One that reads far too little has mistaken the unit or the member.
+bool fits_lease(Duration meant, Duration read) {
+    return read <= meant && meant - read <= meant / 10 + milliseconds(100);
 }
 
 std::string events_text(const std::vector<events::Event>& all) {
@@ -115,20 +121,29 @@ void VersionAudit::check_request(sim::ProcessId server, sim::ProcessId caller, c
     if (!call.of_library && !call.is_at_limits) return;
     const Version own = version_of(server);
     judge(server, [&] {
-        const Facts read = own.read_request(text, scene_.groups.size());
         if (call.of_library) {
             const std::string wrong = misreading(
-                read,
+                own.read_request(text, scene_.groups.size()),
                 meaning_of(call, call.lock ? scene_.settings.locks[call.lock.value - 1] : ""));
             LOCKSTEP_DEMAND("call-is-understood", wrong.empty(),
                             "it runs the {} version, and reads {} {} of {} with {}", own.name(),
                             text.method, text.target, name_of(caller), wrong);
-        } else if (is_mixed && !own.is_old && read.contains("refusal")) {
-            const Facts before = Version{true}.read_request(text, scene_.groups.size());
-            LOCKSTEP_DEMAND("limits-do-not-shrink", before.empty() || before.contains("refusal"),
+        } else if (is_mixed && !own.is_old) {
+            // The probes' result is the same in all runs. Only runs with crowds report it, so that
+            // an intended difference leaves the audits of the other runs at work.
+            const LimitFindings& probed = probe_limits();
+            const Facts read = own.read_request(text, scene_.groups.size());
+            std::string shrunk = probed.shrunk;
+            if (shrunk.empty() && read.contains("refusal")) {
+                const Facts before = Version{true}.read_request(text, scene_.groups.size());
+                if (!before.empty() && !before.contains("refusal")) shrunk = read.at("refusal");
+            }
+            LOCKSTEP_DEMAND("limits-do-not-shrink", shrunk.empty(),
                             "it runs the new version, and refuses a call that the old version "
                             "accepts: {}",
-                            read.at("refusal"));
+                            shrunk);
+            LOCKSTEP_DEMAND("answer-is-understood", probed.misread.empty(),
+                            "it runs the new version, and {}", probed.misread);
         }
     });
 }
@@ -151,6 +166,7 @@ void VersionAudit::check_answer(sim::ProcessId client, sim::ProcessId server,
         Facts ours = success_facts(read, call.verb == Asked::OpenSession);
         Facts theirs = success_facts(meant, call.verb == Asked::OpenSession);
         if (call.verb != Asked::Acquire && call.verb != Asked::Watch) ours.erase("token");
+        if (fits_lease(meant.valid_for, read.valid_for)) ours.erase("lease");
         if (call.verb == Asked::Watch) {
             ours.insert({{"holder", read.holder}, {"value", read.value}});
             theirs.insert({{"holder", meant.holder}, {"value", meant.value}});

@@ -1,4 +1,4 @@
-// How a server reads a request, if its settings allow the longest leases that it can have.
+// How a server reads a request.
 #include "core/node/call.hpp"
 #include "scenarios/services/lockstepd/sides/sides.hpp"
 
@@ -11,12 +11,22 @@ base_calls::Part lockstep_own_request() {
         using sides::in_ms, sides::yes_or_no;
         node::Config config;
         config.groups = static_cast<std::uint32_t>(in.word());
-        config.server.ttl_min = milliseconds(1);
-        config.server.ttl_max = node::longest_lease;
-        const auto read = node::parse({in.text(), in.text(), in.text(), in.text()}, config);
+        if (in.word() != 0) {
+            config.server.ttl_min = milliseconds(1);
+            config.server.ttl_max = node::longest_lease;
+            config.wait_max = seconds(7 * 86'400);  // the most that --wait-max takes
+        }
+        node::Request request{in.text(), in.text(), in.text(), in.text()};
+        const std::string_view named = in.text();
+        for (const node::Role role : {node::Role::Stranger, node::Role::Admin, node::Role::Monitor})
+            if (sides::enumerator_name(role) == named) request.role = role;
+        const auto read = node::parse(request, config);
         base_calls::Words out;
         if (const auto* refusal = std::get_if<node::Response>(&read))
-            return out.put("refusal", refusal->body.substr(0, refusal->body.find('\n'))).bytes;
+            return out
+                .put("refusal", refusal->body.substr(0, refusal->body.find('\n')), "status",
+                     std::to_string(refusal->status), "body", refusal->body)
+                .bytes;
         const auto& intent = std::get<node::Intent>(read);
         out.put("lock", intent.name.text(), "client", intent.caller.text(), "value",
                 intent.value.text());

@@ -18,7 +18,8 @@ namespace lockstep {
 
 /// (Call, clientId, 0) gives method, target and body. (Call, body, status) gives the Answer.
 extern "C" base_calls::Part lockstep_own_client();
-/// (groups, method, target, body, key) gives the facts of a request, or only the fact `refusal`.
+/// (groups, has the widest settings, method, target, body, key, role) gives the facts of a request,
+/// or only the facts `refusal`, `status` and `body`.
 extern "C" base_calls::Part lockstep_own_request();
 /// (cluster, groups, receiver, frame, is a greeting) gives the frame as this version would write
 /// it, and then its facts. If the frame is refused, it gives "" and the fact `refusal`.
