@@ -108,6 +108,21 @@ TEST_CASE("change: a changed file is named if mixed runs leave out its part") {
         CHECK(harness::files_left_out({file}).at(0).starts_with(file));
 }
 
+TEST_CASE("change: no failure is called pre-existing if old processes share changed code") {
+    using Files = std::vector<std::string>;
+    const Files files{"core/holder/http.cpp", "core/node/greeting.cpp", "core/raft/wal.cpp"};
+    CHECK(harness::files_shared_with_old(files, true) == Files{files[1]});
+    CHECK(harness::files_shared_with_old(files, false) == Files{files[0], files[1]});
+
+    harness::GateReport report;
+    GateFailure& failure = report.failures.emplace_back();
+    failure.versions = GateFailure::Versions::Old;
+    failure.shared_files = files[1];
+    set_standings(report, {}, 20290101);
+    CHECK(failure.standing == Standing::Unclear);
+    CHECK(baseline_words(failure).ends_with("with the new ones: core/node/greeting.cpp"));
+}
+
 TEST_CASE("change: an equal core is no second version") {
     harness::GateReport report;
     report.change.upgrades = {

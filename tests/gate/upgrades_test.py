@@ -93,6 +93,10 @@ class Harmless(Changed):
         self.apply("event-gains-a-field")
         self.assertIn("transfer-aborted.last_index", self.passes()["upgrades"]["gaps"][0])
 
+    def test_a_client_that_keeps_a_margin(self) -> None:
+        self.apply("client-keeps-a-margin")
+        self.passes()
+
     def test_a_renamed_setting(self) -> None:
         self.addCleanup(run, "git", "checkout", ".")
         for name in run("git", "grep", "-lw", "calls_max", "*.[ch]pp").split():
@@ -119,6 +123,27 @@ class Breaks(Changed):
 
     def test_a_lower_limit(self) -> None:
         self.assertRegex(self.blocked("shorter-keys"), r"n\d \(new\)")
+
+    def test_a_shorter_wait(self) -> None:
+        self.assertRegex(self.blocked("shorter-waits"), r'limits-do-not-shrink: .*"waitMs":\d+')
+
+    def test_a_refusal_that_clients_misread(self) -> None:
+        self.assertRegex(self.blocked("refusal-is-reworded"),
+                         r"an old client reads its refusal of .* as Rejected, but an old server's as WaitTooLong")
+
+    def test_a_misread_lease(self) -> None:
+        for name in ("client-mistakes-the-unit", "client-adds-to-the-lease"):
+            self.apply(name)
+            said, _, _ = gate("--mixed-runs", "400", "--no-shrink", code=1)
+            self.assertRegex(said, r"answer-is-understood: it runs the new version, .* with lease=", name)
+            self.doCleanups()
+
+    def test_shared_code_is_not_called_pre_existing(self) -> None:
+        self.apply("shorter-addresses")
+        said, report, _ = gate("--pr", "--mixed-runs", "400", "--no-shrink", code=1)
+        self.assertIn("old processes share this changed code with the new ones: core/node/greeting.cpp", said)
+        self.assertNotIn("pre-existing", said)
+        self.assertTrue(all(failure["blocks"] for failure in report["failures"]))
 
     def test_another_greeting(self) -> None:
         self.assertRegex(self.blocked("greeting-gains-a-field"), r"old version, and misreads the greeting of n\d \(new\)")

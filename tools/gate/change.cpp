@@ -150,6 +150,19 @@ std::vector<std::string> files_left_out(const std::vector<std::string>& files) {
     return named;
 }
 
+std::vector<std::string> files_shared_with_old(std::vector<std::string> files,
+                                               bool has_old_clients) {
+    constexpr std::string_view shared[] = {"core/base/",        "core/holder/",
+                                           "core/node/backup.", "core/node/greeting.",
+                                           "core/node/links.",  "core/node/send_queue."};
+    std::erase_if(files, [&](const std::string& file) {
+        return (has_old_clients && file.starts_with("core/holder/http.")) ||
+               std::ranges::none_of(shared,
+                                    [&](std::string_view one) { return file.starts_with(one); });
+    });
+    return files;
+}
+
 void forget_never_ran(ChangedCode& code) {
     for (const UnrunLines& lines : std::exchange(code.never_ran, {}))
         code.not_reached += lines.statements;

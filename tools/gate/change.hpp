@@ -85,6 +85,9 @@ struct ChangeReport {
 std::vector<std::string> left_out_of_upgrades();
 /// Groups the files that lie in such a part: "core/a.cpp, core/a.hpp (the owners of grants)".
 std::vector<std::string> files_left_out(const std::vector<std::string>& files);
+/// Returns those of the files that the old processes of a mixed run take from the new version.
+std::vector<std::string> files_shared_with_old(std::vector<std::string> files,
+                                               bool has_old_clients);
 /// For a gate that has stopped early. Its remaining runs might have reached any statement.
 void forget_never_ran(ChangedCode& code);
 /// Formats the lines as in "core/server/handover.cpp:48-55".

@@ -120,6 +120,8 @@ std::string_view to_string(Standing standing) {
             return "known";
         case Standing::Expired:
             return "known, but expired";
+        case Standing::Unclear:
+            return "origin unclear";
     }
     return "";
 }
@@ -171,6 +173,12 @@ std::string baseline_words(const BaselineAnswer& answer) {
 }
 
 std::string baseline_words(const GateFailure& failure) {
+    if (!failure.shared_files.empty())
+        return fmt::format(
+            "it fails with only old servers{}, but old processes share this changed code with the "
+            "new ones: {}",
+            failure.versions == GateFailure::Versions::New ? " as with only new ones" : "",
+            failure.shared_files);
     switch (failure.versions) {
         case GateFailure::Versions::NotMixed:
             break;
@@ -211,6 +219,7 @@ void set_standings(GateReport& report, const std::vector<KnownFailure>& all_know
         const bool may_pass = is_of_base || (report.pr && failure.stage == GateStage::Fresh &&
                                              failure.baseline.verdict == Verdict::FailsToo);
         failure.standing = standing_of(found, today, may_pass);
+        if (is_of_base && !failure.shared_files.empty()) failure.standing = Standing::Unclear;
         failure.known = found == nullptr ? "" : about(*found);
         if (failure.standing == Standing::Blocks)
             failure.unmatched_known = unmatched_known(report, entries, failure.why);

@@ -26,8 +26,9 @@ enum class Standing : std::uint8_t {
     PreExisting,  ///< the baseline fails, too
     Known,        ///< known.toml permits the failure
     Expired,      ///< the permission in known.toml has expired: the failure blocks
+    Unclear,      ///< only old servers fail, but they share changed code with the new ones
 };
-/// "blocks", "pre-existing", "known", "known, but expired"
+/// "blocks", "pre-existing", "known", "known, but expired", "origin unclear"
 std::string_view to_string(Standing standing);
 inline bool blocks(Standing standing) {
     return standing == Standing::Blocks || standing == Standing::Expired;
@@ -77,6 +78,8 @@ struct GateFailure {
         Old,   ///< also fails if all servers are old, so the bug is older than the change
         New,   ///< also fails if all servers are new, so the upgrade is not the cause
     } versions = Versions::NotMixed;
+    /// Unless empty, the seed also fails with only old servers, but they run these changed files.
+    std::string shared_files = {};
 };
 
 /// The result of replaying a repro from the regressions folder.

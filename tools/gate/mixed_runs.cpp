@@ -9,6 +9,7 @@
 #include "properties/facts/excuses.hpp"
 #include "properties/facts/property_traits.hpp"
 #include "scenarios/scenario_fields.hpp"
+#include "scenarios/world/base_calls.hpp"
 #include "scenarios/world/upgrade_plan.hpp"
 #include "tools/gate/changed_code.hpp"
 #include "tools/gate/seed_order.hpp"
@@ -214,29 +215,33 @@ private:
         std::vector<Fingerprint> found = plain;
         if (plan_.causes_decide)
             found = examine({{&scenario, &tally.failures().front()}}, 1).front();
-        const bool is_old_bug = only_old && std::ranges::all_of(plain, [&](const Fingerprint& why) {
-                                    return std::ranges::count(fingerprints(*only_old), why) > 0;
-                                });
-        add(subject, Versions::New, outcome, found.empty() ? plain : found, known_, is_old_bug);
+        const bool fails_with_old =
+            only_old && std::ranges::all_of(plain, [&](const Fingerprint& why) {
+                return std::ranges::count(fingerprints(*only_old), why) > 0;
+            });
+        add(subject, Versions::New, outcome, found.empty() ? plain : found, known_, fails_with_old);
     }
 
-    GateFailure* find(Versions versions, const Fingerprint& why, bool is_old_bug = false) {
+    GateFailure* find(Versions versions, const Fingerprint& why, bool fails_with_old) {
         const auto same = std::ranges::find_if(result_.failures, [&](const GateFailure& one) {
             return one.versions == versions && one.why == why &&
-                   (one.baseline.verdict == BaselineAnswer::Verdict::FailsToo) == is_old_bug;
+                   (versions != Versions::New ||
+                    fails_with_old == (one.baseline.verdict == BaselineAnswer::Verdict::FailsToo ||
+                                       !one.shared_files.empty()));
         });
         return same == result_.failures.end() ? nullptr : &*same;
     }
 
     void add(std::size_t subject, Versions versions, const Outcome& outcome,
              const std::vector<Fingerprint>& found, const std::vector<KnownFailure>& known,
-             bool is_old_bug = false) {
+             bool fails_with_old = false) {
+        const bool is_old_bug = fails_with_old && shared_files_.empty();
         const std::optional<Reason> reason = reason_of(found, known);
         if (!reason) return;
         if (versions != Versions::Old && !(is_old_bug && plan_.pr) &&
             find_known(known, reason->why) == nullptr)
             result_.blocks = true;
-        if (GateFailure* same = find(versions, reason->why, is_old_bug)) {
+        if (GateFailure* same = find(versions, reason->why, fails_with_old)) {
             ++same->runs;
             return;
         }
@@ -248,6 +253,7 @@ private:
         one.why = reason->why;
         one.also = reason->also;
         if (is_old_bug) one.baseline.verdict = BaselineAnswer::Verdict::FailsToo;
+        if (fails_with_old || versions == Versions::Old) one.shared_files = shared_files_;
         const properties::Violation* violation = violation_of(outcome, one.why);
         one.at_ns = violation != nullptr ? violation->at.ns : 0;
         one.evidence = violation != nullptr ? violation->evidence : outcome.end_detail;
@@ -261,6 +267,8 @@ private:
     const std::vector<KnownFailure> intended_;  ///< tolerated failures of this particular upgrade
     const std::chrono::steady_clock::time_point begin_;
     MixedRuns& result_;
+    const std::string shared_files_ = joined(files_shared_with_old(
+        changed_files().value_or(std::vector<std::string>()), lockstep_base_client != nullptr));
 };
 
 void describe_base(Upgrades& upgrades) {
