@@ -295,6 +295,8 @@ void keep_former_core(scenario::Scenario& scenario) {
     if (scenario::keeps(scenario, scenario::Former::NoTailOfEntries) &&
         scenario.raft.tail_entries == scenario::RaftSettings().tail_entries)
         scenario.raft.tail_entries = 0;
+    if (scenario::keeps(scenario, scenario::Former::CountedNonces))
+        scenario.run.counted_nonces = true;
 }
 
 /// If `name` is a generated upgrade test such as "lockstepd-chaos-mixed", returns the original

@@ -49,7 +49,7 @@ void draw_numbers(const Scenario& s, Drawer& draw, Resolved& r) {
     r.timer_resolution = s.cluster.timer_resolution;
     r.message_cost = s.cluster.message_cost;
     r.age = s.cluster.age;
-    r.counted_nonces = keeps(s, Former::CountedNonces);
+    r.counted_nonces = s.run.counted_nonces;
     r.election_min = draw.duration("raft.election_timeout_min", s.raft.election_min);
     r.election_max = draw.duration("raft.election_timeout_max", s.raft.election_max);
     r.heartbeat = s.raft.heartbeat;

@@ -209,6 +209,8 @@ struct RunSettings {
     /// A listed fault without a trigger starts exactly at its time. Otherwise each seed chooses a
     /// place in the turn of the worker that it hits (scenarios/strikes.hpp). Always true in repros.
     bool exact_times = false;
+    /// The clients of `raft` count their nonces, as in repros up to 0.9.0, and draw none.
+    bool counted_nonces = false;
     bool operator==(const RunSettings&) const = default;
 };
 

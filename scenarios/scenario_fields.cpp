@@ -99,6 +99,7 @@ void visit_scenario(S& s, F&& f) {
     if (!std::is_const_v<S> || s.workload.work_within)
         f("workload.work_within", OrOff{s.workload.work_within});
     if (!std::is_const_v<S> || s.run.exact_times) f("run.exact_times", s.run.exact_times);
+    if (!std::is_const_v<S> || s.run.counted_nonces) f("run.counted_nonces", s.run.counted_nonces);
     f("run.faults_for", s.run.faults_for);
     f("run.quiet", OrAuto{s.run.quiet});
     f("run.slack", s.run.slack);

@@ -116,10 +116,12 @@ class Breaks(Changed):
         return said
 
     def test_a_request_that_old_servers_ignore(self) -> None:
-        self.assertRegex(self.blocked("client-renames-a-member"), r"old version, and reads .*\(new\) with minimum-time=0ms")
+        self.assertRegex(self.blocked("client-renames-a-member"),
+                         r"old version, and reads .*\(new\) with minimum-time=0ms")
 
     def test_an_answer_that_old_clients_misread(self) -> None:
-        self.assertRegex(self.blocked("answer-renames-a-member"), r"old version, and reads the answer 200 of n\d \(new\)")
+        self.assertRegex(self.blocked("answer-renames-a-member"),
+                         r"old version, and reads the answer 200 of n\d \(new\)")
 
     def test_a_lower_limit(self) -> None:
         self.assertRegex(self.blocked("shorter-keys"), r"n\d \(new\)")
@@ -146,7 +148,8 @@ class Breaks(Changed):
         self.assertTrue(all(failure["blocks"] for failure in report["failures"]))
 
     def test_another_greeting(self) -> None:
-        self.assertRegex(self.blocked("greeting-gains-a-field"), r"old version, and misreads the greeting of n\d \(new\)")
+        self.assertRegex(self.blocked("greeting-gains-a-field"),
+                         r"old version, and misreads the greeting of n\d \(new\)")
 
     def test_a_rare_entry(self) -> None:
         self.blocked("revocation-has-another-mark")
@@ -174,7 +177,8 @@ class Breaks(Changed):
         failure = report["failures"][0]
         self.assertEqual(failure["fails_with"], "both")
         self.assertRegex(said, r"versions The old version is commit [0-9a-f]{12}\. n1: old")
-        self.assertRegex(said, r"cause n\d crashes\. .* n\d \(\w+\) reads the forward-reply of n\d \(\w+\) as malformed")
+        self.assertRegex(said,
+                         r"cause n\d crashes\. .* n\d \(\w+\) reads the forward-reply of n\d \(\w+\) as malformed")
         self.assertGreater(report["changed"]["statements"], 0)
         replay = re.search(r"^timeline +(.*) --html", text, re.MULTILINE)[1]
         self.assertIn("refuses a peer's frame", run(*shlex.split(replay), code=1))

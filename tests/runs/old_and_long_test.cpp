@@ -69,7 +69,7 @@ std::int64_t kib_for(const std::string& service, const std::string& set, const c
             "cluster.locks=10",         "workload.think=50ms..150ms",
             "workload.hold=10ms..50ms", std::string("run.faults_for=") + time};
         if (!set.empty()) sets.push_back(set);
-        scenario::Scenario scenario = load_scenario("calm", sets).value();
+        const scenario::Scenario scenario = load_scenario("calm", sets).value();
         ::_exit(failed(scenario, run(scenario, 1)) ? 1 : 0);
     }
     int status = 0;
