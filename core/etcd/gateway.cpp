@@ -52,7 +52,7 @@ Json one_key(const std::string& key) {
     return {{"key", to_base64(key)}};
 }
 
-/// The translator's prefixes end in a slash, so their last byte does not overflow.
+/// The translator's prefixes consist of bytes of UTF-8, so their last byte does not overflow.
 Json keys_with(std::string prefix) {
     Json json = one_key(prefix);
     ++prefix.back();

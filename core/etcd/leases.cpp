@@ -3,6 +3,7 @@
 #include "core/etcd/translator.hpp"
 
 #include <algorithm>
+#include <limits>
 
 namespace lockstep::etcd {
 
@@ -30,10 +31,18 @@ void Translator::on_renewal(Task& task, const Response& response, LocalTime now)
     }
     if (task.request.kind == Kind::ListKeys) {
         task.listed = {response.keys.begin(), response.keys.end()};
+        task.doubted = doubted(task.listed);
         std::vector<std::string> keys = unwanted(task.listed);
-        if (keys.empty()) return send(task, {.kind = Kind::Get, .key = settings_.prefix}, now);
+        if (keys.empty()) return send(task, confirmation(task), now);
         return send(task, {.kind = Kind::Delete, .keys = std::move(keys)}, now);
     }
+    if (task.request.kind == Kind::Delete && !task.doubted.empty())
+        return send(task, confirmation(task), now);
+    for (const Entry& entry : response.entries)
+        if (const auto found = task.doubted.find(entry.key);
+            found != task.doubted.end() && found->second == entry.created)
+            task.doubted.erase(found);
+    for (const auto& [key, token] : task.doubted) task.listed.erase(key);
     if (!task.keep_alive || !confirms(*task.keep_alive, response))
         return fail(task, {Problem::Unavailable, "etcd's leader has changed during the renewal"});
     answer_renewal(task, response);
@@ -49,6 +58,30 @@ std::vector<std::string> Translator::unwanted(const std::set<std::string>& keys)
     for (const std::string& key : rest)
         if (key.starts_with(settings_.prefix) && found.size() < most_at_once) found.push_back(key);
     return found;
+}
+
+/// After somebody has deleted a granted key, a late put can create it again, behind the next
+/// holder. The listing shows only names, so such a key must be read. For a single lock, that costs
+/// nothing.
+std::map<std::string, Revision> Translator::doubted(const std::set<std::string>& keys) const {
+    std::map<std::string, Revision> found;
+    for (const auto& [lock, place] : places_)
+        if (place.state == Place::State::Granted && keys.contains(place.key) &&
+            (place.puts > 1 || places_.size() == 1))
+            found.emplace(place.key, place.created);
+    return found;
+}
+
+/// One range covers all doubted keys. A transaction of reads would be limited in its size.
+Request Translator::confirmation(const Task& task) const {
+    if (task.doubted.empty()) return {.kind = Kind::Get, .key = settings_.prefix};
+    const std::string& first = task.doubted.begin()->first;
+    const auto common_end = std::ranges::mismatch(first, task.doubted.rbegin()->first).in1;
+    Range range{.prefix = {first.begin(), common_end},
+                .limit = std::numeric_limits<std::int32_t>::max()};
+    for (const auto& [key, token] : task.doubted)
+        range.created_by = std::max(range.created_by, token);
+    return {.kind = Kind::Read, .range = std::move(range)};
 }
 
 /// A deposed leader still answers keepalives, while its successor lets the lease run out. If a

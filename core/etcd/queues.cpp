@@ -37,12 +37,13 @@ void Translator::look(Task& task, LocalTime now) {
     std::string queue = queue_of(settings_.prefix, task.call.lock);
     if (task.call.verb == holder::Call::Verb::Watch)
         return send(task, {.kind = Kind::Read, .range = {std::move(queue)}}, now);
-    const Place* const place = place_of(task);
+    Place* const place = place_of(task);
     if (place == nullptr) return;
     Range range{std::move(queue), true, 2, place->created};
     // A full etcd refuses each transaction with a put, even if the key exists.
     if (place->created != 0)
         return send(task, {.kind = Kind::Read, .range = std::move(range)}, now);
+    ++place->puts;
     send(task,
          {.kind = Kind::Create,
           .lease = lease_.id,

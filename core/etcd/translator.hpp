@@ -97,9 +97,10 @@ private:
         bool is_logging_in = false;
         bool has_logged_in = false;  ///< for this request
         std::optional<KeepAlive> keep_alive{};
-        std::set<std::string> listed{};  ///< the keys of the lease
-        std::string key{};               ///< of an acquire or a release
-        bool is_leaving = false;         ///< the wait of an acquire is over
+        std::set<std::string> listed{};             ///< the keys of the lease
+        std::map<std::string, Revision> doubted{};  ///< listed keys, with their tokens
+        std::string key{};                          ///< of an acquire or a release
+        bool is_leaving = false;                    ///< the wait of an acquire is over
         Subject watched{};
         std::optional<Ending> ending{};
 
@@ -115,7 +116,8 @@ private:
         std::string acquire{};  ///< holder::Call::key
         std::string key{};
         State state = State::Queued;
-        Revision created = 0;  ///< zero until a response has shown the key
+        Revision created = 0;    ///< zero until a response has shown the key
+        std::uint64_t puts = 0;  ///< how often its Create was sent
         bool has_warned = false;
     };
     struct Lease {
@@ -147,6 +149,8 @@ private:
     void close_session(Task& task, LocalTime now);
     void on_renewal(Task& task, const Response& response, LocalTime now);
     std::vector<std::string> unwanted(const std::set<std::string>& keys) const;
+    std::map<std::string, Revision> doubted(const std::set<std::string>& keys) const;
+    Request confirmation(const Task& task) const;
     bool confirms(const KeepAlive& keep_alive, const Response& response);
     void answer_renewal(Task& task, const Response& response);
 

@@ -71,6 +71,24 @@ class Queues(unittest.TestCase):
         self.assertEqual(holder.wait(30), 76)
         self.assertIn("key has been deleted", ended(holder)[1])
 
+    def test_a_late_put_does_not_hide_that_the_key_was_deleted(self) -> None:
+        for lost_answers in 1, 0:  # the client has repeated its put, or a proxy has
+            relay, url = self.relayed()
+            relay.answers_to_lose, relay.only_to = lost_answers, b"request_put"
+            holder = self.etcd.job("a", "holder", "--lease", "6s", LOCKSTEP_SERVER=url)
+            self.assertTrue(line_of(holder))
+            waiter = self.etcd.job("a", "waiter")
+            key = self.etcd.clients_are("a", "holder", "waiter")[0]["key"]
+            relay.flowing.clear()  # no renewal may see the gap
+            self.etcd.call("kv/deleterange", {"key": key})
+            self.repeat(relay, b"request_put")
+            self.etcd.clients_are("a", "waiter", "holder")
+            relay.flowing.set()
+            self.assertTrue(line_of(waiter))
+            self.assertEqual(holder.wait(10), 76)
+            self.assertIn("key has been deleted", ended(holder)[1])
+            self.assertEqual(ended(waiter), (0, ""))
+
     def test_a_waiter_whose_lease_ends_queues_again_and_gets_no_grant(self) -> None:
         holder, first, second = self.queue_up("holder", "first", "second")
         self.etcd.call("lease/revoke", {"ID": self.etcd.queue("a")[1]["lease"]})

@@ -200,6 +200,29 @@ TEST_CASE("etcd: the wrapper's renewal fails without its key") {
     CHECK(rig.ending().kind == Result::No);
 }
 
+TEST_CASE("etcd: a renewal does not take a key that a late put has made for the granted one") {
+    Rig rig;
+    std::vector<std::string> keys;
+    for (const std::string lock : {"job-a", "job-b", "other"}) {
+        if (lock != "other") rig.translator.hang_up(rig.acquire({}, lock));
+        rig.acquire({}, lock);
+        rig.show(keys.emplace_back(rig.last.request.key), true);
+        REQUIRE(rig.ending().token == FencingToken(40));
+    }
+    const bool has_unwanted_key = GENERATE(false, true);
+    const etcd::Revision created = GENERATE(40U, 45U);
+    if (has_unwanted_key) keys.emplace_back("lockstep/old/ff-0-me");
+    rig.start({.verb = Verb::RenewSession});
+    rig.respond({.has_lease = true});
+    rig.respond({.keys = keys});
+    if (has_unwanted_key) rig.respond({});
+    CHECK(rig.last.request.range.prefix == "lockstep/job-");
+    rig.respond({.entries = {{keys[0], "", 40, 255}, {keys[1], "", created, 255}}});
+    const holder::Answer answer = rig.ending();
+    CHECK((answer.locks.contains("job-a") && answer.locks.contains("other")));
+    CHECK(answer.locks.contains("job-b") == (created == 40));
+}
+
 TEST_CASE("etcd: only a later read of our cluster can show a restore") {
     Rig rig;
     const auto observe = [&](Response response, std::optional<etcd::RequestId> id = {}) {
