@@ -10,10 +10,12 @@ namespace lockstep::etcd {
 using holder::Answer;
 
 void Translator::acquire(Task& task, LocalTime now) {
-    if (task.call.at_least.ns > 0)
+    if (task.call.at_least.ns > 0) {
+        lease_is_minimum_ = true;
         return finish(task, {Answer::Kind::Unsupported},
                       "etcd cannot keep a lock for a minimum time, so a long lease stands in for "
                       "--at-least; that does not work with --value, so omit one of them");
+    }
     Place& place = places_[task.call.lock];
     if (place.acquire != task.call.key || place.state == Place::State::Leaving)
         place = {task.call.key, key_in(queue_of(settings_.prefix, task.call.lock), lease_.id,
@@ -74,6 +76,7 @@ void Translator::on_queue(Task& task, Place& place, const Response& response, Lo
     const std::vector<Entry>& entries = response.entries;
     if (entries.empty() || entries[0].key != place.key || entries[0].created != place.created) {
         place.state = Place::State::Leaving;  // our key is gone, so we queue again
+        task.keep_alive.reset();
         return acquire(task, now);
     }
     if (entries.size() == 1) return grant(task, place, response, now);
@@ -96,10 +99,11 @@ void Translator::on_queue(Task& task, Place& place, const Response& response, Lo
 
 /// Unlike a grant of lockstepd, this one gets only the rest of the session's lease.
 void Translator::grant(Task& task, const Place& place, const Response& response, LocalTime now) {
-    if (task.keep_alive) confirms(*task.keep_alive, response);
+    if (task.keep_alive && !confirms(*task.keep_alive, response) && lease_is_minimum_)
+        return fail(task, {Problem::Unavailable, "etcd's leader has changed during the grant"});
     // The machine takes no grant with less than three fifths of a lease.
     const Duration left = shrink(lease_.length, settings_.drift_bound) - (now - lease_.counts_from);
-    if (left < lease_.length / 8 * 5 && !task.keep_alive)
+    if ((lease_is_minimum_ || left < lease_.length / 8 * 5) && !task.keep_alive)
         return send(task, {.kind = Kind::KeepAlive, .lease = lease_.id}, now);
     // The machine counts from the call's start, and allows for drift only from then on.
     const Duration age = task.began - lease_.counts_from;

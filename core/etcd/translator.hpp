@@ -181,6 +181,9 @@ private:
     std::string cluster_;
     Revision revision_ = 0;  ///< the highest that `cluster_` has shown
     bool is_restored_ = false;
+    /// We have refused a minimum time, so the lease stands in for it, and must begin with the
+    /// grant.
+    bool lease_is_minimum_ = false;
 };
 
 }  // namespace lockstep::etcd

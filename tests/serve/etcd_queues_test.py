@@ -178,6 +178,21 @@ class Queues(unittest.TestCase):
         self.assertTrue(re.match("held by", self.etcd.ctl("watch", "--once", "a").stdout))
         self.etcd.clients_are("a")
 
+    def test_at_least_counts_from_the_grant_after_a_wait(self) -> None:
+        for is_killed in False, True:
+            holder, = self.queue_up("holder")
+            cron = self.etcd.job("a", "cron", "--lease", "6s", "--at-least", "6s", "--wait", "30s")
+            self.etcd.clients_are("a", "holder", "cron")
+            time.sleep(1.4)  # its first renewal is due after 2 s
+            before_grant = time.monotonic()
+            ended(holder)
+            self.assertTrue(line_of(cron))
+            if is_killed:
+                cron.kill()
+            ended(cron)
+            self.assertEqual(self.etcd.ctl("lock", "a", "--", "true").returncode, 0)
+            self.assertGreaterEqual(time.monotonic() - before_grant, 6)
+
 
 if __name__ == "__main__":
     unittest.main()

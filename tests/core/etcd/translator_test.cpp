@@ -147,6 +147,25 @@ TEST_CASE("etcd: a grant renews a lease that is too old for the machine") {
     CHECK((is_of_deposed_leader ? valid_for < seconds(5) : valid_for == seconds(10)));
 }
 
+TEST_CASE("etcd: a lease that stands in for a minimum time begins again after the grant") {
+    Rig rig;
+    rig.start({.verb = Verb::Acquire, .lock = "a", .at_least = seconds(10)});
+    REQUIRE(rig.ending().kind == Result::Unsupported);
+    rig.pass(seconds(1));
+    rig.acquire();
+    rig.show(rig.last.request.key, true);
+    REQUIRE(rig.last.request.kind == Kind::KeepAlive);
+    rig.respond({.term = 3, .has_lease = true});
+    rig.respond({});  // the key is gone, so this keepalive came before the grant
+    const std::string key = rig.last.request.key;
+    rig.show(key, true);
+    REQUIRE(rig.last.request.kind == Kind::KeepAlive);
+    const bool is_of_deposed_leader = GENERATE(false, true);
+    rig.respond({.term = 3, .has_lease = true});
+    rig.respond({.term = is_of_deposed_leader ? 4U : 3U, .entries = {{key, "", 40, 255}}});
+    CHECK(rig.ending().kind == (is_of_deposed_leader ? Result::Unknown : Result::Yes));
+}
+
 TEST_CASE("etcd: a read that hangs ends a long wait, in doubt") {
     Rig rig;
     rig.acquire(seconds(3'600));
