@@ -47,6 +47,16 @@ fault = [
     CHECK_THAT(flowing(calm), Catch::Contains("It needs no fault"));
 }
 
+TEST_CASE("causes: a restore of etcd is named, with and without a higher revision") {
+    const Folder folder;
+    for (const std::string bumps : {"false", "true"}) {
+        const Answer run = folder.lockstep_says(
+            "run etcd-restore-lowers-tokens --set service_settings.bumps_revision=" + bumps);
+        CHECK_THAT(flowing(run), Catch::Contains("an operator restores etcd from a backup") &&
+                                     Catch::Contains("restored etcd from a backup at 20.000"));
+    }
+}
+
 TEST_CASE("causes: a server that message_cost overloads is named, and so is the setting") {
     const Folder folder;
     folder.write("busy.toml", R"(

@@ -1,5 +1,6 @@
 // Explains why two clients relied on the same lock, and why a lease ended too early.
 #include "core/base/format.hpp"
+#include "scenarios/services/etcd/library_scene.hpp"
 #include "sim/fault_traits.hpp"
 #include "tools/repro/explain/telling.hpp"
 
@@ -38,6 +39,31 @@ Rivals rivals_of(const Telling& t) {
         if (!same && believed_at(hold, t.at)) rivals.older = &hold;
     }
     return rivals;
+}
+
+void decide_unasked_release(Telling& t, const HoldTale& hold) {
+    t.decide(hold.freed, fmt::format("frees {}, although {} has not released it",
+                                     t.words.lock(hold.lock), t.name(hold.client)));
+}
+
+/// A restore of etcd ends the grants that are newer than its backup.
+bool blame_etcd_restore(Telling& t, const HoldTale& hold) {
+    if (t.settings.service != "etcd" || hold.freed > t.at) return false;
+    const Duration restored = services::etcd_model::restored_at.in(t.settings);
+    for (Place place = 0; restored.ns > 0 && place < hold.freed; ++place) {
+        const auto* line = std::get_if<MessageLine>(&t.log.at(place).what);
+        if (line == nullptr || line->note != world::NoteKind::Milestone ||
+            t.log.time(place) < sim::SimTime() + restored)
+            continue;
+        if (place < hold.granted) return false;
+        t.pivot = fmt::format("An operator restored etcd from a backup at {}, while {} held {}.",
+                              t.words.when(place), t.name(hold.client), t.words.lock(hold.lock));
+        t.looks_like = "a grant that the backup does not have";
+        t.step(place, Rank::Needed, line->text);
+        decide_unasked_release(t, hold);
+        return true;
+    }
+    return false;
 }
 
 class Belief {
@@ -84,6 +110,7 @@ private:
     }
 
     void why() {
+        if (blame_etcd_restore(t_, older_)) return;
         if (blame_unnoticed_loss(t_, older_, newer_)) return;
         if (older_.granted == nowhere && newer_.granted == nowhere) return unreported();
         const SessionTale* session = log_.session(older_.session);
@@ -276,9 +303,10 @@ void tell_early_end(Telling& t) {
     if (session == nullptr || session->opened == nowhere) {
         tell_evidence(t);
         for (const HoldTale& hold : t.log.holds())
-            if (hold.freed == t.at && t.log.event<events::Released>(t.at) != nullptr)
-                t.decide(t.at, fmt::format("frees {}, although {} has not released it",
-                                           t.words.lock(hold.lock), t.name(hold.client)));
+            if (hold.freed == t.at && t.log.event<events::Released>(t.at) != nullptr) {
+                if (blame_etcd_restore(t, hold)) return;
+                decide_unasked_release(t, hold);
+            }
         if (session != nullptr) {
             const auto later =
                 std::ranges::lower_bound(session->renewals, t.at, {}, &RenewalTale::sent);
