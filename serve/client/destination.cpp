@@ -69,6 +69,9 @@ Result<Destination> destination_of(std::string_view list, TlsFiles tls,
         addresses.erase(at, etcd_scheme.size());
     Result<std::vector<std::string>> servers = parse_servers(addresses, tls);
     if (!servers) return servers.error();
+    if (!tls.for_etcd && !tls.ca.empty() && tls.cert.empty() && tls.key.empty())
+        return failure(
+            "TLS needs all three of --tls-cert, --tls-key and --tls-ca; for etcd, write etcd://");
     Destination destination{std::move(servers).value(), std::move(tls)};
     if (!destination.tls.for_etcd) return destination;
     Result<etcd::Settings> settings = settings_in(options);

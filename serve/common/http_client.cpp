@@ -341,8 +341,17 @@ std::string url_part(CURLU* url, CURLUPart which) {
     return part;
 }
 
+/// What follows one of these in an address may be a password.
+constexpr std::string_view secret_marks = "?#=";
+
+std::string without_secret(std::string_view text) {
+    const std::size_t mark = text.find_first_of(secret_marks);
+    if (mark == std::string_view::npos) return harness::printable(text);
+    return harness::printable(text.substr(0, mark + 1)) + "...";
+}
+
 Result<std::string> parse_server(std::string_view text, const TlsFiles& tls) {
-    const std::string shown = harness::printable(text);
+    const std::string shown = without_secret(text);
     const std::string usual_port = tls.for_etcd ? "2379" : "7400";
     const std::string wanted = tls.any() ? "https" : "http";
     const bool has_scheme = text.find("://") != std::string_view::npos;
@@ -359,8 +368,10 @@ Result<std::string> parse_server(std::string_view text, const TlsFiles& tls) {
                         shown, tls.for_etcd ? "etcd" : wanted, usual_port));
     }
     if (scheme != wanted) {
-        return failure(tls.any() ? shown + " does not use TLS; write https, or omit the TLS files"
-                                 : shown + " uses TLS; add --tls-cert, --tls-key and --tls-ca");
+        if (tls.any())
+            return failure(shown + " does not use TLS; write https, or omit the TLS files");
+        return failure(shown + " uses TLS; add " +
+                       (tls.for_etcd ? "--tls-ca" : "--tls-cert, --tls-key and --tls-ca"));
     }
     const std::string port = part(CURLUPART_PORT);
     return fmt::format("{}://{}:{}", scheme, part(CURLUPART_HOST),
@@ -372,10 +383,10 @@ Result<std::string> parse_server(std::string_view text, const TlsFiles& tls) {
 Result<std::vector<std::string>> parse_servers(std::string_view list, const TlsFiles& tls) {
     // What stands before an @ may be a password, so the message does not show it.
     if (const std::size_t at = list.rfind('@'); at != std::string_view::npos)
-        return failure(
-            fmt::format("the server \"...{}\" is not valid; expected a URL without a user{}",
-                        harness::printable(list.substr(at)),
-                        tls.for_etcd ? ", so use --etcd-user and --etcd-password-file" : ""));
+        return failure(fmt::format(
+            "the server \"...{}\" is not valid; expected a URL without a user{}",
+            list.find_first_of(secret_marks) < at ? "" : without_secret(list.substr(at)),
+            tls.for_etcd ? ", so use --etcd-user and --etcd-password-file" : ""));
     std::vector<std::string> servers;
     for (std::size_t begin = 0; begin <= list.size();) {
         const std::size_t end = std::min(list.find(',', begin), list.size());

@@ -3,6 +3,7 @@
 #include "serve/ctl/failure.hpp"
 #include "serve/ctl/guardian_start.hpp"
 #include "serve/ctl/output.hpp"
+#include "support/text/text.hpp"
 
 #include <CLI/CLI.hpp>
 
@@ -141,10 +142,12 @@ void add_other_commands(CLI::App& app, Options& options) {
     backup.add_flag("--force", options.force, "Overwrite FILE if it exists");
 }
 
-void refuse_for_etcd(const std::string& command) {
-    constexpr std::array<std::pair<std::string_view, std::string_view>, 6> instead = {{
+void refuse_for_etcd(const std::string& command, std::string prefix) {
+    if (prefix.empty()) prefix = etcd::Settings().prefix;
+    if (!prefix.ends_with('/')) prefix += '/';
+    const std::array<std::pair<std::string_view, std::string>, 6> instead = {{
         {"status", "etcdctl endpoint status --cluster"},
-        {"locks", "etcdctl get --prefix lockstep/"},
+        {"locks", "etcdctl get --prefix " + harness::shell_word(prefix)},
         {"release", "etcdctl del KEY, which lets the next holder start at once"},
         {"member", "etcdctl member --help"},
         {"leader", "etcdctl move-leader ID"},
@@ -162,7 +165,7 @@ int run_command(const CLI::App& app, const Options& options) {
     if (app.got_subcommand("lock")) return run_under_lock(options);
     if (!options.command.empty()) throw Failure(Exit::Usage, "only `lock` takes -- COMMAND");
     if (serve::names_etcd(options.servers) && !app.get_subcommands().empty())
-        refuse_for_etcd(app.get_subcommands().front()->get_name());
+        refuse_for_etcd(app.get_subcommands().front()->get_name(), options.etcd.prefix);
     if (app.got_subcommand("status")) return static_cast<int>(show_status(options));
     if (app.got_subcommand("locks"))
         show_locks(options);
@@ -205,6 +208,15 @@ std::string advice_for(const CLI::App& app) {
     return "type: " + command + " --help";
 }
 
+/// CLI11 would repeat the value of an unknown option, which may be a password.
+std::string complaint_in(const CLI::App& app, const CLI::ParseError& error) {
+    for (const std::string& word : app.remaining(true))
+        if (word.starts_with('-'))
+            return "The following argument was not expected: " +
+                   word.substr(0, word.starts_with("--") ? word.find('=') : 2);
+    return error.what();
+}
+
 int run(std::span<char*> arguments) {
     occupy_standard_streams();
     run_if_guardian(arguments);
@@ -213,7 +225,6 @@ int run(std::span<char*> arguments) {
     const auto dashes =
         std::ranges::find_if(arguments, [](std::string_view word) { return word == "--"; });
     if (dashes != arguments.end()) options.command.assign(dashes + 1, arguments.end());
-    // The usual error for an unknown option would repeat the password.
     for (const std::string_view word : std::span(arguments.begin(), dashes)) {
         const std::string_view option = word.substr(0, word.find('='));
         if (option == "--password" || option == "--etcd-password" || option == "--user")
@@ -233,7 +244,7 @@ int run(std::span<char*> arguments) {
         app.parse(static_cast<int>(dashes - arguments.begin()), arguments.data());
     } catch (const CLI::ParseError& error) {
         if (error.get_exit_code() == 0) return app.exit(error);
-        throw Failure(Exit::Usage, std::string(error.what()) + "; " + advice_for(app));
+        throw Failure(Exit::Usage, complaint_in(app, error) + "; " + advice_for(app));
     }
     return run_command(app, options);
 }

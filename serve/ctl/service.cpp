@@ -53,7 +53,8 @@ Reply reply_in(const std::string& server, const serve::HttpAnswer& answer, const
         answer.status == 200 ? member == nullptr || body.contains(member) : is_refusal(body);
     if (!body.is_object() || !is_ours) {
         reply.problem = Problem::Unknown;
-        reply.reason = fmt::format("the answer (status {}) is not from lockstepd", answer.status);
+        reply.reason = fmt::format("the answer (status {}) is not from lockstepd{}", answer.status,
+                                   answer.status == 404 ? "; for etcd, write etcd://" : "");
         return reply;
     }
     if (answer.status != 200) reply.reason = body.at("error").get<std::string>();

@@ -46,6 +46,10 @@ class WithoutServers(Messages):
             self.check(server, 2, "such as etcd://127.0.0.1:2379")
         self.check(f"etcd://worker:{PASSWORD}@127.0.0.1:1", 2, "--etcd-password-file")
         self.check(f"etcds://worker:{PASSWORD}@127.0.0.1:1", 2, "without a user")
+        for rest in "?password=s3cr,s3cr", "?password=s3cr@s3cr", "/password=s3cr", "#s3cr", ",password=s3cr":
+            self.check(f"etcd://127.0.0.1:1{rest}", 2, "is not valid")
+        self.check("etcd://https://127.0.0.1:1", 2, "uses TLS; add --tls-ca\n")
+        self.check(DEAD_URL.replace("http", "https"), 2, "for etcd, write etcd://", LOCKSTEP_TLS_CA="ca.pem")
         self.check(Cluster(self)[0].url.replace("http", "etcd"), 69, "no JSON gateway of etcd")
 
     def test_wrong_options(self) -> None:
@@ -53,6 +57,8 @@ class WithoutServers(Messages):
         self.check(server, 2, "needs both", LOCKSTEP_ETCD_USER=f"worker:{PASSWORD}")
         self.check(server, 2, "cannot read", LOCKSTEP_ETCD_USER="worker", LOCKSTEP_ETCD_PASSWORD_FILE=PASSWORD)
         self.check(server, 2, "no option takes a password", f"--etcd-password={PASSWORD}", "watch", "a")
+        for words in "--etcd-pass=s3cr watch a", "watch a --etcd-pass s3cr", "leader --etcd-pass s3cr", "-ps3cr locks":
+            self.check(server, 2, "not expected: -", *words.split())
         self.check(server, 2, "expected one line", **self.login(""))
         self.check(server, 2, "--tls-ca alone", LOCKSTEP_TLS_CERT="cert.pem")
         self.check(server, 2, "expected at least 100ms", "lock", "a", "--lease", "10ms", "--", "true")
@@ -61,6 +67,8 @@ class WithoutServers(Messages):
         server = DEAD_URL.replace("http", "etcd")
         for command in "status", "locks", "release a --force", "member add 2", "leader 2", "backup -":
             self.check(server, 1, "only `lock` and `watch` work with etcd; type: etcdctl", *command.split())
+        self.check(server, 1, "etcdctl get --prefix lockstep/\n", "locks")
+        self.check(server, 1, "etcdctl get --prefix mine/\n", "--etcd-prefix", "mine", "locks")
         done = run(sys.executable, "-B", "-c", "import lock_client; lock_client.Client()",
                    env=ENVIRONMENT | {"LOCKSTEP_SERVER": server, "PYTHONPATH": str(ROOT / "serve/python")})
         self.assertIn("ValueError: the Python client speaks only the protocol of lockstepd", done.stderr)
@@ -104,6 +112,11 @@ class WithServers(Messages):
         self.check(server, 2, "the lock's name is invalid", "lock", "a\n", "--", "true")
         self.check(server, 2, "--value is invalid", "lock", "a", "--value", "x" * 1025, "--", "true")
         self.check(server, 1, "omit one of them", "lock", "a", "--value", "x", "--at-least", "1s", "--", "true")
+
+    def test_a_forgotten_scheme(self) -> None:
+        server = Etcd(self, 1).urls().removeprefix("etcd://")
+        for command in "lock a -- true", "watch a", "locks":
+            self.check(server, 69, "for etcd, write etcd://", *command.split())
 
     def test_logins(self) -> None:
         etcd = Etcd(self, 1, ("--bcrypt-cost=4",))
