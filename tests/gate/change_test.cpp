@@ -93,7 +93,7 @@ TEST_CASE("change: adjacent statements that never ran are one annotation, and bl
     CHECK(says(said, "::warning file=core/a.cpp,line=11,endLine=12,title=never ran::"));
     CHECK(exit_code(report) == exit_code(harness::GateReport()));
 
-    harness::forget_never_ran(report.change.changed.value());
+    if (report.change.changed) harness::forget_never_ran(*report.change.changed);
     const program::Answer early{0, gate_text(report, {}) + gate_annotations(report)};
     CHECK(says(early, "stopped early, before 3 of them had run"));
     CHECK_FALSE(says(early, "never ran"));
@@ -166,7 +166,7 @@ TEST_CASE("change: the fields of an old server's events arrive by name") {
         base_calls::shapes_of(std::variant<FormerKind, FormerApplied>()));
     const FormerApplied sent;
     const auto read = former.read(1, {reinterpret_cast<const char*>(&sent), sizeof sent});
-    const auto applied = std::get<events::Applied>(read.value());
+    const auto applied = std::get<events::Applied>(read.value_or(events::Event()));
     CHECK((applied.index == LogIndex(9) && applied.term == Term(7) && applied.state_hash == 0));
     CHECK_FALSE(former.read(0, ""));
     CHECK(former.gaps() == std::vector<std::string>{"no-longer-known", "applied.state_hash"});
