@@ -14,7 +14,7 @@ base_calls::Part lockstep_own_request() {
         if (in.word() != 0) {
             config.server.ttl_min = milliseconds(1);
             config.server.ttl_max = node::longest_lease;
-            config.wait_max = seconds(7 * 86'400);  // the most that --wait-max takes
+            config.wait_max = seconds(604'800);  // the most that --wait-max takes
         }
         node::Request request{in.text(), in.text(), in.text(), in.text()};
         const std::string_view named = in.text();
