@@ -12,12 +12,13 @@ TEST_CASE("lease-choice: ten minutes of log give the usual lease", "[long]") {
     const std::string log = "--pauses gc-ten-minutes.log ";
     for (const std::string now : {"15s/10s/2s", "137s/107s/26s", "8s/5s/1s"}) {
         const Advice advice = cases.lease(fmt::format("{}--emit kubernetes --now {}", log, now));
-        CHECK(advice.lease_s() == 15);
-        CHECK_FALSE(advice.keeps());  // 15/12/2 s is better than 15/10/2 s, and nowhere worse
+        // OpenShift's times leave 4 s for a reply, which takes a longer lease.
+        CHECK(advice.lease_s() == (now == "137s/107s/26s" ? 20 : 15));
+        CHECK(advice.keeps() == (now == "15s/10s/2s"));
         CHECK_FALSE(advice.is_supported());
         CHECK(advice.says("unless you must survive pauses or outages"));
         CHECK(advice.says("Too little data to be sure: a log covers only 10 min. A log of"));
-        CHECK(advice.says("leaseDuration") == (now != "137s/107s/26s"));
+        CHECK(advice.says("leaseDuration") == (now == "8s/5s/1s"));
     }
     CHECK(cases.lease(log + "--preset kubernetes --now 15s/10s/2s --deploys 2/day --loss-cost 10m")
               .lease_s() >= 10);
@@ -401,7 +402,7 @@ TEST_CASE("lease-choice: a target for short outages does not make longer ones fr
 TEST_CASE("lease-choice: a long span does not keep the search from short leases", "[long]") {
     const Advice advice = Cases().lease(
         "--pauses '1/day x 100ms' --outages 0 --crashes 5/day --loss-cost 10s --span 540d "
-        "--preset kubernetes --now 15s/10s/2s");
+        "--preset kubernetes");
     CHECK(advice.lease_s() < 10);
 }
 

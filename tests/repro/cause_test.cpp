@@ -151,8 +151,8 @@ TEST_CASE("cause: shrinking keeps the cause", "[long]") {
         const Shrunk shrunk = shrink(scenario, seed, why);
         return to_string(CauseFinder(shrunk.scenario, shrunk.seed).cause_of(why).value());
     };
-    // If any cause will do, a simpler bug takes its place.
-    CHECK(shrunk_to() == "server-restart");
+    // A simpler bug, which needs only a restart, must not take its place.
+    CHECK(shrunk_to() == "failover");
     why.cause = CauseFinder(scenario, seed).cause_of(why);
     CHECK(shrunk_to() == "failover");
 }

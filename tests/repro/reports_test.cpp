@@ -77,8 +77,8 @@ limits.waiters = ["50..60"]
 
 TEST_CASE("reports: a setting that does not mend the repro may mend the original", "[long]") {
     const Examples in;
-    in.expect("shrink shrink-loses-quorum.toml --seed 14 --out r.toml", 0, {"3 servers to 2"});
-    in.expect("replay r.toml --set service_settings.leaves_silent_server=true", 1,
+    // This repro has only two of the original's three servers.
+    in.expect("replay two-servers-0.9.0.toml --set service_settings.leaves_silent_server=true", 1,
               {"but the original scenario passes"});
 }
 
