@@ -59,7 +59,7 @@ TEST_CASE("repair: an old repro fails again, even if its release named another c
 
 TEST_CASE("repair: two leaders of Redis are named as the cause", "[long]") {
     const Folder folder;
-    answers(folder.lockstep_says("shrink redis-failover-trouble --seed 3 --property BELIEF-1 "
+    answers(folder.lockstep_says("shrink redis-failover-trouble --seed 321 --property BELIEF-1 "
                                  "--set service_settings.appendfsync=everysec "
                                  "--set service_settings.wait_for_replicas=1"),
             0, {"(failover)", "two leaders that each granted the lock"});
