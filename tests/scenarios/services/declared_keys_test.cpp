@@ -62,6 +62,13 @@ const std::map<std::string, std::string>& companions() {
         {"adversary:lease.hold_max", "layer=server"},
         {"length_of_record", "other_length=25s"},
         {"table_bytes", "layer=node"},
+        {"etcd:observes", "client=library"},
+        {"etcd:cancels", "client=library"},
+        {"etcd:compacts", "client=library"},
+        {"etcd:login_lasts", "client=library"},
+        {"etcd:key_deleted_at", "client=library"},
+        {"etcd:restored_at", "client=library"},
+        {"etcd:bumps_revision", "client=library restored_at=5s"},
         {"colliding_names", "cluster.locks=3"}};
     return all;
 }
@@ -72,6 +79,7 @@ const std::map<std::string, std::string>& exceptions() {
         {"adversary:moves", "it holds the moves of a repro; the tests of repros play them"},
         {"lockstepd:upgrade", "it needs a base; tests/gate/upgrades_test.py has one"},
         {"lockstepd:versions", "it needs a base, too"},
+        {"lockstepd:both_sides", "it needs a base, too"},
         {"lockstepd:base", "it only names the commit that a repro needs"},
         {"kubernetes:renewal_compares",
          "it needs a leader that renews after it has seen its successor, which these runs lack"}};
