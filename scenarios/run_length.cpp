@@ -173,7 +173,7 @@ Duration time_for_checks(const Scenario& scenario) {
     if (workload.served_within)
         needed = scenario.lease.ttl.max + longest_rest(workload) + *workload.served_within +
                  scenario.run.slack;
-    // The work may stop as late as that, too. The workload's own times do not count.
+    // The run must last long enough to miss `work_within` after a lease and one whole turn.
     if (workload.work_within)
         needed = std::max(needed, scenario.lease.ttl.max + longest_rest(workload) +
                                       longest_delay_after_tick(workload) + longest_work(workload) +

@@ -63,7 +63,7 @@ public:
     void close();
     /// True while wait() has connections to look after.
     bool has_open_calls() const;
-    /// What the user should know, although no call has failed.
+    /// Returns and clears the warnings for the user. They do not mean that a call has failed.
     std::vector<std::string> take_warnings();
 
     Trouble trouble;  ///< the last answer that was no success

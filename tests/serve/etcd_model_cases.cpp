@@ -55,7 +55,7 @@ public:
         last_revision_ = real.revision;
     }
 
-    /// Each kind of request, and whether it has found or made something.
+    /// The kinds of request that were sent, each with whether it found or made something.
     std::set<std::pair<Kind, bool>> seen;
 
 private:

@@ -30,8 +30,8 @@ public:
     /// True if each group has had the same leader, and nothing has gone wrong, from well before
     /// this time until now.
     bool healthy_since(sim::SimTime time) const;
-    /// Returns the latest time before which all that faults held back has arrived. Messages that
-    /// are late by chance do not stop this time from advancing.
+    /// Returns the end of the last break between faults. Each message that was sent before then
+    /// has arrived or is lost. A message that is late by chance does not end a break.
     sim::SimTime flushed_until(sim::SimTime now) const;
     /// When the cluster has had `span` of calm since `from`, also between faults, if it stays as it
     /// is. The first `lost` of each calm stretch do not count.

@@ -66,7 +66,7 @@ Moves guessed(Moves moves, std::uint32_t servers, Prng& prng) {
 void with_smaller_cluster(Candidates& to) {
     for (const auto count :
          {&scenario::Cluster::servers, &scenario::Cluster::clients, &scenario::Cluster::locks}) {
-        // Callers over HTTP cost no move, and one name for all of them would only confuse.
+        // Fewer HTTP callers would save no move, and the story could not tell them apart.
         if (count == &scenario::Cluster::clients &&
             scenario::value_of(to.origin(), "service_settings.layer") == "node")
             continue;
