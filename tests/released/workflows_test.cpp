@@ -164,6 +164,6 @@ TEST_CASE("workflows: main and red gates fill the cache of pull requests") {
 }  // namespace lockstep::test::workflows
 #else
 TEST_CASE("workflows: are not run without yaml-cpp") {
-    skipped("install yaml-cpp to run the workflows of examples/ci");
+    lockstep::test::skipped("install yaml-cpp to run the workflows of examples/ci");
 }
 #endif
