@@ -6,7 +6,7 @@ from typing import Optional
 from checkout import ROOT
 from real_cluster import Failure
 
-RELEASE = "aa7eb62"
+RELEASE = "d256bdf"
 PROGRAMS = ("lockstepd", "lockstepctl")
 
 

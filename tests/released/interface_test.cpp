@@ -15,12 +15,15 @@
 #include <fstream>
 #include <iterator>
 #include <set>
+#include <span>
 #include <sstream>
 #include <string>
 #include <vector>
 
 namespace lockstep::test::released {
 namespace {
+
+constexpr auto with_lists = std::span(releases).first(10);
 
 std::vector<std::string> words_in(const std::string& line) {
     std::istringstream in(line);
@@ -53,7 +56,7 @@ std::string value_in(const scenario::Scenario& repro, const std::string& key) {
 }  // namespace
 
 TEST_CASE("released: each command still has its options") {
-    for (const char* release : releases)
+    for (const char* release : with_lists)
         for (const std::string& line : Stored(release).lines_of("options.txt")) {
             const auto words = words_in(line);
             const std::string help = program::lockstep_says(words.front() + " --help").out;
@@ -77,7 +80,7 @@ TEST_CASE("released: the hidden options of lease work") {
 }
 
 TEST_CASE("released: each command still writes its JSON keys") {
-    for (const char* release : releases) {
+    for (const char* release : with_lists) {
         const Stored files(release);
         std::string command;
         std::set<std::string> keys;
@@ -99,7 +102,7 @@ TEST_CASE("released: each command still writes its JSON keys") {
 
 TEST_CASE("released: a setting that a repro does not name has the value of the repro's release") {
     harness::add_built_in("lockstepd", services::make_lockstepd, services::lockstepd_face());
-    for (const char* release : releases) {
+    for (const char* release : with_lists) {
         const Stored files(release);
         const std::string whole = files.read("repro.toml");
         const std::string note = whole.substr(whole.find("[repro]"));
@@ -161,7 +164,7 @@ TEST_CASE("released: each header of a release has its line in cmake/headers.txt"
     std::ifstream list(std::string(places::source_dir) + "/cmake/headers.txt");
     for (std::string line; std::getline(list, line);)
         installed.insert(line.substr(0, line.find(' ')));
-    for (const char* release : releases)
+    for (const char* release : with_lists)
         for (const std::string& header : Stored(release).lines_of("headers.txt")) {
             INFO(release << ": " << header);
             CHECK(installed.contains(header));

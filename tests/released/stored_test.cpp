@@ -106,6 +106,12 @@ TEST_CASE("released: repros of 0.9.0 keep the cost of messages and the connectio
         CHECK_FALSE(says(files.expect("replay " + repro, 1, "FAILS AGAIN"), "edited"));
 }
 
+TEST_CASE("released: repros of 0.10.0 open, also one that it has accepted from 0.9.0") {
+    const Stored files("d256bdf");
+    for (const std::string repro : {"repro-cost.toml", "repro-model.toml", "repro-accepted.toml"})
+        CHECK_FALSE(says(files.expect("replay " + repro, 1, "FAILS AGAIN"), "edited"));
+}
+
 TEST_CASE("released: the repro of a mixed run names the base that it needs") {
     Stored("aa7eb62").expect("replay repro-mixed.toml", 2, "script/gate 5c372e762928 --exec");
 }
@@ -141,14 +147,16 @@ TEST_CASE("released: a repro of real programs fails again") {
         skipped("install redis-server to replay repro-live.toml");
         return;
     }
-    for (const char* release : {"a2db2d0", "a9e7d30", "a51ab00", "f9dc364", "5c372e7", "aa7eb62"})
+    for (const char* release :
+         {"a2db2d0", "a9e7d30", "a51ab00", "f9dc364", "5c372e7", "aa7eb62", "d256bdf"})
         CHECK_FALSE(
             says(Stored(release).expect("replay repro-live.toml", 1, "FAILS AGAIN"), "edited"));
     for (const char* release : since_0_6)
         Stored(release).expect("replay repro-verify.toml", 1, "FAILS AGAIN");
-    for (const char* release : {"5c372e7", "aa7eb62"})
+    for (const char* release : {"5c372e7", "aa7eb62", "d256bdf"})
         Stored(release).expect("replay repro-verify-outage.toml", 1, "FAILS AGAIN");
-    Stored("aa7eb62").expect("replay repro-verify-vanish.toml", 1, "FAILS AGAIN");
+    for (const char* release : {"aa7eb62", "d256bdf"})
+        Stored(release).expect("replay repro-verify-vanish.toml", 1, "FAILS AGAIN");
 }
 
 TEST_CASE("released: shards of verify merge") {
