@@ -14,6 +14,7 @@ namespace {
 constexpr std::uint64_t sync_luck = purpose("disk/sync");
 constexpr std::uint64_t loss_luck = purpose("disk/loss");
 constexpr std::uint64_t sector_luck = purpose("disk/sectors");
+constexpr std::uint64_t block_luck = purpose("disk/block");
 constexpr std::uint64_t eviction_luck = purpose("disk/eviction");
 constexpr std::uint64_t sector_size = 512;
 
@@ -92,11 +93,18 @@ bool Disk::append(std::string_view file, std::span<const std::byte> bytes) {
     if (full_ > 0) return false;
     File& to = file_of(inode(file));
     if (!bytes.empty()) {
-        to.pending.emplace_back().before = to.bytes.size();
+        to.pending.push_back({to.bytes.size(), {}, block_size_});
         to.bytes.insert(to.bytes.end(), bytes.begin(), bytes.end());
     }
     if (world_.disks_traced()) done_with(DiskOperation::Append);
     return true;
+}
+
+bool Disk::overwrite(std::string_view file, std::span<const std::byte> bytes) {
+    if (full_ > 0) return false;
+    if (File& to = file_of(inode(file)); !to.bytes.empty())
+        to.pending.push_back({to.bytes.size(), std::exchange(to.bytes, {})});
+    return append(file, bytes);
 }
 
 void Disk::install(std::string_view file, std::span<const std::byte> bytes) {
@@ -111,7 +119,8 @@ void Disk::truncate(std::string_view file, std::uint64_t size) {
     LOCKSTEP_ASSERT(size <= before, "truncation of {} from {} to {}", file, before, size);
     if (size < before) {
         const auto from = cut.bytes.begin() + static_cast<std::ptrdiff_t>(size);
-        cut.pending.push_back({before, std::vector<std::byte>(from, cut.bytes.end())});
+        cut.pending.push_back({before, std::vector<std::byte>(from, cut.bytes.end()),
+                               block_size_ > 0 && size % block_size_ > 0 ? block_size_ : 0});
         cut.bytes.erase(from, cut.bytes.end());
     }
     if (world_.disks_traced()) done_with(DiskOperation::Truncate);
@@ -333,20 +342,24 @@ void Disk::lose_power() {
                ((syncs.ends <= now && stalls_ == 0) || by_luck);
     };
     for (auto& [number, file] : inodes_) {
-        Prng own(world_.luck(loss_luck, owner_.value, file.name_hash ^ spread(number),
-                             static_cast<std::uint64_t>(now.ns)));
+        const auto luck_of = [&, name = file.name_hash ^ spread(number)](std::uint64_t what) {
+            return Prng(world_.luck(what, owner_.value, name, static_cast<std::uint64_t>(now.ns)));
+        };
+        Prng own = luck_of(loss_luck);
         if (happened(file.syncs, own)) make_durable(number, file.syncs.covers);
         const std::uint64_t kept = own.below(file.pending.size() + 1);
+        const std::uint64_t durable = durable_size(file);
+        const Range block = block_in_flight(file);
+        const bool lied = file.syncs.lied > file.first_pending;
         if (file.forsaken) {
             lose_writes(file, 0, nullptr);
-            continue;
+        } else {
+            lose_writes(file, kept, &own);
+            Prng sectors = luck_of(sector_luck);
+            if (lose_sectors(file, durable, sectors) && lied) took_confirmed_ = true;
         }
-        const std::uint64_t durable = durable_size(file);
-        const bool lied = file.syncs.lied > file.first_pending;
-        lose_writes(file, kept, &own);
-        Prng sectors(world_.luck(sector_luck, owner_.value, file.name_hash ^ spread(number),
-                                 static_cast<std::uint64_t>(now.ns)));
-        if (lose_sectors(file, durable, sectors) && lied) took_confirmed_ = true;
+        Prng tearing = luck_of(block_luck);
+        if (tear_block(file, block, tearing) && lied) took_confirmed_ = true;
     }
     if (happened(directory_, luck)) make_durable(directory, directory_.covers);
     names_forsaken_ = false;
@@ -404,6 +417,29 @@ void Disk::tear(File& file, std::span<const std::byte> lost, Prng& luck) {
         file.bytes.push_back(way == Zeros ? std::byte{0} : static_cast<std::byte>(luck.below(256)));
 }
 
+/// The first block that a write which is not durable may tear. Later blocks have no durable bytes.
+Disk::Range Disk::block_in_flight(const File& file) {
+    Range first;
+    for (const Write& write : file.pending) {
+        if (write.block_size == 0) continue;
+        const std::uint64_t place = write.before - write.cut.size();
+        const std::uint64_t from = place - place % write.block_size;
+        if (first.to == 0 || from < first.from) first = {from, from + write.block_size};
+    }
+    return first;
+}
+
+/// Returns true if it has destroyed the block.
+bool Disk::tear_block(File& file, Range block, Prng& luck) {
+    enum : std::uint64_t { Zeros, Garbage, Ways = 4 };
+    const std::uint64_t to = std::min<std::uint64_t>(block.to, file.bytes.size());
+    const std::uint64_t way = luck.below(Ways);
+    if (block.from >= to || way > Garbage) return false;
+    for (std::uint64_t i = block.from; i < to; ++i)
+        file.bytes[i] = way == Zeros ? std::byte{0} : static_cast<std::byte>(luck.below(256));
+    return true;
+}
+
 /// Replaces some sectors that were not durable by zeros, as if they had never been written. Keeps
 /// the last sector. Returns true if a sector was lost.
 bool Disk::lose_sectors(File& file, std::uint64_t durable, Prng& luck) {
@@ -454,6 +490,9 @@ std::optional<std::vector<std::byte>> Disk::durable_content(std::string_view nam
         else
             bytes.insert(bytes.end(), write->cut.begin(), write->cut.end());
     }
+    const Range block = block_in_flight(file);
+    for (std::uint64_t i = block.from; i < std::min<std::uint64_t>(block.to, bytes.size()); ++i)
+        bytes[i] = std::byte{0};
     return bytes;
 }
 

@@ -32,8 +32,8 @@ struct DiskModel {
 enum class DiskOperation : std::uint32_t { Append, Sync, Rename, SyncDir, Truncate };
 
 /// The files of one process. They survive its crashes. Files are append-only and have a volatile
-/// cache. They can be truncated and atomically renamed. Reads see the cache and take no time,
-/// because only recovery reads.
+/// cache. They can be truncated, overwritten and atomically renamed. Reads see the cache and take
+/// no time, because only recovery reads.
 ///
 /// Power loss. Each file keeps all durable writes, and a random number of the other writes, oldest
 /// first. Part of the first lost write may remain, followed by nothing, by zeros or by garbage up
@@ -44,6 +44,10 @@ enum class DiskOperation : std::uint32_t { Append, Sync, Rename, SyncDir, Trunca
 /// whose writes are creations, renames and removals. A sync of a file also makes its creation
 /// durable, together with all earlier changes of the directory. Otherwise only sync_dir makes a
 /// rename durable.
+///
+/// Torn blocks. After `tear_blocks`, a write rewrites the whole block in which it begins, as on a
+/// real disk. A power loss may then replace that block by zeros or garbage, including its durable
+/// bytes. This breaks no assumption: the process needs another copy of these bytes.
 ///
 /// Syncs. Each file has one sync at the device at a time. All syncs that are requested during this
 /// sync share the next sync, as in group commit. The next sync covers everything that was written
@@ -81,6 +85,8 @@ public:
 
     /// Creates the file if it does not exist. Returns false and does nothing if the disk is full.
     bool append(std::string_view file, std::span<const std::byte> bytes);
+    /// Like a truncation to zero bytes and an append, so a power loss may leave neither content.
+    bool overwrite(std::string_view file, std::span<const std::byte> bytes);
     /// Creates a file atomically: until its first sync, a power loss leaves all of it or no file.
     void install(std::string_view file, std::span<const std::byte> bytes);
     /// The file must exist and have at least `size` bytes.
@@ -96,6 +102,8 @@ public:
     /// From now on, the cache may keep what a failed sync of this file has lost, also across
     /// restarts (see above). The file must exist, and keeps this property when it is renamed.
     void outlive_process(std::string_view file);
+    /// Later writes may tear a block of this size (see above). Zero, the default, turns that off.
+    void tear_blocks(std::uint64_t size) { block_size_ = size; }
 
     // For the world and for faults.
     void set_model(const DiskModel& model) { model_ = model; }
@@ -129,7 +137,8 @@ public:
     /// Returns how many bytes survive any power loss. While no truncation is pending, these are the
     /// first bytes of the file.
     std::uint64_t durable_size(std::string_view file) const;
-    /// Returns the content that is left if a power loss now undoes every write that is not durable.
+    /// Returns the content that is left if a power loss now undoes every write that is not durable,
+    /// and fills each block that it may tear with zeros.
     /// Returns std::nullopt if the disk fails or lies, because the content is then uncertain.
     std::optional<std::vector<std::byte>> durable_content(std::string_view file) const;
 
@@ -153,6 +162,7 @@ private:
     struct Write {
         std::uint64_t before;
         std::vector<std::byte> cut;
+        std::uint64_t block_size = 0;  ///< zero if it tears no block
     };
     struct File {
         std::vector<std::byte> bytes;
@@ -171,6 +181,10 @@ private:
         std::string to;      ///< Rename: new name
         Inode file;          ///< the created, removed or renamed file
         Inode replaced = 0;  ///< Rename: the file that `to` named before, or zero
+    };
+    struct Range {
+        std::uint64_t from = 0;
+        std::uint64_t to = 0;
     };
     static constexpr Inode directory = 0;
 
@@ -196,6 +210,8 @@ private:
     void lose_forsaken();
     void lose_writes(File& file, std::uint64_t kept, Prng* tearing);
     void tear(File& file, std::span<const std::byte> lost, Prng& luck);
+    static Range block_in_flight(const File& file);
+    static bool tear_block(File& file, Range block, Prng& luck);
     static bool lose_sectors(File& file, std::uint64_t durable, Prng& luck);
     static void undo(const Change& change, Names& names);
     void forget_syncs(CrashKind how);
@@ -204,6 +220,7 @@ private:
     World& world_;
     ProcessId owner_;
     DiskModel model_;
+    std::uint64_t block_size_ = 0;
     std::uint32_t stalls_ = 0;
     Duration slower_;
     std::uint32_t failing_ = 0;

@@ -50,10 +50,6 @@ Order read_order(Reader& in) {
     return order;
 }
 
-bool is_extended_order(std::span<const std::byte> bytes) {
-    return !bytes.empty() && bytes.front() == std::byte{extended_order_mark};
-}
-
 [[gnu::flatten]] std::optional<Order> decode_order(std::span<const std::byte> bytes) {
     Reader in(bytes);
     Order order = read_order(in);

@@ -52,8 +52,6 @@ struct Order {
 void encode(const Order& order, Writer& out);
 /// Fails `in` unless it begins with an order.
 Order read_order(Reader& in);
-/// Looks only at the first byte of an entry's command.
-bool is_extended_order(std::span<const std::byte> bytes);
 /// Accepts any bytes.
 std::optional<Order> decode_order(std::span<const std::byte> bytes);
 

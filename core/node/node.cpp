@@ -357,12 +357,6 @@ bool Node::is_upgraded() const {
     return parts_->releases.is_upgraded();
 }
 
-bool Node::has_extended_log() const {
-    return std::ranges::any_of(parts_->groups, [](const Parts::Group& group) {
-        return group.server.table().callers().has_had_extras();
-    });
-}
-
 std::uint64_t Node::key_of(CallId call) const {
     return parts_->gateway.key_of(call);
 }

@@ -53,8 +53,6 @@ public:
     Duration quiet_for(LocalTime now) const;
     /// True if all members are known to run release 0.4.0 or later. See Config::was_upgraded.
     bool is_upgraded() const;
-    /// True if releases before 0.4.0 cannot read what this member has stored.
-    bool has_extended_log() const;
     /// The lock::Order::key in the log entries of an open call, or zero if the call is answered.
     std::uint64_t key_of(CallId call) const;
     std::size_t open_calls() const;  ///< including those that wait

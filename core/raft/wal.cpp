@@ -406,6 +406,11 @@ Recovery recover_own(std::span<const std::byte> file, const Identity& own) {
     return {{}, 0, false, true, "the file is not this replica's log", {}, "the log file " + wrong};
 }
 
+std::optional<std::uint64_t> first_checksum(std::span<const std::byte> file) {
+    if (!record_at(file)) return std::nullopt;
+    return Reader(file.subspan(4 + 4)).u64();
+}
+
 Promises promises(std::span<const std::byte> file) {
     Assembler assembler;
     if (read(file, assembler).refused) return {{}, {}, {}, true};

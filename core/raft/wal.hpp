@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -34,6 +35,9 @@
 /// truncates the file at the damaged record. Exception: a later valid record says that the damaged
 /// part was durable. Then the disk has lost durable data. The replica must not start, because it
 /// may have sent a vote or an acknowledgement that relied on this data.
+///
+/// An append must not destroy the synced records in the file's last block. core/raft/log_end.hpp
+/// says how LogFile keeps them safe.
 ///
 /// If the data of the last sync is damaged, the replica cannot know that it was durable, and
 /// truncates the file. A snapshot cannot be lost in this way, because a rewritten file without its
@@ -86,6 +90,10 @@ Recovery recover(std::span<const std::byte> file);
 Recovery recover_created(std::span<const std::byte> file);
 /// Like recover_created, but also refuses a file of another cluster, group or member.
 Recovery recover_own(std::span<const std::byte> file, const Identity& own);
+
+/// The checksum of the file's first record, if that is intact. A Head's checksum covers the salt,
+/// so it tells the file from those that it has replaced.
+std::optional<std::uint64_t> first_checksum(std::span<const std::byte> file);
 
 /// What a replica may have promised to others: its vote, and how far its log goes.
 struct Promises {

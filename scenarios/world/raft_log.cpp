@@ -19,6 +19,8 @@ namespace {
 constexpr std::uint32_t first_look = 8;
 constexpr std::uint32_t last_look = 32;
 constexpr std::uint64_t short_log = 16'384;  ///< bytes
+/// Real blocks have 4 KiB. Smaller ones are quicker to copy, and short logs fill more of them.
+constexpr std::size_t simulated_block = 512;
 
 }  // namespace
 
@@ -34,10 +36,12 @@ public:
 
     void open(std::optional<raft::Stored> first);
     void write(std::span<const raft::Persist> requests);
+    std::optional<std::vector<std::byte>> durable_log();
 
     raft::LogFile log;
     std::function<void(raft::Stored)> ready;
-    bool caches_lost_writes = true;
+    std::function<void()> closed;
+    bool ideal = false;
     audit::LogAudit* audit = nullptr;
     Recorder* recorder = nullptr;  ///< for the objections of `audit`
 
@@ -50,12 +54,20 @@ private:
     void install(const std::string& file, std::span<const std::byte> bytes) override {
         disk().install(file, bytes);
         if (audit != nullptr) audit->on_append(file, bytes, 0);
-        if (caches_lost_writes) disk().outlive_process(file);
+        if (!ideal) disk().outlive_process(file);
     }
-    bool may_cache_lost_writes() const override { return caches_lost_writes; }
+    std::size_t block_size() const override { return simulated_block; }
+    bool is_ideal() const override { return ideal; }
     std::uint64_t size(const std::string& file) override { return disk().size(file); }
     bool append(const std::string& file, std::span<const std::byte> bytes) override {
-        return audit != nullptr ? append_audited(file, bytes) : disk().append(file, bytes);
+        if (!disk().append(file, bytes)) return false;
+        if (audit != nullptr && file != log.name()) audit->on_append(file, bytes, 0);
+        return true;
+    }
+    bool overwrite(const std::string& file, std::span<const std::byte> bytes) override {
+        if (!disk().overwrite(file, bytes)) return false;
+        if (bytes.empty()) disk().outlive_process(file);
+        return true;
     }
     void truncate(const std::string& file, std::uint64_t size) override {
         disk().truncate(file, size);
@@ -72,7 +84,7 @@ private:
         if (audit != nullptr) audit->on_remove(file);
     }
     void sync(const std::string& file, Sync purpose) override {
-        if (purpose != Sync::Appended && caches_lost_writes) disk().outlive_process(file);
+        if (purpose != Sync::Appended && !ideal) disk().outlive_process(file);
         if (audit != nullptr && purpose == Sync::Appended) return sync_audited(file);
         // With a third capture, std::function would allocate.
         disk().sync(file, [this, purpose](bool ok) { log.on_synced(purpose, ok); });
@@ -83,16 +95,22 @@ private:
 
     void on_opened(raft::Stored stored) override { std::exchange(ready, {})(std::move(stored)); }
     void on_durable(PersistId id, bool rewritten) override;
+    void on_records(std::span<const std::byte> bytes) override {
+        if (audit != nullptr) audit->on_append(log.name(), bytes, witnessed_);
+    }
+    void on_closed() override {
+        look_at_disk();
+        std::exchange(closed, {})();
+    }
     void on_event(const events::Event& event) override;
     void on_failed() override { process_.fail(); }
     std::uint64_t life() override { return process_.life(); }
 
     // If these were inlined, each append or sync would be slower, also where they are not called.
-    [[gnu::noinline]] bool append_audited(const std::string& file,
-                                          std::span<const std::byte> bytes);
     [[gnu::noinline]] void sync_audited(const std::string& file);
     [[gnu::noinline]] void look_at_disk();
     bool refuses_gap(std::span<const std::byte> durable);
+    std::vector<std::byte> whole_log();
 
     sim::Process& process_;
     const Report report_;
@@ -106,20 +124,37 @@ private:
 };
 
 void RaftLog::Adapter::open(std::optional<raft::Stored> first) {
+    disk().tear_blocks(ideal ? 0 : simulated_block);
     if (audit == nullptr) return log.open(std::move(first));
     if (!exists(log.name())) {
         audit->on_missing();
         return log.open(std::move(first));
     }
-    audit->on_read(log.name(), read(log.name()));
-    kept_ = size(log.name());
+    const std::vector<std::byte> found = whole_log();
+    audit->on_read(log.name(), found);
+    kept_ = found.size();
     log.open(std::move(first));
     always_audited(*recorder, Judge::Audits, process_.id(), [this] {
         if (kept_)
             audit->check_start(*kept_);
         else
-            audit->check_refusal(read(log.name()));
+            audit->check_refusal(whole_log());
     });
+}
+
+std::vector<std::byte> RaftLog::Adapter::whole_log() {
+    std::vector<std::byte> content = read(log.name());
+    raft::apply_tail(read(log.tail_name()), content);
+    return content;
+}
+
+/// What the worst power loss would leave of the log now, unless that is uncertain.
+std::optional<std::vector<std::byte>> RaftLog::Adapter::durable_log() {
+    auto content = disk().durable_content(log.name());
+    const auto tail = disk().durable_content(log.tail_name());
+    if (!content || !tail) return std::nullopt;
+    raft::apply_tail(*tail, *content);
+    return content;
 }
 
 void RaftLog::Adapter::on_event(const events::Event& event) {
@@ -128,7 +163,7 @@ void RaftLog::Adapter::on_event(const events::Event& event) {
     report_(event);
 }
 
-/// Only records that reach the disk during this call count as witnesses. A record that waits for a
+/// Only records that join the log during this call count as witnesses. A record that waits for a
 /// rewrite is encoded now and appended later, so it does not show the syncs in between.
 void RaftLog::Adapter::write(std::span<const raft::Persist> requests) {
     witnessed_ = synced_;
@@ -136,14 +171,8 @@ void RaftLog::Adapter::write(std::span<const raft::Persist> requests) {
     witnessed_ = 0;
 }
 
-bool RaftLog::Adapter::append_audited(const std::string& file, std::span<const std::byte> bytes) {
-    if (!disk().append(file, bytes)) return false;
-    audit->on_append(file, bytes, file == log.name() ? witnessed_ : 0);
-    return true;
-}
-
 void RaftLog::Adapter::sync_audited(const std::string& file) {
-    disk().sync(file, [this, bytes = size(file), renames = renames_](bool ok) {
+    disk().sync(file, [this, bytes = log.size(), renames = renames_](bool ok) {
         if (ok && renames == renames_) synced_ = bytes;  // unless the file has been replaced
         log.on_synced(Sync::Appended, ok);
     });
@@ -160,7 +189,7 @@ void RaftLog::Adapter::on_durable(PersistId id, bool rewritten) {
 /// Reports what the server would recover from the disk now. This catches a server that answers
 /// before its data is durable, without a crash at the right moment.
 void RaftLog::Adapter::look_at_disk() {
-    const auto content = disk().durable_content(log.name());
+    const auto content = durable_log();
     if (!content || log.failed()) return;
     const raft::wal::Promises found = raft::wal::promises(*content);
     report_(events::WouldRecover{found.hard.term, found.hard.vote, found.last_index,
@@ -169,9 +198,9 @@ void RaftLog::Adapter::look_at_disk() {
 
 /// A power loss may keep a later page of the unsynced records, and lose an earlier one.
 bool RaftLog::Adapter::refuses_gap(std::span<const std::byte> durable) {
-    if (syncs_ != first_look || log.rewriting() || disk().size(log.name()) <= durable.size())
-        return false;
-    std::vector<std::byte> file = disk().read(log.name());
+    if (syncs_ != first_look || log.rewriting() || log.size() <= durable.size()) return false;
+    std::vector<std::byte> file = whole_log();
+    if (file.size() <= durable.size()) return false;
     if (!std::ranges::equal(durable, std::span(file).first(durable.size()))) return false;
     file[durable.size()] = ~file[durable.size()];
     return raft::wal::promises(file).refused;
@@ -189,8 +218,8 @@ void RaftLog::audit_with(audit::LogAudit& audit, Recorder& recorder) {
     adapter_->recorder = &recorder;
 }
 
-void RaftLog::forget_lost_writes() {
-    adapter_->caches_lost_writes = false;
+void RaftLog::use_ideal_disk() {
+    adapter_->ideal = true;
 }
 
 void RaftLog::open(std::function<void(raft::Stored)> ready) {
@@ -202,8 +231,15 @@ void RaftLog::open(std::function<void(raft::Stored)> ready, std::optional<raft::
     adapter_->open(std::move(first));
 }
 
-std::string RaftLog::refusal_of(std::span<const std::byte> content) const {
-    return adapter_->log.refusal_of(content);
+void RaftLog::close(std::function<void()> closed) {
+    adapter_->closed = std::move(closed);
+    adapter_->log.close();
+}
+
+std::string RaftLog::refusal() const {
+    if (!adapter_->log.refusal().empty()) return adapter_->log.refusal();
+    const auto content = adapter_->durable_log();
+    return content ? std::string(raft::wal::recover(*content).reason) : "";
 }
 
 const std::string& RaftLog::file() const {

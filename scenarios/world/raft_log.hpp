@@ -46,9 +46,9 @@ public:
     RaftLog(const RaftLog&) = delete;
     RaftLog& operator=(const RaftLog&) = delete;
 
-    /// For models of other products: what a failed sync has lost does not stay in the cache, so a
-    /// start needs no copy of the file. Call this before open().
-    void forget_lost_writes();
+    /// For models of other products: the disk tears no synced block, and what a failed sync has
+    /// lost does not stay in the cache. Call this before open().
+    void use_ideal_disk();
     /// Each life of the process must pass the same audit, before open().
     void audit_with(audit::LogAudit& audit, Recorder& recorder);
     /// Reads the file. Calls `ready` when everything that was read is durable. Never calls it if
@@ -56,8 +56,10 @@ public:
     void open(std::function<void(raft::Stored)> ready);
     /// The same, but a missing file is created with `first`. Without that, it is reported.
     void open(std::function<void(raft::Stored)> ready, std::optional<raft::Stored> first);
-    /// Why recovery refuses this content of the file; empty if it does not.
-    std::string refusal_of(std::span<const std::byte> content) const;
+    /// See raft::LogFile::close. Call this at most once.
+    void close(std::function<void()> closed);
+    /// Why open() has refused the file, or why it would after a power loss. Empty if neither holds.
+    std::string refusal() const;
     const std::string& file() const;
     void write(std::span<const raft::Persist> requests);
     /// True after the disk has failed. The process must then do nothing until it restarts.

@@ -10,7 +10,7 @@ RELEASE = "d256bdf"
 PROGRAMS = ("lockstepd", "lockstepctl")
 
 
-def released_programs(given: Optional[Path], checkout: Path = ROOT) -> Path:
+def released_programs(given: Optional[Path], checkout: Path = ROOT, preset: str = "dev") -> Path:
     """Returns the folder with both programs."""
     if given:
         for name in PROGRAMS:
@@ -19,7 +19,7 @@ def released_programs(given: Optional[Path], checkout: Path = ROOT) -> Path:
                               f"Leave --old out to build them from commit {RELEASE}")
         return given.resolve()
     source = checkout / "build" / f"release-{RELEASE}"
-    programs = source / "build/dev"
+    programs = source / "build" / preset
     if all((programs / name).is_file() for name in PROGRAMS):
         return programs
     archive = subprocess.run(["git", "-C", checkout, "archive", RELEASE], capture_output=True, check=False)
@@ -29,5 +29,5 @@ def released_programs(given: Optional[Path], checkout: Path = ROOT) -> Path:
     source.mkdir(parents=True, exist_ok=True)
     subprocess.run(["tar", "-x", "-C", source], input=archive.stdout, check=True)
     print(f"building the programs of {RELEASE} in {source}", flush=True)
-    subprocess.run([source / "script/build", "dev", *PROGRAMS], check=True)
+    subprocess.run([source / "script/build", preset, *PROGRAMS], check=True)
     return programs

@@ -1,4 +1,4 @@
-"""Upgrades the servers of a cluster one at a time, while the old lockstepctl holds a lock."""
+"""Upgrades the servers of a cluster one at a time and rolls one back, while the old lockstepctl holds a lock."""
 import signal
 import subprocess
 import time
@@ -67,9 +67,30 @@ def try_new_features(cluster: Lockstepd, new: Path, upgraded: int, works: bool) 
             raise Broken(f"with {upgraded} members upgraded, --at-least does not keep {name}")
 
 
+def check_refusal_after_kill(server: Server, old: Path) -> None:
+    server.stop(signal.SIGKILL)
+    try:
+        done = subprocess.run([old / "lockstepd", *server.command[1:]], capture_output=True, text=True,
+                              timeout=PATIENCE, check=False)
+    except subprocess.TimeoutExpired as error:
+        raise Broken("the old lockstepd runs on a folder whose log has a tail, which it does not read") from error
+    if "format version" not in done.stderr:
+        raise Broken(f"the old lockstepd exits with {done.returncode} after a kill of the new one: {done.stderr}")
+
+
+def roll_back(cluster: Lockstepd, load: Load, control: OldControl, old: Path, new: Path) -> None:
+    server = cluster.servers[0]
+    for program in (new, old):
+        restart(cluster, load, server, program / "lockstepd")
+        let_each_lead(cluster, load, control)
+    restart(cluster, load, server, new / "lockstepd")
+    print(f"member {server.member} was rolled back after a clean stop, and is upgraded again", flush=True)
+
+
 def upgrade_all(cluster: Lockstepd, load: Load, old: Path, new: Path, rest: int) -> None:
     control = OldControl(old / "lockstepctl", cluster)
     old_has_them = call(cluster.servers[0].port, "GET", "/locks/any/watch?waitMs=0")[0] != 404
+    old_has_tail = any(cluster.servers[0].data.glob("*.tail"))
     with control.hold(load.lease_ms) as wrapper:
         for done, server in enumerate(cluster.servers, 1):
             restart(cluster, load, server, new / "lockstepd")
@@ -80,6 +101,9 @@ def upgrade_all(cluster: Lockstepd, load: Load, old: Path, new: Path, rest: int)
             try_new_features(cluster, new, done, old_has_them or done == len(cluster.servers))
             time.sleep(rest)  # so that the drill outlasts a lease
             print(f"member {server.member} is upgraded, and each member has led", flush=True)
+        if not old_has_tail:
+            check_refusal_after_kill(cluster.servers[0], old)
+        roll_back(cluster, load, control, old, new)
         ended_early = wrapper.poll() is not None
     if ended_early or wrapper.returncode != 0:
         raise Broken(f"the old `lockstepctl lock` lost its lock, and exits with {wrapper.returncode}")

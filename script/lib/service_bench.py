@@ -16,13 +16,15 @@ from statistics import median
 
 from overload import crowded
 from real_cluster import Cluster, Etcd, Failure, Json, Lockstepd, Server, call, connect, metric, wait_for
+from released_server import released_programs
 
 ROOT = Path(__file__).resolve().parents[2]
-PARTS = ("pairs", "watchers", "renewals", "held", "memory", "waiters", "failover", "tls", "soak")
+PARTS = ("pairs", "release", "watchers", "renewals", "held", "memory", "waiters", "failover", "tls", "soak")
 HELD = 250_000 - 64  # with the locks of the clients, the default limit
 MOST_MEGABYTES = 1_000  # docs/server/service.md
 LOADS = {1: 1_000, 8: 4_000, 64: 12_000}  # for each number of clients: the pairs in one round
 SHARE = 1 / 4  # of etcd's processor time, at most
+LEAST_OF_RELEASE = 0.9  # of the last release's pairs per second
 SLOWDOWN = 10  # of the servers in a failover with TLS, so that one machine can run enough clients
 CROWDS = (10, 20, 30, 40, 60, 80, 120, 160, 240, 320)
 RENEWALS = r'lockstep_requests_total\{call="renew.*'
@@ -91,6 +93,20 @@ class Bench:
     def pairs(self) -> None:
         with ExitStack() as stack:
             self.compare(self.both(stack), "no other locks")
+
+    def release(self) -> None:
+        """Short rounds in turn, and the median of their ratios, because a disk's speed changes within seconds."""
+        old = released_programs(self.arguments.old, preset="release")
+        clusters = [self.ours(), Lockstepd(old / "lockstepd", self.arguments.data)]
+        self.row("beside the last release", "now", "then", "ratio")
+        with clusters[0], clusters[1]:
+            for clients in (1, 64):
+                rounds = [[self.load(cluster, clients, LOADS[clients])["turns_per_s"] for cluster in clusters]
+                          for _ in range(7 * self.arguments.rounds)]
+                ratio = median(now / then for now, then in rounds)
+                self.row(f"  pairs per second, {clients} client{'s' * (clients > 1)}",
+                         *(f"{median(side):.0f}" for side in zip(*rounds)), f"{ratio:.2f}",
+                         self.verdict(ratio >= LEAST_OF_RELEASE, f"at least {LEAST_OF_RELEASE:.2f}"))
 
     def watchers(self) -> None:
         """Only lockstepd has them. Half watch one held lock, and the others a free lock each."""
@@ -291,6 +307,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--only", choices=PARTS, action="append", help="parts to run (default: all but soak)")
     parser.add_argument("--etcd", default="etcd", help="the program; the targets are meant for 3.5.16")
     parser.add_argument("--build", type=Path, default=ROOT / "build/release", help="has lockstepd and bench/")
+    parser.add_argument("--old", type=Path, help="has the programs of the last release (default: builds them)")
     parser.add_argument("--data", type=Path, default=ROOT / "build", help="a folder on the disk to measure")
     parser.add_argument("--rounds", type=int, default=3, help="each figure is the median of these (default 3)")
     parser.add_argument("--minutes", type=int, default=20, help="of soak (default 20)")

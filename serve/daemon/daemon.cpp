@@ -4,6 +4,7 @@
 #include "serve/daemon/base/logging.hpp"
 #include "serve/daemon/base/system.hpp"
 #include "serve/daemon/connections/unchecked_trespass.hpp"
+#include "serve/daemon/disk/identity_file.hpp"
 
 #include <algorithm>
 #include <csignal>
@@ -15,6 +16,7 @@ namespace {
 
 constexpr Duration sweep_every = milliseconds(250);
 constexpr Duration leave_within = seconds(4);
+constexpr Duration close_within = seconds(4);
 /// A wake-up that is so late shows that the process was paused.
 constexpr Duration overslept = milliseconds(50);
 
@@ -33,7 +35,7 @@ void Daemon::step(const Call& call) {
     effects_.reports.clear();
 }
 
-Daemon::Daemon(const DataFolder& folder, DaemonSettings settings)
+Daemon::Daemon(DataFolder& folder, DaemonSettings settings)
     : folder_(folder),
       settings_(std::move(settings)),
       terminate_(loop_, Watch::For::Signal, SIGTERM, [this] { on_signal(); }),
@@ -116,7 +118,18 @@ void Daemon::on_signal() {
 }
 
 void Daemon::run() {
+    folder_.set_version(open_folder_version);
     crew_.run([this](bool batch_done) { return turn(batch_done); }, logs_.size());
+    if (has_closed_logs())
+        folder_.set_version(closed_folder_version);
+    else
+        log_warning(
+            "the disk is too slow for a clean stop. Nothing is lost, but before a rollback to an "
+            "earlier release, start and stop this one once more");
+}
+
+bool Daemon::has_closed_logs() const {
+    return std::ranges::all_of(logs_, &GroupLog::is_closed);
 }
 
 bool Daemon::turn(bool batch_done) {
@@ -132,17 +145,22 @@ bool Daemon::turn(bool batch_done) {
     carry_out();
     mark_folder();
     news_.look_at(*node_, metrics_);
-    return !left_ || (!node_->has_left() && boot_time() < stop_at_);
+    if (left_ && !closing_ && (node_->has_left() || boot_time() >= stop_at_)) close_logs();
+    return !closing_ || (!has_closed_logs() && boot_time() < stop_at_);
+}
+
+void Daemon::close_logs() {
+    closing_ = true;
+    stop_at_ = boot_time() + close_within;
+    for (const auto& log : logs_) {
+        log->close();
+        log->submit();
+    }
 }
 
 void Daemon::mark_folder() {
     if (const bool upgraded = node_->is_upgraded(); std::exchange(upgraded_, upgraded) != upgraded)
         folder_.note_upgraded(upgraded);
-    if (node_->has_extended_log()) raise_version();  // a snapshot may have brought it
-}
-
-void Daemon::raise_version() {
-    if (!std::exchange(raised_version_, true)) folder_.raise_version();
 }
 
 // After SIGCONT, the wait ends without a look at the sockets. But renewals and heartbeats that have
@@ -172,11 +190,6 @@ void Daemon::run_timers() {
 /// Passes the writes to the logs. The disk sees nothing of them before GroupLog::submit.
 void Daemon::write_logs() {
     if (effects_.writes.empty()) return;
-    for (const node::Effects::Write& write : effects_.writes)
-        for (const raft::Entry& entry : write.persist.entries)
-            if (entry.kind == raft::EntryKind::Command &&
-                lock::is_extended_order(entry.command.bytes()))
-                raise_version();
     for (std::uint32_t group = 0; group < logs_.size(); ++group) {
         for (node::Effects::Write& write : effects_.writes)
             if (write.group == group) persists_.push_back(std::move(write.persist));

@@ -42,7 +42,7 @@ struct DaemonSettings {
 class Daemon final : Callers::Owner, Peers::Owner {
 public:
     /// Reads the logs, and listens. Like run(), it throws a Fatal.
-    Daemon(const DataFolder& folder, DaemonSettings settings);
+    Daemon(DataFolder& folder, DaemonSettings settings);
 
     /// Returns after SIGTERM or SIGINT, when the node has left or a few seconds have passed.
     void run();
@@ -67,9 +67,10 @@ private:
     void write_logs();
     void carry_out();
     void mark_folder();
-    void raise_version();
+    void close_logs();
+    bool has_closed_logs() const;
 
-    const DataFolder& folder_;
+    DataFolder& folder_;
     DaemonSettings settings_;
     Loop loop_;
     Watch terminate_;
@@ -90,7 +91,7 @@ private:
     LocalTime sweep_at_;
     LocalTime stop_at_ = LocalTime::never();
     bool upgraded_ = settings_.node.was_upgraded.value_or(false);
-    bool raised_version_ = false;
+    bool closing_ = false;
     bool left_ = false;  ///< Node::leave was called
     Crew crew_;          ///< its threads end before all that they use
 };

@@ -65,7 +65,7 @@ void set_timeouts(Duration election, node::Config& config) {
 /// Keeps descriptors for logs and peers, however many callers come.
 void share_descriptors(DaemonSettings& settings) {
     const std::size_t limit = raise_descriptor_limit();
-    const std::size_t for_files = 20 + 4 * std::size_t{settings.node.groups};
+    const std::size_t for_files = 20 + 6 * std::size_t{settings.node.groups};
     if (limit < for_files + 32)
         throw Fatal(
             fmt::format("the limit of {} open files is too low; raise it with: ulimit -n {}", limit,
@@ -93,7 +93,7 @@ void run_server(const RunOptions& options) {
     choose_addresses(options, settings);
     load_certificates(options.tls, settings);
 
-    const DataFolder folder = DataFolder::open(options.data);
+    DataFolder folder = DataFolder::open(options.data);
     const raft::Identity identity = folder.identity();
     settings.node.cluster = identity.cluster;
     settings.node.self = identity.member;

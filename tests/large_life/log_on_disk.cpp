@@ -17,7 +17,7 @@ raft::Stored LogOnDisk::open(const raft::Stored& first) {
     finish_syncs();
     std::optional<raft::Stored> stored = std::exchange(opened_, std::nullopt);
     DEMAND(stored.has_value(), "member {} refuses its own log: {}", identity_.member.value,
-           log_->refusal_of(read(log_->name())));
+           log_->refusal());
     return std::move(stored).value_or(raft::Stored());
 }
 

@@ -43,7 +43,6 @@ private:
         syncs_.push_back(purpose);
     }
     void sync_folder(raft::LogFile::Sync purpose) override { syncs_.push_back(purpose); }
-    bool may_cache_lost_writes() const override { return false; }
 
     void on_opened(raft::Stored stored) override { opened_ = std::move(stored); }
     void on_durable(PersistId id, bool /*rewritten*/) override { durable_ = id; }

@@ -36,6 +36,12 @@ public:
         while (!syncs.empty()) end_sync(luck);
     }
 
+    Bytes whole_log() const {
+        Bytes content = files.at(log.name());
+        raft::apply_tail(files.at(log.tail_name()), content);
+        return content;
+    }
+
     Files files;
     LogFile log;
     std::vector<LogFile::Sync> syncs;  ///< that have not ended
@@ -67,9 +73,11 @@ private:
     void sync(const std::string&, LogFile::Sync purpose) override { syncs.push_back(purpose); }
     void sync_folder(LogFile::Sync purpose) override { syncs.push_back(purpose); }
 
+    std::size_t block_size() const override { return 32; }
+
     void on_opened(raft::Stored stored) override { opened = stored.hard.term; }
     void on_durable(PersistId id, bool /*rewritten*/) override {
-        const Term stored = raft::wal::promises(files.at(log.name())).hard.term;
+        const Term stored = raft::wal::promises(whole_log()).hard.term;
         LOCKSTEP_ASSERT(id > durable && stored.value >= id.value,
                         "a log would call write {} durable twice, or before it has it", id.value);
         durable = id;
@@ -102,15 +110,30 @@ std::uint64_t write_some(Life& life, Luck& luck) {
 
 /// Each record says how much of the file was durable before it. So damage there is no torn write.
 void check_damage(Life& life, std::uint64_t last, const raft::Identity& identity, Luck& luck) {
-    const std::size_t durable = life.files.at(life.log.name()).size();
+    const std::size_t durable = life.whole_log().size();
     write_term(life, last + 1, false);
-    Life next(life.files, identity);
+    Life next({{life.log.name(), life.whole_log()}}, identity);
     next.files.at(life.log.name()).at(durable - 1 - luck.below(8)) ^= std::byte{1};
     const Files damaged = next.files;
     next.log.open({});
     next.settle(luck);
     LOCKSTEP_ASSERT(next.refusals == 1 && !next.opened && next.files == damaged,
                     "a server would use or change a log that is damaged before byte {}", durable);
+}
+
+/// The tail begins in the last block that the log file had, so no crash explains a shorter file.
+void check_cut(Life& life, std::uint64_t last, const raft::Identity& identity, Luck& luck) {
+    const std::size_t size = life.whole_log().size();
+    for (std::uint64_t more = 1; more <= 6; ++more) {
+        write_term(life, last + more, false);
+        life.settle(luck);
+    }
+    Life next(life.files, identity);
+    next.files.at(life.log.name()).resize(size);
+    next.log.open({});
+    next.settle(luck);
+    LOCKSTEP_ASSERT(next.refusals == 1 && !next.opened,
+                    "a server would use a log file that is cut to {} bytes", size);
 }
 
 void check_failure(Life& life, std::uint64_t last, Luck& luck) {
@@ -134,7 +157,7 @@ void play_log_file(Luck& luck) {
     const std::uint64_t stored = write_some(first, luck);
     first.settle(luck);
     const bool named =
-        first.files.size() == 1 && first.files.contains(group == 0 ? "log" : "log-1");
+        first.files.size() == 2 && first.files.contains(group == 0 ? "log" : "log-1");
     LOCKSTEP_ASSERT(named && first.durable.value == stored,
                     "a log would not store {} writes under its name", stored);
 
@@ -143,12 +166,13 @@ void play_log_file(Luck& luck) {
     if (luck.below(2) == 0) second.files[first.log.name() + ".new"].push_back(std::byte{0});
     second.log.open({});
     second.settle(luck);
-    LOCKSTEP_ASSERT(second.opened == Term(stored) && second.files == first.files,
+    LOCKSTEP_ASSERT(second.opened == Term(stored) && second.files.size() == 2 &&
+                        second.files.at(first.log.name()) == first.whole_log(),
                     "a restart after {} writes would lose some, or keep a torn one", stored);
     const std::uint64_t last = write_some(second, luck);
     if (luck.below(2) == 0) return check_failure(second, last, luck);
     second.settle(luck);
-    check_damage(second, last, identity, luck);
+    (luck.below(2) == 0 ? check_damage : check_cut)(second, last, identity, luck);
 }
 
 TEST_CASE("log-file: it keeps what it calls durable, and refuses damage") {

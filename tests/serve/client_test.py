@@ -143,15 +143,6 @@ class Control(unittest.TestCase):
         self.assertIn("--value is invalid", done.stderr)
         self.assertEqual(ctl(DEAD_URL, "--timeout", "200ms", "watch", "a").returncode, 69)
 
-    def test_a_folder_keeps_its_version_until_it_has_a_value(self):
-        server = Cluster(self)[0]
-        identity = server.data / "identity"
-        self.assertEqual(ctl(server.url, "lock", "a", "--", "true").returncode, 0)
-        self.assertIn("lockstep-data 1", identity.read_text())
-        server.acquire("a")  # a refused campaign is in the log, too
-        self.assertEqual(ctl(server.url, "lock", "--wait", "0", "--value", "v", "a", "--", "true").returncode, 75)
-        self.assertIn("lockstep-data 2", identity.read_text())
-
     def test_a_forced_release_stops_a_job_within_its_short_lease(self):
         cluster = Cluster(self)
         job = start(cluster, LOCKSTEPCTL, "lock", "--lease", "2s", "--at-least", "50m", "a", "--",

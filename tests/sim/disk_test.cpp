@@ -296,6 +296,40 @@ TEST_CASE("disk: the durable content is what a power loss leaves at least") {
     }
 }
 
+TEST_CASE("disk: a power loss may tear the durable bytes of the block that is being written") {
+    const auto appended = [](std::uint64_t block_size, std::string_view durable) {
+        std::set<std::string> starts;
+        const auto write = [&](Bench& b) {
+            b.disk.tear_blocks(block_size);
+            b.append("log", durable);
+            b.settle("log");
+            b.append("log", "new");
+        };
+        for (const std::string& left : leftovers(write, "log"))
+            starts.insert(left.substr(0, durable.size()));
+        return starts;
+    };
+    const std::set<std::string> torn = appended(4, "abcdef");
+    CHECK(torn.contains("abcdef"));
+    CHECK(torn.contains(std::string("abcd\0\0", 6)));
+    CHECK(torn.size() > 10);
+    CHECK(std::ranges::all_of(torn,
+                              [](const std::string& left) { return left.starts_with("abcd"); }));
+    CHECK(appended(4, "abcd") == std::set<std::string>{"abcd"});
+    CHECK(appended(0, "abcdef") == std::set<std::string>{"abcdef"});
+}
+
+TEST_CASE("disk: a power loss may leave neither content of an overwritten file") {
+    const auto left = leftovers(
+        [](Bench& b) {
+            b.append("tail", "old");
+            b.settle("tail");
+            b.disk.overwrite("tail", bytes("newer"));
+        },
+        "tail");
+    CHECK((left.contains("old") && left.contains("newer") && left.contains("new")));
+}
+
 TEST_CASE("disk: a removal is durable after the directory was synced") {
     const auto gone = [](Bench& b) {
         b.append("log", "abc");

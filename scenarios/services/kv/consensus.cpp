@@ -48,7 +48,7 @@ ConsensusMember::ConsensusMember(sim::Process& process, ConsensusOptions options
 ConsensusMember::~ConsensusMember() = default;
 
 void ConsensusMember::start(sim::Process&) {
-    log_.forget_lost_writes();
+    log_.use_ideal_disk();
     log_.open([this](raft::Stored stored) { begin(std::move(stored)); });
 }
 

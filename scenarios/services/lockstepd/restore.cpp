@@ -2,7 +2,7 @@
 
 #include "core/base/assert.hpp"
 #include "core/base/in_seconds.hpp"
-#include "core/raft/wal.hpp"
+#include "core/raft/log_file.hpp"
 #include "properties/facts/testimony.hpp"
 #include "scenarios/audit/backup_audit.hpp"
 #include "scenarios/services/lockstepd/http_client.hpp"
@@ -196,9 +196,15 @@ void Restore::begin_new_life(sim::Process& process) {
         scene_.recorder.testify(process.id(), {properties::Restored{}});
     }
     sim::Disk& disk = process.disk();
-    for (const std::string& file : disk.files())
-        if (raft::wal::recover(disk.read(file)).head.identity.cluster != new_cluster())
-            disk.remove(file);
+    for (raft::Identity identity = scene_.config.identity(0); identity.group < identity.groups;
+         ++identity.group) {
+        const std::string log = raft::LogFile::name_of(identity);
+        std::vector<std::byte> content = disk.read(log);
+        raft::apply_tail(disk.read(raft::LogFile::tail_of(log)), content);
+        if (raft::wal::recover(content).head.identity.cluster == new_cluster()) continue;
+        for (const std::string& file : disk.files())
+            if (file == log || file.starts_with(log + ".")) disk.remove(file);
+    }
 }
 
 node::RestorePlan Restore::plan(const sim::Process& process) {

@@ -62,6 +62,8 @@ struct Scene {
     VersionAudit versions{*this};
     RareEntries rare_entries;
     world::LogAudits log_audits{settings, recorder};
+    /// The servers whose last life with today's code has not closed its logs.
+    std::set<sim::ProcessId> unclosed{};
     /// By group: the highest commit index of any server. Only with `hosts.used()`.
     std::vector<LogIndex> committed = std::vector<LogIndex>(groups.size());
 };

@@ -12,14 +12,10 @@
 namespace lockstep::services {
 namespace {
 
-/// If the event says that the log file is refused, returns the reason that recovery gives.
-std::string refusal_behind(const events::Event& event, const sim::Disk& disk,
-                           const world::RaftLog& log) {
-    if (std::holds_alternative<events::StorageRefused>(event))
-        return log.refusal_of(disk.read(log.file()));
+bool tells_of_refused_log(const events::Event& event) {
     const auto* would = std::get_if<events::WouldRecover>(&event);
-    if (would == nullptr || !would->refused) return {};
-    return log.refusal_of(disk.durable_content(log.file()).value());
+    return would != nullptr ? would->refused
+                            : std::holds_alternative<events::StorageRefused>(event);
 }
 
 /// True for events that come from applying an entry. They are the same on every replica.
@@ -58,8 +54,8 @@ RaftServer::RaftServer(sim::Process& process, world::Recorder& recorder, FirstAp
 RaftServer::~RaftServer() = default;
 
 void RaftServer::emit(const events::Event& event) {
-    if (recorder_.keeps_notes())
-        if (const auto reason = refusal_behind(event, process_.disk(), log_); !reason.empty())
+    if (recorder_.keeps_notes() && tells_of_refused_log(event))
+        if (const auto reason = log_.refusal(); !reason.empty())
             recorder_.note(process_.id(), "cannot read its log file: {}", reason);
     recorder_.emit(process_.id(), event, route_.group);
 }

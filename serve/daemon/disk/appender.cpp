@@ -38,14 +38,15 @@ void Appender::append(const File& file, std::span<const std::byte> bytes) {
         std::uint64_t stop = start_of_block(end + block_size - 1);
         if (stop > padded_size_)
             stop = padded_size_ = start_of_block(stop + std::min(stop / 2, most_padding));
-        const std::span<std::byte> blocks = aligned_room(stop - start);
-        std::ranges::copy(last_block_, blocks.begin());
-        std::ranges::fill(blocks.subspan(last_block_.size()), std::byte{0});
-        write_blocks(file, start, blocks);
+        write_blocks(file, start, last_block_, stop - start);
     }
     last_block_.erase(last_block_.begin(),
                       last_block_.end() - static_cast<std::ptrdiff_t>(end % block_size));
     size_ = end;
+}
+
+void Appender::overwrite(const File& file, std::span<const std::byte> bytes) {
+    if (!bytes.empty()) write_blocks(file, 0, bytes, start_of_block(bytes.size() + block_size - 1));
 }
 
 /// A direct write needs memory that begins at a multiple of the block size.
@@ -58,7 +59,10 @@ std::span<std::byte> Appender::aligned_room(std::size_t bytes) {
 
 // If a direct write fails, an ordinary write of the same bytes either works or tells the reason.
 void Appender::write_blocks(const File& file, std::uint64_t offset,
-                            std::span<const std::byte> blocks) {
+                            std::span<const std::byte> bytes, std::size_t padded_size) {
+    const std::span<std::byte> blocks = aligned_room(padded_size);
+    std::ranges::copy(bytes, blocks.begin());
+    std::ranges::fill(blocks.subspan(bytes.size()), std::byte{0});
     if (direct_ && std::cmp_equal(::pwrite(direct_.get(), blocks.data(), blocks.size(),
                                            static_cast<off_t>(offset)),
                                   blocks.size()))

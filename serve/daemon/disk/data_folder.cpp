@@ -28,6 +28,7 @@ namespace fs = std::filesystem;
 
 constexpr const char* identity_name = "identity";
 constexpr const char* unfinished_identity = "identity.new";
+constexpr const char* next_identity = "identity.next";
 constexpr const char* upgraded_name = "upgraded";
 
 /// Creates the folder and its parents, and makes their names durable.
@@ -87,7 +88,7 @@ DataFolder::DataFolder(const std::string& path) : folder_(path, O_RDONLY | O_DIR
 }
 
 void DataFolder::lock_file(const std::string& name, int flags) {
-    const File& file = locked_.emplace(folder_.open(name, flags));
+    const File& file = locked_.emplace_back(folder_.open(name, flags));
     if (lock_exclusively(file, folder_.path())) return;
     const int error = errno;
     log_warning(system_failure("cannot lock " + file.path(), error).message +
@@ -98,7 +99,7 @@ DataFolder DataFolder::open(const std::string& path) {
     std::error_code unreadable;
     if (fs::exists(path, unreadable) || unreadable) {
         DataFolder folder(path);
-        if (folder.locked_) return folder;
+        if (!folder.locked_.empty()) return folder;
         const File& files = folder.folder_;
         if ((files.has("log") || files.has("log-0")) && !files.has(unfinished_identity))
             refuse_data(path + "/" + identity_name, "the file is missing");
@@ -154,12 +155,13 @@ void DataFolder::fill(const raft::Identity& identity, const raft::Stored& first)
     folder_.sync_names();
 }
 
-// Only one byte changes, so a crash cannot tear the file.
-void DataFolder::raise_version() const {
-    const std::string text = identity_text(identity(), folder_version);
-    const File file = folder_.open(identity_name, O_WRONLY);
-    file.write_at(0, std::as_bytes(std::span(text)));
-    file.sync_data();
+// A write in place could tear the file's only block.
+void DataFolder::set_version(std::uint32_t version) {
+    const std::string text = identity_text(identity(), version);
+    create_durably(folder_, next_identity, std::as_bytes(std::span(text)));
+    lock_file(next_identity, O_RDWR);
+    folder_.rename(next_identity, identity_name);
+    folder_.sync_names();
 }
 
 bool DataFolder::was_upgraded() const {

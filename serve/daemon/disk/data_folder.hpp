@@ -4,8 +4,9 @@
 #include "core/raft/types.hpp"
 #include "serve/daemon/disk/files.hpp"
 
-#include <optional>
+#include <cstdint>
 #include <string>
+#include <vector>
 
 namespace lockstep::serve {
 
@@ -26,8 +27,8 @@ public:
     void fill(const raft::Identity& identity, const raft::Stored& first) const;
     /// The identity of group 0.
     raft::Identity identity() const;
-    /// Gives the folder the newest version, which earlier releases refuse.
-    void raise_version() const;
+    /// Stores one of the versions of identity_file.hpp.
+    void set_version(std::uint32_t version);
     /// These two keep node::Config::was_upgraded. If a crash loses it, the members are asked again.
     bool was_upgraded() const;
     void note_upgraded(bool upgraded) const;
@@ -40,7 +41,9 @@ private:
     void lock_file(const std::string& name, int flags);
 
     File folder_;
-    std::optional<File> locked_;  ///< the identity file, which must never be replaced
+    /// The identity file and those that it has replaced. Another machine may have opened any of
+    /// them.
+    std::vector<File> locked_;
 };
 
 }  // namespace lockstep::serve

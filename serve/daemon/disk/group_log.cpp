@@ -21,7 +21,7 @@ GroupLog::GroupLog(Crew& crew, Metrics& metrics, const File& folder, const raft:
       log_(*this, *this, identity),
       writer_(folder, log_.name()) {
     log_.open(std::nullopt);
-    const std::uint64_t whole = size(log_.name());
+    const std::uint64_t whole = log_.size();
     if (!noted_size_) {
         // No crash removes the note. So if the log has a bad end too, do not blame a crash.
         if (whole < zeros_from_ && !writer_.has_note())
@@ -43,7 +43,7 @@ void GroupLog::refuse(const std::string& why) const {
 void GroupLog::on_event(const events::Event& event) {
     if (std::holds_alternative<events::LogMissing>(event)) refuse("the file is missing");
     if (const auto* refused = std::get_if<events::StorageRefused>(&event))
-        refuse(fmt::format("{} (at byte {})", log_.refusal_of(read(log_.name())), refused->offset));
+        refuse(fmt::format("{} (at byte {})", log_.refusal(), refused->offset));
     const auto* torn = std::get_if<events::TornTailCut>(&event);
     if (torn != nullptr && torn->offset >= noted_size_.value_or(0) && torn->offset < zeros_from_)
         log_warning(fmt::format("{}/{} ends with an unfinished write at byte {}, which is dropped",
@@ -66,6 +66,7 @@ bool GroupLog::exists(const std::string& file) {
 
 std::vector<std::byte> GroupLog::read(const std::string& file) {
     std::vector<std::byte> content = folder_.open(file, O_RDONLY).read(std::size_t{8} << 30);
+    if (file != log_.name()) return content;
     sizes_[file] = content.size();
     zeros_from_ = content.size();
     while (zeros_from_ > 0 && content[zeros_from_ - 1] == std::byte{0}) --zeros_from_;
@@ -96,6 +97,13 @@ bool GroupLog::append_shared(const std::string& file, const Blob& bytes) {
     return true;
 }
 
+bool GroupLog::overwrite(const std::string& file, std::span<const std::byte> bytes) {
+    add_job([this, file, copy = std::vector(bytes.begin(), bytes.end())] {
+        writer_.overwrite(file, copy);
+    });
+    return true;
+}
+
 void GroupLog::end_appends() {
     if (appended_.empty()) return;
     const std::uint64_t offset = size(appended_to_) - appended_.size();
@@ -120,11 +128,12 @@ void GroupLog::rename(const std::string& from, const std::string& to) {
 }
 
 void GroupLog::remove(const std::string& file) {
-    add_job([this, file] { folder_.remove(file); });
+    add_job([this, file] { writer_.remove(file); });
 }
 
 void GroupLog::sync(const std::string& file, Sync purpose) {
-    add_job([this, file, bytes = size(file)] { writer_.sync(file, bytes); });
+    const std::uint64_t bytes = purpose == Sync::Appended ? log_.size() : size(file);
+    add_job([this, file, bytes] { writer_.sync(file, bytes); });
     asked_.push_back(purpose);
 }
 

@@ -33,6 +33,9 @@ public:
 
     /// The requests of one call share a sync.
     void write(std::span<const raft::Persist> requests) { log_.write(requests); }
+    /// For a clean stop. Call submit() and collect() until is_closed().
+    void close() { log_.close(); }
+    bool is_closed() const { return closed_; }
     /// Returns the highest request that has become durable since the last call, or zero.
     PersistId collect();
     /// Hands the work to the crew, unless an earlier batch still runs. Call it once in each turn.
@@ -47,6 +50,7 @@ private:
     std::uint64_t size(const std::string& file) override { return sizes_[file]; }
     bool append(const std::string& file, std::span<const std::byte> bytes) override;
     bool append_shared(const std::string& file, const Blob& bytes) override;
+    bool overwrite(const std::string& file, std::span<const std::byte> bytes) override;
     void truncate(const std::string& file, std::uint64_t size) override;
     void rename(const std::string& from, const std::string& to) override;
     void remove(const std::string& file) override;
@@ -55,6 +59,7 @@ private:
 
     void on_opened(raft::Stored stored) override { stored_ = std::move(stored); }
     void on_durable(PersistId id, bool) override { durable_ = id; }
+    void on_closed() override { closed_ = true; }
     void on_event(const events::Event& event) override;
     void on_failed() override;
     std::uint64_t life() override { return life_; }
@@ -70,6 +75,7 @@ private:
     raft::LogFile log_;
     std::optional<raft::Stored> stored_;
     PersistId durable_;
+    bool closed_ = false;
     std::map<std::string, std::uint64_t> sizes_;  ///< as they will be after all jobs
     std::optional<std::uint64_t> noted_size_;
     std::uint64_t zeros_from_ = 0;  ///< where the padding of the recovered file begins

@@ -35,11 +35,11 @@ std::string identity_text(const raft::Identity& identity, std::uint32_t version)
 Result<raft::Identity> parse_identity(std::string_view text) {
     std::string_view rest = text;
     const auto version = take_line<std::uint32_t>(rest, "lockstep-data ");
-    if (version > folder_version)
+    if (version > open_folder_version)
         return failure(
             fmt::format("has format version {}, but this program reads only versions 1 to {}; run "
                         "the release that wrote it",
-                        version, folder_version));
+                        version, open_folder_version));
     raft::Identity identity;
     identity.cluster = take_line<std::uint64_t>(rest, "cluster ", 16);
     identity.member = NodeId(take_line<std::uint32_t>(rest, "member "));

@@ -2,6 +2,7 @@
 
 #include "core/base/codec.hpp"
 #include "core/base/hash.hpp"
+#include "core/raft/log_file.hpp"
 
 #include <array>
 #include <fcntl.h>
@@ -27,7 +28,10 @@ std::uint64_t note_checksum(std::uint64_t head_sum, std::uint64_t size) {
 }  // namespace
 
 LogWriter::LogWriter(const File& folder, std::string log)
-    : folder_(folder), log_(std::move(log)), note_name_(log_ + ".synced") {}
+    : folder_(folder),
+      log_(std::move(log)),
+      tail_(raft::LogFile::tail_of(log_)),
+      note_name_(log_ + ".synced") {}
 
 std::optional<std::uint64_t> LogWriter::noted_size(std::span<const std::byte> content) const {
     if (!has_note()) return std::nullopt;
@@ -66,15 +70,21 @@ void LogWriter::write(const std::string& name, std::uint64_t offset,
     target.appender->append(target.file, bytes);
 }
 
+void LogWriter::overwrite(const std::string& name, std::span<const std::byte> bytes) {
+    OpenFile& target = open(name);
+    if (!target.appender) target.appender.emplace(folder_, name, target.file, 0);
+    target.appender->overwrite(target.file, bytes);
+}
+
 void LogWriter::truncate(const std::string& name, std::uint64_t size) {
     open(name).file.truncate(size);
 }
 
 void LogWriter::sync(const std::string& name, std::uint64_t size) {
-    OpenFile& target = open(name);
-    target.file.sync_data();
-    target.synced = size;
-    if (name == log_) write_note();
+    open(name).file.sync_data();
+    const std::string& log = name == tail_ ? log_ : name;
+    open(log).synced = size;
+    if (log == log_) write_note();
 }
 
 void LogWriter::rename(const std::string& from, const std::string& to) {
@@ -82,6 +92,11 @@ void LogWriter::rename(const std::string& from, const std::string& to) {
     files_.insert_or_assign(to, std::move(open(from)));
     files_.erase(from);
     open(to).file = folder_.open(to, O_RDWR);  // so that errors give the present name
+}
+
+void LogWriter::remove(const std::string& name) {
+    files_.erase(name);
+    if (folder_.has(name)) folder_.remove(name);
 }
 
 void LogWriter::sync_folder() {

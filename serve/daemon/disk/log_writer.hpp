@@ -26,10 +26,14 @@ public:
     bool has_note() const { return folder_.has(note_name_); }
 
     void write(const std::string& name, std::uint64_t offset, std::span<const std::byte> bytes);
+    void overwrite(const std::string& name, std::span<const std::byte> bytes);
     void truncate(const std::string& name, std::uint64_t size);
-    /// Makes the file durable. For the log, also records `size` as its durable length.
+    /// Makes the file durable. For the log and its tail, also notes `size` as the log's durable
+    /// length.
     void sync(const std::string& name, std::uint64_t size);
     void rename(const std::string& from, const std::string& to);
+    /// Does nothing if the file is missing.
+    void remove(const std::string& name);
     void sync_folder();
 
 private:
@@ -45,6 +49,7 @@ private:
 
     const File& folder_;
     const std::string log_;
+    const std::string tail_;
     const std::string note_name_;
     std::map<std::string, OpenFile> files_;
     std::optional<File> note_;

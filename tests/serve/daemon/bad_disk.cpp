@@ -1,6 +1,6 @@
 // A library for LD_PRELOAD. Files in the folder $BAD_DISK decide what a sync does: the next one
 // fails if `fail` exists, and each hangs while `hang` exists. A hanging sync creates `hanging`. The
-// file `trace` lists all syncs and renames.
+// file `trace` lists all syncs and renames, and `writes` the name, offset and size of each pwrite.
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
@@ -18,14 +18,13 @@ std::filesystem::path flag_folder() {
     return folder;
 }
 
+std::string name_of(int descriptor) {
+    return std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(descriptor)).filename();
+}
+
 int bad_sync(long call, int descriptor) {
     const std::filesystem::path flags = flag_folder();
-    std::ofstream(flags / "trace", std::ios::app)
-        << "sync "
-        << std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(descriptor))
-               .filename()
-               .string()
-        << '\n';
+    std::ofstream(flags / "trace", std::ios::app) << "sync " << name_of(descriptor) << '\n';
     while (std::filesystem::exists(flags / "hang")) {
         const std::ofstream hanging(flags / "hanging");
         ::usleep(5'000);
@@ -46,6 +45,12 @@ extern "C" int fsync(int descriptor) {
 
 extern "C" int fdatasync(int descriptor) {
     return bad_sync(SYS_fdatasync, descriptor);
+}
+
+extern "C" ssize_t pwrite(int descriptor, const void* bytes, size_t size, off_t offset) {
+    std::ofstream(flag_folder() / "writes", std::ios::app)
+        << name_of(descriptor) << ' ' << offset << ' ' << size << '\n';
+    return ::syscall(SYS_pwrite64, descriptor, bytes, size, offset);
 }
 
 extern "C" int renameat(int from_folder, const char* from, int to_folder, const char* to) noexcept {

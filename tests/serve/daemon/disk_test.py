@@ -7,9 +7,11 @@ import select
 import shutil
 import stat
 import unittest
+from contextlib import closing
 
 from cluster import BUILD, LOCKSTEPD, PATIENCE, Cluster, answer_of, call_on, must_run, run, until
 
+BLOCK = 4_096
 ACQUIRE = {"clientId": "a", "leaseDurationMs": 600_000}
 
 
@@ -66,6 +68,66 @@ class DiskTest(unittest.TestCase):
     def trace(self):
         return (self.cluster.folder / "trace").read_text()
 
+    def version(self):
+        return int((self.server.data / "identity").read_text().split()[1])
+
+    def lose_power_in_next_write(self, torn):
+        """Replaces each block of that write by torn(its old bytes). The note is never synced, so it is lost."""
+        before = content(self.server.data)
+        hang, hanging, writes = (self.cluster.folder / name for name in ("hang", "hanging", "writes"))
+        writes.unlink()
+        hang.touch()
+        with closing(self.server.connect()) as connection:
+            connection.request("POST", "/locks/unanswered/acquire", b'{"clientId":"a","leaseDurationMs":100000}')
+            until(hanging.exists)
+            self.server.kill()
+        hang.unlink()
+        hanging.unlink()
+        (name, offset, size), = (line.split() for line in writes.read_text().splitlines())
+        with (self.server.data / name).open("r+b") as file:
+            for start in range(int(offset) // BLOCK * BLOCK, int(offset) + int(size), BLOCK):
+                file.seek(start)
+                file.write(torn(before[name][start:start + BLOCK].ljust(BLOCK, b"\0")))
+        (self.server.data / "log.synced").write_bytes(b"")
+        return name
+
+    def test_a_torn_block_loses_no_grant(self):
+        ways = {"zeros": lambda old: bytes(BLOCK), "garbage": lambda old: os.urandom(BLOCK), "old bytes": bytes}
+        for way, torn in ways.items():
+            self.server = self.cluster.new_server()
+            must_run(LOCKSTEPD, "init", "--data", self.server.data)
+            tokens, files = {}, []
+            # The first log is shorter than a block. The last ones are written past the page cache.
+            for life, grants in enumerate((1, 2, 21, 4)):
+                with self.subTest(way, life=life):
+                    self.server.start(env=self.bad_disk())
+                    tokens |= acquire_until_refused(self.server, f"life{life}-", grants)
+                    files.append(self.lose_power_in_next_write(torn))
+                    self.server.start()
+                    self.assert_held(tokens)
+                    self.server.kill()
+            self.assertEqual((set(files[:2]), set(files[2:])), ({"log", "log.tail"},) * 2)
+
+    def test_only_a_clean_stop_leaves_the_version_of_earlier_releases(self):
+        for grants in (1, 2):
+            tokens = acquire_until_refused(self.server, f"{grants}-", grants)
+            self.server.kill()
+            self.assertEqual(self.version(), 3)
+            self.server.start()
+            tokens |= acquire_until_refused(self.server, f"later{grants}-", grants)
+            self.assertEqual(self.server.stop(), 0)
+            self.assertEqual(self.version(), 2)
+            self.assertFalse((self.server.data / "log.tail").exists())
+            self.server.start()
+            self.assert_held(tokens)
+
+    def test_a_lost_tail_is_noticed(self):
+        while "newest" not in (self.server.data / "log.tail").read_text(errors="replace"):
+            self.server.acquire("newest" + os.urandom(4).hex())
+        self.server.kill()
+        (self.server.data / "log.tail").unlink()
+        self.assert_refused("bytes were durable")
+
     def test_init_makes_the_log_durable_before_the_identity(self):
         run(LOCKSTEPD, "init", "--data", self.cluster.folder / "new", env=self.bad_disk())
         self.assertEqual(self.trace().splitlines()[-5:],
@@ -119,7 +181,7 @@ class DiskTest(unittest.TestCase):
 
     def test_damage_is_refused_and_left_as_it_is(self):
         token = self.server.acquire("job")
-        self.server.kill()
+        self.server.stop()
         log = self.server.data / "log"
         good = log.read_bytes()
         other = self.cluster.new_server()
@@ -143,7 +205,7 @@ class DiskTest(unittest.TestCase):
         identity = self.server.data / "identity"
         good = identity.read_text()
         for text, words in (("", "is damaged"), (good[:-3], "is damaged"), (good + "x", "is damaged"),
-                            (good.replace("data 1", "data 3"), "format version 3"),
+                            (good.replace("data 2", "data 4"), "format version 4"),
                             (good.replace("member 1", "member 2"), "belongs to member 1"),
                             (good.replace("shards 1", "shards 2"), "missing")):
             identity.write_text(text)
@@ -154,7 +216,7 @@ class DiskTest(unittest.TestCase):
 
     def test_an_unfinished_write_and_a_lost_note_do_no_harm(self):
         token = self.server.acquire("job")
-        self.server.kill()
+        self.server.stop()
         with (self.server.data / "log").open("ab") as log:
             log.write(b"\x4c\xf5\x61\x70 half a record")
         (self.server.data / "log.synced").unlink()
@@ -181,7 +243,7 @@ class DiskTest(unittest.TestCase):
         (self.cluster.folder / "fail").touch()
         self.assertEqual(acquire_until_refused(self.server, "after", 1), {})
         self.assertEqual(self.server.process.wait(PATIENCE), 1)
-        self.assertIn(f"cannot sync {self.server.data}/log: Input/output error", self.server.log())
+        self.assertRegex(self.server.log(), f"cannot sync {self.server.data}/log(.tail)?: Input/output error")
         self.server.start()
         self.assert_held({"before": token})
 
@@ -206,6 +268,8 @@ class DiskTest(unittest.TestCase):
         connection.request("POST", "/locks/last/acquire", b'{"clientId":"a","leaseDurationMs":600000}')
         until(hanging.exists)
         self.assertEqual(self.server.stop(), 0)
+        self.assertIn("too slow for a clean stop", self.server.log())
+        self.assertEqual(self.version(), 3)
 
     def test_a_rewritten_log_keeps_its_grants(self):
         self.start_on_bad_disk()
@@ -223,7 +287,7 @@ class DiskTest(unittest.TestCase):
             connection.close()
         until(lambda: self.server.groups()[0]["locks"] == 1, "all expiries")  # so that the last record is durable
         tokens["late"] = self.server.acquire("late")
-        self.server.kill()
+        self.server.stop()
         replacement = "sync log.new\nrename log.new\nsync server-1\n"
         self.assertTrue(self.trace().startswith(replacement))
         self.assertIn(replacement, self.trace().removeprefix(replacement))
