@@ -9,12 +9,14 @@
 #include "support/posix/process_tree.hpp"
 
 #include <algorithm>
+#include <cerrno>
 #include <csignal>
 #include <exception>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include <utility>
+#include <variant>
 
 namespace lockstep::ctl {
 
@@ -47,16 +49,24 @@ bool Guardian::has_ended() {
             continue;
         }
         spared_.erase(child);
-        if (child != process_) continue;
-        process_ = 0;
-        // If the guardian left orders unread, the first call reports ECONNRESET.
-        for (int attempt = 0; attempt < 2 && !outcome_; ++attempt) {
-            Outcome outcome;
-            if (recv(socket_.get(), &outcome, sizeof outcome, MSG_DONTWAIT) == sizeof outcome)
-                outcome_ = outcome;
-        }
+        if (child == process_) process_ = 0;
     }
+    take_reports();
     return process_ == 0;
+}
+
+void Guardian::take_reports() {
+    while (true) {
+        Report report;
+        const ssize_t size = recv(socket_.get(), &report, sizeof report, MSG_DONTWAIT);
+        // If the guardian left orders unread, one call reports ECONNRESET.
+        if (size < 0 && errno == ECONNRESET) continue;
+        if (size != sizeof report) return;
+        if (const auto* const waiting = std::get_if<Waiting>(&report))
+            waiting_ = *waiting;
+        else
+            outcome_ = std::get<Outcome>(report);
+    }
 }
 
 void Guardian::kill_all() {

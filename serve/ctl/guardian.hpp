@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 #include <sys/types.h>
+#include <utility>
 
 namespace lockstep::ctl {
 
@@ -24,6 +25,8 @@ public:
     void send(const Order& order) const;
     /// Call it after each SIGCHLD.
     bool has_ended();
+    /// Returns once, after has_ended(), the names of the workers that have outlived the job.
+    std::optional<Waiting> take_waiting() { return std::exchange(waiting_, {}); }
     /// Empty unless the guardian has seen the job and its descendants end.
     const std::optional<Outcome>& outcome() const { return outcome_; }
     /// Kills the guardian, the job and its descendants, and waits until they are gone.
@@ -32,10 +35,13 @@ public:
     bool was_out_of_reach() const { return out_of_reach_ || (outcome_ && outcome_->out_of_reach); }
 
 private:
+    void take_reports();
+
     const Waker& waker_;
     std::set<pid_t> spared_;  ///< what the process had started before it became the wrapper
     posix::Descriptor socket_;
     pid_t process_ = 0;  ///< 0 once it has ended
+    std::optional<Waiting> waiting_;
     std::optional<Outcome> outcome_;
     bool out_of_reach_ = false;
 };

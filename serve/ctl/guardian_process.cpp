@@ -3,6 +3,7 @@
 #include "serve/common/time.hpp"
 #include "serve/ctl/failure.hpp"
 #include "serve/ctl/guardian_protocol.hpp"
+#include "serve/ctl/leftovers.hpp"
 #include "serve/ctl/output.hpp"
 #include "serve/ctl/own_process.hpp"
 #include "serve/ctl/witness.hpp"
@@ -12,21 +13,39 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <cstdint>
 #include <cstdlib>
 #include <exception>
 #include <fcntl.h>
+#include <map>
 #include <optional>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include <utility>
+#include <vector>
 
 namespace lockstep::ctl {
 namespace {
 
 constexpr Duration between_kills = milliseconds(5);
+constexpr Duration between_looks = milliseconds(100);
+/// A shorter wait for workers is not worth a line, which cron would mail.
+constexpr Duration silent_wait = milliseconds(250);
+/// What is left may be about to end by itself, so it gets this long before a signal.
 constexpr Duration time_for_leftovers = seconds(1);
+
+Names packed(const std::vector<pid_t>& processes) {
+    Names names{};
+    names_of(processes).copy(names.data(), names.size() - 1);
+    return names;
+}
+
+/// Fails only if the wrapper has died.
+bool tell(const posix::Descriptor& wrapper, const Report& report) {
+    return send(wrapper.get(), &report, sizeof report, MSG_NOSIGNAL) == sizeof report;
+}
 
 [[noreturn]] void become_job(const Job& job, const Order& start, int gate) {
     char go = 0;
@@ -68,6 +87,7 @@ public:
           grace_(job.grace),
           schedule_(start.schedule),
           group_(getpgrp()),
+          session_(getsid(0)),
           job_(start_job(job, start, witness_)) {}
 
     Outcome until_all_are_gone() {
@@ -75,13 +95,19 @@ public:
             while (waker_.next_signal()) {
             }
             take_orders();
-            while (const std::optional<Signal> signal = witness_.next_unseen()) pass_on(*signal);
+            while (const std::optional<Signal> signal = witness_.next_unseen())
+                pass_on(signal->number, Whom::Group);
             if (!reap()) return outcome_;
-            waker_.sleep_until(enforce(), wrapper_.get(), witness_.descriptor());
+            const LocalTime next_look = follow_leftovers();
+            waker_.sleep_until(std::min(next_look, enforce()), wrapper_.get(),
+                               witness_.descriptor());
         }
     }
 
 private:
+    /// The wrapper's process group, or all other groups.
+    enum class Whom : std::uint8_t { Group, Others };
+
     void take_orders() {
         while (wrapper_) {
             Order order;
@@ -92,45 +118,119 @@ private:
                 stop_at_ = serve::boot_time();
             } else if (order.kind == Order::Kind::Extend) {
                 schedule_ = order.schedule;
-            } else if (job_ != 0) {
-                const bool may_have_it = getpgid(job_) == group_;
-                if (!may_have_it || (!order.signal.from_terminal && !witness_.ask(order.signal)))
-                    pass_on(order.signal);
+            } else {
+                forward(order.signal);
             }
         }
     }
 
-    void pass_on(const Signal& signal) const {
-        if (job_ != 0)
-            static_cast<void>(kill(job_, signal.number));  // fails for another user's job
+    void forward(const Signal& signal) {
+        if (job_ != 0) {
+            ++outcome_.signals_for_job;
+            owed_.try_emplace(signal.number, false);
+        }
+        pass_on(signal.number, Whom::Others);
+        if (job_ != 0 && getpgid(job_) != group_) return;
+        if (!signal.from_terminal && !witness_.ask(signal)) pass_on(signal.number, Whom::Group);
+    }
+
+    /// While the job runs, it decides what its children get. Then the workers take its place.
+    void pass_on(int signal, Whom whom) {
+        if (job_ == 0) {
+            outcome_.signals_for_job = 0;
+            leftovers_.look(witness_.process());
+        }
+        for (const pid_t process : job_ != 0 ? std::vector{job_} : leftovers_.workers()) {
+            if ((getpgid(process) == group_) != (whom == Whom::Group)) continue;
+            static_cast<void>(kill(process, signal));  // fails for another user's process
+            if (process == job_)
+                owed_[signal] = true;
+            else if (signal == SIGTERM)  // a stopped worker would keep the lock for ever
+                static_cast<void>(kill(process, SIGCONT));
+        }
     }
 
     /// Returns false if no descendant is left.
     bool reap() {
-        int status = 0;
-        pid_t child = 0;
-        while ((child = waitpid(-1, &status, WNOHANG | __WALL)) > 0) {
-            witness_.on_reaped(child);
-            if (child != job_) continue;
-            witness_.dismiss();
-            job_ = 0;
-            outcome_.exit_code = WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
-            const LocalTime now = serve::boot_time();
-            if (now >= schedule_.terminate) outcome_.ran_out = true;
-            // What is left may be about to end, such as the `tee` of a process substitution.
-            stop_at_ = std::min(stop_at_, now + time_for_leftovers);
+        while (true) {
+            siginfo_t child{};
+            // The child stays for a moment, so that its session can be read.
+            if (waitid(P_ALL, 0, &child, WEXITED | WNOHANG | WNOWAIT | __WALL) != 0) {
+                if (errno != ECHILD) checked(-1, "waitid");
+                return false;
+            }
+            if (child.si_pid == 0) return true;
+            on_end(child.si_pid, child.si_status + (child.si_code == CLD_EXITED ? 0 : 128));
+            checked(waitpid(child.si_pid, nullptr, __WALL), "waitpid");
+            witness_.on_reaped(child.si_pid);
         }
-        if (child < 0 && errno != ECHILD) checked(-1, "waitpid");
-        return child == 0;
+    }
+
+    void on_end(pid_t child, int code) {
+        const LocalTime now = serve::boot_time();
+        if (child == job_) {
+            leftovers_.add_session(session_);
+            leftovers_.add_session(getsid(job_));
+            job_ = 0;
+            job_ended_ = now;
+            outcome_.exit_code = code;
+            // The job may have handled any other signal long ago, such as a SIGHUP to reload.
+            std::erase_if(owed_, [code](const auto& entry) {
+                return entry.first != SIGTERM && 128 + entry.first != code;
+            });
+        } else if (child == witness_.process() || !leftovers_.is_in_session(child)) {
+            return;
+        } else if (code != 0 && has_seen_workers_) {
+            outcome_.worker_code = code;
+        }
+        if (now >= schedule_.terminate) outcome_.ran_out = true;
+    }
+
+    /// Waits for the workers that have outlived the job. Returns the time of the next look.
+    LocalTime follow_leftovers() {
+        if (job_ != 0) return LocalTime::never();
+        if (kill_at_) {
+            witness_.dismiss();
+            return LocalTime::never();
+        }
+        const LocalTime now = serve::boot_time();
+        if (!has_told_ && now >= job_ended_ + silent_wait) tell_whom_we_wait_for();
+        leftovers_.glance(witness_.process());
+        if (!leftovers_.may_have_workers()) {
+            witness_.dismiss();
+            stop_daemons_at_ = std::min(stop_daemons_at_, now + time_for_leftovers);
+            return now + between_looks;
+        }
+        stop_daemons_at_ = LocalTime::never();
+        if (!leftovers_.workers().empty()) has_seen_workers_ = true;
+        if (now >= job_ended_ + time_for_leftovers) {
+            for (const auto& [signal, group_lacks_it] : std::exchange(owed_, {})) {
+                pass_on(signal, Whom::Others);
+                if (group_lacks_it) pass_on(signal, Whom::Group);
+            }
+        }
+        return now + between_looks;
+    }
+
+    void tell_whom_we_wait_for() {
+        leftovers_.look(witness_.process());
+        if (leftovers_.workers().empty()) return;
+        has_told_ = true;
+        // The wrapper does not watch its end of the socket.
+        if (tell(wrapper_, Waiting{packed(leftovers_.workers())}))
+            static_cast<void>(kill(getppid(), SIGCHLD));
     }
 
     /// Sends the signals that are due. Returns the time of the next ones.
     LocalTime enforce() {
         const LocalTime now = serve::boot_time();
-        const LocalTime terminate = std::min(stop_at_, schedule_.terminate);
+        const LocalTime terminate = std::min({stop_at_, stop_daemons_at_, schedule_.terminate});
         if (!kill_at_) {
             if (now < terminate) return terminate;
-            (job_ != 0 ? outcome_.ran_out : outcome_.left_processes) = true;
+            if (job_ != 0 || leftovers_.may_have_workers())
+                outcome_.ran_out = true;
+            else
+                outcome_.daemons = packed(leftovers_.daemons());
             kill_at_ = std::min(now + grace_, schedule_.kill);
             if (now < *kill_at_) {
                 posix::signal_descendants(SIGTERM, {}, job_);
@@ -149,10 +249,19 @@ private:
     Duration grace_;
     holder::Schedule schedule_;
     Witness witness_;
-    pid_t group_;                             ///< of the wrapper
-    pid_t job_;                               ///< 0 once it has ended
-    LocalTime stop_at_ = LocalTime::never();  ///< for reasons other than the lease
-    std::optional<LocalTime> kill_at_;        ///< once it is set, no renewal saves the job
+    pid_t group_;    ///< of the wrapper
+    pid_t session_;  ///< of the wrapper
+    pid_t job_;      ///< 0 once it has ended
+    LocalTime job_ended_;
+    Leftovers leftovers_;
+    /// The signals that came while the job ran, and whether the wrapper's group has missed each.
+    /// The workers get those that have asked the job to end.
+    std::map<int, bool> owed_;
+    bool has_seen_workers_ = false;
+    bool has_told_ = false;
+    LocalTime stop_at_ = LocalTime::never();  ///< when the wrapper died
+    LocalTime stop_daemons_at_ = LocalTime::never();
+    std::optional<LocalTime> kill_at_;  ///< once it is set, no renewal saves the job
     Outcome outcome_;
 };
 
@@ -165,9 +274,7 @@ void guard(const Job& job, posix::Descriptor& wrapper) {
     become_reaper();
     Order start;
     if (recv(wrapper.get(), &start, sizeof start, 0) != sizeof start) return;
-    const Outcome outcome = Watch(job, wrapper, waker, start).until_all_are_gone();
-    // This fails only if the wrapper has died.
-    static_cast<void>(send(wrapper.get(), &outcome, sizeof outcome, MSG_NOSIGNAL));
+    tell(wrapper, Watch(job, wrapper, waker, start).until_all_are_gone());
 }
 
 }  // namespace

@@ -5,10 +5,12 @@
 #include "serve/ctl/waker.hpp"
 #include "support/posix/descriptor.hpp"
 
+#include <array>
 #include <csignal>
 #include <cstdint>
 #include <span>
 #include <string>
+#include <variant>
 #include <vector>
 
 /// What passes between the wrapper and its guardian. Both are one program, so the structs cross
@@ -31,13 +33,26 @@ struct Order {
     Signal signal{};              ///< Forward
 };
 
-/// The guardian's only message. It comes when the job and all its descendants are gone.
-struct Outcome {
-    int exit_code = 0;     ///< as a shell reports it
-    bool ran_out = false;  ///< the job was stopped, or ended when the lease may have been over
-    bool left_processes = false;  ///< some outlived the job, and were stopped
-    bool out_of_reach = false;    ///< we were not allowed to kill one of them
+/// A result of names_of(), which ends with a zero byte.
+using Names = std::array<char, 512>;
+
+/// The job has ended, and these workers keep the lock. It comes at most once, with a SIGCHLD.
+struct Waiting {
+    Names workers{};
 };
+
+/// The guardian's last message. It comes when the job and all its descendants are gone.
+struct Outcome {
+    int exit_code = 0;    ///< of the job, as a shell reports it
+    int worker_code = 0;  ///< of the last worker that has failed after the job's end
+    /// How many orders to forward concerned only the job. Any further one concerned the workers.
+    std::uint64_t signals_for_job = 0;
+    bool ran_out = false;  ///< the work was stopped, or ended when the lease may have been over
+    bool out_of_reach = false;  ///< we were not allowed to kill a process
+    Names daemons{};            ///< outlived the work, and were stopped
+};
+
+using Report = std::variant<Waiting, Outcome>;
 
 /// The guardian's whole life. Call it right after fork().
 [[noreturn]] void run_guardian(const Job& job, posix::Descriptor wrapper);

@@ -99,10 +99,13 @@ void add_lock_command(CLI::App& app, Options& options) {
                   "Exit with 0 and print nothing if the lock is held; --wait then defaults to 0");
     lock.add_option("--value", options.value, "Text for `watch` to show, such as your address");
     add_text(lock, "--client-id", options.client_id, "The holder's label (default HOST:PID)");
-    lock.footer(std::string("The job gets LOCKSTEP_FENCING_TOKEN and LOCKSTEP_LOCK. It is stopped "
-                            "with all its children\nbefore the lease can expire. For --server and "
-                            "TLS, see lockstepctl --help.\n\n") +
-                exit_codes);
+    lock.footer(
+        std::string(
+            "The job gets LOCKSTEP_FENCING_TOKEN and LOCKSTEP_LOCK. The lock is kept until the "
+            "job and its\nbackground processes have ended; daemons are then stopped. All are "
+            "stopped "
+            "before the lease\ncan expire. For --server and TLS, see lockstepctl --help.\n\n") +
+        exit_codes);
 }
 
 void add_other_commands(CLI::App& app, Options& options) {

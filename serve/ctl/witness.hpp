@@ -22,6 +22,8 @@ public:
     std::optional<Signal> next_unseen();
     /// Readable when next_unseen() has work.
     int descriptor() const { return socket_.get(); }
+    /// 0 once it is reaped.
+    pid_t process() const { return process_; }
 
     void dismiss() const;
     /// Call it for each reaped child.

@@ -2,6 +2,7 @@
 // the job if the other fails. core/holder decides what to ask, and when to give up.
 #include "core/base/format.hpp"
 #include "core/holder/holder.hpp"
+#include "serve/client/callbacks.hpp"
 #include "serve/client/courier.hpp"
 #include "serve/common/time.hpp"
 #include "serve/ctl/commands.hpp"
@@ -15,6 +16,7 @@
 
 #include <algorithm>
 #include <csignal>
+#include <cstdint>
 #include <exception>
 #include <optional>
 #include <string>
@@ -102,19 +104,23 @@ public:
             advance(courier_, waker_);
             take_signals();
             const bool must_end = guardian_.has_ended() || fatal_signal_ != 0;
+            if (const std::optional<Waiting> waiting = guardian_.take_waiting()) tell(*waiting);
             if (must_end && !has_started_)
                 holder_.on_interrupt(serve::boot_time(), effects_);
             else if (follow_notices() || must_end)
                 end_job();
         }
-        // Nothing is printed before the job is gone, because a write to a terminal or pipe can
-        // block.
+        // A signal to the whole group may have ended the workers before we have seen it.
+        if (has_started_) take_signals();
+        // This thread prints nothing before the job is gone, because a write to a terminal or pipe
+        // can block.
         const Reply cause = reply_of(courier_.trouble);
         while (holder_.phase() == Phase::Closing) {
             while (waker_.next_signal()) {
             }
             advance(courier_, waker_);
         }
+        printer_.finish();
         if (holder_.phase() == Phase::Keeping) release_later();
         return has_started_ ? result_of_job(cause) : result_without_job(cause);
     }
@@ -131,11 +137,20 @@ private:
     void take_signals() {
         while (const std::optional<Signal> signal = waker_.next_signal()) {
             if (signal->number == SIGCHLD || signal->number == SIGPIPE) continue;
-            if (has_started_)
+            if (has_started_) {
                 guardian_.send({Order::Kind::Forward, {}, 0, *signal});
-            else
+                ++forwarded_;
+            } else {
                 fatal_signal_ = signal->number;
+            }
         }
+    }
+
+    void tell(const Waiting& waiting) {
+        printer_.add([waiting] {
+            note(fmt::format("the job has ended; keeping the lock, and waiting for {}",
+                             waiting.workers.data()));
+        });
     }
 
     /// Returns true if the job must be killed.
@@ -216,13 +231,17 @@ private:
                 Exit::Lost,
                 fmt::format("lost the lock {}, and {}: {}", harness::shell_word(options_.name),
                             stopped ? "stopped the job" : unstopped, told(cause)));
-        if (outcome->left_processes)
-            note(stopped ? "stopped the processes that the job had left running"
-                         : "waited for processes that the job had left running, and that we were "
-                           "not allowed to kill");
+        if (const std::string daemons = outcome->daemons.data(); !daemons.empty())
+            note((stopped ? "stopped the processes that the job had left running as daemons: "
+                          : "waited for daemons that the job had left running, and that we were "
+                            "not allowed to kill: ") +
+                 daemons);
         if (holder_.may_leave_lock())
             note("the lock stays taken until its lease ends: " + courier_.trouble.text());
-        return outcome->exit_code;
+        // The job's success says nothing about work that a later signal has cut short.
+        const bool has_signalled_workers = forwarded_ > outcome->signals_for_job;
+        return outcome->exit_code == 0 && has_signalled_workers ? outcome->worker_code
+                                                                : outcome->exit_code;
     }
 
     int result_without_job(const Reply& cause) const {
@@ -293,8 +312,10 @@ private:
     serve::Courier courier_;
     holder::Holder holder_;
     holder::Effects effects_;
+    serve::Callbacks printer_;
     bool has_started_ = false;
-    int fatal_signal_ = 0;  ///< came before the job had started
+    std::uint64_t forwarded_ = 0;  ///< signals
+    int fatal_signal_ = 0;         ///< came before the job had started
 };
 
 }  // namespace

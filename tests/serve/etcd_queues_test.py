@@ -44,6 +44,14 @@ class Queues(unittest.TestCase):
             lease_id = self.etcd.queue(lease)[0]["lease"]
             self.assertEqual(self.etcd.call("lease/timetolive", {"ID": lease_id})["grantedTTL"], granted)
 
+    def test_background_work_keeps_the_lock(self) -> None:
+        job = self.etcd.start(LOCKSTEPCTL, "lock", "a", "--", "sh", "-c", "exec 3<&0; head -n 1 <&3 &")
+        assert job.stderr
+        self.assertIn("waiting for head", job.stderr.readline())
+        self.assertEqual(self.etcd.ctl("lock", "--wait", "0", "a", "--", "true").returncode, 75)
+        self.assertEqual((job.communicate("row\n"), job.returncode), (("row\n", ""), 0))
+        self.assertEqual(self.etcd.queue("a"), [])
+
     def test_a_lost_reply_leaves_one_key(self) -> None:
         relay, url = self.relayed()
         relay.answers_to_lose, relay.only_to = 2, b"request_put"

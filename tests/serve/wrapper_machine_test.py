@@ -161,6 +161,13 @@ class HiddenProcesses(unittest.TestCase):
                 os.set_blocking(wrapper.stdout.fileno(), False)
                 self.assertEqual(wrapper.stdout.read(), b"", "a process of the job still runs")
 
+    def test_they_keep_the_lock_after_the_job(self):
+        job = ("import ctypes, os; ctypes.CDLL(None).prctl(4, 0, 0, 0, 0)\n"
+               "if os.fork() == 0: print('up', flush=True); print(input())")
+        wrapper = self.start("background", job)
+        self.assertIn(b"waiting for", wrapper.stderr.readline())
+        self.assertEqual((wrapper.communicate(b"row\n", PATIENCE), wrapper.returncode), ((b"row\n", b""), 0))
+
     def test_a_job_of_another_user_is_not_said_to_be_stopped(self):
         job = "import os, sys; os.setresuid(65533, 65533, 65533); print('up', flush=True); sys.stdin.read()"
         wrapper = self.start("other", job, "--inh-caps=+setuid", "--ambient-caps=+setuid")

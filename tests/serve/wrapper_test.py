@@ -312,6 +312,10 @@ class Faults(unittest.TestCase):
             (job,) = [child for child in children_of(guardian) if os.getpgid(child) == wrapper.process.pid
                       and pathlib.Path(f"/proc/{child}/comm").read_text() == "sh\n"]
             os.kill(job, signal.SIGUSR1)
+            self.assertIn("waiting for sleep", wrapper.process.stderr.readline())
+            (worker,) = [child for child in children_of(guardian) if os.getsid(child) == os.getsid(0)
+                         and pathlib.Path(f"/proc/{child}/comm").read_text() == "sleep\n"]
+            os.kill(worker, signal.SIGKILL)
         self.assertEqual(wrapper.process.returncode, 128 + signal.SIGUSR1)
         self.assertIn("left running", wrapper.errors)
 
