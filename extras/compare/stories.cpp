@@ -6,16 +6,17 @@
 #include "extras/compare/verdict.hpp"
 #include "harness/services.hpp"
 #include "harness/verdict/verdict.hpp"
+#include "support/posix/whole_file.hpp"
 #include "tools/repro/cause_finder.hpp"
 #include "tools/repro/every_fault.hpp"
 #include "tools/repro/fingerprint.hpp"
 #include "tools/repro/repro.hpp"
 #include "tools/repro/shrink/shrink.hpp"
+#include "tools/repro/shrink/shrunk_failure.hpp"
 #include "tools/repro/timeline/timeline.hpp"
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <optional>
 #include <utility>
 
@@ -29,13 +30,6 @@ std::optional<harness::Fingerprint> failure_of(const Trial& trial,
         if (report.id == property && report.first)
             return harness::fingerprint_of(outcome, *report.first);
     return std::nullopt;
-}
-
-bool write(const std::filesystem::path& path, const std::string& text) {
-    std::ofstream out(path, std::ios::binary);
-    out << text;
-    out.close();
-    return out.good();
 }
 
 /// "redis-appendfsync-always-paused-holder"
@@ -87,11 +81,13 @@ bool write_story(const Comparison& comparison, std::size_t position, const Story
         const harness::Repro repro = harness::make_repro(scenario, outcome, *why);
         // Without a repro that replays, the page keeps the command for the whole run.
         if (harness::replay_doubt(repro).empty()) {
-            if (!write(file.string() + ".toml", harness::to_toml(repro))) return false;
-            page.command = harness::repeat_command({file.string() + ".toml", {}, true}, seed);
+            const auto kept = harness::keep_repro(repro, options.folder, name + ".toml");
+            if (!kept) return false;
+            page.command = harness::repeat_command({kept.value(), {}, true}, seed);
         }
     }
-    return write(file.string() + ".html", harness::timeline_html(outcome, settings, page));
+    return !posix::write_whole(file.string() + ".html",
+                               harness::timeline_html(outcome, settings, page));
 }
 
 }  // namespace

@@ -210,7 +210,7 @@ TEST_CASE("cli: exports are whole files, or the only thing on standard output") 
     const Answer full = folder.lockstep_says("explore calm --no-out --seeds 2 --json /dev/full");
     INFO(full.out);
     CHECK(full.code == 3);
-    CHECK(says(full, "/dev/full could not be written"));
+    CHECK(says(full, "/dev/full: cannot be written"));
     const Answer one = folder.lockstep_says("run calm --json /dev/full");
     CHECK(one.code == 3);
     CHECK(says(one, "UNDECIDED"));

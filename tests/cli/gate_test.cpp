@@ -85,7 +85,7 @@ TEST_CASE("gate: no file that it reads is written over, and none is written twic
         CHECK(answer.code == 2);
         CHECK(says(answer, because));
     };
-    refused("--known k.toml --json ./k.toml", "--json: this file is also an input (--known)");
+    refused("--known k.toml --json ./k.toml", "--json: this file is also an input");
     refused("--json - --junit -", "--junit: this file is also used for --json");
     refused("--junit a --summary ./a", "--summary: this file is also used for --junit");
     CHECK(folder.read("k.toml") == known);

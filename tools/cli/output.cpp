@@ -1,13 +1,55 @@
 #include "tools/cli/output.hpp"
 
 #include "core/base/format.hpp"
+#include "harness/services.hpp"
+#include "support/text/paths.hpp"
+#include "support/text/text.hpp"
 
-#include <cerrno>
-#include <cstring>
+#include <algorithm>
+#include <array>
+#include <cstdio>
 #include <filesystem>
+#include <fnmatch.h>
+#include <fstream>
 #include <system_error>
+#include <utility>
 
 namespace lockstep::cli {
+namespace {
+
+struct OutputLook {
+    std::string_view kind;
+    const char* pattern;  ///< for fnmatch()
+};
+
+/// How each kind of output begins. A pattern must fit no file of a user: a log can be JSON or CSV,
+/// too, and a recorded history has the same format as a simulated one.
+constexpr std::array output_looks{
+    OutputLook{"--json", "{\n  \"lockstep\": {\n    \"version\": *"},
+    OutputLook{"--json", "{\n  \"lockstep_lease\": *"},
+    OutputLook{"--json", R"({"lockstep":{"version":*)"},
+    OutputLook{"--json", R"({"server":"*,"lease_ns":*,"exit_code":*)"},
+    OutputLook{"--junit", "<?xml *<testsuite*"},
+    OutputLook{"--html", "<!doctype html>*<title>Lockstep timeline</title>*"},
+    OutputLook{"--html", "<!DOCTYPE html>*<style>\n:root {\n  --ground: *"},
+    OutputLook{"--plot", R"(<svg xmlns="http://www.w3.org/2000/svg" class="plot" *)"},
+    OutputLook{"--csv", "name,lease_s,deadline_s,renew_s,*"},
+    OutputLook{"--csv", "lease_s,renewal_s,*"},
+    OutputLook{"--summary", "## Lockstep gate: *"},
+    OutputLook{"--markdown", "# Which lock survives what\n*"},
+    OutputLook{"--markdown", "|  | *|\n|---|*|\n| no faults | *"},
+    OutputLook{"--rates", "# scenario, what, name, in how many runs, of how many\n*"},
+    OutputLook{"--events", R"({"at_ns":*,"process":"*","event":"*)"},
+    OutputLook{"--perfetto", R"({"displayTimeUnit":"ms","traceEvents":*)"},
+    OutputLook{"--history",
+               "{\"lockstep_history\":1,?(\"ttl\":+([0-9]),)\"drift_ppm\":+([0-9]),"
+               "\"lost\":\"exact\"}\n*"},
+    OutputLook{"live history",
+               "?({\"lockstep_history\":1,\"drift_ppm\":+([0-9])}\n)"
+               R"-({"time":+([0-9]),"process":"client-+([0-9])","id":1,"op":*)-"},
+};
+
+}  // namespace
 
 bool same_file(const std::string& a, const std::string& b) {
     namespace fs = std::filesystem;
@@ -22,35 +64,81 @@ bool same_file(const std::string& a, const std::string& b) {
     return place(a) == place(b);
 }
 
-Result<OutputFile> OutputFile::open(const std::string& option, const std::string& path) {
-    OutputFile output;
-    output.path_ = path;
-    if (path.empty()) return output;
-    if (path == "-") {
-        output.file_ = stdout;
-        return output;
-    }
-    output.owned_.reset(std::fopen(path.c_str(), "wb"));
-    if (output.owned_ == nullptr)
-        return Error{fmt::format("{}: cannot be written: {}", option, std::strerror(errno)), path};
-    output.file_ = output.owned_.get();
-    return output;
+OutputFile::OutputFile(const char* option, std::string path, const char* kind)
+    : option_(option), kind_(kind != nullptr ? kind : option), path_(std::move(path)) {}
+
+std::optional<Error> OutputFile::check_content() const {
+    if (!posix::has_content(path_)) return std::nullopt;
+    // The JSON of real programs begins with their commands, which can be long.
+    std::string head(std::size_t{64} * 1024, '\0');
+    std::ifstream(path_, std::ios::binary).read(head.data(), std::ssize(head));
+    if (std::ranges::any_of(output_looks, [&](const OutputLook& look) {
+            return look.kind == kind_ && ::fnmatch(look.pattern, head.c_str(), FNM_EXTMATCH) == 0;
+        }))
+        return std::nullopt;
+    return Error{fmt::format("{0}: this would overwrite your file. Type the name of a new file "
+                             "after {0}, or first type: rm {1}",
+                             option_, harness::shell_path(path_)),
+                 path_};
+}
+
+std::optional<Error> OutputFile::check() const {
+    if (!*this || is_standard_output()) return std::nullopt;
+    if (auto error = check_content()) return error;
+    const auto error = posix::check_writable(path_);
+    if (!error) return std::nullopt;
+    return Error{fmt::format("{}: {}; choose another place", option_, error->message), path_};
 }
 
 void OutputFile::write(std::string_view text) {
-    if (std::fwrite(text.data(), 1, text.size(), file_) != text.size() && error_ == 0)
-        error_ = errno;
+    if (error_) return;
+    if (is_standard_output()) {
+        // run_program() reports an error of this stream.
+        std::fwrite(text.data(), 1, text.size(), stdout);
+        return;
+    }
+    // The file may have appeared during the work.
+    if (file_ == nullptr) error_ = check_content();
+    if (error_) return;
+    if (file_ == nullptr) file_ = std::make_unique<posix::WholeFile>(path_);
+    file_->write(text);
 }
 
 std::string OutputFile::close() {
-    if (file_ == nullptr) return "";
-    // A full disk may cause an error only when the buffer is flushed.
-    if (std::fflush(file_) != 0 && error_ == 0) error_ = errno;
-    if (owned_ != nullptr && std::fclose(owned_.release()) != 0 && error_ == 0) error_ = errno;
-    file_ = nullptr;
-    if (error_ == 0) return "";
-    return fmt::format("{} could not be written: {}", path_ == "-" ? "the output" : path_,
-                       std::strerror(error_));
+    if (!*this) return "";
+    write("");
+    if (file_ != nullptr) error_ = std::exchange(file_, nullptr)->commit();
+    return error_ ? harness::printable(path_ + ": " + error_->message) : "";
+}
+
+std::optional<Error> check_outputs(const std::vector<const OutputFile*>& outputs,
+                                   const std::vector<std::string>& inputs) {
+    for (std::size_t i = 0; i < outputs.size(); ++i) {
+        const OutputFile& one = *outputs[i];
+        const auto taken = [&](std::string_view use) {
+            return Error{
+                fmt::format("{}: this file is also {}; write to another one", one.option_, use),
+                one.is_standard_output() ? "standard output" : one.path_};
+        };
+        for (std::size_t k = 0; k < i; ++k)
+            if (same_file(one.path_, outputs[k]->path_) ||
+                (one.is_standard_output() && outputs[k]->is_standard_output()))
+                return taken(fmt::format("used for {}", outputs[k]->option_));
+        for (const std::string& input : inputs)
+            if (same_file(one.path_, input)) return taken("an input");
+        if (auto error = one.check()) return error;
+    }
+    return std::nullopt;
+}
+
+bool close_outputs(const std::vector<OutputFile*>& outputs) {
+    bool whole = true;
+    for (OutputFile* file : outputs)
+        if (const std::string why = file->close(); !why.empty()) {
+            fmt::print(stderr, "{}: {}\n", harness::program_name(), why);
+            whole = false;
+        }
+    return whole;
 }
 
 }  // namespace lockstep::cli

@@ -1,11 +1,13 @@
 #pragma once
 
 #include "core/base/result.hpp"
+#include "support/posix/whole_file.hpp"
 
-#include <cstdio>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace lockstep::cli {
 
@@ -13,29 +15,42 @@ namespace lockstep::cli {
 /// "-", a device or a pipe.
 bool same_file(const std::string& a, const std::string& b);
 
-/// An output file that an option names. The file is opened before the work starts, so that a wrong
-/// path is an error at once.
+/// The file that an option names. An empty path means no file, and "-" means standard output.
+///
+/// It replaces an existing file only if that is recognisably an earlier output of its kind. So a
+/// slip such as `--json *.toml` destroys nothing. Only close() changes the file.
 class OutputFile {
 public:
-    /// Opens the file. An empty path means no file, and "-" means standard output.
-    static Result<OutputFile> open(const std::string& option, const std::string& path);
+    OutputFile() = default;
+    /// `kind` is a row of the table in output.cpp, by default that of the option.
+    OutputFile(const char* option, std::string path, const char* kind = nullptr);
 
-    explicit operator bool() const { return file_ != nullptr; }
-    bool is_standard_output() const { return file_ == stdout; }
+    explicit operator bool() const { return !path_.empty(); }
+    bool is_standard_output() const { return path_ == "-"; }
+    /// Returns why this file must not or cannot be written.
+    std::optional<Error> check() const;
     void write(std::string_view text);
-    /// Closes the file. Returns the error if the file is incomplete, or "".
+    /// Returns the error if the file could not be written whole, or "". Call it only once.
     std::string close();
 
 private:
-    struct Close {
-        void operator()(std::FILE* file) const {
-            if (file != stdout) std::fclose(file);
-        }
-    };
+    friend std::optional<Error> check_outputs(const std::vector<const OutputFile*>& outputs,
+                                              const std::vector<std::string>& inputs);
+    std::optional<Error> check_content() const;
+
+    std::string_view option_;
+    std::string_view kind_;
     std::string path_;
-    std::unique_ptr<std::FILE, Close> owned_;
-    std::FILE* file_ = nullptr;
-    int error_ = 0;
+    std::unique_ptr<posix::WholeFile> file_;
+    std::optional<Error> error_;
 };
+
+/// Call this before the work starts. It also refuses an output that has the same file as another
+/// output, or as one of the `inputs`. List the inputs that can be earlier outputs.
+std::optional<Error> check_outputs(const std::vector<const OutputFile*>& outputs,
+                                   const std::vector<std::string>& inputs = {});
+
+/// Closes the files. Prints an error and returns false if one of them could not be written.
+bool close_outputs(const std::vector<OutputFile*>& outputs);
 
 }  // namespace lockstep::cli

@@ -16,7 +16,6 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
-#include <fstream>
 #include <map>
 #include <set>
 
@@ -182,9 +181,7 @@ private:
                                     const scenario::Scenario& scenario) const {
         const ProgramOutput shown = output_of({baseline_, "show", name}, patience());
         if (shown.exit_code != 0 || shown.out.empty()) return "";
-        std::string file = write_scenario(scenario, directory_);
-        std::ofstream(file, std::ios::binary) << shown.out;
-        return file;
+        return write_scenario(scenario.name, shown.out, directory_);
     }
 
     /// Runs the scenario with both programs, and records the differences. Returns "" on success, or

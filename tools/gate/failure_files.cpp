@@ -15,24 +15,13 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <optional>
 #include <span>
-#include <system_error>
 
 namespace lockstep::harness {
 namespace {
 
 namespace fs = std::filesystem;
-
-bool write_file(const fs::path& path, const std::string& text) {
-    std::error_code code;
-    fs::create_directories(path.parent_path(), code);
-    std::ofstream out(path, std::ios::binary);
-    out << text;
-    out.flush();
-    return out.good();
-}
 
 GateRegression regression_of(const RegressionFile& file) {
     GateRegression one;
@@ -231,9 +220,14 @@ void write_failure(const scenario::Scenario& scenario, const std::string& name,
 }
 
 std::string write_scenario(const scenario::Scenario& scenario, const std::string& directory) {
-    const fs::path path =
-        fs::path(directory) / "baseline" / (fs::path(scenario.name).stem().string() + ".toml");
-    return write_file(path, scenario::to_toml(scenario)) ? path.string() : "";
+    return write_scenario(scenario.name, scenario::to_toml(scenario), directory);
+}
+
+std::string write_scenario(const std::string& name, const std::string& text,
+                           const std::string& directory) {
+    const auto path = keep_repro_text(text, fs::path(directory) / "baseline",
+                                      fs::path(name).stem().string() + ".toml");
+    return path ? path.value() : "";
 }
 
 }  // namespace lockstep::harness

@@ -47,5 +47,7 @@ void write_failure(const scenario::Scenario& scenario, const std::string& name,
 /// Writes the unchanged scenario to a file in the folder, so that another program can read it.
 /// Returns the file's name, or "" if the file could not be written.
 std::string write_scenario(const scenario::Scenario& scenario, const std::string& directory);
+std::string write_scenario(const std::string& name, const std::string& text,
+                           const std::string& directory);
 
 }  // namespace lockstep::harness

@@ -17,50 +17,17 @@
 #include "tools/cli/progress.hpp"
 
 #include <algorithm>
-#include <array>
 #include <filesystem>
 #include <optional>
 #include <string>
 #include <system_error>
 #include <unistd.h>
-#include <utility>
 #include <vector>
 
 namespace lockstep::cli {
 namespace {
 
 namespace fs = std::filesystem;
-
-/// The files that --markdown, --json, --html and --plot name.
-struct PageFiles {
-    OutputFile markdown;
-    OutputFile json;
-    OutputFile html;
-    OutputFile plot;
-};
-
-Result<PageFiles> open_files(const CompareArguments& arguments) {
-    const std::array<std::pair<const char*, const std::string*>, 4> options{
-        {{"--markdown", &arguments.markdown},
-         {"--json", &arguments.json},
-         {"--html", &arguments.html},
-         {"--plot", &arguments.plot}}};
-    for (std::size_t i = 0; i < options.size(); ++i)
-        for (std::size_t k = 0; k < i; ++k)
-            if (same_file(*options[i].second, *options[k].second) ||
-                (*options[i].second == "-" && *options[k].second == "-"))
-                return Error{fmt::format("{}: this file is also used for {}; write to another one",
-                                         options[i].first, options[k].first),
-                             *options[i].second};
-    PageFiles files;
-    const std::array<OutputFile*, 4> opened{&files.markdown, &files.json, &files.html, &files.plot};
-    for (std::size_t i = 0; i < options.size(); ++i) {
-        auto file = OutputFile::open(options[i].first, *options[i].second);
-        if (!file) return file.error();
-        *opened[i] = std::move(file).value();
-    }
-    return files;
-}
 
 /// Returns an error if options contradict each other.
 std::optional<Error> contradiction(const CompareArguments& arguments) {
@@ -112,16 +79,6 @@ std::vector<std::string> stories_beside(const CompareArguments& arguments,
     return links;
 }
 
-bool close_all(PageFiles& files) {
-    bool whole = true;
-    for (OutputFile* file : {&files.markdown, &files.json, &files.html, &files.plot})
-        if (const std::string why = file->close(); !why.empty()) {
-            fmt::print(stderr, "{}: {}\n", harness::program_name(), why);
-            whole = false;
-        }
-    return whole;
-}
-
 ExitCode exit_code(const compare::Comparison& comparison) {
     const harness::Exploration& exploration = comparison.exploration;
     if (exploration.interrupted || !exploration.given_up.empty()) return ExitCode::Undecided;
@@ -150,9 +107,12 @@ ExitCode compare(const CompareArguments& arguments) {
     auto prepared =
         compare::prepare({arguments.services, arguments.faults, sets, arguments.waiters});
     if (!prepared) return bad_input(prepared.error());
-    auto files = open_files(arguments);
-    if (!files) return bad_input(files.error());
-    auto& [markdown, json, html, plot] = files.value();
+    OutputFile markdown("--markdown", arguments.markdown);
+    OutputFile json("--json", arguments.json);
+    OutputFile html("--html", arguments.html);
+    OutputFile plot("--plot", arguments.plot);
+    if (const auto error = check_outputs({&markdown, &json, &html, &plot}))
+        return bad_input(*error);
     compare::Comparison& comparison = prepared.value();
     comparison.without_config = arguments.reproduce_without_config;
 
@@ -173,7 +133,7 @@ ExitCode compare(const CompareArguments& arguments) {
     if (plot) plot.write(compare::queues_plot(comparison));
     const bool prints_table = !markdown.is_standard_output() && !json.is_standard_output() &&
                               !html.is_standard_output() && !plot.is_standard_output();
-    const bool whole = close_all(files.value());
+    const bool whole = close_outputs({&markdown, &json, &html, &plot});
     // Whoever names services wants to know more about them.
     const bool verbose =
         arguments.verbose || (!arguments.services.empty() && !arguments.faults.empty());

@@ -58,17 +58,15 @@ Result<OutputFile> open_page(const CheckArguments& arguments,
     if (arguments.html.empty()) return OutputFile();
     if (arguments.html == "-" && arguments.json)
         return error_of("--json, --html: only one of them can go to standard output");
-    for (std::size_t i = 0; i < inputs.size(); ++i) {
-        const std::string& path = inputs[i].name();
-        if (!inputs[i].rewind())
+    for (const data::InputFile& input : inputs)
+        if (!input.rewind())
             return error_of(fmt::format(
                 "--html: {} is a pipe, and the page needs a second look at the history; write the "
                 "history to a file first",
-                path));
-        if (same_file(path, arguments.html))
-            return Error{"--html: this file is a history; write to another one", path};
-    }
-    return OutputFile::open("--html", arguments.html);
+                input.name()));
+    OutputFile page("--html", arguments.html);
+    if (auto error = page.check()) return *error;
+    return page;
 }
 
 /// Returns the command that writes the page again.

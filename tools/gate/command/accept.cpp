@@ -1,11 +1,11 @@
 #include "core/base/format.hpp"
 #include "harness/services.hpp"
 #include "scenarios/format/scenario_toml.hpp"
+#include "support/posix/whole_file.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/gate/command/commands.hpp"
 #include "tools/repro/never_passes.hpp"
 #include "tools/repro/repro.hpp"
-#include "tools/repro/shrink/shrunk_failure.hpp"
 
 #include <algorithm>
 #include <cstdio>
@@ -85,12 +85,9 @@ ExitCode accept(const AcceptArguments& arguments) {
     // The bug may have been fixed since the repro was written. Then the old digest belongs to the
     // failing run.
     repro = harness::make_repro(repro.scenario, replay.outcome, repro.fingerprint);
-    const auto path = harness::keep_repro(repro, arguments.to, name);
-    if (!path) return bad_input(path.error());
-    // keep_repro() never overwrites a file, so it may have taken another name.
-    std::error_code failed;
-    fs::rename(path.value(), to, failed);
-    if (failed) return bad_input({"cannot be replaced: " + failed.message(), to.string()});
+    std::error_code ignored;  // writing the file reports it
+    fs::create_directories(arguments.to, ignored);
+    if (const auto error = posix::write_whole(to, to_toml(repro))) return bad_input(*error);
     fmt::print("{}: accepted\n", to.string());
     if (replay.result == Replay::Result::FailsAgain && !harness::is_intended(repro))
         fmt::print(

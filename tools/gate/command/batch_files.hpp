@@ -27,7 +27,6 @@ public:
 
 private:
     std::string subject_;
-    BatchFiles(OutputFile json, OutputFile junit, OutputFile rates);
     OutputFile json_;
     OutputFile junit_;
     OutputFile rates_;

@@ -147,13 +147,6 @@ ExitCode explore(const ExploreArguments& arguments) {
     if (!begun) return bad_input(begun.error());
     harness::Batch& batch = begun.value();
     batch.shard = shard.value();
-    for (const auto& name : or_catalogue(arguments.scenarios))
-        for (const std::string& file : {arguments.json, arguments.junit})
-            if (same_file(path_of(name), file))
-                return bad_input(
-                    {fmt::format("{}: this file is also a scenario; write to another one",
-                                 file == arguments.json ? "--json" : "--junit"),
-                     file});
     auto files = BatchFiles::open(arguments.json, arguments.junit, arguments.rates);
     if (!files) return bad_input(files.error());
     const bool is_quiet = arguments.json == "-" || arguments.junit == "-" || arguments.rates == "-";

@@ -7,13 +7,10 @@
 #include "support/text/text.hpp"
 #include "tools/cli/input.hpp"
 
-#include <algorithm>
-#include <array>
 #include <cstdio>
 #include <cstdlib>
 #include <string_view>
 #include <unistd.h>
-#include <utility>
 
 namespace lockstep::cli {
 namespace {
@@ -23,11 +20,16 @@ bool in_github_actions() {
     return said != nullptr && std::string_view(said) == "true";
 }
 
+std::string step_summary() {
+    const char* path = std::getenv("GITHUB_STEP_SUMMARY");
+    return path != nullptr ? path : "";
+}
+
 /// Appends, because earlier steps of the job may have written to the file.
 void append_to_step_summary(const std::string& text) {
-    const char* path = std::getenv("GITHUB_STEP_SUMMARY");
-    if (path == nullptr || *path == '\0') return;
-    std::FILE* file = std::fopen(path, "ab");
+    const std::string path = step_summary();
+    if (path.empty()) return;
+    std::FILE* file = std::fopen(path.c_str(), "ab");
     const bool written =
         file != nullptr && std::fwrite(text.data(), 1, text.size(), file) == text.size();
     const bool closed = file == nullptr || std::fclose(file) == 0;
@@ -36,48 +38,18 @@ void append_to_step_summary(const std::string& text) {
                    harness::printable(path));
 }
 
-struct Named {
-    const char* option;
-    const std::string& path;
-};
-
-/// Returns an error if two options write the same file, or if an option would overwrite an input
-/// file. Returns "" if there is no conflict.
-std::string clash(const std::vector<Named>& written, const std::vector<Named>& read) {
-    for (std::size_t i = 0; i < written.size(); ++i) {
-        for (std::size_t j = 0; j < i; ++j)
-            if (same_file(written[i].path, written[j].path) ||
-                (written[i].path == "-" && written[j].path == "-"))
-                return fmt::format("{}: this file is also used for {}; write to another one",
-                                   written[i].option, written[j].option);
-        for (const Named& one : read)
-            if (same_file(written[i].path, one.path))
-                return fmt::format("{}: this file is also an input ({}); write to another one",
-                                   written[i].option, one.option);
-    }
-    return "";
-}
-
 }  // namespace
 
 Result<GateFiles> GateFiles::open(const GateArguments& arguments) {
-    const std::vector<Named> written{
-        {"--json", arguments.json}, {"--junit", arguments.junit}, {"--summary", arguments.summary}};
-    std::vector<std::string> paths;
-    for (const auto& name : arguments.scenarios) paths.push_back(path_of(name));
-    std::vector<Named> read{{"--known", arguments.known},
-                            {"--baseline", arguments.baseline},
-                            {"--rates", arguments.rates}};
-    for (const auto& path : paths) read.push_back({"a scenario", path});
-    if (const std::string why = clash(written, read); !why.empty()) return Error{why, {}};
     GateFiles files;
     files.verbose_ = arguments.verbose;
-    const std::array<OutputFile*, 3> all{&files.json_, &files.junit_, &files.summary_};
-    for (std::size_t i = 0; i < all.size(); ++i) {
-        auto file = OutputFile::open(written[i].option, written[i].path);
-        if (!file) return file.error();
-        *all.at(i) = std::move(file).value();
-    }
+    files.json_ = {"--json", arguments.json};
+    files.junit_ = {"--junit", arguments.junit};
+    if (!same_file(arguments.summary, step_summary()))
+        files.summary_ = {"--summary", arguments.summary};
+    if (auto error = check_outputs({&files.json_, &files.junit_, &files.summary_},
+                                   {arguments.known, arguments.rates}))
+        return *error;
     return files;
 }
 
@@ -98,12 +70,7 @@ ExitCode GateFiles::write(const harness::GateReport& report) {
     if (junit_) junit_.write(harness::gate_junit(report));
     if (summary_) summary_.write(markdown);
     const ExitCode code = harness::exit_code(report);
-    bool whole = true;
-    for (OutputFile* file : {&json_, &junit_, &summary_})
-        if (const std::string why = file->close(); !why.empty()) {
-            fmt::print(stderr, "{}: {}\n", harness::program_name(), why);
-            whole = false;
-        }
+    const bool whole = close_outputs({&json_, &junit_, &summary_});
     return !whole && code == ExitCode::AsExpected ? ExitCode::Undecided : code;
 }
 

@@ -34,12 +34,10 @@ std::vector<scenario::Scenario> scenarios_of(const harness::Merged& merged) {
 }  // namespace
 
 ExitCode merge(const MergeArguments& arguments) {
-    auto merged = harness::merge(arguments.directories, {arguments.partial, arguments.out});
-    if (!merged) return bad_input(merged.error());
-    // Open the output files only after a successful merge. A failed merge then changes no existing
-    // files.
     auto files = BatchFiles::open(arguments.json, arguments.junit, arguments.rates);
     if (!files) return bad_input(files.error());
+    auto merged = harness::merge(arguments.directories, {arguments.partial, arguments.out});
+    if (!merged) return bad_input(merged.error());
     harness::Batch& batch = merged.value().batch;
     if (merged.value().missing > 0)
         fmt::print(stderr, "merge: {} of {} runs are missing, so their results are unknown\n",

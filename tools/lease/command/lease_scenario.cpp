@@ -12,6 +12,7 @@
 #include "tools/lease/model/setting.hpp"
 #include "tools/lease/scenario/scenario_report.hpp"
 #include "tools/repro/repro.hpp"
+#include "tools/repro/shrink/shrunk_failure.hpp"
 
 #include <algorithm>
 #include <array>
@@ -133,20 +134,18 @@ std::string command_for_failure(const LeaseArguments& arguments, const scenario:
         typed && written_out(typed.value()) == ran)
         return repeat_command(repeat, failure.seed);
 
-    const std::string path = fmt::format("{}/{}-{:016x}.toml", folder_of_sweep_repros, ran.name,
-                                         harness::repro_content(ran));
-    std::error_code code;
-    std::filesystem::create_directories(folder_of_sweep_repros, code);
-    auto file = OutputFile::open("the repro", path);
-    if (!file) return "none, because " + harness::error_text(file.error());
     // Each violation or crash has a fingerprint. So `prints` is empty if the run failed only
     // because the scenario expected a violation, and none occurred.
     const auto prints = harness::fingerprints(failure);
-    file.value().write(prints.empty() ? scenario::to_toml(ran)
-                                      : to_toml(harness::make_repro(ran, failure, prints.front())));
-    if (const std::string why = file.value().close(); !why.empty()) return "none, because " + why;
+    const auto path = harness::keep_repro_text(
+        prints.empty() ? scenario::to_toml(ran)
+                       : to_toml(harness::make_repro(ran, failure, prints.front())),
+        folder_of_sweep_repros,
+        fmt::format("{}-{:016x}.toml", ran.name, harness::repro_content(ran)));
+    if (!path) return "none, because " + harness::error_text(path.error());
+    std::error_code code;
     return harness::repeat_command(
-        {path, {}, std::filesystem::exists(harness::settings_file, code)}, failure.seed);
+        {path.value(), {}, std::filesystem::exists(harness::settings_file, code)}, failure.seed);
 }
 
 std::string command_of_sweep(const LeaseArguments& arguments) {

@@ -15,7 +15,8 @@
 #include <cerrno>
 #include <cstring>
 #include <ctime>
-#include <filesystem>
+#include <fstream>
+#include <iostream>
 #include <mutex>
 #include <netdb.h>
 #include <optional>
@@ -65,11 +66,11 @@ public:
         lines_.emplace_back(at, std::move(line));
     }
     /// Writes the lines that began before `until`. Both threads must have added all of these lines.
-    void write(std::int64_t until, OutputFile& out) {
+    void write(std::int64_t until, std::ostream& out) {
         const std::lock_guard lock(mutex_);
         std::ranges::stable_sort(lines_, {}, [](const auto& line) { return line.first; });
         std::size_t n = 0;
-        for (; n < lines_.size() && lines_[n].first < until; ++n) out.write(lines_[n].second);
+        for (; n < lines_.size() && lines_[n].first < until; ++n) out << lines_[n].second;
         lines_.erase(lines_.begin(), lines_.begin() + static_cast<std::ptrdiff_t>(n));
     }
 
@@ -180,7 +181,7 @@ std::string probe_progress(std::int64_t elapsed, std::int64_t total, const Count
 }
 
 /// Writes the collected lines until the time is over or a signal arrives.
-void tend(std::int64_t span, const Times& times, Lines& lines, Counts& counts, OutputFile& out) {
+void tend(std::int64_t span, const Times& times, Lines& lines, Counts& counts, std::ostream& out) {
     // A connection may take two seconds before its line is added.
     constexpr std::int64_t behind = 3'000'000'000;
     StatusLine status;
@@ -195,6 +196,7 @@ void tend(std::int64_t span, const Times& times, Lines& lines, Counts& counts, O
             alive = now;
             lines.add(now, data::probe_line("alive", times.at(now)));
             lines.write(now - behind, out);
+            out.flush();
         }
         sleep_until(std::min(now + 100'000'000, began + span));
     }
@@ -218,22 +220,19 @@ ExitCode probe(const ProbeArguments& arguments) {
     if (arguments.out.empty())
         return bad_input({"--out: found nothing; expected a file, or - for stdout", "", 0, 0});
     // Do not overwrite an earlier measurement, which may have taken a day.
-    std::error_code code;
-    if (std::filesystem::is_regular_file(arguments.out, code) &&
-        std::filesystem::file_size(arguments.out, code) > 0)
-        return bad_input({"--out: this file is not empty; name another file, or remove this one",
-                          arguments.out});
-    auto opened = OutputFile::open("--out", arguments.out);
-    if (!opened) return bad_input(opened.error());
-    OutputFile out = std::move(opened).value();
+    if (const auto error = OutputFile("--out", arguments.out).check()) return bad_input(*error);
+    // The lines go straight to the file, so that a measurement outlives a kill or a full disk.
+    std::ofstream file;
+    if (arguments.out != "-") file.open(arguments.out, std::ios::app);
+    std::ostream& out = arguments.out == "-" ? std::cout : file;
 
     const std::int64_t every_ns = std::int64_t{every.value().count()} * 1'000'000;
     const Times times;
     Lines lines;
     Counts counts;
-    out.write(data::probe_title());
-    out.write(data::probe_line("begin", times.at(read_clock(CLOCK_MONOTONIC)),
-                               fmt::format("every={0}us above={0}us", every_ns / 1'000)));
+    out << data::probe_title()
+        << data::probe_line("begin", times.at(read_clock(CLOCK_MONOTONIC)),
+                            fmt::format("every={0}us above={0}us", every_ns / 1'000));
     const harness::StopSignals signals;
     std::thread stalls([&] { watch_stalls(every_ns, times, lines, counts); });
     std::thread trips;
@@ -245,8 +244,10 @@ ExitCode probe(const ProbeArguments& arguments) {
     const std::int64_t end = read_clock(CLOCK_MONOTONIC);
     lines.add(end, data::probe_line("end", times.at(end)));
     lines.write(INT64_MAX, out);
-    if (const std::string failed = out.close(); !failed.empty()) {
-        fmt::print(stderr, "{}: {}\n", harness::program_name(), failed);
+    if (!out.flush()) {
+        fmt::print(stderr, "{}: {} could not be written; check the free space\n",
+                   harness::program_name(),
+                   arguments.out == "-" ? "the output" : harness::printable(arguments.out));
         return ExitCode::Undecided;
     }
     fmt::print(stderr, "{} stalls of at least {}, longest {}", harness::grouped(counts.stalls),

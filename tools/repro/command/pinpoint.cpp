@@ -76,10 +76,9 @@ ExitCode pinpoint(const PinpointArguments& arguments) {
     if (!property) return bad_input(property.error());
     const std::uint64_t seed = seed_for(scenario, arguments.seed.value_or(1), arguments.seed_given);
 
-    auto html = OutputFile::open("--html", arguments.html);
-    if (!html) return bad_input(html.error());
-    warn_of_unused({&scenario, 1}, arguments.sets,
-                   html.value().is_standard_output() ? stderr : stdout);
+    OutputFile html("--html", arguments.html);
+    if (const auto error = html.check()) return bad_input(*error);
+    warn_of_unused({&scenario, 1}, arguments.sets, html.is_standard_output() ? stderr : stdout);
     const harness::StopSignals signals;
     harness::RunOptions options;
     options.keep_log = true;
@@ -108,7 +107,7 @@ ExitCode pinpoint(const PinpointArguments& arguments) {
     const auto paint = harness::paint_for(STDOUT_FILENO);
     const auto width = harness::width_for(STDOUT_FILENO);
     const auto& described = properties::describe(violation->id);
-    if (!html.value().is_standard_output())
+    if (!html.is_standard_output())
         fmt::print("{}  seed {}\n{} {} violated at {}: {}\n\n", paint(Tone::Strong, scenario.name),
                    seed, described.code, described.name, harness::seconds_text(violation->at.ns),
                    harness::printable(violation->evidence));
@@ -117,16 +116,14 @@ ExitCode pinpoint(const PinpointArguments& arguments) {
         harness::pinpoint(scenario, outcome, *violation, plan,
                           [&](const harness::ExploreProgress& p) { progress.show(p); });
     progress.finish();
-    if (html.value()) {
+    if (html) {
         const harness::Repeat repeat{arguments.scenario, arguments.sets};
-        html.value().write(
-            harness::timeline_html(outcome, harness::resolve(scenario, seed),
-                                   {scenario.name, harness::repeat_command(repeat, seed),
-                                    found.explanation, found.chances}));
-        if (const std::string why = html.value().close(); !why.empty())
-            return bad_input(error_of(why));
+        html.write(harness::timeline_html(outcome, harness::resolve(scenario, seed),
+                                          {scenario.name, harness::repeat_command(repeat, seed),
+                                           found.explanation, found.chances}));
+        if (const std::string why = html.close(); !why.empty()) return bad_input(error_of(why));
     }
-    if (!html.value().is_standard_output())
+    if (!html.is_standard_output())
         fmt::print("{}",
                    (arguments.verbose ? harness::pinpoint_text : harness::short_pinpoint_text)(
                        found, outcome.process_names, paint, width));

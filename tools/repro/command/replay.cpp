@@ -311,14 +311,10 @@ ExitCode replay(const ReplayArguments& arguments) {
     const auto loaded = harness::load_repro(arguments.file, arguments.sets);
     if (!loaded) return bad_input(loaded.error());
     const Repro& repro = loaded.value();
-    if (same_file(arguments.file, arguments.events) ||
-        same_file(arguments.against, arguments.events))
-        return bad_input(
-            {"--events: this file is also an input; write to another one", arguments.events});
-    auto events = OutputFile::open("--events", arguments.events);
-    if (!events) return bad_input(events.error());
+    OutputFile events("--events", arguments.events);
+    if (const auto error = check_outputs({&events}, {arguments.against})) return bad_input(*error);
     warn_of_unused({&repro.scenario, 1}, arguments.sets,
-                   events.value().is_standard_output() ? stderr : stdout);
+                   events.is_standard_output() ? stderr : stdout);
     const harness::StopSignals signals;
     harness::RunOptions options;
     options.keep_log = true;
@@ -336,15 +332,14 @@ ExitCode replay(const ReplayArguments& arguments) {
         own = fatal && is_own_run(repro, replay) ? replay : harness::replay(repro, options);
     if (replay.outcome.end == harness::End::OutOfTime || own.outcome.end == harness::End::OutOfTime)
         return ExitCode::Undecided;
-    if (events.value()) {
+    if (events) {
         harness::event_lines(own.outcome, harness::resolve(repro.scenario, repro.seed).plan,
                              [&](std::string_view line) {
-                                 events.value().write(line);
-                                 events.value().write("\n");
+                                 events.write(line);
+                                 events.write("\n");
                              });
-        if (const std::string why = events.value().close(); !why.empty())
-            return bad_input(Error{why, {}});
-        if (events.value().is_standard_output()) return ExitCode::AsExpected;
+        if (const std::string why = events.close(); !why.empty()) return bad_input(Error{why, {}});
+        if (events.is_standard_output()) return ExitCode::AsExpected;
     }
     const Paint paint = harness::paint_for(STDOUT_FILENO);
     if (replay.outcome.end == harness::End::Crashed)

@@ -16,8 +16,7 @@ inline constexpr std::size_t export_count = 5;
 /// The output files of a run.
 class Exports {
 public:
-    /// Opens the files. Returns an error if a file cannot be written, or if two options name the
-    /// same file.
+    /// Returns the error of check_outputs().
     static Result<Exports> open(const RunArguments& arguments);
 
     OutputFile& operator[](Export what) { return files_[static_cast<std::size_t>(what)]; }

@@ -16,6 +16,7 @@
 #include <cstdio>
 #include <filesystem>
 #include <optional>
+#include <system_error>
 #include <unistd.h>
 #include <utility>
 
@@ -56,13 +57,9 @@ std::optional<harness::Fingerprint> failure_to_shrink(const scenario::Scenario& 
     return std::nullopt;
 }
 
-/// Returns the folder and the name for the repro.
-std::pair<std::string, std::string> place_of(const ShrinkArguments& arguments,
-                                             const std::string& scenario,
-                                             const harness::Fingerprint& why, std::uint64_t seed) {
-    if (arguments.out.empty())
-        return {".lockstep/repros", harness::repro_name(scenario, why, seed)};
-    const fs::path path(arguments.out);
+/// Returns the folder and the name for the repro. The name is empty if the user gave none.
+std::pair<std::string, std::string> place_of(const ShrinkArguments& arguments) {
+    const fs::path path(arguments.out.empty() ? ".lockstep/repros/" : arguments.out);
     return {path.has_parent_path() ? path.parent_path().string() : ".", path.filename().string()};
 }
 
@@ -78,9 +75,11 @@ ExitCode shrink(const ShrinkArguments& arguments) {
     if (!property) return bad_input(property.error());
     const auto span = time_for(arguments);
     if (!span) return bad_input(span.error());
-    if (!arguments.out.empty() && fs::exists(arguments.out))
+    if (std::error_code code; fs::exists(arguments.out, code))
         return bad_input(
             {"--out: this file already exists; remove it, or name another", arguments.out});
+    auto [directory, name] = place_of(arguments);
+    if (const auto error = harness::check_repro_place(directory, name)) return bad_input(*error);
 
     warn_of_unused({&scenario, 1}, arguments.sets);
     const harness::StopSignals signals;
@@ -110,8 +109,8 @@ ExitCode shrink(const ShrinkArguments& arguments) {
             {}});
 
     if (why->property) {
-        const harness::Failure failure{seed, outcome.digest, outcome.end, "", outcome.reports};
-        const auto examined = harness::examine({{&scenario, &failure}}, 1, {}, span.value());
+        const harness::Failure first{seed, outcome.digest, outcome.end, "", outcome.reports};
+        const auto examined = harness::examine({{&scenario, &first}}, 1, {}, span.value());
         for (const harness::Fingerprint& found : examined.front())
             if (found.property == why->property) why = found;
     }
@@ -122,20 +121,23 @@ ExitCode shrink(const ShrinkArguments& arguments) {
     options.with_excused = why->property && !harness::violated_at(outcome, *why);
     options.stop = harness::StopSignals::caught;
     options.on_progress = [&](const harness::ShrinkProgress& p) { progress.show(p); };
-    auto told = harness::shrink_and_explain(
-        {&scenario,
-         {arguments.scenario, arguments.sets, arguments.reproduce_without_config},
-         seed,
-         *why},
-        options);
+    const harness::FailureToTell failure{
+        &scenario,
+        {arguments.scenario, arguments.sets, arguments.reproduce_without_config},
+        seed,
+        *why};
+    auto told = harness::shrink_and_explain(failure, options);
     progress.finish();
-    const auto [directory, name] = place_of(arguments, scenario.name, *why, seed);
+    if (name.empty()) name = harness::repro_name(scenario.name, *why, seed);
     const auto path = harness::keep_repro(told.repro, directory, name);
-    if (!path) return bad_input(path.error());
-    harness::tell_where(told.facts, path.value(), told.repro.seed);
+    if (path)
+        harness::tell_where(told.facts, path.value(), told.repro.seed);
+    else
+        harness::tell_without_repro(failure, told);
     if (arguments.verbose) harness::tell_whole_story(told.facts);
     fmt::print("{}", harness::failure_report(told.facts, harness::paint_for(STDOUT_FILENO),
                                              harness::width_for(STDOUT_FILENO)));
+    if (!path) return bad_input(path.error());
     fmt::print("\n{} smaller variants were tried in {}; the repro is {}\n",
                harness::grouped(told.shrunk.tried),
                harness::span_text(milliseconds(told.shrunk.elapsed.count())), path.value());

@@ -8,6 +8,7 @@
 #include "harness/explore/stop_signals.hpp"
 #include "harness/services.hpp"
 #include "harness/verdict/set_options.hpp"
+#include "support/posix/whole_file.hpp"
 #include "support/text/paths.hpp"
 #include "support/text/program_word.hpp"
 #include "tools/repro/every_fault.hpp"
@@ -33,17 +34,9 @@ std::string contents(const fs::path& path) {
     return text.str();
 }
 
-/// Writes to a temporary file and renames it, so that nobody reads a half-written repro.
-bool write_whole(const fs::path& path, const std::string& text) {
-    const fs::path part = path.string() + ".part";
-    std::ofstream out(part, std::ios::binary);
-    out << text;
-    out.close();
-    std::error_code code;
-    if (out) fs::rename(part, path, code);
-    if (out && !code) return true;
-    fs::remove(part, code);
-    return false;
+Error without_repro(Error error) {
+    error.message = "the repro " + error.message + "; make room, or choose another place";
+    return error;
 }
 
 /// Repeats the run that had this outcome, and keeps its log.
@@ -195,6 +188,18 @@ std::string repro_name(const std::string& scenario, const Fingerprint& why, std:
                        id.substr(0, id.find('/')), seed);
 }
 
+std::optional<Error> check_repro_place(const std::string& directory, const std::string& name) {
+    // Missing folders will be created, so try the first of them.
+    fs::path first = fs::path(directory) / (name.empty() ? "repro.toml" : name);
+    std::error_code code;
+    while (first.has_parent_path() && first.has_relative_path() &&
+           !fs::exists(first.parent_path(), code))
+        first = first.parent_path();
+    const auto error = posix::check_writable(first);
+    return error ? std::optional(without_repro({error->message, fs::path(directory) / name}))
+                 : std::nullopt;
+}
+
 Result<std::string> keep_repro(const Repro& repro, const std::string& directory,
                                const std::string& name) {
     return keep_repro_text(to_toml(repro), directory, name);
@@ -212,10 +217,7 @@ Result<std::string> keep_repro_text(const std::string& text, const std::string& 
             if (contents(path) == text) return path.string();
             continue;
         }
-        if (!write_whole(path, text))
-            return Error{
-                "cannot write the repro here; check the free space and the write permission",
-                path.string()};
+        if (const auto error = posix::write_whole(path, text)) return without_repro(*error);
         return path.string();
     }
     return Error{"this folder already contains ten thousand repros with this name; delete some",

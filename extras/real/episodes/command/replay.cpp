@@ -8,6 +8,7 @@
 #include "harness/explore/explore_store.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "tools/cli/input.hpp"
+#include "tools/repro/shrink/shrunk_failure.hpp"
 
 #include <algorithm>
 #include <cstdio>
@@ -266,6 +267,10 @@ ExitCode shrink_episode(const ShrinkArguments& arguments, const std::shared_ptr<
     auto opened = open_repro(arguments.scenario, *repro);
     if (!opened) return bad_input(opened.error());
     OpenRepro& open = opened.value();
+    const fs::path out =
+        open.origin / (arguments.out.empty() ? ".lockstep/repros/" : arguments.out);
+    if (const auto error = harness::check_repro_place(out.parent_path(), out.filename()))
+        return bad_input(*error);
     const harness::StopSignals signals;
     const auto played = play_repro(open, "");
     if (!played || played.value().timed_out) return without_verdict(open, played);
@@ -275,8 +280,6 @@ ExitCode shrink_episode(const ShrinkArguments& arguments, const std::shared_ptr<
     const std::uint64_t seed = repro->words().seed;
     adapter::Finding finding{
         played.value().result.kind, {seed}, false, seed, repro, played.value()};
-    const fs::path out =
-        open.origin / (arguments.out.empty() ? ".lockstep/repros/" : arguments.out);
     open.workers.jobs = jobs_of(0);
     work_out(finding, open.workers, budget.value(),
              {out.has_parent_path() ? out.parent_path().string() : ".", out.filename().string()});

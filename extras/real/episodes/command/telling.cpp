@@ -49,21 +49,15 @@ void work_out(adapter::Finding& finding, adapter::Workers workers,
     progress.finish();
 }
 
-Result<ReportFiles> ReportFiles::open(const std::string& json, const std::string& junit) {
-    if (!json.empty() && (json == junit || same_file(json, junit)))
-        return error_of("--json and --junit name the same file; expected two");
-    auto first = OutputFile::open("--json", json);
-    if (!first) return first.error();
-    auto second = OutputFile::open("--junit", junit);
-    if (!second) return second.error();
-    return ReportFiles{std::move(first).value(), std::move(second).value()};
+Result<ReportFiles> ReportFiles::open(const std::string& json, const std::string& junit,
+                                      const std::vector<std::string>& inputs) {
+    ReportFiles files{{"--json", json}, {"--junit", junit}};
+    if (auto error = check_outputs({&files.json, &files.junit}, inputs)) return *error;
+    return files;
 }
 
 ExitCode ReportFiles::close(ExitCode code) {
-    for (OutputFile* file : {&json, &junit})
-        if (const std::string why = *file ? file->close() : ""; !why.empty())
-            return bad_input(error_of(why));
-    return code;
+    return close_outputs({&json, &junit}) ? code : ExitCode::BadInput;
 }
 
 }  // namespace lockstep::cli

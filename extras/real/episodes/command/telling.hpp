@@ -7,6 +7,7 @@
 #include <chrono>
 #include <optional>
 #include <string>
+#include <vector>
 
 /// Tells the results of many episodes.
 namespace lockstep::cli {
@@ -27,12 +28,13 @@ void work_out(adapter::Finding& finding, adapter::Workers workers,
               std::optional<std::chrono::milliseconds> budget,
               const adapter::ReproPlace& place = {".lockstep/repros"});
 
-/// The files are opened before the work begins, so that a wrong path is an error at once.
+/// The files are checked before the work begins, so that a wrong path is an error at once.
 struct ReportFiles {
     OutputFile json;
     OutputFile junit;
 
-    static Result<ReportFiles> open(const std::string& json, const std::string& junit);
+    static Result<ReportFiles> open(const std::string& json, const std::string& junit,
+                                    const std::vector<std::string>& inputs = {});
     template <class Report>
     ExitCode write(const Report& report) {
         if (json) json.write(report_json(report));

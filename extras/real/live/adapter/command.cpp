@@ -11,6 +11,7 @@
 #include "extras/real/sandbox/world.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "harness/services.hpp"
+#include "support/posix/whole_file.hpp"
 #include "support/text/program_word.hpp"
 #include "support/text/text.hpp"
 
@@ -19,7 +20,6 @@
 #include <cstdio>
 #include <cstring>
 #include <filesystem>
-#include <fstream>
 #include <optional>
 #include <system_error>
 #include <unistd.h>
@@ -257,8 +257,7 @@ std::string command_line_of(const Request& request) {
 
 std::optional<Error> write_report(const std::string& path, const std::string& text) {
     if (path == "-") fmt::print("{}", text);
-    if (path.empty() || path == "-" || (std::ofstream(path) << text).flush()) return std::nullopt;
-    return Error{std::strerror(errno), path};
+    return path.empty() || path == "-" ? std::nullopt : posix::write_whole(path, text);
 }
 
 bool is_about_library(const Arguments& arguments) {
@@ -276,17 +275,12 @@ Result<harness::ExitCode> test_library(const Request& request) {
     if (!choices) return choices.error();
     const auto expectations = expectations_of(arguments.expected, choices.value());
     if (!expectations) return expectations.error();
-    if (!arguments.json.empty() && arguments.json == arguments.junit)
-        return usage_error("--json and --junit name the same file; expected two");
     if (arguments.seed && !arguments.simulate)
         return usage_error("--seed: real time has no seed; add --simulate, or leave it out");
     const auto setup = setup_of(request);
     if (!setup) return setup.error();
     const auto fit = fitting(choices.value(), expectations.value(), setup.value());
     if (!fit) return fit.error();
-    // A wrong path fails at once, and the report of an earlier test does not outlive an error.
-    for (const std::string& path : {arguments.json, arguments.junit})
-        if (auto error = write_report(path, "")) return *error;
     if (const std::string why = arguments.simulate ? sandbox::why_unavailable() : ""; !why.empty())
         return Error{why, {}};
     const auto folder = new_results_folder(setup.value());

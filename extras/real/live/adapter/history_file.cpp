@@ -7,6 +7,7 @@
 #include "extras/real/live/situations/beliefs.hpp"
 #include "extras/real/live/situations/judge.hpp"
 #include "support/posix/pipe.hpp"
+#include "support/posix/whole_file.hpp"
 #include "support/text/json_writer.hpp"
 #include "support/text/paths.hpp"
 
@@ -14,7 +15,6 @@
 #include <cerrno>
 #include <cstring>
 #include <fcntl.h>
-#include <fstream>
 #include <map>
 #include <unistd.h>
 #include <utility>
@@ -155,8 +155,9 @@ private:
     std::uint64_t calls_ = 0;
 };
 
-void write_whole(const std::string& path, const std::string& text) {
-    if (!(std::ofstream(path) << text).flush()) throw Refusal(path + ": " + std::strerror(errno));
+void write_or_refuse(const std::string& path, const std::string& text) {
+    if (const auto error = posix::write_whole(path, text))
+        throw Refusal(path + ": " + error->message);
 }
 
 posix::Descriptor opened_history(const std::string& path) {
@@ -166,7 +167,7 @@ posix::Descriptor opened_history(const std::string& path) {
 history::HistoryReport judged_history(const Trace& trace, const Setup& setup,
                                       const std::string& stem) {
     const std::string path = stem + ".jsonl";
-    write_whole(path, history_text(trace, setup));
+    write_or_refuse(path, history_text(trace, setup));
     auto report = history::judge_file(opened_history(path).get(), path, {});
     if (!report) throw Refusal(path + ": " + report.error().message);
     return std::move(report).value();
@@ -256,7 +257,7 @@ void draw_history(const Trace& trace, const Setup& setup, const std::string& ste
         is_failure(verdict.outcome) ? fmt::format("{}: {}", words_of(verdict.outcome), verdict.text)
                                     : "");
     if (!page) throw Refusal(path + ": " + page.error().message);
-    write_whole(stem + ".html", page.value());
+    write_or_refuse(stem + ".html", page.value());
 }
 
 Verdict with_history(Verdict overlaps, const Verdict& checked) {

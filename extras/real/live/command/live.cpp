@@ -9,9 +9,11 @@
 #include "extras/real/live/own/merged_history.hpp"
 #include "extras/real/sandbox/world.hpp"
 #include "harness/explore/stop_signals.hpp"
+#include "support/posix/whole_file.hpp"
 #include "support/text/paths.hpp"
 #include "support/text/text.hpp"
 #include "tools/cli/input.hpp"
+#include "tools/cli/output.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -258,7 +260,20 @@ Result<std::string> history_of(const LiveArguments& arguments, std::uint64_t run
     return file.replace_extension().string() + fmt::format("-{}", run) + extension;
 }
 
+/// A history of --history has its timeline beside it.
+std::optional<Error> check_histories(const LiveArguments& arguments) {
+    if (arguments.history.empty()) return std::nullopt;
+    for (std::uint64_t run = 1; run <= arguments.runs.value_or(1); ++run) {
+        std::filesystem::path file = history_of(arguments, run).value();
+        if (auto error = OutputFile("--history", file, "live history").check()) return error;
+        if (!posix::has_content(file.replace_extension("html"))) continue;
+        if (auto error = OutputFile("--history", file, "--html").check()) return error;
+    }
+    return std::nullopt;
+}
+
 ExitCode test_one(const LiveArguments& arguments, const live::TestOptions& options) {
+    if (const auto error = check_histories(arguments)) return live_error(*error);
     auto found = find_target(arguments);
     if (!found) return live_error(found.error());
     adapter::OwnTarget& target = found.value();
@@ -300,6 +315,9 @@ ExitCode test_one(const LiveArguments& arguments, const live::TestOptions& optio
 }
 
 ExitCode test_library(const LiveArguments& arguments) {
+    const OutputFile json("--json", arguments.library.json);
+    const OutputFile junit("--junit", arguments.library.junit);
+    if (const auto error = check_outputs({&json, &junit})) return live_error(*error);
     const harness::StopSignals signals;
     const auto code = adapter::test_library(
         {arguments.library, arguments.service, arguments.server, live_span(arguments.ttl),

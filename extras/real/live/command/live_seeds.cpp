@@ -234,7 +234,7 @@ ExitCode merge_seeds(const MergeArguments& arguments) {
     auto merged = adapter::merged_report(arguments.directories, arguments.partial);
     if (!merged) return bad_input(merged.error());
     const SeedsReport& report = merged.value();
-    auto files = ReportFiles::open(arguments.json, arguments.junit);
+    auto files = ReportFiles::open(arguments.json, arguments.junit, arguments.directories);
     if (!files) return bad_input(files.error());
     const Teller tell{harness::printing_for(STDOUT_FILENO, arguments.verbose),
                       arguments.json == "-" || arguments.junit == "-"};

@@ -98,8 +98,8 @@ Result<Runs> test(const LiveArguments& arguments, const live::Service& service,
 }  // namespace
 
 ExitCode live_table(const LiveArguments& arguments, live::TestOptions options) {
-    auto markdown = OutputFile::open("--markdown", arguments.markdown);
-    if (!markdown) return live_error(markdown.error());
+    OutputFile markdown("--markdown", arguments.markdown);
+    if (const auto error = markdown.check()) return live_error(*error);
     const std::string no_networks = arguments.library.simulate ? "" : live::why_no_networks();
     if (!no_networks.empty())
         fmt::print(stderr, "live: skipping cuts and delays: {}\n", no_networks);
@@ -151,9 +151,9 @@ ExitCode live_table(const LiveArguments& arguments, live::TestOptions options) {
         }
     }
     if (all.runs() == 0) return live_error(failure.value_or(Error{"no service was tested", {}}));
-    const bool quiet = markdown.value().is_standard_output();
-    if (markdown.value()) markdown.value().write(markdown_of(rows));
-    const std::string why = markdown.value().close();
+    const bool quiet = markdown.is_standard_output();
+    if (markdown) markdown.write(markdown_of(rows));
+    const std::string why = markdown.close();
     if (!quiet) {
         harness::Table table(std::vector(rows.front().size(), harness::Table::Align::Left));
         for (const Cells& one : rows) table.row(one);

@@ -113,7 +113,6 @@ Result<live::TestResult> run_scripted(const OwnTarget& target, const live::TestO
                                      "does not allow: {}",
                                      name_of(options.fault), why),
                          {}};
-    if (!std::ofstream(history)) return Error{std::strerror(errno), history};
     const auto work = live::WorkFolder::make();
     if (!work) return work.error();
     ScriptedRuns runs(target, options, is_simulated, work.value().path(), stop);

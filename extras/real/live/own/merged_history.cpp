@@ -1,6 +1,7 @@
 #include "extras/real/live/own/merged_history.hpp"
 
 #include "extras/history/timeline.hpp"
+#include "support/posix/whole_file.hpp"
 #include "support/text/json_writer.hpp"
 #include "support/text/paths.hpp"
 
@@ -9,6 +10,7 @@
 #include <cstdio>
 #include <cstring>
 #include <fstream>
+#include <iterator>
 #include <string_view>
 #include <utility>
 
@@ -66,18 +68,14 @@ std::string write_timeline(const std::string& history, const history::HistoryRep
                                              "lockstep check " + harness::shell_path(history));
     std::fclose(file);
     std::string path = std::filesystem::path(history).replace_extension("html");
-    if (!page || !(std::ofstream(path) << page.value()).flush()) return "";
+    if (!page || posix::write_whole(path, page.value())) return "";
     return path;
 }
 
 std::optional<Error> copy_bytes(const std::filesystem::path& from, const std::string& to) {
     std::ifstream source(from, std::ios::binary);
     if (!source) return Error{std::strerror(errno), from};
-    std::ofstream target(to, std::ios::binary);
-    // To insert no bytes counts as a failure.
-    if (source.peek() != EOF) target << source.rdbuf();
-    if (!target.flush() || source.peek() != EOF) return Error{std::strerror(errno), to};
-    return std::nullopt;
+    return posix::write_whole(to, std::string(std::istreambuf_iterator<char>(source), {}));
 }
 
 }  // namespace lockstep::live

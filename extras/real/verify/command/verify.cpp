@@ -266,7 +266,7 @@ ExitCode merge_searches(const MergeArguments& arguments) {
     auto merged = verify::merged_report(arguments.directories, arguments.partial);
     if (!merged) return bad_input(merged.error());
     verify::Report& report = merged.value();
-    auto files = ReportFiles::open(arguments.json, arguments.junit);
+    auto files = ReportFiles::open(arguments.json, arguments.junit, arguments.directories);
     if (!files) return bad_input(files.error());
     const Teller tell{harness::printing_for(STDOUT_FILENO, arguments.verbose),
                       arguments.json == "-" || arguments.junit == "-"};

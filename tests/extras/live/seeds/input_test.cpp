@@ -70,7 +70,7 @@ TEST_CASE("seeds: options that make no sense together are refused") {
     refuses(any + "--seeds 2 --shard 1/3", "2 seeds are too few");
     refuses(any + "--seeds 2 --expect passed", "--expect: found 'passed'");
     refuses(any + "--seeds 2 --expect holder-cut-off", "told-late");
-    refuses(any + "--seeds 2 --json a --junit a", "name the same file");
+    refuses(any + "--seeds 2 --json a --junit a", "--junit: this file is also used for --json");
     refuses(any + "--seeds 2 --json /no/such/a", "/no/such/a");
 }
 
