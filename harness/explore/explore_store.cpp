@@ -7,6 +7,7 @@
 #include "harness/explore/results_file.hpp"
 #include "harness/explore/summary.hpp"
 #include "scenarios/format/scenario_toml.hpp"
+#include "support/posix/descriptor.hpp"
 
 #include <array>
 #include <cerrno>
@@ -38,6 +39,25 @@ Error cannot(const std::string& path, std::string_view what, int code) {
                              "store nothing",
                              what, std::strerror(code)),
                  path};
+}
+
+/// Leaves a folder with the user's files alone, because git would ignore those, too.
+void ignore_in_git(const std::filesystem::path& directory) {
+    std::error_code code;
+    if (directory.filename() != ".lockstep" && !std::filesystem::is_empty(directory, code)) return;
+    const auto ignore = directory / ".gitignore";
+    const int file = ::open(ignore.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+    if (file < 0) return;
+    write_at(file, bytes_of("*\n"), 0);
+    ::close(file);
+}
+
+/// True if the file exists, and has something else than results that this version can read.
+bool is_foreign(const std::string& path) {
+    std::error_code code;
+    if (!std::filesystem::exists(path, code)) return false;
+    const posix::Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    return !results_file::has_magic(file.get());
 }
 
 }  // namespace
@@ -117,6 +137,7 @@ Result<ExploreStore::Opened> ExploreStore::open(const std::string& directory,
     if (!std::filesystem::is_directory(directory))
         return cannot(directory, "cannot be used as a directory for results",
                       code ? code.value() : ENOTDIR);
+    ignore_in_git(directory);
     Opened opened;
     opened.store.reset(new ExploreStore);
     ExploreStore& store = *opened.store;
@@ -153,15 +174,6 @@ std::optional<Error> ExploreStore::lock(const std::string& directory) {
                                  "--no-out to store nothing",
                                  other.l_pid),
                      directory};
-    }
-    // The process number is only for people who read the file. An old number does no harm.
-    const std::string pid = fmt::format("{}\n", ::getpid());
-    if (::ftruncate(lock_, 0) == 0) write_at(lock_, bytes_of(pid), 0);
-    const auto ignore = std::filesystem::path(directory) / ".gitignore";
-    const int file = ::open(ignore.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
-    if (file >= 0) {
-        write_at(file, bytes_of("*\n"), 0);
-        ::close(file);
     }
     return std::nullopt;
 }
@@ -207,7 +219,9 @@ std::optional<Error> ExploreStore::begin(const ExplorationIdentity& identity,
     }
     ::close(file_);
     file_ = -1;
-    const std::string before = path_ + ".before";
+    std::string before = path_ + ".before";
+    for (int number = 2; is_foreign(before); ++number)
+        before = fmt::format("{}.before-{}", path_, number);
     if (::rename(path_.c_str(), before.c_str()) != 0)
         return cannot(path_, "cannot be renamed", errno);
     if (!why.empty())

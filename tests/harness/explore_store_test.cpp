@@ -196,6 +196,19 @@ TEST_CASE("store: another program, epoch, seed, scenario or content starts anew 
     CHECK(read_text(directory.results() + ".before") == "my notes\n");
 }
 
+TEST_CASE("store: the user's files in its folder are neither lost nor hidden from git") {
+    const Directory directory;
+    put(directory.results(), "my notes\n");
+    put(directory.path() + "/lock", "my lock\n");
+    auto other = identity();
+    for (other.seeds = 1; other.seeds <= 3; ++other.seeds) open_store(directory, other);
+    CHECK(read_text(directory.results() + ".before") == "my notes\n");
+    CHECK(std::filesystem::exists(directory.results() + ".before-2"));
+    CHECK_FALSE(std::filesystem::exists(directory.results() + ".before-3"));
+    CHECK(read_text(directory.path() + "/lock") == "my lock\n");
+    CHECK_FALSE(std::filesystem::exists(directory.path() + "/.gitignore"));
+}
+
 TEST_CASE("store: a program that cannot tell which it is never goes on") {
     const Directory directory;
     ExplorationIdentity unknown = identity();
