@@ -1,6 +1,7 @@
 #include "support/text/json_writer.hpp"
 
 #include "core/base/format.hpp"
+#include "support/text/utf8.hpp"
 
 #include <cstddef>
 
@@ -13,7 +14,7 @@ std::string quoted(std::string_view text) {
         // JSON requires escapes only for control characters below U+0020. Terminals also obey those
         // from U+0080 to U+009F.
         const bool second_controls =
-            byte == 0xc2 && i + 1 < text.size() && static_cast<unsigned char>(text[i + 1]) < 0xa0;
+            byte == 0xc2 && i + 1 < text.size() && (text[i + 1] & 0xe0) == 0x80;
         if (byte == '"' || byte == '\\') {
             out += '\\';
             out += text[i];
@@ -21,8 +22,13 @@ std::string quoted(std::string_view text) {
             out += fmt::format("\\u{:04x}", byte);
         } else if (second_controls) {
             out += fmt::format("\\u{:04x}", static_cast<unsigned char>(text[++i]));
-        } else {
+        } else if (byte < 0x80) {
             out += text[i];
+        } else if (const std::size_t length = utf8_length(text.substr(i)); length > 0) {
+            out += text.substr(i, length);
+            i += length - 1;
+        } else {
+            out += fmt::format("\\\\x{:02x}", byte);
         }
     }
     return out + "\"";

@@ -6,7 +6,8 @@
 
 namespace lockstep::history {
 
-/// Returns the text in double quotes and with escapes. The text must be valid UTF-8.
+/// Returns the text in double quotes and with escapes. A byte that is not UTF-8 becomes
+/// the text `\xe9`, as in printable().
 std::string quoted(std::string_view text);
 
 /// Builds one JSON object. The members keep the order in which they are added.

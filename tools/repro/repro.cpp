@@ -19,6 +19,7 @@
 #include "support/input/document.hpp"
 #include "support/text/paths.hpp"
 #include "support/text/program_word.hpp"
+#include "support/text/stray_bytes.hpp"
 #include "support/text/text.hpp"
 #include "tools/repro/cause_finder.hpp"
 #include "tools/repro/checksum.hpp"
@@ -151,8 +152,8 @@ bool all_started(const Outcome& outcome, const sim::FaultPlan& plan) {
 
 std::optional<OriginalRun> original_of(const scenario::ReproNote& note) {
     if (note.original.empty()) return std::nullopt;
-    OriginalRun run{note.original, {}, note.original_seed};
-    std::istringstream lines(note.original_sets);
+    OriginalRun run{restore_stray_bytes(note.original), {}, note.original_seed};
+    std::istringstream lines(restore_stray_bytes(note.original_sets));
     for (std::string set; std::getline(lines, set);) run.sets.push_back(set);
     return run;
 }
@@ -209,8 +210,8 @@ std::string to_toml(const Repro& repro) {
                                          repro.build,
                                          repro.version};
     if (repro.original) {
-        scenario.repro->original = repro.original->scenario;
-        scenario.repro->original_sets = joined(repro.original->sets, "\n");
+        scenario.repro->original = escape_stray_bytes(repro.original->scenario);
+        scenario.repro->original_sets = escape_stray_bytes(joined(repro.original->sets, "\n"));
         scenario.repro->original_seed = repro.original->seed;
     }
     return in_layout_of(repro.version, scenario);

@@ -5,6 +5,7 @@
 #include "core/base/joined.hpp"
 #include "core/base/overloaded.hpp"
 #include "scenarios/format/scenario_values.hpp"
+#include "support/text/stray_bytes.hpp"
 #include "support/text/text.hpp"
 
 #include <algorithm>
@@ -86,7 +87,7 @@ std::vector<Field> fields_in(ReproFile& file) {
 
 std::string table_text(std::vector<Field> fields, std::string_view table) {
     std::erase_if(fields, [&](const Field& field) { return !field.key.starts_with(table); });
-    return scenario::other_tables(fields);
+    return escape_stray_bytes(scenario::other_tables(fields));
 }
 
 /// These return what was expected instead of the value.
@@ -216,6 +217,11 @@ std::optional<Error> ReproFile::read(const std::string& from, std::uint64_t newe
     auto loaded = scenario::load_fault_file(path);
     if (!loaded) return loaded.error();
     file = std::move(loaded).value();
+    for (scenario::Setting& setting : file.others) {
+        setting.field.key = restore_stray_bytes(setting.field.key);
+        setting.field.value = restore_stray_bytes(setting.field.value);
+        for (std::string& word : setting.words) word = restore_stray_bytes(word);
+    }
     for (const scenario::Setting& setting : file.others)
         if (setting.field.key == "live.format" &&
             (scenario::parse(setting.field.value, format) || format == 0 || format > newest_format))
