@@ -84,7 +84,7 @@ TEST_CASE("outputs: no option of any command overwrites a file of the user") {
                 INFO(line << " " << option << " " << name << "\n" << answer.out);
                 CHECK(answer.code == 2);
                 CHECK(lines_in(answer.out) == 1);
-                CHECK(says(answer, "type: rm " + name));
+                CHECK(says(answer, fmt::format("with {} NEW_FILE", option)));
             };
             for (const auto& victim : victims) refused(victim.first);
             refused("link.xml");

@@ -52,7 +52,7 @@ TEST_CASE("as-written: a folder stands for the scenarios in its subfolders, too"
     files.expect("explore all/" + few, 1, "all/more/deeper/unfenced.toml");
     files.expect("digest all --seeds 1", 0, "unfenced");
     files.expect("explore all/more/deeper --json all/more/deeper/unfenced.toml", 2,
-                 "also a scenario");
+                 "would be lost");
     files.add("linked/calm.toml", passes);
     std::filesystem::create_directory_symlink("../all/more/deeper", files.path() + "/linked/more");
     files.expect("explore linked" + few, 1, "linked/more/unfenced.toml");

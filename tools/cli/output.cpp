@@ -2,7 +2,6 @@
 
 #include "core/base/format.hpp"
 #include "harness/services.hpp"
-#include "support/text/paths.hpp"
 #include "support/text/text.hpp"
 
 #include <algorithm>
@@ -76,9 +75,9 @@ std::optional<Error> OutputFile::check_content() const {
             return look.kind == kind_ && ::fnmatch(look.pattern, head.c_str(), FNM_EXTMATCH) == 0;
         }))
         return std::nullopt;
-    return Error{fmt::format("{0}: this would overwrite your file. Type the name of a new file "
-                             "after {0}, or first type: rm {1}",
-                             option_, harness::shell_path(path_)),
+    return Error{fmt::format("{0}: this file is not empty, and would be lost; write to another "
+                             "one, with {0} NEW_FILE",
+                             option_),
                  path_};
 }
 

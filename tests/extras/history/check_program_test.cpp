@@ -114,7 +114,7 @@ TEST_CASE("histories: lockstep check writes the timeline page") {
     says("cat $DATA/handover.jsonl | $LOCKSTEP check - --html " + page, 2, "stdin is a pipe");
     says("$LOCKSTEP check $DATA/handover.jsonl --json --html -", 2, "only one of them");
     says("cp $DATA/handover.jsonl " + page + "; $LOCKSTEP check " + page + " --html " + page, 2,
-         "--html: this would overwrite your file");
+         "--html: this file is not empty");
     says("cmp $DATA/handover.jsonl " + page, 0, "");
     std::filesystem::remove(path);
 }
