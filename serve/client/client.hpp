@@ -60,8 +60,9 @@ class Client final : public Locks {
 public:
     /// Does not wait for a server.
     explicit Client(ClientOptions options = {});
-    /// Releases all locks. A Lock may outlive its client, but is then no longer held. Calls of
-    /// other threads must have returned, so cancel them first.
+    /// Releases all locks. A Lock may outlive its client, but is then no longer held. If another
+    /// thread has acquired it, or a child process exists, the work may go on, so the locks stay
+    /// until the lease expires. Calls of other threads must have returned, so cancel them first.
     ~Client() override;
     Client(const Client&) = delete;
     Client& operator=(const Client&) = delete;

@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "serve/common/time.hpp"
+#include "support/posix/process_tree.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -135,7 +136,12 @@ void SharedSession::release(holder::Ticket ticket, Guard& guard, bool patiently)
 void SharedSession::close() {
     std::vector<std::stop_source> stops;
     Guard guard(mutex_);
+    // exit() destroys a global client while other threads and child processes still work.
+    bool may_be_in_use = false;
     for (auto& [ticket, request] : requests_) {
+        if (boot_time() < request.held_until &&
+            (request.thread != std::this_thread::get_id() || posix::has_children()))
+            may_be_in_use = true;
         request.decided = true;
         request.changed.notify_one();
         request.held_until = holder::at_once;
@@ -145,11 +151,16 @@ void SharedSession::close() {
     guard.unlock();
     for (; !stops.empty(); stops.pop_back()) stops.back().request_stop();
     guard.lock();
+    lets_lease_expire_ = may_be_in_use;
     session_.close(Duration{options_.overtime.count()}, false, boot_time(), talker_.effects);
     guard.unlock();
     talker_.ring();
     talker_.join();
-    if (session_.may_leave_lock())
+    if (may_be_in_use)
+        warn_later(
+            "locks stay until their lease expires, because another thread or a child process may "
+            "still work under them; release each lock before its client ends");
+    else if (session_.may_leave_lock())
         warn_later(
             "locks may stay until their lease expires, because no server has confirmed their "
             "release" +
@@ -170,7 +181,7 @@ bool SharedSession::after_step(const Courier::Trouble& last, bool has_failed) {
     if (std::ranges::count(talker_.effects.notices, holder::Notice::OtherCluster) > 0)
         warn_later(last.text());
     for (const std::string& warning : talker_.take_warnings()) warn_later(warning);
-    return !session_.is_closed();
+    return !session_.is_closed() && !lets_lease_expire_;
 }
 
 void SharedSession::on(const holder::News& news, const Courier::Trouble& last) {

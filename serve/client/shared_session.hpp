@@ -68,6 +68,7 @@ private:
     std::map<holder::Ticket, Request> requests_;
     std::string trouble_;  ///< the last failure since a grant; it continues a warning
     bool closing_ = false;
+    bool lets_lease_expire_ = false;  ///< instead of releasing at the close
 
     Callbacks stops_;
     Callbacks warnings_;  ///< apart, because a warning may block on a full pipe

@@ -163,6 +163,18 @@ class Exit(unittest.TestCase):
                 cluster[0].kill()
             self.assertEqual(holder.communicate("exit\n")[0].count("no server has confirmed"), is_down)
 
+    def test_a_lock_stays_only_if_work_may_go_on_under_it(self):
+        cluster = Cluster(self)
+        for order, name, used, stays in (("exit", "a", "a", False), ("abandon child", "b", "b", True),
+                                         ("abandon thread", "c", "c-next", True)):
+            with self.subTest(order):
+                holder = start(cluster, "sh", "-c", f'exec "$0" {name} 600000 0 2>&1', PROGRAMS / "holder_probe")
+                self.assertRegex(holder.stdout.readline(), "^held ")
+                print(order, file=holder.stdin, flush=True)
+                self.assertEqual(holder.wait(PATIENCE), 0)
+                self.assertEqual(cluster[0].lock(used)["held"], stays)
+                self.assertEqual("may still work under them" in holder.communicate()[0], stays)
+
 
 if __name__ == "__main__":
     unittest.main()

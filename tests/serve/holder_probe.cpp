@@ -5,6 +5,7 @@
 #include <csignal>
 #include <cstdlib>
 #include <exception>
+#include <future>
 #include <iostream>
 #include <sched.h>
 #include <stdexcept>
@@ -70,6 +71,25 @@ bool only_acquires(const std::string& name) {
     std::exit(0);  // NOLINT(concurrency-mt-unsafe)
 }
 
+/// The program exits while a thread works under a lock of its own.
+[[noreturn]] void abandon_thread(lockstep::Client& client, const std::string& name) {
+    std::promise<void> holds;
+    std::thread([&] {
+        const auto lock = client.acquire(name, lockstep::no_limit);
+        holds.set_value();
+        pause();
+    }).detach();
+    holds.get_future().wait();
+    std::exit(0);  // NOLINT(concurrency-mt-unsafe)
+}
+
+/// The program exits while a child works under its lock, until the input ends.
+[[noreturn]] void abandon_child() {
+    char byte = 0;
+    if (fork() == 0) _exit(static_cast<int>(read(STDIN_FILENO, &byte, 1)));
+    std::exit(0);  // NOLINT(concurrency-mt-unsafe)
+}
+
 /// On one processor, the threads of a new client have not run yet when the signal comes.
 bool survives_a_blocked_signal() {
     cpu_set_t one;
@@ -123,6 +143,8 @@ int main(int count, char** words) try {
         if (order == "signal") is_done = survives_a_blocked_signal();
         if (order == "changed") is_done = meets_a_changed_cluster(client, name + "-next");
         if (order == "delegate") delegate();
+        if (order == "abandon thread") abandon_thread(client, name + "-next");
+        if (order == "abandon child") abandon_child();
         if (order == "leave") give_up_and_leave();
         if (order == "exit") std::exit(0);  // NOLINT(concurrency-mt-unsafe)
         if (order == "interrupt") {
