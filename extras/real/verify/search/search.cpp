@@ -44,8 +44,9 @@ public:
     void run() {
         report_.runs_for_verdict = most_runs_of_first_part;
         if (play_first_runs()) try_cases();
-        // Whether a run beyond --max-runs has begun depends on the number of jobs.
-        if (harness::StopSignals::caught() || is_out_of_time() || !report_.error.empty())
+        // After a failure, it depends on the number of jobs whether later runs had begun.
+        if (report_.failed() == 0 || harness::StopSignals::caught() || is_out_of_time() ||
+            !report_.error.empty())
             for (const auto& [ticket, one] : unjudged_) ledger_.cut_short(one.episode, one.result);
         report_.out_of_time =
             is_out_of_time() && (!coverage().is_listed || coverage().all().left > 0);
@@ -75,19 +76,22 @@ private:
         return options_.budget.count() > 0 && elapsed() >= options_.budget;
     }
     bool has_limit() const { return options_.most_runs || options_.budget.count() > 0; }
+    std::uint64_t runs_left() const {
+        const std::uint64_t most = options_.most_runs.value_or(UINT64_MAX);
+        return most - std::min(most, runs());
+    }
     bool must_end() const {
         return harness::StopSignals::caught() || errors_ >= most_errors ||
                report_.failures_cut_short() >= most_errors ||
                (report_.failed() > 0 && !options_.keeps_going) ||
-               runs() >= options_.most_runs.value_or(UINT64_MAX) || is_out_of_time();
+               (runs_left() == 0 && begun_ == 0) || is_out_of_time();
     }
 
     Turns::Room room() const {
         const auto rest = [](std::uint64_t most, std::uint64_t used) {
             return most - std::min(most, used);
         };
-        const std::uint64_t of_limit = rest(options_.most_runs.value_or(UINT64_MAX), runs());
-        if (has_limit()) return {of_limit, of_limit};
+        if (has_limit()) return {runs_left(), runs_left()};
         const Coverage& counts = report_.coverage;
         return {rest(usual_runs_of_groups,
                      counts[Part::Infrastructure].tried + counts[Part::Groups].tried),
@@ -315,9 +319,10 @@ private:
     /// Runs the test cases in `batch_`. Stops early if a result must be examined with extra runs.
     /// The cases that have not run stay in `batch_` for the next call.
     void play_batch(const Tools& tools) {
+        begun_ = std::max(begun_, std::min<std::size_t>(batch_.size(), runs_left()));
         std::vector<Episode> episodes;
-        episodes.reserve(batch_.size());
-        for (const Case& one : batch_) {
+        episodes.reserve(begun_);
+        for (const Case& one : std::span(batch_).first(begun_)) {
             episodes.push_back(tools.controls.within_limits(
                 tools.list.episode_of(one, subject_.setup.servers()), one.longest_wait));
             episodes.back().recoveries = recoveries_between({}, application_.longest_recovery());
@@ -341,6 +346,7 @@ private:
             if (doubtful) return false;
             is_played[i] = true;
             ++played_of_batch_;
+            --begun_;
             if (!played.result.error.empty()) ++errors_;
             if (tools.follow_up.needs_runs(played))
                 doubtful.emplace(i, std::move(played));
@@ -406,6 +412,10 @@ private:
     bool has_estimated_ = false;
     std::vector<Case> batch_;  ///< the test cases to run next
     Failures unjudged_;        ///< of those cases that have to run again, by Case::ticket
+    /// This many cases at the front of `batch_` were handed to the jobs, and have no result yet.
+    /// Any of them may have failed. So they are judged even if control runs use up --max-runs, and
+    /// the verdict is the same with any number of jobs.
+    std::size_t begun_ = 0;
     std::size_t played_of_batch_ = 0;
     std::size_t errors_ = 0;
     std::string stage_;
