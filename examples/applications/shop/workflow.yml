@@ -30,7 +30,7 @@ jobs:
       - name: Try faults at each request
         run: >
           lockstep verify redis --setup ./setup --service './shop repaired' --worker ./buy
-          --copies 2 --check ./check --strict --junit lockstep.xml
+          --copies 2 --check ./check --junit lockstep.xml
           --shard ${{ matrix.shard }} ${{ env.LIMIT }}
       - name: Keep the repro of a failure
         if: failure()

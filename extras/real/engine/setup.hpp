@@ -3,6 +3,7 @@
 #include "core/base/time.hpp"
 #include "extras/real/engine/servers/kinds.hpp"
 #include "extras/real/engine/verdict.hpp"
+#include "extras/real/wire/secrets.hpp"
 
 #include <cstddef>
 #include <filesystem>
@@ -105,6 +106,14 @@ struct Setup {
         for (const std::string& other : more_commands) all += "; " + other;
         return all;
     }
+    /// What reports about these commands must hide.
+    verify::Secrets secrets() const {
+        std::string all = all_commands() + "\n" + server_command + "\n" + server_ready;
+        for (const Setup& part : parts) all += "\n" + part.server_ready;
+        return verify::Secrets(all);
+    }
+    /// all_commands(), for a report.
+    std::string shown_commands() const { return secrets().without_variables(all_commands()); }
     /// A time after which the lease of a silent client is over, and the next one has noticed that.
     Duration past_lease() const { return lease * 5 / 4 + seconds(1); }
     /// How long a free lock may stay unused, if a hand-over usually takes so long. A library that

@@ -24,11 +24,16 @@ void fold_stack_trace(std::deque<std::string>& lines) {
 
 }  // namespace
 
-Transcript::Transcript(const std::filesystem::path& file, std::function<std::int64_t()> clock)
-    : file_(file), clock_(std::move(clock)), began_(clock_()) {}
+Transcript::Transcript(std::ofstream file, verify::Secrets secrets,
+                       std::function<std::int64_t()> clock)
+    : file_(std::move(file)),
+      secrets_(std::move(secrets)),
+      clock_(std::move(clock)),
+      began_(clock_()) {}
 
 void Transcript::add(const std::string& speaker, const std::string& said) {
-    const std::string line = filter ? filter(said) : said;
+    const std::size_t mark = said.starts_with(stderr_mark) ? stderr_mark.size() : 0;
+    const std::string line = said.substr(0, mark) + secrets_.hidden(said.substr(mark));
     constexpr std::size_t lines_kept = 15;
     constexpr std::size_t most_bytes = 20'000'000;
     std::deque<std::string>& last = last_[speaker];

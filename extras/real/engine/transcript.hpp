@@ -1,9 +1,10 @@
 #pragma once
 
+#include "extras/real/wire/secrets.hpp"
+
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <filesystem>
 #include <fstream>
 #include <functional>
 #include <map>
@@ -19,7 +20,7 @@ inline constexpr std::string_view stderr_mark = "(stderr) ";
 class Transcript {
 public:
     /// `clock` returns the time in ns.
-    Transcript(const std::filesystem::path& file, std::function<std::int64_t()> clock);
+    Transcript(std::ofstream file, verify::Secrets secrets, std::function<std::int64_t()> clock);
 
     /// The line may contain any bytes.
     void add(const std::string& speaker, const std::string& said);
@@ -28,11 +29,12 @@ public:
     /// last_lines() begins anew.
     void forget(const std::string& speaker) { last_.erase(speaker); }
 
-    /// If set, each line goes through this first.
-    std::function<std::string(const std::string&)> filter;
+    /// What add() hides. A run adds the passwords that it sees.
+    verify::Secrets& secrets() { return secrets_; }
 
 private:
     std::ofstream file_;
+    verify::Secrets secrets_;
     std::function<std::int64_t()> clock_;
     std::int64_t began_;
     std::map<std::string, std::size_t> bytes_;

@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
+#include "extras/real/engine/common/private_files.hpp"
 #include "harness/explore/explore_store.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "harness/services.hpp"
@@ -55,6 +56,15 @@ void record(const Finding& finding, Repro& repro) {
     repro.version = harness::own_version();
 }
 
+/// A repro has the commands as they were typed, so only its owner may read it.
+Result<std::string> keep_privately(const std::string& text, const std::string& directory,
+                                   const std::string& name) {
+    std::error_code reported_below;
+    std::filesystem::create_directories(directory, reported_below);
+    const live::PrivateFiles scope;
+    return harness::keep_repro_text(text, directory, name);
+}
+
 /// Plays what the file says, and keeps the timeline of that run. Returns a doubt, or "".
 std::string replay_file(Finding& finding, const Workers& workers) {
     const std::unique_ptr<Repro> repro = finding.example->blank();
@@ -74,7 +84,8 @@ std::string replay_file(Finding& finding, const Workers& workers) {
 
 std::string doubt_about(const Workers& workers, const Repro& repro) {
     return "NOT DETERMINISTIC: two runs of this seed differed, so a replay may end otherwise.\n" +
-           workers.difference_in([&](const KeptFiles& kept) { return repro.play(workers, kept); });
+           workers.difference_in(repro.setup().secrets(),
+                                 [&](const KeptFiles& kept) { return repro.play(workers, kept); });
 }
 
 void work_out(Finding& finding, const Workers& workers, const harness::ShrinkOptions* shrinking,
@@ -86,7 +97,7 @@ void work_out(Finding& finding, const Workers& workers, const harness::ShrinkOpt
     record(finding, example);
     std::string kind = finding.kind;
     std::ranges::replace(kind, '/', '-');
-    const auto path = harness::keep_repro_text(
+    const auto path = keep_privately(
         example.text(), place.directory,
         place.name.empty() ? fmt::format("{}-{}-{}.toml", example.words().name,
                                          finding.excuse.empty() ? kind : "set-aside", finding.run)

@@ -1,9 +1,13 @@
 #include "extras/real/episodes/keys.hpp"
 
 #include "core/base/format.hpp"
+#include "core/base/hash.hpp"
 #include "core/base/joined.hpp"
 #include "core/base/overloaded.hpp"
+#include "extras/real/wire/secrets.hpp"
 #include "support/text/text.hpp"
+
+#include <span>
 
 namespace lockstep::adapter {
 
@@ -14,13 +18,22 @@ std::string option_text(Duration span) {
     return ms % 1000 == 0 ? fmt::format("{}s", ms / 1000) : fmt::format("{}ms", ms);
 }
 
+/// Where `shown` has variables in place of their values, double quotes let the user's shell restore
+/// what was typed.
+static std::string shown_word(const std::string& typed, const std::string& shown) {
+    const bool may_expand = shown.find('$') != shown.npos &&
+                            typed.find_first_of("$`'\"\\!") == typed.npos &&
+                            harness::printable(shown) == shown;
+    return may_expand ? '"' + shown + '"' : harness::shell_word(shown);
+}
+
 std::string options_text(const Keys& options,
                          const std::function<std::string(const std::string&)>& shown) {
     std::string line;
     for (const Key& option : options) {
         const auto add = [&](const std::string& value) {
             if (!value.empty())
-                line += fmt::format(" --{} {}", option.name, harness::shell_word(shown(value)));
+                line += fmt::format(" --{} {}", option.name, shown_word(value, shown(value)));
         };
         std::visit(
             Overloaded{[&](const std::string* text) { add(*text); },
@@ -41,6 +54,14 @@ std::string options_text(const Keys& options,
             option.value);
     }
     return line;
+}
+
+std::uint64_t checksum_of(const Keys& options) {
+    const verify::Secrets secrets;
+    const std::string text = options_text(
+        options, [&](const std::string& value) { return secrets.gist_of_command(value); });
+    // So few bits cannot give a value away.
+    return hash_bytes(std::as_bytes(std::span(text))) & 0xff'ffff;
 }
 
 }  // namespace lockstep::adapter

@@ -29,6 +29,8 @@ using Keys = std::vector<Key>;
 /// " --ttl 2s --durable". Each value goes through `shown` before it is quoted.
 std::string options_text(const Keys& options,
                          const std::function<std::string(const std::string&)>& shown);
+/// Is equal for equal options, whichever variables options_text() would hide on this machine.
+std::uint64_t checksum_of(const Keys& options);
 /// "5m", "90s" or "1500ms"
 std::string option_text(Duration span);
 

@@ -115,8 +115,9 @@ harness::Exploration Workers::call_all(
 }
 
 std::string Workers::difference_in(
+    const verify::Secrets& secrets,
     const std::function<std::optional<Played>(const KeptFiles&)>& play) const {
-    return where_runs_differ(folder / "run", [&](const fs::path& trace) {
+    return where_runs_differ(folder / "run", secrets, [&](const fs::path& trace) {
         const std::optional<Played> played = play({"", trace});
         if (played) throw_if_own_bug(played->result.error);
         return played.has_value();

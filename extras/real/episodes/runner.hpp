@@ -4,6 +4,7 @@
 #include "extras/real/engine/common/packed.hpp"
 #include "extras/real/engine/common/work_folder.hpp"
 #include "extras/real/episodes/result.hpp"
+#include "extras/real/wire/secrets.hpp"
 #include "harness/explore/explore.hpp"
 
 #include <chrono>
@@ -56,6 +57,7 @@ struct Workers {
     /// For an episode that has given two different runs. Plays it again with traces, and names
     /// their first difference and its likely source.
     std::string difference_in(
+        const verify::Secrets& secrets,
         const std::function<std::optional<Played>(const KeptFiles&)>& play) const;
 };
 

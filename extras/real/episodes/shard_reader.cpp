@@ -43,6 +43,14 @@ Error no_report(const std::string& path) {
         path};
 }
 
+/// What all shards of one exploration share.
+Json common_part(const Json& shard) {
+    Json whole = shard.at("exploration");
+    if (const auto checksum = shard.value("command_checksum", std::uint64_t{0}); checksum != 0)
+        whole["command"] = checksum;
+    return whole;
+}
+
 Result<Json> report_in(const std::string& path) {
     const auto text = data::read_document(path, largest_report);
     if (!text) return text.error();
@@ -140,7 +148,8 @@ Result<std::uint64_t> merge_shards(const std::vector<std::string>& paths, bool i
             const Json& whole = json.value().at("exploration");
             if (json.value().value("format", newest_format) > newest_format)
                 return Error{"found a newer format; merge it with the version that wrote it", path};
-            if (!shards.empty() && whole != shards.begin()->second.second.at("exploration"))
+            if (!shards.empty() &&
+                common_part(json.value()) != common_part(shards.begin()->second.second))
                 return Error{fmt::format("found another command, build, or number of seeds or "
                                          "parts than in {}; expected parts of one exploration",
                                          shards.begin()->second.first),
@@ -157,6 +166,8 @@ Result<std::uint64_t> merge_shards(const std::vector<std::string>& paths, bool i
                                      shards.size(), count),
                          {}};
         tally.command = first["exploration"]["command"].text();
+        if (first.has("command_checksum"))
+            tally.command_checksum = first["command_checksum"].number();
         tally.build = first["exploration"]["build"].text();
         tally.clients = first["clients"].text();
         for (const auto& [index, shard] : shards) {

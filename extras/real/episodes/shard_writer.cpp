@@ -115,6 +115,7 @@ std::string shard_json(const Tally& tally, const ShardFacts& facts) {
                .text("error", printable(tally.error))
                .text("server_limit", printable(facts.server_limit))
                .raw("exploration", exploration_json(tally, facts))
+               .number("command_checksum", tally.command_checksum)
                .number("shard", tally.shard.value_or(harness::Shard{}).index)
                .number("runs", facts.runs)
                .number("failed", tally.failed())

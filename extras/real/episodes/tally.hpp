@@ -37,6 +37,9 @@ struct Tally {
     std::string error = {};  ///< of the first run that could not be made
     bool interrupted = false;
     bool out_of_time = false;
+    /// Tells whether shards had one command, whose text depends on their environments. Zero in the
+    /// shards of 0.10.0 and before. See checksum_of().
+    std::uint64_t command_checksum = 0;
 
     /// Counts all but its failure.
     RunRow count(std::uint64_t number, const Played& played);

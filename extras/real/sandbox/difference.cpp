@@ -56,7 +56,8 @@ std::string likely_source(const TraceLine& one, const TraceLine& other, bool has
 
 }  // namespace
 
-std::string first_difference(const std::filesystem::path& one, const std::filesystem::path& other) {
+std::string first_difference(const std::filesystem::path& one, const std::filesystem::path& other,
+                             const std::function<std::string(const std::string&)>& shown) {
     std::ifstream first(one), second(other);
     if (!first || !second) return "cannot read " + (first ? other : one).string();
     std::string outside;
@@ -68,13 +69,15 @@ std::string first_difference(const std::filesystem::path& one, const std::filesy
             if (ours.find("\tspin\t") != std::string::npos) since_spin = 0;
             continue;
         }
-        const TraceLine a(ours), b(theirs);
+        TraceLine a(ours), b(theirs);
+        const std::string source = likely_source(a, b, since_spin < recent, shown(outside));
+        for (TraceLine* const line : {&a, &b}) line->bytes = shown(line->bytes);
         const auto position =
             static_cast<std::size_t>(std::ranges::mismatch(a.bytes, b.bytes).in1 - a.bytes.begin());
         const std::string rdrand = warning_of_rdrand();
         return fmt::format(
             "The first difference:\n  one run:   {}\n  the other: {}\nThe likely source: {}.{}",
-            a.text(position), b.text(position), likely_source(a, b, since_spin < recent, outside),
+            a.text(position), b.text(position), source,
             rdrand.empty() ? "" : "\nBut any program may be the source: " + rdrand + ".");
     }
     return "";

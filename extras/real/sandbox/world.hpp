@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <stdexcept>
@@ -259,7 +260,9 @@ std::string warning_of_rdrand();
 std::unique_ptr<World> make_world(const Options& options);
 
 /// Compares two files of Options::trace. Names their first difference and its likely source, in a
-/// few lines. Empty if they are equal.
-std::string first_difference(const std::filesystem::path& one, const std::filesystem::path& other);
+/// few lines. Empty if they are equal. The programs' bytes go through `shown` before they are cut.
+std::string first_difference(
+    const std::filesystem::path& one, const std::filesystem::path& other,
+    const std::function<std::string(const std::string&)>& shown = std::identity());
 
 }  // namespace lockstep::sandbox

@@ -204,9 +204,10 @@ private:
                    ? "<" + std::to_string(message.body_size) + " bytes>"
                    : shortened(secrets_.gist_of_value(gist), longest_gist);
         // This is called for each piece of a request, so only the last call may read all of it.
-        Wording body = IsRequest && !message.is_done()
-                           ? shortened(value_wording(start, secrets_).shown, longest_gist)
-                           : value_wording(message.body, secrets_);
+        Wording body =
+            IsRequest && !message.is_done()
+                ? shortened(secrets_.hidden_in_start(text_wording(start).shown), longest_gist)
+                : value_wording(message.body, secrets_);
         body.gist = gist;
         return " " + body;
     }

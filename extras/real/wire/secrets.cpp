@@ -10,6 +10,7 @@
 #include <array>
 #include <cctype>
 #include <cstdint>
+#include <tuple>
 #include <unistd.h>
 #include <utility>
 #include <vector>
@@ -19,6 +20,7 @@ namespace {
 
 constexpr std::size_t nowhere = std::string_view::npos;
 constexpr std::string_view blanks = " \t\r\n";
+constexpr std::string_view stars = "***";
 
 /// These are hidden in gists, too. So a new name belongs in the next list.
 constexpr auto secret_names = std::to_array<std::string_view>(
@@ -35,6 +37,17 @@ constexpr std::string_view common_passwords =
     " 1234 12345 123456 admin changeme consul default demo docker dummy etcd example false guest"
     " local localhost lockstep mariadb mongo mongodb mysql none null pass passwd password postgres"
     " postgresql redis root secret server test testing token true user worker zookeeper ";
+
+/// These variables describe the machine, and reports need the paths in them.
+constexpr std::string_view plain_variables =
+    " _ CLASSPATH GOPATH GOROOT HOME HOSTNAME JAVA_HOME LANG LANGUAGE LC_ALL LC_CTYPE"
+    " LD_LIBRARY_PATH LOGNAME MANPATH NODE_PATH OLDPWD PATH PWD PYTHONPATH SHELL"
+    " TEMP TERM TMP TMPDIR TZ USER VIRTUAL_ENV ";
+
+bool is_plain_variable(std::string_view name) {
+    return is_among(name, plain_variables) || name.starts_with("XDG_") ||
+           name.starts_with("BASH_FUNC_");
+}
 
 bool is_letter(char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
@@ -69,6 +82,16 @@ public:
                 (at > 0 && is_letter_or_digit(char_at(at - 1))) || is_letter_or_digit(char_at(end));
             if (!is_short || !is_in_word) hide(at, end);
         }
+    }
+
+    void hide_values(const SecretValues& values, bool is_cut) {
+        for (const SecretValues::Match& match : values.find_in(text_, is_cut))
+            hidden_.push_back(match);
+        // A text may come here twice. The word after $SECRET_URL is no secret.
+        for (const std::string& label : values.labels())
+            for (std::size_t at = 0; label != stars && (at = text_.find(label, at)) != nowhere;
+                 ++at)
+                lower_.replace(at, label.size(), label.size(), '$');
     }
 
     /// scheme://user:PASSWORD@host, where the password may have an @ of its own.
@@ -159,13 +182,21 @@ public:
         }
     }
 
+    /// A part that lies inside of another one gets no label of its own. Of equal parts, `***` wins.
     std::string result() {
-        std::ranges::sort(hidden_);
+        std::ranges::sort(hidden_, {}, [](const SecretValues::Match& one) {
+            return std::tuple(one.begin, nowhere - one.end, one.label != stars, one.label);
+        });
         std::string out;
         std::size_t done = 0;
-        for (const auto& [begin, end] : hidden_) {
-            if (begin > done || out.empty()) (out += text_.substr(done, begin - done)) += "***";
-            done = std::max(done, end);
+        std::string_view last_label;
+        for (const auto& [begin, end, label] : hidden_) {
+            if (end <= done) continue;
+            if (begin > done) out += text_.substr(done, begin - done);
+            if (begin > done || label != last_label || (begin == done && label != stars))
+                out += label;
+            last_label = label;
+            done = end;
         }
         return out += text_.substr(done);
     }
@@ -194,7 +225,7 @@ private:
     }
 
     std::size_t hide(std::size_t begin, std::size_t end) {
-        if (end > begin) hidden_.emplace_back(begin, end);
+        if (end > begin) hidden_.push_back({begin, end, stars});
         return end;
     }
     /// Hides a word, or a text in quotes or brackets. Returns its end.
@@ -255,17 +286,22 @@ private:
     std::string_view text_;
     std::string lower_;
     bool is_for_people_;
-    std::vector<std::pair<std::size_t, std::size_t>> hidden_;
+    std::vector<SecretValues::Match> hidden_;
 };
 
-enum class KindOfText : std::uint8_t { Output, Command };
+enum class KindOfText : std::uint8_t { Output, StartOfOutput, Command };
 
 std::string censored(std::string_view text, const std::set<std::string>& known, KindOfText kind,
-                     Audience audience) {
+                     Audience audience, const SecretValues* values = nullptr) {
+    // LineBuffer and the decoders cut a text at about 2,000 bytes, or later.
+    constexpr std::size_t shortest_cut = 1'990;
     // A line of the log has a request, its reply and its changes.
     constexpr std::size_t longest_result = 4 * longest_shown;
     // A secret may begin in the part that is kept, and end after it.
     Censor censor(text.substr(0, 2 * longest_result), audience);
+    if (values != nullptr)
+        censor.hide_values(*values,
+                           kind == KindOfText::StartOfOutput || text.size() >= shortest_cut);
     for (const std::string& secret : known) censor.hide_known(secret);
     censor.hide_in_urls();
     for (const std::string_view name : secret_names)
@@ -301,16 +337,19 @@ bool is_worth_hiding(const std::string& secret) {
     return secret.size() >= shortest_secret && !is_among(in_lower_case(secret), common_passwords);
 }
 
+/// The text between the quotes of a JSON string.
+std::string in_json(const std::string& text, bool only_ascii) {
+    const std::string quoted =
+        nlohmann::json(text).dump(-1, ' ', only_ascii, nlohmann::json::error_handler_t::replace);
+    return quoted.substr(1, quoted.size() - 2);
+}
+
 /// As it is, as in bytes_text(), and in JSON.
 std::vector<std::string> spellings_of(const std::string& secret) {
     std::string hex;
     for (const char byte : secret) hex += fmt::format(" {:02x}", static_cast<unsigned char>(byte));
     std::vector<std::string> all{secret, hex.substr(1)};
-    for (const bool only_ascii : {false, true}) {
-        const std::string quoted = nlohmann::json(secret).dump(
-            -1, ' ', only_ascii, nlohmann::json::error_handler_t::replace);
-        all.push_back(quoted.substr(1, quoted.size() - 2));
-    }
+    for (const bool only_ascii : {false, true}) all.push_back(in_json(secret, only_ascii));
     std::string of_php;
     for (const char c : all.back()) (of_php += c == '/' ? "\\" : "") += c;
     all.push_back(of_php);
@@ -319,29 +358,65 @@ std::vector<std::string> spellings_of(const std::string& secret) {
 
 }  // namespace
 
-Secrets::Secrets() {
+Secrets::Secrets(std::string_view commands) {
     for (char** entry = environ; *entry != nullptr; ++entry) {
         const std::string_view text = *entry;
         const std::size_t equals = text.find('=');
-        if (equals != nowhere && is_variable_of_secret(text.substr(0, equals)))
-            add(std::string(text.substr(equals + 1)));
+        const std::string name(text.substr(0, equals));
+        if (equals == nowhere || is_plain_variable(name)) continue;
+        const std::string value(text.substr(equals + 1));
+        if (is_variable_of_secret(name))
+            add(value);
+        else
+            add_value(value, "$" + name);
+    }
+    for (const auto& [name, value, typed] : assignments_in(commands)) {
+        if (is_plain_variable(name)) continue;
+        // NAME=$NAME still works as a command, but not with the quotes of the typed value.
+        if (add_value(value, "$" + name))
+            values_.add(typed, "$" + name);
+        else if (is_variable_of_secret(name))
+            add_spellings(value);
     }
 }
 
 void Secrets::add(const std::string& secret) {
-    if (!is_worth_hiding(secret) || !known_.insert(secret).second) return;
+    if (is_worth_hiding(secret) && known_.insert(secret).second) add_spellings(secret);
+}
+
+bool Secrets::add_value(const std::string& value, const std::string& label) {
+    return values_.add(value, label) && values_.add(in_json(value, true), label);
+}
+
+void Secrets::add_spellings(const std::string& secret) {
+    if (!is_worth_hiding(secret)) return;
+    add_value(secret, std::string(stars));
     for (const std::string& spelling : spellings_of(secret))
         for (const std::string& form : {spelling, on_one_line(spelling, spelling.size())})
             if (is_worth_hiding(form)) spellings_.insert(form);
 }
 
-std::string Secrets::hidden(std::string text) const {
-    text = censored(text, spellings_, KindOfText::Output, Audience::People);
-    return text;
+std::string Secrets::hidden(std::string_view text) const {
+    return censored(text, spellings_, KindOfText::Output, Audience::People, &values_);
+}
+
+std::string Secrets::hidden_in_start(std::string_view text) const {
+    return censored(text, spellings_, KindOfText::StartOfOutput, Audience::People, &values_);
+}
+
+std::string Secrets::hidden_in_part(const std::string& text) const {
+    return censored(text, spellings_, KindOfText::Output, Audience::People) == text ? text
+                                                                                    : hidden(text);
+}
+
+std::string Secrets::without_variables(std::string_view text) const {
+    Censor censor(text, Audience::People);
+    censor.hide_values(values_, false);
+    return censor.result();
 }
 
 std::string Secrets::hidden_in_command(const std::string& text) const {
-    return censored(text, spellings_, KindOfText::Command, Audience::People);
+    return censored(text, spellings_, KindOfText::Command, Audience::People, &values_);
 }
 
 std::string Secrets::gist_of_value(std::string_view text) const {

@@ -69,7 +69,7 @@ Wording value_wording(std::string_view bytes, const Secrets& secrets) {
     constexpr std::size_t longest_gist = 40;
     Wording value = text_wording(bytes);
     const bool is_same = value.gist == value.shown;
-    value.shown = secrets.hidden(value.shown);
+    value.shown = secrets.hidden_in_part(value.shown);
     const bool has_no_secret = is_same && value.gist == value.shown;
     value.gist =
         shortened(has_no_secret ? value.gist : secrets.gist_of_value(value.gist), longest_gist);

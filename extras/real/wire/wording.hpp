@@ -46,7 +46,7 @@ Wording list_of(const std::vector<Wording>& parts, const char* separator = ", ")
 
 /// Returns text on one line, or else bytes_text(). The caller must hide its secrets.
 Wording text_wording(std::string_view bytes);
-/// The same for one value, without the secrets that can be recognised.
+/// The same for one value, after Secrets::hidden_in_part().
 Wording value_wording(std::string_view bytes, const Secrets& secrets);
 /// Returns `shown`, which is the display form of the raw value `bytes`. Adds quotes if the value is
 /// empty, has white space at either end, or is itself quoted. `is_ambiguous` also asks for quotes.

@@ -46,7 +46,7 @@ class Examples(Verifying):
         shutil.copytree(EXAMPLES / "shop", self.folder, dirs_exist_ok=True)
         command = ("redis", "--setup", "./setup", "--worker", "./buy", "--copies", "2", "--check", "./check")
         self.says(self.verify(1, *command, "--service", "./shop wrong"), "is paused", "2 tickets were sold")
-        self.verify(0, *command, "--service", "./shop repaired", "--max-runs", "150", "--strict")
+        self.verify(0, *command, "--service", "./shop repaired", "--max-runs", "150")
 
 
 if __name__ == "__main__":

@@ -18,25 +18,39 @@ def advice_in(output, option):
 
 
 class Recoveries(Verifying):
-    def test_the_advice_leads_a_slow_recovery_to_a_strict_pass(self):
+    def test_the_advice_leads_a_slow_recovery_to_a_pass(self):
         self.write("worker", CLIENT + 'db = Redis()\nwhile not db("SET", "lease", 1, "NX", "EX", 60): time.sleep(5)\n'
                    'db("SET", "done", 1); time.sleep(1e6)')
         command = ("redis", "--worker", "./worker", "--faults", "kill", *ONE_FAULT, *DONE, "--longest-pause", "5s")
         output = self.verify(1, *command, "--for", "10s")
         self.says(output, "passes with a longer recovery")
         command += advice_in(output, "--longest-recovery")
-        output = self.verify(0, *command, "--for", "10s", "--junit", "r.xml")
-        self.assertRegex(output, r"PASSED .* 1 failure is set aside")
-        self.assertIn("slow-recovery", (self.folder / "r.xml").read_text())
+        output = self.verify(4, *command, "--for", "10s", "--junit", "r.xml")
+        self.assertRegex(output, r"INCONCLUSIVE .* 1 failure is set aside")
+        self.assertRegex((self.folder / "r.xml").read_text(), "(?s)slow-recovery.*<error")
         self.says(self.replay(1, output), "FAILS AGAIN", "the same as in the repro")
         for shard, code in ((1, 0), (2, 4)):
             self.verify(code, *command, "--for", "10s", "--strict", "--shard", f"{shard}/2", "--json", f"{shard}.json")
+            # Version 0.10.0 wrote this without --strict.
+            part = self.folder / f"{shard}.json"
+            self.assertEqual(json.loads(part.read_text())["exit_code"], code)
+            part.write_text(json.dumps(json.loads(part.read_text()) | {"strict": False, "exit_code": 0}))
         self.says(self.lockstep(4, "merge", "2.json", "1.json"), "1 failure is set aside", "set --for")
-        self.verify(0, *command, *advice_in(output, "--for"), "--strict")
+        self.verify(0, *command, *advice_in(output, "--for"))
+
+    def test_a_lock_that_blocks_the_job_for_a_day_passes_neither_a_search_nor_a_replay(self):
+        worker = ('while :; do [ "$(redis-cli set lock 1 nx {})" != OK ] || redis-cli set done 1\n'
+                  "redis-cli get lock; sleep 20; done")
+        command = ("redis", "--worker", "./worker", "--for", "30s", "--faults", "kill", *ONE_FAULT, *DONE)
+        self.script("worker", worker.format(""))
+        failure = self.verify(1, *command)
+        self.script("worker", worker.format("ex 86400"))
+        self.says(self.verify(4, *command), "INCONCLUSIVE", "SET ASIDE check-failed")
+        self.says(self.replay(4, failure), "INCONCLUSIVE", "a search sets it aside")
 
     def test_the_advice_lets_no_bug_vanish_in_further_rounds(self):
         program = SET_ASIDE["capped_history"]
-        output = self.verify_program(0, program, "wrong", "--faults", "kill", *ONE_FAULT)
+        output = self.verify_program(4, program, "wrong", "--faults", "kill", *ONE_FAULT)
         self.assertNotIn("set --for", " ".join(output.split()))
         self.says(self.verify_program(1, program, "wrong", *advice_in(output, "--longest-recovery")), "may only hide")
 
@@ -120,7 +134,7 @@ class WaitsThatAreCutShort(Verifying):
 class Skips(Verifying):
     def test_a_hang_is_seen_also_where_the_first_skip_comes_late(self):
         program = SET_ASIDE["renews_for_ever"]
-        self.says(self.verify_program(4, program, "wrong", "--faults", "lost-request", *ONE_FAULT, "--strict"),
+        self.says(self.verify_program(4, program, "wrong", "--faults", "lost-request", *ONE_FAULT),
                   *program.story)
 
     def test_a_recovery_that_needs_a_skip_gets_no_longer_for(self):
@@ -132,7 +146,7 @@ while True:
         except OSError: pass
     time.sleep(60)''')
         output = self.verify(4, "redis", "--worker", "./worker", "--for", "5s", "--faults", "lost-request,pause",
-                             *ONE_FAULT, *DONE, "--strict", "--max-runs", "20", "--json", "r.json")
+                             *ONE_FAULT, *DONE, "--max-runs", "20", "--json", "r.json")
         self.says(output, "Stop the renewals")
         self.assertIn("skipped-time", (self.folder / "r.json").read_text())
 
@@ -149,10 +163,10 @@ except OSError:
 time.sleep(float(sys.argv[2]))''')
         command = ("redis", "--faults", "lost-request,pause", *ONE_FAULT, *DONE, "--max-runs", "12", "--no-shrink")
         for more in ((), ("--fail-on", "TIMEOUT")):
-            self.says(self.verify(0, *command, *more, "--worker", "./worker repaired 1e6", "--for", "5s"), "set --for")
-        output = self.verify(0, *command, "--worker", "./worker repaired 0")
+            self.says(self.verify(4, *command, *more, "--worker", "./worker repaired 1e6", "--for", "5s"), "set --for")
+        output = self.verify(4, *command, "--worker", "./worker repaired 0")
         self.says(output, "fails only if Lockstep skips time")
-        self.verify(0, *command, "--worker", "./worker repaired 0", "--strict", "--longest-pause", "50m")
+        self.verify(0, *command, "--worker", "./worker repaired 0", "--longest-pause", "50m")
         self.verify(1, *command, "--worker", "./worker wrong 0")
 
     def test_a_skip_during_the_pause_of_another_worker_fails_no_program(self):
@@ -168,7 +182,7 @@ else:
         if time.monotonic() - before > 30: db("SET", "late", 1)''')
         command = ("redis", "--copies", "2", "--faults", "pause", *ONE_FAULT, "--max-runs", "30", "--no-shrink",
                    "--longest-pause", "5h", "--check", 'n=$(redis-cli mget done late | xargs); echo $n; [ "$n" = 1 ]')
-        self.says(self.verify(0, *command, "--worker", "./worker 1000000"), "fails only if Lockstep skips time",
+        self.says(self.verify(4, *command, "--worker", "./worker 1000000"), "fails only if Lockstep skips time",
                   "some cases prove nothing, because a skip of time fails them")
         for lease in (60, 7200):
             self.verify(1, *command, "--worker", f"./worker {lease}")
@@ -180,7 +194,7 @@ db = Redis()
 while not db("SET", "lock", 1, "NX", "EX", {lease}):
     db("SET", "alive", 1, "EX", 30); time.sleep(10)
 db("DEL", "alive"); db("SET", "done", 1)''')
-            self.verify(0, "redis", "--worker", "./worker", "--faults", "kill,pause", *ONE_FAULT, *DONE, "--strict")
+            self.verify(0, "redis", "--worker", "./worker", "--faults", "kill,pause", *ONE_FAULT, *DONE)
 
     def test_the_budget_ends_a_run_that_would_take_hours(self):
         self.script("worker", '[ "$(redis-cli incr starts)" = 1 ] || while :; do /bin/true; done')
@@ -192,7 +206,7 @@ db("DEL", "alive"); db("SET", "done", 1)''')
 
 class Clocks(Verifying):
     def test_a_check_that_compares_with_its_own_clock_is_not_blamed(self):
-        command = ("redis", "--worker", "redis-cli -e set seen $(date +%s)", "--faults", "clock-skew", "--strict",
+        command = ("redis", "--worker", "redis-cli -e set seen $(date +%s)", "--faults", "clock-skew",
                    "--check", "[ $(($(date +%s) - $(redis-cli get seen))) -le 10 ]")
         self.verify(0, *command, *advice_in(self.verify(4, *command), "--clock-error"))
 
@@ -231,13 +245,13 @@ while True:
     due = clock() + 2
     db("SET", "done", 1, "EX", 6)
     while clock() < due: time.sleep(0.5)''')
-        command = ("redis", "--for", "10s", "--faults", "clock-step", "--seeds", "6", *DONE, "--strict", "--no-shrink")
+        command = ("redis", "--for", "10s", "--faults", "clock-step", "--seeds", "6", *DONE, "--no-shrink")
         self.verify(1, *command, "--worker", "./worker time")
         self.says(self.verify(0, *command, "--worker", "./worker monotonic"), "clock jumps of servers were cut to")
 
     def test_data_that_expires_during_a_jump_is_not_blamed(self):
         self.says(self.verify(0, "redis", "--worker", "redis-cli set done 1 ex 6", "--faults", "clock-step",
-                              "--seeds", "6", *DONE, "--strict"), "clocks jumped back within 4 s")
+                              "--seeds", "6", *DONE), "clocks jumped back within 4 s")
 
 
 class KeepGoing(Verifying):

@@ -12,7 +12,7 @@ from programs import equals
 from verifying import Verifying
 
 ONE_FAULT = ("--seeds", "0", "--max-faults", "1")
-FIRST_PART = ("--seeds", "0", "--max-runs", "150", "--strict")
+FIRST_PART = ("--seeds", "0", "--max-runs", "150")
 
 
 class Quick(Verifying):
@@ -51,13 +51,13 @@ time.sleep(20)''')
     def test_a_daemon_that_exits_in_an_outage_starts_again(self):
         for code in "01":
             self.verify(0, "redis", "--worker", f"redis-cli -e set done 1 || exit {code}; exec sleep 9999",
-                        "--for", "2s", "--faults", "outage", "--max-runs", "6", "--strict",
+                        "--for", "2s", "--faults", "outage", "--max-runs", "6",
                         "--check", equals("redis-cli get done", 1))
 
     def test_a_daemon_may_end_after_its_outage(self):
         self.script("worker", 'sleep $1; won=$(redis-cli -e setnx leader 1); [ $won = 0 ] || exec sleep 9999')
         self.verify(0, "redis", "--worker", "./worker 0", "--worker", "./worker 2", "--for", "9s", "--faults", "outage",
-                    "--longest-pause", "5s", "--max-runs", "6", "--strict", "--check", "true")
+                    "--longest-pause", "5s", "--max-runs", "6", "--check", "true")
 
     def test_an_outage_can_take_all_nodes(self):
         self.script("worker", 'for p in 6379 6380 6381; do redis-cli -p $p -e set a 1 && : >$SHARED_DIR/a; done; :')
@@ -131,7 +131,7 @@ class Dear(Verifying):
             self.says(self.verify_program(1, program, mode, *FIRST_PART), *program.story)
         else:
             # Further runs would only set the same failure aside again.
-            output = self.verify_program(4, program, mode, "--seeds", "0", "--max-runs", "40", "--strict")
+            output = self.verify_program(4, program, mode, "--seeds", "0", "--max-runs", "40")
             self.says(output, *program.story)
             self.says(self.replay(1, output), "FAILS AGAIN", "the same as in the repro")
 

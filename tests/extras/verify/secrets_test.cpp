@@ -4,6 +4,7 @@
 #include "tests/support/catch.hpp"
 
 #include <cstdlib>
+#include <map>
 #include <string>
 
 namespace lockstep::verify {
@@ -59,6 +60,105 @@ TEST_CASE("wire: a short or common password mangles no ordinary word") {
     secrets.add("Walrus77");
     secrets.add("Walrus77-and-more");
     CHECK(secrets.hidden("xWalrus77y Walrus77-and-more") == "x***y ***");
+}
+
+namespace {
+
+/// Returns what a process with these variables hides.
+Secrets secrets_with(const std::map<std::string, std::string>& variables,
+                     std::string_view commands = {}) {
+    for (const auto& [name, value] : variables) ::setenv(name.c_str(), value.c_str(), 1);
+    Secrets secrets(commands);
+    for (const auto& [name, value] : variables) ::unsetenv(name.c_str());
+    return secrets;
+}
+
+}  // namespace
+
+TEST_CASE("wire: a variable of 12 or more characters shows as its name") {
+    const Secrets secrets = secrets_with({{"TWELVE", "walrus-12345"},
+                                          {"ELEVEN", "narwhal-123"},
+                                          {"ACCENTS", "ééééééééééé"},
+                                          {"HOOK_PATH", "/hooks/T0/B0/abc"},
+                                          {"PYTHONPATH", "/opt/shop/library"},
+                                          {"MAIL_PASSWORD", "manatee-123456"}});
+    CHECK(secrets.hidden("xwalrus-12345walrus-12345y") == "x$TWELVE$TWELVEy");
+    CHECK(secrets.hidden("POST /hooks/T0/B0/abc") == "POST $HOOK_PATH");
+    for (const char* plain : {"narwhal-123", "ééééééééééé", "/opt/shop/library", "walrus-1234"})
+        CHECK(secrets.hidden(plain) == plain);
+    CHECK(secrets.hidden("manatee-123456 password=walrus-12345") == "*** password=***");
+    CHECK(secrets.gist_of_command("SET k walrus-12345") == "SET k walrus-12345");
+    CHECK(value_wording("walrus-12345", secrets).gist == "walrus-12345");
+}
+
+TEST_CASE("wire: no part of values that overlap stays visible") {
+    const Secrets secrets = secrets_with({{"HOST", "db.example.com"},
+                                          {"DSN", "db://app:sesame@db.example.com/walrus"},
+                                          {"TAIL", "example.com/narwhal"},
+                                          {"BIG_SECRET", "a-db.example.com-z"}});
+    CHECK(secrets.hidden("db://app:sesame@db.example.com/walrus db.example.com") == "$DSN $HOST");
+    CHECK(secrets.hidden("db.example.com/narwhal") == "$HOST$TAIL");
+    CHECK(secrets.hidden("a-db.example.com-z") == "***");
+    CHECK(public_text(value_wording("db://app:sesame@db.example.com/walrus", secrets), secrets) ==
+          "$DSN");
+}
+
+TEST_CASE("wire: a variable neither adds a password to a request, nor takes one away") {
+    const Secrets secrets =
+        secrets_with({{"FIELD", "database_password"}, {"SECRET_URL", "https://example.com/a"}});
+    const auto set = [&](const char* key, const char* value) {
+        return secrets.hidden_in_command(public_text(
+            "SET " + value_wording(key, secrets) + " " + value_wording(value, secrets), secrets));
+    };
+    CHECK(set("database_password", "sesame") == "SET $FIELD ***");
+    CHECK(set("https://example.com/a", "7") == "SET $SECRET_URL 7");
+}
+
+TEST_CASE("wire: a variable is found however it is quoted or escaped") {
+    const Secrets secrets = secrets_with({{"KEY", "wal'ru\"s\\né/a&b c\nend"}});
+    for (const char* spelling : {
+             "wal'ru\"s\\né/a&b c\nend",
+             R"(wal'ru"s\né/a&b c end)",                // on one line
+             R"(wal'ru\"s\\n\u00E9\/a\u0026b c\nend)",  // JSON
+             R"(wal'ru\\\"s\\\\n\\u00e9/a&b c\\nend)",  // JSON inside of JSON
+             R"(wal\'ru"s\\n\xc3\xa9/a&b c\nend)",      // Python's bytes
+             R"(wal''ru"s\né/a&b c end)",               // SQL
+             R"(wal'\''ru"s\né/a&b c end)",             // the shell
+             "wal%27ru%22s%5Cn%C3%A9%2Fa%26b+c%0Aend",  // a form
+             R"(wal'ru"s\x5cn\xc3\xa9/a&b c\x0aend)",   // the sandbox's trace
+         })
+        CHECK(secrets.hidden("<" + std::string(spelling) + ">") == "<$KEY>");
+    CHECK(secrets_with({{"KEY", "ab12-walrus-34"}}).hidden("5%ab12-walrus-34") == "5%$KEY");
+}
+
+TEST_CASE("wire: each line of a variable is hidden") {
+    const Secrets secrets = secrets_with({{"KEY", "first\r\n  a-long-second-line\nthird\nlast"}});
+    CHECK(secrets.hidden("key: first") == "key: $KEY");
+    CHECK(secrets.hidden("a a-long-second-line b") == "a $KEY b");
+    CHECK(secrets.hidden("third") == "$KEY");
+    CHECK(secrets.hidden("last, sent") == "$KEY, sent");
+    CHECK(secrets.hidden("the first and the last job") == "the first and the last job");
+}
+
+TEST_CASE("wire: a text that is cut shows no start of a variable") {
+    const std::string value = "walrus" + std::string(30'000, 'z');
+    const Secrets secrets = secrets_with({{"KEY", value}});
+    CHECK(secrets.hidden(("key " + value).substr(0, 2'000)) == "key $KEY");
+    CHECK(secrets.hidden(shortened("key " + value, 2'000)) == "key $KEY...");
+    CHECK(public_text(value_wording(value, secrets), secrets).starts_with("$KEY... <over"));
+    CHECK(secrets.hidden_in_start("key walr") == "key $KEY");
+}
+
+TEST_CASE("wire: a variable that a command sets is hidden like an inherited one") {
+    const std::string command =
+        R"(key=walrus-123456 A='two long words' ./job if=/var/lib/jobs.db -e B=narwhal\ 1234 )"
+        R"(URL=$REDIS_URL/jobs N=3; API_TOKEN=sesame sh -c 'c=manatee-12345 ./job')";
+    const Secrets secrets(command);
+    CHECK(secrets.hidden_in_command(command) ==
+          "key=$key A=$A ./job if=/var/lib/jobs.db -e B=$B URL=$REDIS_URL/jobs N=3; "
+          "API_TOKEN=*** sh -c 'c=$c ./job'");
+    CHECK(secrets.hidden("two long words, narwhal 1234") == "$A, $B");
+    CHECK(secrets.gist_of_value("sesame") == "sesame");
 }
 
 // These 20 MB take a slow rule, such as one with std::regex, over a minute.

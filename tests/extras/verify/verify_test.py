@@ -153,6 +153,74 @@ class Reports(Verifying):
             self.assertNotRegex(text, "s3same|tok-12345|hunter2")
         self.assertIsNotNone(ElementTree.parse(self.folder / "r.xml").find(".//failure"))
 
+    def assert_no_secret(self, *outputs):
+        """Checks the outputs and all written files. Only the keys of a repro's commands may have one."""
+        kept = [file for file in self.folder.glob(".lockstep/**/*") if file.is_file()]
+        for file in kept:
+            self.assertEqual(file.stat().st_mode & 0o077, 0, file)
+        texts = {file: file.read_text() for file in (*kept, *self.folder.glob("*.json"), *self.folder.glob("*.xml"))}
+        for where, text in (*enumerate(outputs), *texts.items()):
+            self.assertEqual(re.findall(r"(?m)^(?!worker_1 =|adapter =).*WALRUS.*", text), [], where)
+
+    def test_variables_stay_out(self):
+        variables = {"MAIL_KEY": "WALRUS1-0123456789", "HOOK": "https://u:p@example.com/WALRUS2/WALRUS1-0123456789",
+                     "ODD": 'WALRUS3 "é\\n\'WALRUS4\nWALRUS5\nWALRUS6-WALRUS7', "BIG": "WALRUS8" * 4000}
+        self.script("worker", """
+import json, os, subprocess, sys, time, urllib.parse
+for name in ("MAIL_KEY", "HOOK", "ODD", "BIG", "TYPED"):
+    value = os.environ[name]
+    for text in (value, json.dumps([value]), repr(value.encode()), urllib.parse.quote(value)):
+        print(text, "." * 70 + text, "." * 1990 + text, sep="\\n")
+        subprocess.run(["redis-cli", "rpush", "mails", "." * 25 + text], check=True)
+    os.write(2, value[:9].encode()); time.sleep(0.1); os.write(2, value[9:].encode() + b"\\n")
+open(os.environ["SHARED_DIR"] + "/" + os.environ["MAIL_KEY"], "w").close()""", "/usr/bin/python3")
+        command = ("redis", "--worker", "TYPED='WALRUS9 typed' ./worker", "--keep-going", "--faults", "none", "-v",
+                   "--check", 'redis-cli lrange mails 0 7; echo "$HOOK 17 $MAIL_KEY"; exit 1')
+        output = self.verify(1, *command, "--json", "r.json", "--junit", "r.xml", **variables)
+        self.says(output, "TYPED=$TYPED ./worker", "prints: $HOOK 17 $MAIL_KEY", "$ODD", "$BIG")
+        repro = re.search(r"replay (\S+\.toml)", output)[1]
+        self.assertIn("TYPED='WALRUS9 typed' ./worker", (self.folder / repro).read_text())
+        replayed = self.lockstep(1, "replay", repro, **variables)
+        self.says(replayed, "FAILS AGAIN", "the same as in the repro")
+        self.assert_no_secret(output, replayed, self.lockstep(0, "shrink", repro, **variables),
+                              self.lockstep(1, "merge", "r.json", "--junit", "m.xml", "-v"))
+
+    def test_variables_stay_out_of_errors_and_warnings(self):
+        key = {"KEY": "WALRUS1-0123456789"}
+        self.script("split", 'redis-cli get a; printf "BROKEN %.9s" $KEY; sleep 0.0001; echo "${KEY#?????????}"')
+        self.script("differs", f'echo >>{self.folder}/$KEY; redis-cli set "$KEY-$(wc -l <{self.folder}/$KEY)-$KEY" 1')
+        ask = ("redis", "--faults", "none", "--check", "true", "--worker")
+        outputs = [self.verify(2, *ask, "true", "--setup", "printf '%195s%s' . $KEY; exit 1", **key),
+                   self.verify(1, *ask, "./split", "--fail-on", "BROKEN", **key),
+                   self.verify(4, *ask, "./differs", **key),
+                   self.verify(0, *ask, f"redis-cli get a; : >{self.folder}/$KEY", **key)]
+        for output in outputs[1:]:
+            self.says(output, "$KEY")
+        self.assert_no_secret(*outputs)
+
+    def test_variables_stay_out_of_the_reports_of_live(self):
+        self.script("adapter", 'echo "$KEY $TYPED" >&2; echo "lockstep: ready"\n'
+                    'while read -r verb; do echo "$KEY"; echo "lockstep: $verb ok"; done')
+        command = ("live", "redis", "--adapter", "TYPED=WALRUS2-0123456789 ./adapter", "--simulate",
+                   "--json", "r.json", "--junit", "r.xml")
+        for more in (("--situation", "calm"), ("--seeds", "2", "--no-shrink")):
+            output = self.lockstep(1, *command, *more, KEY="WALRUS1-0123456789")
+            self.assert_no_secret(output)
+        self.assertIn("$KEY $TYPED", next(self.folder.glob(".lockstep/repros/*.log")).read_text())
+
+    def test_what_is_hidden_changes_neither_a_replay_nor_a_merge(self):
+        command = ("redis", "--worker", "redis-cli incr orders-of-today", "--faults", "kill", "--seeds", "0",
+                   "--check", '[ "$(redis-cli get orders-of-today)" = 1 ]')
+        output = self.verify(1, *command, LIST="orders-of-today")
+        self.says(output, "incr $LIST -> 2")
+        self.says(self.replay(1, output), "incr orders-of-today -> 2", "FAILS AGAIN")
+        command = (*command[:-1], "true", "--max-faults", "1")
+        self.verify(0, *command, "--shard", "1/2", "--json", "1.json", LIST="orders-of-today")
+        self.verify(0, *command, "--shard", "2/2", "--json", "2.json")
+        self.lockstep(0, "merge", "1.json", "2.json")
+        self.verify(0, *command, "--copies", "2", "--shard", "2/2", "--json", "2.json")
+        self.says(self.lockstep(2, "merge", "1.json", "2.json"), "found another command")
+
     def test_shards_add_up(self):
         command = ("redis", "--worker", "redis-cli -e sadd s 1", "--copies", "2", "--seeds", "2", "--faults",
                    "kill,pause",

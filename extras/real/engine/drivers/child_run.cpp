@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "extras/real/engine/common/clock.hpp"
+#include "extras/real/engine/common/private_files.hpp"
 #include "extras/real/engine/drivers/own_bug.hpp"
 #include "extras/real/sandbox/world.hpp"
 #include "harness/explore/worker.hpp"
@@ -30,7 +31,7 @@ constexpr int keeper_signal = 128;
 int leave_answer(const std::function<std::string()>& body, const std::filesystem::path& file) {
     std::signal(SIGPIPE, SIG_IGN);
     const auto leave = [&](const std::string& text, int code) {
-        return (std::ofstream(file) << text).flush() ? code : left_nothing;
+        return (live::private_file(file) << text).flush() ? code : left_nothing;
     };
     try {
         return leave(body(), left_value);
@@ -89,16 +90,17 @@ Result<std::string> ChildRun::answer() {
     return Error{own_bug(process + " ended with " + harness::status_text(status)), {}};
 }
 
-std::string where_runs_differ(const std::string& stem,
+std::string where_runs_differ(const std::string& stem, const verify::Secrets& secrets,
                               const std::function<bool(const std::filesystem::path&)>& play) {
     constexpr int most_runs = 4;
     const std::filesystem::path first = stem + ".1.trace";
     const std::filesystem::path later = stem + ".2.trace";
     for (int run = 0; run < most_runs; ++run) {
-        std::filesystem::remove(run == 0 ? first : later);
+        live::private_file(run == 0 ? first : later);
         if (!play(run == 0 ? first : later)) return "The search was interrupted.";
         if (run == 0) continue;
-        std::string difference = sandbox::first_difference(first, later);
+        std::string difference = sandbox::first_difference(
+            first, later, [&](const std::string& bytes) { return secrets.hidden(bytes); });
         if (!difference.empty()) return difference;
     }
     return fmt::format(

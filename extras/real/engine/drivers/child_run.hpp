@@ -2,6 +2,7 @@
 
 #include "core/base/result.hpp"
 #include "extras/real/engine/common/packed.hpp"
+#include "extras/real/wire/secrets.hpp"
 #include "support/posix/child.hpp"
 #include "support/posix/descriptor.hpp"
 
@@ -52,7 +53,7 @@ private:
 /// For a seed that has given two different runs. Repeats it with traces, STEM.1.trace and
 /// STEM.2.trace, and names their first difference and its likely source. `play` runs the seed with
 /// such a file, and returns false if it was interrupted.
-std::string where_runs_differ(const std::string& stem,
+std::string where_runs_differ(const std::string& stem, const verify::Secrets& secrets,
                               const std::function<bool(const std::filesystem::path&)>& play);
 
 }  // namespace lockstep::adapter

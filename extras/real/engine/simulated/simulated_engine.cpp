@@ -3,6 +3,7 @@
 #include "core/base/assert.hpp"
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
+#include "extras/real/engine/common/private_files.hpp"
 #include "extras/real/engine/drivers/driver.hpp"
 #include "extras/real/engine/drivers/server_group.hpp"
 #include "extras/real/engine/simulated/guest_environment.hpp"
@@ -57,7 +58,8 @@ public:
           world_(
               sandbox::make_world({simulation.seed, folder_, simulation.trace,
                                    simulation.has_equal_clocks, simulation.longest_computation})),
-          transcript_(simulation.log, [this] { return world_->now(); }),
+          transcript_(live::private_file(simulation.log), setup.secrets(),
+                      [this] { return world_->now(); }),
           prober_(setup.servers()) {
         std::filesystem::create_directories(folder_ / "shared");
         for (const Setup& service : services_of(setup)) {

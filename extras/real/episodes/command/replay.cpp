@@ -61,10 +61,12 @@ Result<OpenRepro> open_repro(const std::string& path, Repro& repro) {
     if (!work) return work.error();
     open.work.emplace(std::move(work).value());
     const adapter::Setup& setup = repro.setup();
-    fmt::print("Running these commands in {}\n{}{}{}",
-               harness::printable(fs::current_path(error).string()),
-               labelled("server", setup.server_program + setup.server_command),
-               labelled("ready", setup.server_ready), repro.words().clients);
+    const verify::Secrets secrets = setup.secrets();
+    fmt::print(
+        "Running these commands in {}\n{}{}{}",
+        harness::printable(fs::current_path(error).string()),
+        labelled("server", secrets.hidden_in_command(setup.server_program + setup.server_command)),
+        labelled("ready", secrets.hidden_in_command(setup.server_ready)), repro.words().clients);
     std::fflush(stdout);
     return open;
 }
@@ -98,6 +100,11 @@ Result<adapter::Played> play_repro(OpenRepro& open, const std::string& stem) {
     return *played;
 }
 
+/// True if the run has failed, but with an excuse. Its verdict names the excuse.
+bool is_set_aside(const adapter::Played& played) {
+    return played.has_verdict() && played.result.verdict.outcome == adapter::Outcome::NotTested;
+}
+
 ExitCode print_verdict(const Repro& repro, const adapter::Played& played,
                        const harness::Paint& paint) {
     using harness::Tone;
@@ -112,6 +119,10 @@ ExitCode print_verdict(const Repro& repro, const adapter::Played& played,
         if (result.kind != repro.kind)
             fmt::print("  the failure of the repro, {}, did not occur\n", kind);
         return ExitCode::Violated;
+    }
+    if (is_set_aside(played)) {
+        fmt::print("{}  {}\n", paint(Tone::Warn, "INCONCLUSIVE"), text);
+        return ExitCode::Inconclusive;
     }
     std::vector<std::string> missed;
     for (const harness::FaultCount& count : result.faults)
@@ -182,15 +193,23 @@ bool has_same_files(const OpenRepro& open, const adapter::EpisodeResult& result)
 ExitCode print_miss(const OpenRepro& open, const adapter::Played& first,
                     const harness::Paint& paint) {
     const std::string kind = harness::printable(open.repro.kind);
+    std::string excuse;
     for (std::int64_t run = 1; run <= Repro::variants; ++run) {
         const auto [change, played] = open.repro.play_variant(open.workers, run);
         if (!played) return ExitCode::Undecided;
         adapter::throw_if_own_bug(played->result.error);
+        if (excuse.empty() && is_set_aside(*played))
+            excuse = fmt::format("with {}, {}", change, played->result.verdict.text);
         if (!played->failed() || played->result.kind != open.repro.kind) continue;
         fmt::print("{}  {}, but not in the run above. With {}: {}\n",
                    paint(harness::Tone::Bad, "FAILS AGAIN"), kind, change,
                    harness::printable(played->result.verdict.text));
         return ExitCode::Violated;
+    }
+    if (!first.failed() && (is_set_aside(first) || !excuse.empty())) {
+        fmt::print("{}  {}\n", paint(harness::Tone::Warn, "INCONCLUSIVE"),
+                   is_set_aside(first) ? first.result.verdict.text : excuse);
+        return ExitCode::Inconclusive;
     }
     if (!has_same_files(open, first.result)) {
         const ExitCode code = print_verdict(open.repro, first, paint);

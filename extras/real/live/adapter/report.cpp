@@ -85,7 +85,7 @@ std::string report_json(const Report& report) {
     return history::JsonObject()
                .text("server", harness::printable(report.server))
                .text(report.setup.is_wrapper ? "wrapper" : "adapter",
-                     harness::printable(report.setup.all_commands()))
+                     harness::printable(report.setup.shown_commands()))
                .number("ttl_ns", report.setup.ttl.ns)
                .number("lease_ns", report.setup.lease.ns)
                .number("exit_code", static_cast<std::int64_t>(exit_code_of(report)))
@@ -102,7 +102,7 @@ std::string report_json(const Report& report) {
 
 std::string report_junit(const Report& report) {
     using CaseResult = harness::JunitCase::Result;
-    harness::JunitSuite suite{report.server + ": " + report.setup.all_commands(), {}};
+    harness::JunitSuite suite{report.server + ": " + report.setup.shown_commands(), {}};
     for (const Row& row : report.rows) {
         const Outcome outcome = row.verdict.outcome;
         const bool in_doubt = row.misses_expected || outcome == Outcome::DidNotHit;

@@ -141,7 +141,7 @@ private:
         const Setup& setup = report_.setup;
         text_ += answer() + "\n";
         add("tested", fmt::format("{}, TTL {}{}: {}", report_.server, harness::span_text(setup.ttl),
-                                  report_.simulated ? ", simulated" : "", setup.all_commands()));
+                                  report_.simulated ? ", simulated" : "", setup.shown_commands()));
         if (setup.lease > setup.ttl * 3 / 2)
             add("lease", "a dead holder keeps the lock for " + rough_text(setup.lease));
         if (printing_.verbose && report_.simulated)

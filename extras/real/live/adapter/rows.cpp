@@ -135,8 +135,8 @@ void sum_up(Row& row, const Setup& setup, const std::vector<Expectation>& expect
     if (worst.verdict.outcome == Outcome::NoSuchMessage && setup.is_simulated)
         row.advice = "This is not a pass. Without a name after the colon, each step is tried.";
     const bool one_message = worst.trial.play.target && worst.verdict.outcome > Outcome::Passed;
-    row.again = fmt::format("{} --situation {}{}", command, row.name,
-                            one_message ? ":" + name_of(*worst.trial.play.target) : "");
+    row.again = fmt::format("{} --situation {}{}", setup.secrets().without_variables(command),
+                            row.name, one_message ? ":" + name_of(*worst.trial.play.target) : "");
     if (worst.trial.seed) row.again += fmt::format(" --seed {}", *worst.trial.seed);
     row.difference = worst.difference;
     std::set<std::size_t> runs;

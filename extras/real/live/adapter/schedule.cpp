@@ -46,12 +46,13 @@ TrialResult trial_result_of(ChildRun& run) {
 /// Repeats a simulated trial. The text of the verdict says where its runs differ.
 TrialResult trace_trial(Trial trial, const Setup& setup, const std::filesystem::path& folder) {
     TrialResult found;
-    found.verdict.text = where_runs_differ(trial.stem, [&](const std::filesystem::path& trace) {
-        trial.trace = trace;
-        ChildRun run(folder, [&] { return live::packed(run_trial(trial, setup, folder)); });
-        throw_if_own_bug(trial_result_of(run).error);
-        return true;
-    });
+    found.verdict.text =
+        where_runs_differ(trial.stem, setup.secrets(), [&](const std::filesystem::path& trace) {
+            trial.trace = trace;
+            ChildRun run(folder, [&] { return live::packed(run_trial(trial, setup, folder)); });
+            throw_if_own_bug(trial_result_of(run).error);
+            return true;
+        });
     return found;
 }
 

@@ -1,6 +1,7 @@
 #include "extras/real/live/adapter/trial.hpp"
 
 #include "core/base/format.hpp"
+#include "extras/real/engine/common/private_files.hpp"
 #include "extras/real/engine/drivers/child_run.hpp"
 #include "extras/real/engine/drivers/own_bug.hpp"
 #include "extras/real/engine/simulated/simulated_engine.hpp"
@@ -99,6 +100,7 @@ void judge(const Trial& trial, Stage& stage, TrialResult& result) {
         (trial.play.situation->needs_survey || setup.servers() == 0))
         verdict.add(judge_hand_overs(trace, setup));
     Verdict overlaps = judge_holds(trace, setup);
+    const live::PrivateFiles history_and_timeline;
     const Verdict checked = check_history(trace, setup, trial.stem);
     overlaps = with_history(overlaps, checked);
     if (overlaps.outcome != Outcome::Passed) verdict.add(overlaps);

@@ -1,6 +1,7 @@
 #include "extras/real/live/explore/library_run.hpp"
 
 #include "core/base/format.hpp"
+#include "extras/real/engine/common/private_files.hpp"
 #include "extras/real/episodes/fault_player.hpp"
 #include "extras/real/live/adapter/history_file.hpp"
 #include "extras/real/live/explore/actor.hpp"
@@ -50,6 +51,7 @@ public:
         }
         result_.faults = player.counts();
         if (stuck_ && actors_.size() < most_clients) examine(actors_[*stuck_].client());
+        const live::PrivateFiles history_and_timeline;
         conclude();
         if (files_.has_timeline) draw_history(trace_, setup_, files_.stem, result_.verdict);
         return result_;

@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "core/base/prng.hpp"
+#include "extras/real/engine/common/private_files.hpp"
 #include "extras/real/engine/common/store.hpp"
 #include "extras/real/episodes/fault_player.hpp"
 #include "extras/real/live/explore/disturbances.hpp"
@@ -89,6 +90,7 @@ public:
         // A broken promise often is the reason why the lock is stuck, or why a server ends.
         if (auto worse = worst_promise(report); worse && !(broken && is_known(*worse)))
             broken = std::move(worse);
+        const live::PrivateFiles timeline;
         if (files_.has_timeline) live::write_timeline(history_path(), report);
         return result_of(broken, report);
     }
@@ -187,6 +189,7 @@ private:
                     name = life.name;
             spans.push_back({name, std::string(to_string(one.fault.kind)), one.from, one.to});
         }
+        const live::PrivateFiles history;
         clients_.write_history(files_.folder, std::move(spans), history_path(), drift());
         return or_refusal(live::judge_history(history_path()));
     }

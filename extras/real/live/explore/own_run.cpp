@@ -53,10 +53,11 @@ public:
                    seen.value().result.sandbox.value_or(live::SandboxRun()).digest == digest;
         };
         if (repeats({})) return "";
-        return where_runs_differ(folder_, [&](const std::filesystem::path& trace) {
-            repeats(trace);
-            return !stop_();
-        });
+        return where_runs_differ(folder_, verify::Secrets(),
+                                 [&](const std::filesystem::path& trace) {
+                                     repeats(trace);
+                                     return !stop_();
+                                 });
     }
 
 private:

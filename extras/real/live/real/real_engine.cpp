@@ -2,6 +2,7 @@
 
 #include "core/base/assert.hpp"
 #include "extras/real/engine/common/clock.hpp"
+#include "extras/real/engine/common/private_files.hpp"
 #include "extras/real/engine/drivers/driver.hpp"
 #include "extras/real/engine/drivers/server_group.hpp"
 #include "extras/real/live/real/proxy.hpp"
@@ -22,7 +23,7 @@ public:
         : setup_(setup),
           folder_(std::move(folder)),
           network_(own_clients == 0 ? 0 : machine_of({false, own_clients})),
-          transcript_(log, live::now_ns),
+          transcript_(live::private_file(log), setup.secrets(), live::now_ns),
           // A server without SO_REUSEADDR can use neither a reserved port nor its former one.
           servers_(setup, transcript_, [] { return reserve_port().number; }) {
         std::filesystem::create_directories(folder_ / "shared");

@@ -76,7 +76,7 @@ Repro::Words EpisodeRepro::words() const {
     return {"live",
             short_name_of(options),
             episode.seed,
-            labelled("clients", subject.own ? "Lockstep's own" : subject.setup.all_commands()),
+            labelled("clients", subject.own ? "Lockstep's own" : subject.setup.shown_commands()),
             "For a rare race, explore again with --seeds",
             "Explore again with --seeds"};
 }

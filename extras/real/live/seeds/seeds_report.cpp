@@ -30,9 +30,10 @@ SeedsReport empty_report(const SubjectOptions& options, const Subject& subject,
                          harness::SeedRange seeds, std::optional<harness::Shard> shard) {
     SeedsReport report{
         {shard}, options, subject, part_of(shard.value_or(harness::Shard{}), seeds), seeds};
-    report.command = command_line_of(options);
+    report.command = command_line_of(options, subject.setup.secrets());
+    report.command_checksum = checksum_of(report.options.keys());
     report.build = harness::build_id();
-    report.clients = subject.own ? "Lockstep's careful clients" : subject.setup.all_commands();
+    report.clients = subject.own ? "Lockstep's careful clients" : subject.setup.shown_commands();
     return report;
 }
 

@@ -125,13 +125,15 @@ Result<std::vector<std::string>> known_kinds(const std::vector<std::string>& wor
     return kinds;
 }
 
-std::string command_line_of(SubjectOptions options) {
+std::string command_line_of(SubjectOptions options, const verify::Secrets& secrets) {
     // Defaults are written out, because a settings file may have other ones.
     if (!options.adapter.empty() || !options.wrapper.empty()) options.workload.clear();
     const std::string service = std::exchange(options.service, "");
     return fmt::format("{} live{}{} --simulate", harness::shell_word(harness::program_name()),
                        service.empty() ? "" : " " + harness::shell_word(service),
-                       options_text(options.keys(), std::identity()));
+                       options_text(options.keys(), [&](const std::string& value) {
+                           return secrets.without_variables(value);
+                       }));
 }
 
 std::string short_name_of(const SubjectOptions& options) {

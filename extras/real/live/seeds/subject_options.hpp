@@ -19,7 +19,7 @@ std::vector<std::string> failure_names();
 /// Returns the kinds of failure that the words of --expect name.
 Result<std::vector<std::string>> known_kinds(const std::vector<std::string>& words);
 /// "lockstep live redis --adapter 'node a.js' --simulate"
-std::string command_line_of(SubjectOptions options);
+std::string command_line_of(SubjectOptions options, const verify::Secrets& secrets);
 /// "redis", or "server" for any other.
 std::string short_name_of(const SubjectOptions& options);
 

@@ -102,6 +102,10 @@ void Client::release() {
     next_attempt_ = 0;
 }
 
+std::string Client::shown(const std::string& line) const {
+    return engine_.transcript().secrets().hidden(line);
+}
+
 void Client::hear(const Message& message) {
     engine_.transcript().add(name_, message.line);
     if (gone_) return;
@@ -152,10 +156,11 @@ void Client::replied(const Message& message) {
     if (call.verb == Verb::Acquire && call.answer == Answer::Ok) return granted(call, message);
     trace_.calls.push_back(call);
     constexpr std::size_t longest_error = 120;
-    const std::string error = call.answer == Answer::Unknown
-                                  ? harness::printable(message.line.substr(
-                                        message.line.find(name_of(call.verb)), longest_error))
-                                  : "";
+    const std::string error =
+        call.answer == Answer::Unknown
+            ? harness::printable(shown(message.line.substr(message.line.find(name_of(call.verb))))
+                                     .substr(0, longest_error))
+            : "";
     if (trace_.first_error.empty()) trace_.first_error = error;
     if (call.verb == Verb::Acquire) {
         ++refusals_;
@@ -224,14 +229,15 @@ bool Client::confirmed_since(Time time) const {
 }
 
 std::string Client::last_lines() const {
-    const std::string rest = machine_.driver.unfinished_line();
+    const std::string rest =
+        engine_.transcript().secrets().hidden_in_start(machine_.driver.unfinished_line());
     return engine_.transcript().last_lines(name_) +
            (rest.empty() ? "" : "\n    " + harness::printable(rest) + " (without a line break)");
 }
 
 void Client::refuse(const Message& message, const std::string& why) const {
-    throw Refusal(fmt::format("{}: found `{}`; {}\n{}", name_, harness::printable(message.line),
-                              why, last_lines()));
+    throw Refusal(fmt::format("{}: found `{}`; {}\n{}", name_,
+                              harness::printable(shown(message.line)), why, last_lines()));
 }
 
 }  // namespace lockstep::adapter

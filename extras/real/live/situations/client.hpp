@@ -88,6 +88,8 @@ private:
     void replied(const Message& message);
     void granted(const Call& call, const Message& message);
     void end_hold(Hold::Ending ending);
+    /// A line of the program, without its secrets.
+    std::string shown(const std::string& line) const;
     [[noreturn]] void refuse(const Message& message, const std::string& why) const;
 
     const std::size_t number_;

@@ -20,7 +20,8 @@ std::unique_ptr<World> make_world(const Options& /*options*/) {
 }
 
 std::string first_difference(const std::filesystem::path& /*one*/,
-                             const std::filesystem::path& /*other*/) {
+                             const std::filesystem::path& /*other*/,
+                             const std::function<std::string(const std::string&)>& /*shown*/) {
     return why_unavailable();
 }
 

@@ -70,10 +70,7 @@ void add_search_options(CLI::App* command, VerifyArguments& arguments) {
         ->add_flag("--keep-going", arguments.keeps_going,
                    "Goes on after a failure, and shows up to five different ones")
         ->group(group);
-    command
-        ->add_flag("--strict", arguments.is_strict,
-                   "Exits with 4 instead of 0 if the report excuses a failure")
-        ->group(group);
+    command->add_flag("--strict")->group("");  // has no effect, but scripts pass it
     add("--seeds", exploring.seeds, "N", "Number of runs with several random faults (default 16)")
         ->check(whole_number())
         ->check(CLI::Range(0, 1'000'000));
@@ -119,6 +116,7 @@ void add_verify(CommandLine& line) {
     command->footer(
         "Runs the servers and your commands under simulated time. They find the servers in\n"
         "variables such as REDIS_URL, DATABASE_URL and PGHOST, or at the usual local ports.\n"
+        "Exits with 1 if a run fails, and with 4 if a failure is set aside with an excuse.\n"
         "\n"
         "Examples:\n"
         "  lockstep verify redis postgres --setup ./setup --worker ./worker --copies 2 --check "

@@ -43,7 +43,6 @@ std::string command_to_go_on(const verify::Report& report, const VerifyArguments
     add("--seeds", exploring.seeds.value_or(0), usual_seeds);
     add("--first-seed", exploring.first_seed, 1);
     add("--max-faults", arguments.most_faults, VerifyArguments().most_faults);
-    if (arguments.is_strict) command += " --strict";
     if (arguments.keeps_going) command += " --keep-going";
     if (report.shard) command += " --shard " + to_string(*report.shard);
     const Duration watchdog = milliseconds(checked_time(exploring.watchdog).count());
@@ -152,10 +151,11 @@ void play_batch(verify::Runner runner, const verify::Batch& batch) {
 
 verify::Player player_of(const verify::Runner& runner) {
     const auto difference_in = [&](const verify::Episode& episode) {
-        return runner.workers.difference_in([&](const adapter::KeptFiles& kept) {
-            const auto played = runner.play(episode, kept);
-            return played ? std::optional(played->common()) : std::nullopt;
-        });
+        return runner.workers.difference_in(
+            runner.subject.setup.secrets(), [&](const adapter::KeptFiles& kept) {
+                const auto played = runner.play(episode, kept);
+                return played ? std::optional(played->common()) : std::nullopt;
+            });
     };
     return {[&](const verify::Batch& batch) { play_batch(runner, batch); }, difference_in};
 }
@@ -229,7 +229,6 @@ ExitCode run_verify(const VerifyArguments& arguments) {
 
     const harness::StopSignals signals;
     verify::Report report = empty_report(subject.value(), shard.value());
-    report.is_strict = arguments.is_strict;
     verify::Runner runner{subject.value(),
                           {jobs_of(exploring.jobs), checked_time(exploring.watchdog)}};
     const auto work = runner.workers.make_folder();

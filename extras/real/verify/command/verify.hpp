@@ -23,7 +23,6 @@ struct VerifyArguments {
     std::string longest_outage;
     std::string clock_error;
     std::string longest_recovery;
-    bool is_strict = false;
     bool keeps_going = false;
     std::optional<std::uint64_t> most_runs;
     std::uint64_t most_faults = 2;

@@ -49,7 +49,7 @@ adapter::Repro::Words ApplicationRepro::words() const {
     return {"verify",
             "verify",
             episode.seed,
-            adapter::labelled("command", command_line_of(subject.options)),
+            adapter::labelled("command", command_line_of(subject)),
             "To try all requests, run `lockstep verify` again",
             "Run `lockstep verify` again"};
 }
@@ -61,9 +61,11 @@ std::optional<adapter::Played> ApplicationRepro::play(const adapter::Workers& wo
     if (!played->failed() && played->result.requests() == 0)
         played->result.verdict = {adapter::Outcome::DidNotHit, "no program made a request"};
     if (const std::optional<Recovery> recovery = played->result.observed.recovery)
-        played->result.verdict.details =
-            fmt::format("it passes only with {} more than --for, so a search sets it aside",
-                        length_text(recovery->given));
+        played->result.verdict = {
+            adapter::Outcome::NotTested,
+            fmt::format(
+                "the run fails, and passes only with {} more than --for, so a search sets it aside",
+                length_text(recovery->given))};
     return played->common();
 }
 

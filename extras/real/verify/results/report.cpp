@@ -15,8 +15,7 @@ namespace {
 constexpr const char* only_if_named = "optional";
 
 /// "2 x ./worker", without passwords.
-std::string programs_text(const Application& application) {
-    const Secrets secrets;
+std::string programs_text(const Application& application, const Secrets& secrets) {
     const std::string copies =
         application.copies > 1 ? fmt::format("{} x ", application.copies) : "";
     std::vector<std::string> all;
@@ -52,11 +51,14 @@ std::string why_ruled_out(FaultKind kind, const Subject& subject) {
 Report empty_report(const Subject& subject, std::optional<harness::Shard> shard) {
     const Application& application = subject.application;
     const std::string& servers = subject.options.servers;
-    Report report{{shard, command_line_of(subject.options), harness::build_id(),
-                   programs_text(application), servers.empty() ? "your server" : servers},
+    Report report{{shard, command_line_of(subject), harness::build_id(),
+                   programs_text(application, subject.setup.secrets()),
+                   servers.empty() ? "your server" : servers},
                   application.workers(),
                   subject.setup.servers() > 0,
                   application.stop_after != Duration()};
+    Options options = subject.options;
+    report.command_checksum = checksum_of(options.keys(true));
     for (const FaultKind kind : application.kinds)
         report.allowed_kinds.emplace(traits_of(kind).name);
     for (std::size_t i = 0; i < optional_kinds; ++i)
@@ -126,7 +128,7 @@ std::vector<std::string> Report::doubts() const {
     for (const auto& [reason, count] : did_not_hit) all.push_back(reason);
     if (coverage.not_judged * 2 > coverage.all().tried)
         all.emplace_back("most cases prove nothing");
-    if (is_strict && !set_aside.empty()) all.emplace_back("--strict accepts no excuse");
+    if (!set_aside.empty()) all.emplace_back("a run has failed, and its excuse may hide a bug");
     return all;
 }
 

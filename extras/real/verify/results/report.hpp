@@ -33,9 +33,8 @@ struct Report : adapter::Tally {
     std::uint64_t known_cases = 0;  ///< of all shards. A shard knows only those of the first run
     std::vector<CaseRow> cases{};
     Coverage coverage{};
-    std::uint64_t other_runs = 0;  ///< that are no cases, such as control runs
-    bool is_strict = false;        ///< a failure that is set aside makes it inconclusive
-    std::vector<adapter::Finding> set_aside{};  ///< one for each kind of excuse
+    std::uint64_t other_runs = 0;               ///< that are no cases, such as control runs
+    std::vector<adapter::Finding> set_aside{};  ///< one for each kind of excuse; none in a pass
     std::set<std::string> allowed_kinds{};
     std::set<std::string> listed_kinds{};  ///< those that have cases, or that --faults names
     std::string limits{};                  ///< see limits_text()

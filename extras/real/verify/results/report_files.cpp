@@ -101,7 +101,6 @@ void add_shard(Report& report, ShardValue json) {
     report.has_reasons = format >= 4;
     if (format < 3) return;
     add_findings(report.set_aside, json["set_aside"]);
-    report.is_strict = report.is_strict || json["strict"].truth() == true;
     report.stops_workers = json["stops_workers"].truth() == true;
     for (std::string& kind : json["allowed_kinds"].texts())
         report.allowed_kinds.insert(std::move(kind));
@@ -160,7 +159,7 @@ std::string report_json(const Report& report) {
         .raw("sampled", array_of(report.sampled(), text_json))
         .raw("warnings", array_of(report.warnings, text_json))
         .raw("set_aside", array_of(report.set_aside, adapter::finding_json))
-        .raw("strict", truth_json(report.is_strict))
+        .raw("strict", "true")
         .raw("stops_workers", truth_json(report.stops_workers))
         .raw("allowed_kinds", array_of(report.allowed_kinds, text_json))
         .raw("listed_kinds", array_of(report.listed_kinds, text_json))

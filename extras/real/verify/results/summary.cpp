@@ -66,8 +66,7 @@ std::string pass_text(const Report& report, const harness::Paint& paint) {
     const std::string runs = counted(report.runs(), "run");
     if (const std::string rest = rest_text(report); !rest.empty())
         return fmt::format(
-            "{}  {}, {}but {}{}", paint(Tone::Warn, "PASSED"), runs,
-            report.set_aside.empty() ? "no failure, " : "", rest,
+            "{}  {}, no failure, but {}{}", paint(Tone::Warn, "PASSED"), runs, rest,
             has_all_single_faults(report) ? "; all cases with one fault were tried" : "");
     return fmt::format("{}  {}, no failure in all {}{}{}", paint(Tone::Good, "PASSED"), runs,
                        counted(report.coverage.all().tried, "case"),

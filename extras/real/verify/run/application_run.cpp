@@ -5,6 +5,7 @@
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "core/base/prng.hpp"
+#include "extras/real/engine/common/private_files.hpp"
 #include "extras/real/engine/drivers/own_bug.hpp"
 #include "extras/real/engine/servers/mysql.hpp"
 #include "extras/real/episodes/fault_player.hpp"
@@ -15,7 +16,6 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <utility>
 
 namespace lockstep::verify {
@@ -60,12 +60,7 @@ public:
           episode_(episode),
           engine_(engine),
           patience_(patience),
-          jitter_(hash_words(episode.seed, hash_name("jitter"))) {
-        engine.transcript().filter = [this](const std::string& line) {
-            return site_.secrets.hidden(line);
-        };
-    }
-    ~ApplicationRun() override { engine_.transcript().filter = nullptr; }
+          jitter_(hash_words(episode.seed, hash_name("jitter"))) {}
     ApplicationRun(const ApplicationRun&) = delete;
     ApplicationRun& operator=(const ApplicationRun&) = delete;
 
@@ -384,7 +379,8 @@ private:
         for (std::size_t i = 0; i < episode_.clients; ++i) run.workers.push_back(site_.name_of(i));
         for (std::size_t i = 0; i < site_.subject.setup.servers(); ++i)
             run.servers.push_back(server_name(site_.subject.setup, i));
-        if (!(std::ofstream(path) << timeline_of(run, requests, site_.happenings, site_.secrets))
+        if (!(live::private_file(path)
+              << timeline_of(run, requests, site_.happenings, site_.secrets))
                  .flush())
             throw Refusal(path + ": cannot be written");
     }
@@ -406,6 +402,14 @@ private:
     Duration workers_ran_at_;  ///< for the last time
     std::optional<Duration> stopped_at_;
 };
+
+/// Lockstep's own sentences name the programs' files and hosts, which may come from variables.
+void hide_variables(RunResult& result, const Secrets& secrets) {
+    for (std::string* text : {&result.error, &result.verdict.details})
+        *text = secrets.without_variables(*text);
+    for (auto* texts : {&result.verdict.caveats, &result.lacks, &result.observed.outputs})
+        for (std::string& text : *texts) text = secrets.without_variables(text);
+}
 
 }  // namespace
 
@@ -432,6 +436,7 @@ RunResult play_once(const Subject& subject, const Episode& episode, const Episod
     if (!result.error.empty() && !result.lacks.empty())
         result.error +=
             "\nThe cause may be what the sandbox lacks:\n    " + joined(result.lacks, "\n    ");
+    hide_variables(result, engine->transcript().secrets());
     return result;
 }
 

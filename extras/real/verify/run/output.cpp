@@ -87,29 +87,32 @@ void Output::read(sandbox::Channel& channel, bool is_muted) {
     std::string bytes = channel.receive();
     std::optional<std::string> wanted = has_forbidden_text(bytes) ? forbidden_ : std::nullopt;
     const bool lacks_break = bytes.empty() ? !buffer_.rest().empty() : !bytes.ends_with('\n');
-    if (lacks_break && (wanted || !channel.is_open())) bytes += '\n';
+    const bool is_cut = lacks_break && (wanted || !channel.is_open());
+    if (is_cut) bytes += '\n';
     const auto tell_failure = [&](const std::string& line) {
-        site_.tell({Happening::Kind::Judged, {}, name, "prints: " + site_.secrets.hidden(line)});
+        site_.tell({Happening::Kind::Judged, {}, name, "prints: " + line});
         wanted.reset();
     };
     const std::vector<std::string> lines = buffer_.add(bytes);
     for (const std::string& line : lines) {
-        last_.add(line);
-        if (wanted && lacks_break && &line == &lines.back() && line.find(*wanted) != line.npos)
+        const bool is_unfinished = is_cut && &line == &lines.back();
+        const std::string shown = is_unfinished ? site_.secrets.hidden_in_start(line) : line;
+        last_.add(shown);
+        if (wanted && is_unfinished && line.find(*wanted) != line.npos)
             unfinished_ = {site_.happenings.size(), line};
         if (wanted && line.find(*wanted) != std::string::npos)
-            tell_failure(line);
+            tell_failure(site_.secrets.hidden(shown));
         else if (tells_of_dead_thread(line) && ++dead_threads_ <= most_dead_threads)
             site_.tell({.kind = Happening::Kind::Output,
                         .who = name,
-                        .text = line,
+                        .text = shown,
                         .is_thread_death = true});
         else if (is_plain(line) && !is_muted && ++lines_ <= most_lines)
-            site_.tell({Happening::Kind::Output, {}, name, line});
+            site_.tell({Happening::Kind::Output, {}, name, shown});
         else
-            site_.engine.transcript().add(name, line);
+            site_.engine.transcript().add(name, shown);
     }
-    if (wanted) tell_failure("..." + *wanted);
+    if (wanted) tell_failure("..." + site_.secrets.hidden(*wanted));
 }
 
 void Output::finish_forbidden_line(sandbox::Channel& channel) {
@@ -128,7 +131,7 @@ void Output::finish_forbidden_line(sandbox::Channel& channel) {
     rest.resize(std::min(rest.find('\n'), rest.size()));
     if (rest.empty()) return;
     Happening& told = site_.happenings.at(unfinished_->happening);
-    told.text = "prints: " + site_.secrets.hidden(unfinished_->text + rest);
+    told.text = "prints: " + site_.secrets.hidden_in_start(unfinished_->text + rest);
     site_.engine.transcript().add("run", told.who + " " + told.text);
 }
 

@@ -51,6 +51,7 @@ sandbox::Started Site::start(const std::string& command, std::size_t machine) co
 
 void Site::tell(Happening happening) {
     happening.at = now();
+    if (happening.kind == Happening::Kind::Output) happening.text = secrets.hidden(happening.text);
     if (happening.kind == Happening::Kind::Output)
         engine.transcript().add(happening.who, happening.text);
     else

@@ -23,7 +23,7 @@ struct Site {
     const Application& application;
     const Episode& episode;
     adapter::SimulatedEngine& engine;
-    Secrets secrets{};
+    Secrets& secrets = engine.transcript().secrets();
     std::deque<Happening> happenings{};
     Observed observed{};
     std::set<std::string> caveats{};       ///< what weakens a pass, each in one sentence

@@ -159,14 +159,14 @@ Result<Subject> subject_of(const Options& options) {
     setup.client_names = program_names(workers, application.value().programs() - workers);
     setup.client_names.push_back(program_names(workers + 1, 0).back());
     // A repro has a hash of each file that this names.
-    setup.command = fmt::format("{} {} {} {}", options.setup, joined(options.workers, " "),
-                                options.check, options.server_command);
-    if (!options.service.empty()) setup.command += " " + options.service;
+    setup.command = fmt::format("{}\n{}\n{}\n{}\n{}", options.setup, joined(options.workers, "\n"),
+                                options.check, options.server_command, options.service);
     return subject;
 }
 
-std::string command_line_of(Options options) {
-    const Secrets secrets;
+std::string command_line_of(const Subject& subject) {
+    const Secrets secrets = subject.setup.secrets();
+    Options options = subject.options;
     return fmt::format("{} verify{}{}", harness::shell_word(harness::program_name()),
                        options.servers.empty() ? "" : " " + options.servers,
                        options_text(options.keys(false), [&](const std::string& value) {

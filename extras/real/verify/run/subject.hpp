@@ -8,6 +8,6 @@ namespace lockstep::verify {
 /// Checks the options of `lockstep verify`, and finds the servers' programs. Runs none.
 Result<Subject> subject_of(const Options& options);
 /// "lockstep verify redis --worker ./worker --check ./check", without passwords.
-std::string command_line_of(Options options);
+std::string command_line_of(const Subject& subject);
 
 }  // namespace lockstep::verify

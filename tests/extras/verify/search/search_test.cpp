@@ -20,6 +20,9 @@ struct MadeUpSearch {
     std::optional<harness::Shard> shard{};
     /// The check's last line; empty if it passes.
     std::string (*complaint)(const Episode&) = [](const Episode&) { return std::string(); };
+    /// This many runs of a batch are under way at a time.
+    std::size_t jobs = 1;
+    std::uint64_t failed_runs = 0;  ///< with a fault, also those whose result nobody took
 
     Played play(const Episode& episode) const {
         Played played;
@@ -45,8 +48,15 @@ struct MadeUpSearch {
         Subject subject = made_up::subject_with(sends.size(), kinds);
         Report report = empty_report(subject, shard);
         const auto play_batch = [&](const Batch& batch) {
-            for (std::size_t i = 0; i < batch.episodes.size(); ++i)
-                if (!batch.take(i, play(batch.episodes[i]))) break;
+            std::size_t end = batch.episodes.size();
+            bool wants_more = true;
+            for (std::size_t i = 0; i < end; ++i) {
+                const Played played = play(batch.episodes[i]);
+                if (played.failed() && batch.episodes[i].has_faults()) ++failed_runs;
+                if (wants_more && !(wants_more = batch.take(i, played)))
+                    end = std::min(end, i + jobs);
+                if (played.failed()) batch.on_failure(i, played.result);
+            }
         };
         options.most_runs = most_runs;
         search(report, subject, {play_batch}, options);
@@ -114,6 +124,40 @@ TEST_CASE("search: a limit of 120 runs or more is a pass") {
     CHECK(report.coverage[Part::Infrastructure].tried >= 30);
     CHECK(search.until(120).exit_code() == harness::ExitCode::AsExpected);
     CHECK(search.until(100).exit_code() == harness::ExitCode::Undecided);
+}
+
+TEST_CASE("search: a limit drops no failed run, and the number of jobs changes no verdict") {
+    using enum FaultKind;
+    std::set<harness::ExitCode> seen;
+    for (std::uint64_t limit = 1; limit < 40; ++limit) {
+        std::set<std::pair<harness::ExitCode, std::uint64_t>> ends;
+        for (const std::size_t jobs : {1, 8}) {
+            MadeUpSearch search{{6, 6}, {Kill, LostRequest, LostReply, Deploy}};
+            search.jobs = jobs;
+            search.complaint = [](const Episode& episode) -> std::string {
+                const auto& faults = episode.choices.faults;
+                return !faults.empty() && faults[0].kind == LostReply && faults[0].program == 1
+                           ? "lost"
+                           : "";
+            };
+            const Report report = search.until(limit);
+            INFO(jobs << " jobs, --max-runs " << limit);
+            CHECK((search.failed_runs > 0) == (report.exit_code() == harness::ExitCode::Violated));
+            ends.emplace(report.exit_code(), report.runs());
+            seen.insert(report.exit_code());
+        }
+        CHECK(ends.size() == 1);
+    }
+    CHECK(seen.size() > 1);
+}
+
+TEST_CASE("search: a failure that is set aside is no pass") {
+    MadeUpSearch search{{2}, {FaultKind::Kill}};
+    Report report = search.until(100);
+    REQUIRE(report.exit_code() == harness::ExitCode::AsExpected);
+    report.set_aside.emplace_back().runs = {1};
+    CHECK(report.exit_code() == harness::ExitCode::Inconclusive);
+    CHECK(report_junit(report).find("<error") != std::string::npos);
 }
 
 TEST_CASE("search: the first outage strikes all programs, and a later one a single program") {
