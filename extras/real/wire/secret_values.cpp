@@ -28,9 +28,15 @@ std::optional<unsigned> hex_at(std::string_view text, std::size_t at, std::size_
 struct Unescaped {
     /// Without `decodes`, %2F and \n are no escapes. A value may have such characters of its own.
     explicit Unescaped(std::string_view raw, bool decodes = true) {
+        sources.reserve(raw.size());
         for (std::size_t begin = 0, at = 0; (at = raw.find_first_not_of('\\', begin)) != raw.npos;
              begin = at) {
             const bool is_escape = decodes && at > begin;
+            if (!is_escape && raw[at] != '%') {
+                add(raw[at], begin, at + 1);
+                ++at;
+                continue;
+            }
             std::string bytes(1, raw[at++]);
             const std::size_t digits = is_escape && bytes == "u" ? 4
                                        : (is_escape && bytes == "x") || (decodes && bytes == "%")

@@ -38,13 +38,14 @@ class Recoveries(Verifying):
         self.says(self.lockstep(4, "merge", "2.json", "1.json"), "1 failure is set aside", "set --for")
         self.verify(0, *command, *advice_in(output, "--for"))
 
-    def test_a_lock_that_blocks_the_job_for_a_day_passes_neither_a_search_nor_a_replay(self):
+    def test_a_lock_that_outlives_its_holder_passes_neither_a_search_nor_a_replay(self):
         worker = ('while :; do [ "$(redis-cli set lock 1 nx {})" != OK ] || redis-cli set done 1\n'
-                  "redis-cli get lock; sleep 20; done")
-        command = ("redis", "--worker", "./worker", "--for", "30s", "--faults", "kill", *ONE_FAULT, *DONE)
+                  "redis-cli get lock; sleep 10; done")
+        command = ("redis", "--worker", "./worker", "--for", "5s", "--faults", "kill", *ONE_FAULT, *DONE,
+                   "--longest-recovery", "1m", "--no-shrink")
         self.script("worker", worker.format(""))
         failure = self.verify(1, *command)
-        self.script("worker", worker.format("ex 86400"))
+        self.script("worker", worker.format("ex 30"))
         self.says(self.verify(4, *command), "INCONCLUSIVE", "SET ASIDE check-failed")
         self.says(self.replay(4, failure), "INCONCLUSIVE", "a search sets it aside")
 
