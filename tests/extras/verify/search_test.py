@@ -178,7 +178,7 @@ class Controls(Verifying):
     def test_data_that_expires_during_a_recovery_is_not_blamed(self):
         self.script("worker",
                     'first=$(redis-cli set started 1 nx); redis-cli set report 1 nx ex 30\n[ "$first" ] || sleep 40')
-        output = self.verify(0, "redis", "--worker", "./worker", "--faults", "kill,pause", "--seeds", "0",
+        output = self.verify(4, "redis", "--worker", "./worker", "--faults", "kill,pause", "--seeds", "0",
                              "--max-faults", "1",
                              "--check", equals("redis-cli get report", 1))
         self.says(output, "not judged", "whose check comes as late")
@@ -189,7 +189,7 @@ class Controls(Verifying):
                    "--max-faults", "1", "--max-runs", "60", "--check", equals("redis-cli get mails", 1))
         self.script("worker", "redis-cli eval \"if redis.call('set', 'sent', 1, 'nx', 'ex', 3600) then "
                     "redis.call('incr', 'mails') end\" 0")
-        output = self.verify(0, *command)
+        output = self.verify(4, *command)
         self.says(output, "no pause lasted longer than 50 min", "have limited the faults", "set --longest-pause 50m")
         self.says(self.replay(1, output), "the same as in the repro")
         self.says(self.verify(1, *command, "--longest-pause", "2h"), "found 2")

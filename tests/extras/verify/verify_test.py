@@ -65,7 +65,7 @@ class Findings(Verifying):
         endless = ("redis", "--worker", "./worker >/dev/null", "--for", "5s", "--seeds", "0", "--max-faults", "1",
                    "--check", '[ "$(redis-cli scard done)" = 1 ]')
         self.script("worker", f'while :; do [ "$(redis-cli set claim 1 nx ex 60)" != OK ] || {job}; sleep 4; done')
-        self.says(self.verify(0, *endless, "--faults", "kill"), "after kill, the workers needed longer than --for")
+        self.says(self.verify(4, *endless, "--faults", "kill"), "after kill, the workers needed longer than --for")
         self.script("worker", f'while :; do [ "$(redis-cli setnx claim 1)" != 1 ] || {job}; sleep 100; done')
         self.says(self.verify(1, *endless, "--faults", "kill"), "setnx claim 1 -> 1", "is killed")
 
