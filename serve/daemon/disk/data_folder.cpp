@@ -53,10 +53,19 @@ void create_durably(const File& folder, const std::string& name, std::span<const
     file.sync_data();
 }
 
+bool has_name(const File& file) {
+    struct stat status{};
+    if (::fstat(file.descriptor(), &status) != 0)
+        throw_system_failure("cannot look at " + file.path());
+    return status.st_nlink > 0;
+}
+
 /// Returns false, with the reason in errno, if the file system cannot lock the file.
 bool lock_exclusively(const File& file, const std::string& folder) {
-    if (::flock(file.descriptor(), LOCK_EX | LOCK_NB) == 0) return true;
-    if (errno != EWOULDBLOCK) return false;
+    const bool locked = ::flock(file.descriptor(), LOCK_EX | LOCK_NB) == 0;
+    if (!locked && errno != EWOULDBLOCK) return false;
+    // A server that has just stopped may have replaced the file since we opened it.
+    if (locked && has_name(file)) return true;
     throw Fatal(fmt::format(
         "{} is in use by another lockstepd; stop that process, or choose another folder", folder));
 }
@@ -176,10 +185,7 @@ void DataFolder::note_upgraded(bool upgraded) const {
 }
 
 void DataFolder::check_exists() const {
-    struct stat status{};
-    if (::fstat(folder_.descriptor(), &status) != 0)
-        throw_system_failure("cannot look at " + folder_.path());
-    if (status.st_nlink == 0) refuse_data(folder_.path(), "the folder was removed");
+    if (!has_name(folder_)) refuse_data(folder_.path(), "the folder was removed");
 }
 
 raft::Identity DataFolder::identity() const {

@@ -168,7 +168,9 @@ class DiskTest(unittest.TestCase):
             descriptor = os.open(path, os.O_RDONLY)
             with self.assertRaises(BlockingIOError):
                 fcntl.flock(descriptor, fcntl.LOCK_SH | fcntl.LOCK_NB)
-            self.server.stop()
+            os.close(descriptor)
+            self.server.stop()  # which replaces the identity file
+            descriptor = os.open(path, os.O_RDONLY)
             fcntl.flock(descriptor, fcntl.LOCK_EX)
             self.assert_refused("in use by another lockstepd")
             os.close(descriptor)
