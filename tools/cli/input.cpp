@@ -16,7 +16,6 @@
 #include "support/text/text.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
@@ -34,16 +33,12 @@ Error error_of(std::string message) {
 }
 
 Result<Ppm> parse_drift(const char* option, const std::string& text) {
-    std::int64_t value = 0;
-    const char* end = text.data() + text.size();
-    const auto [rest, failed] = std::from_chars(text.data(), end, value);
-    const std::string unit(rest, end);
-    const std::int64_t scale = unit == "%" ? 10'000 : unit == "ppm" ? 1 : 0;
-    if (failed != std::errc() || scale == 0 || value < 0 || value >= million / scale)
-        return error_of(fmt::format(
-            "{}: '{}' is not a clock drift; expected a percentage or ppm, such as 1% or 200ppm",
-            option, harness::printable(text)));
-    return Ppm{value * scale};
+    Ppm drift;
+    const scenario::Wrong expected = scenario::parse(text, drift);
+    if (!expected && drift.value >= 0 && drift.value < million) return drift;
+    return error_of(fmt::format("{}: '{}' is not a clock drift; expected {}", option,
+                                harness::printable(text),
+                                expected.value_or("at least 0% and less than 100%")));
 }
 
 ExitCode bad_input(const Error& error) {

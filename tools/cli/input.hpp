@@ -57,7 +57,7 @@ Result<std::chrono::milliseconds> parse_wall_time(const std::string& option,
 /// text is empty.
 Result<std::optional<std::int64_t>> parse_span(const char* flag, const std::string& text);
 
-/// Parses a clock drift such as 1% or 200ppm. Errors name `option`.
+/// Parses a clock drift such as 0.5% or 200ppm. Errors name `option`.
 Result<Ppm> parse_drift(const char* option, const std::string& text);
 
 /// Returns the contents of a file. The error names `option`, which gave the path.

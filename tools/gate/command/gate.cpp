@@ -8,6 +8,7 @@
 #include "harness/services.hpp"
 #include "harness/unused_settings.hpp"
 #include "harness/verdict/result_lines.hpp"
+#include "scenarios/format/scenario_values.hpp"
 #include "scenarios/world/upgrade_plan.hpp"
 #include "support/text/program_word.hpp"
 #include "support/text/text.hpp"
@@ -112,13 +113,11 @@ std::string with_place_of_program(const std::string& needs) {
 
 /// Parses "2%", "0.5%" or "0". Returns millionths.
 Result<std::uint64_t> share_of(const std::string& text) {
-    char* end = nullptr;
-    const double percent = std::strtod(text.c_str(), &end);
-    const std::string rest = end;
-    if (end == text.c_str() || (rest != "%" && text != "0") || !(percent >= 0) || percent > 100)
+    Ppm share;
+    if ((text != "0" && scenario::parse(text, share)) || share.value < 0 || share.value > million)
         return Error{fmt::format("--twice: found '{}'; expected a share from 0% to 100%", text),
                      {}};
-    return static_cast<std::uint64_t>(percent * 10'000 + 0.5);
+    return static_cast<std::uint64_t>(share.value);
 }
 
 Result<std::vector<harness::Rate>> rates_of(const GateArguments& arguments) {
