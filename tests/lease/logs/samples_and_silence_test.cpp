@@ -36,7 +36,7 @@ TEST_CASE("data: a gauge that holds its maximum reports one pause") {
     CHECK(outcome_of_case("grafana-max.csv") == "12.4 . 0h ");
     expect_outcomes({
         {sampled_table("max pause", "0777300770"), "7 3 7 ."},
-        {sampled_table("web-1", "000777000"), "0 0 7 ."},
+        {sampled_table("web-1", "000777000"), "7 ."},
         {sampled_table("pause", "7773"), "7 7 7 3 ."},
         {"time,max_pause_s\n@,7\n@,7", "7 7 ."},
         {sampled_table("max pause", "0000"), ". 0h"},
@@ -66,6 +66,74 @@ TEST_CASE("data: a service is down only while too few of its servers are up") {
         {range_answer(etcd, {"111000", "111111", "111111"}), ". 0h"},
         {range_answer(etcd, {"111000", "111100", "111111"}), "?1 ."},
     });
+}
+
+TEST_CASE("data: the zeros and repeats of a gauge do not count, wherever they stand") {
+    data::ReadOptions options;
+    options.where = {"Counter Name=dotnet.gc.pause.time (s / 1 sec)"};
+    CHECK(outcome_of_case("dotnet-counters.csv", options) == "0.25 . 0h ");
+    expect_outcomes({
+        {sampled_table("web-1", "0700"), "7 ."},
+        {sampled_table("web-1", "77733000"), "7 3 ."},
+        {"time,pause_s\n@,0\n@,0\n@,7\n@,0", "7 . 3h"},
+        {"max_pause_s\n0\n7\n0", "7 . untimed"},
+    });
+}
+
+TEST_CASE("data: a gap in a range query is neither an outage nor a pause") {
+    CHECK(outcome_of_case("up-with-gap.json") == "60 . 24h ");
+    const std::string etcd = R"({"__name__":"up","job":"etcd"})";
+    const std::string total = R"({"__name__":"gc_seconds_total"})";
+    data::ReadOptions cumulative;
+    cumulative.cumulative = "yes";
+    expect_outcomes({
+        {range_answer(etcd, {"100------001"}), "30 30 ."},
+        {range_answer(etcd, {"10------11", "10------11", "11------11"}), "15 ."},
+        {range_answer(etcd, {"10------11", "10------11", "1111111111"}), "15 ."},
+        {range_answer(etcd, {"11------01"}), "15 ."},
+        {range_answer(total, {"012-----899"}), "1 1 1 .", cumulative},
+    });
+    const auto replaced = data::read_text("log", range_answer(etcd, {"10------", "------11"}), {});
+    CHECK(replaced.value().at(0).points.at(0).length < seconds(30));
+    CHECK(replaced.value().at(0).notes.back().starts_with("samples are missing"));
+}
+
+TEST_CASE("data: the times of a table may count from a start") {
+    CHECK(outcome_of_case("seconds-since-start.csv") == "0.029 0.077 5.9 . 2h ");
+    data::ReadOptions column;
+    column.column = "pause_ms";
+    data::ReadOptions selected;
+    selected.where = {"kind=full"};
+    expect_outcomes({
+        {"time,pause_ms\n7200,5\n0,7", "0.007 0.005 . 2h", column},
+        {"timestamp_ms,pause_ms\n0,5\n7200000,7", "0.005 0.007 . 2h"},
+        {"time (s);pause_ms\n0,5;5\n10,25;9\n7200,5;7", "0.005 0.009 0.007 . 2h"},
+        {"time,kind,pause_ms\n1,full,5\n7200,young,7", "0.005 . 2h", selected},
+        {"time,pause_ms\n3.35E+00,5\n7.2E+03,7", "0.005 0.007 . 2h"},
+        {"time,pause_ms\n20260301,5\n20260302,7", "2: found '20260301'; expected a time"},
+        {"time,pause_ms\n1,5\nnoon,7", "3: found 'noon'; expected a time"},
+    });
+}
+
+TEST_CASE("data: a refusal names its cause, and a way out") {
+    const auto names = [](const std::string& text, const char* words) {
+        const std::string outcome = outcome_of(data::read_text("log", with_times(text), {}));
+        INFO(outcome);
+        CHECK(outcome.find(words) != std::string::npos);
+    };
+    CHECK(
+        outcome_of_case("ping-german.txt").starts_with("2: this output of ping is not in English"));
+    data::ReadOptions as_advised;
+    as_advised.pattern = R"([=<]([\d.,]+ ?ms))";
+    CHECK(outcome_of_case("ping-german.txt", as_advised).starts_with("0.0123 1.234 0.000345 ."));
+    names("64 octets de a : icmp_seq=1 ttl=64 temps=12,3 ms", "LC_ALL=C");
+    names("Antwort von 10.0.0.1: Bytes=32 Zeit<1ms TTL=64", "not in English");
+    names("PING a (a) 56 bytes\n3 packets transmitted, 3 received, time 2003ms", "without -q");
+    names("PING a (a) 56 bytes\n3 packets transmitted, 0 received, time 2003ms", "--as outage");
+    names("start,end\n2026-03-01 10:00,2026-03-01 09:00", "end before they start: correct them");
+    names("time,pause_ms\nMar 1 10:00:00,5", "remove column 'time'");
+    names("time,pause_s\n@,9000000", "--unit");
+    names("nr_throttled 1\nthrottled_usec 5\nnr_throttled 2\nthrottled_usec 9", "date +%s.%N");
 }
 
 TEST_CASE("data: a server's log without a warning shows a calm time") {

@@ -251,10 +251,15 @@ private:
         if (damaged == nullptr) damaged = first_unreadable(file.parts.back());
         const FormatEntry& entry = *format_named(part.format).value();
         std::string why = part.sink.why_empty();
+        // The rows of a table are there, so another column would not help.
+        const bool has_bad_rows = damaged != nullptr && &entry == &csv_format;
         if (why.empty() || damaged != nullptr)
             why = fmt::format("nothing was found in {} line{} of the format {}{}: {}",
                               harness::grouped(lines), lines == 1 ? "" : "s", part.format,
-                              damaged == nullptr ? "" : ", except " + damaged->why, entry.if_empty);
+                              damaged == nullptr ? "" : ", except " + damaged->why,
+                              has_bad_rows
+                                  ? "correct them, or choose the column of lengths with --column"
+                                  : entry.if_empty);
         if (is_program_log(entry) && !pattern_) why += "; --pattern reads lengths from other lines";
         return error_in_line(why, damaged == nullptr ? 0 : damaged->first_line);
     }

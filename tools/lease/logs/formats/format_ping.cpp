@@ -40,6 +40,24 @@ bool is_unanswered(std::string_view text) {
     return text.starts_with("From ") && sequence_of(text);
 }
 
+/// True for an answer such as "64 Bytes von a: icmp_seq=1 ttl=64 Zeit=1 ms" or, on Windows,
+/// "Antwort von a: Bytes=32 Zeit<1ms TTL=64".
+bool is_translated_answer(std::string_view text) {
+    if (after(text, "time=") || after(text, "time<") || after(text, " bytes from ") ||
+        after(text, "Reply from "))
+        return false;
+    const auto values = std::ranges::count_if(text, [](char c) { return c == '=' || c == '<'; });
+    const auto hops = after(text, " TTL=");
+    const bool of_windows = hops && std::ranges::all_of(trimmed(*hops), is_digit) &&
+                            (after(text, "=32 ") || after(text, "ms TTL="));
+    return values == 3 && (of_windows || after(text, "icmp_seq="));
+}
+
+/// Lockstep could find the times, but would miss the lost packets that other lines report.
+constexpr const char* translated_ping =
+    "this output of ping is not in English; run `LC_ALL=C ping -D HOST`, or Windows in English. "
+    "To read only the answers of this file, add --as rtt --pattern '[=<]([\\d.,]+ ?ms)'";
+
 class Ping final : public Format {
 public:
     Ping(const ReadOptions& options, Measure measure)
@@ -72,6 +90,15 @@ public:
     void finish(Sink& sink) override {
         end_run(sink);
         if (!gaps_.empty()) report_gaps(sink);
+        if (last_answer_ > 0 && measure_ == Measure::Outage)
+            sink.explain_empty(
+                "no packet was lost, so there are no outages; leave out --as outage");
+        else if (summarised_answers_)
+            sink.explain_empty(
+                "this output of ping has only its summary; run ping without -q or -f");
+        else if (!gaps_.empty())
+            sink.explain_empty(
+                "no packet was answered; to read that as an outage, add --as outage");
         if (duration_.ns > 0 && !sink.has_now()) sink.looked(duration_);
         if (below_ > 0)
             sink.note(fmt::format("{} answer{} with 'time<1ms', counted as 1 ms",
@@ -100,6 +127,10 @@ private:
     }
 
     Line answer(std::string_view text, Sink& sink) {
+        if (is_translated_answer(text)) {
+            sink.refuse(translated_ping);
+            return Line::Ours;
+        }
         const bool from =
             text.find(" bytes from ") != std::string_view::npos || after(text, "Reply from ");
         if (!from && !(sequence_of(text) && after(text, "time="))) return Line::Foreign;
@@ -164,6 +195,7 @@ private:
                     took = *span;
         }
         duration_ += took;
+        summarised_answers_ = summarised_answers_ || received > 0;
         if (received > sent) {
             sink.skip("summaries with more answers than packets");
         } else {
@@ -198,6 +230,7 @@ private:
     PingRun run_;
     std::vector<PingGap> gaps_;  ///< of runs that have ended
     bool assumed_interval_ = false;
+    bool summarised_answers_ = false;
     std::uint64_t last_answer_ = 0;  ///< its line
     std::uint64_t below_ = 0;
     Duration duration_;   ///< according to the summaries
@@ -207,6 +240,7 @@ private:
 bool is_ping_line(std::string_view line) {
     if (line.starts_with("PING ") || line.starts_with("Pinging ") || is_summary(line)) return true;
     if (line.find("icmp_seq") != std::string_view::npos) return true;
+    if (after(line, " TTL=") && is_translated_answer(line)) return true;
     if (const auto reply = after(line, "Reply from "))
         if (after(*reply, "TTL=") || after(*reply, ": time=") || after(*reply, ": time<"))
             return true;
@@ -223,6 +257,6 @@ const FormatEntry ping_format{
     [](const ReadOptions& options, Measure measure) -> std::unique_ptr<Format> {
         return std::make_unique<Ping>(options, measure);
     },
-    "no packet was answered (or, with --as outage, none was lost)"};
+    "no line has a round trip; expected lines such as '64 bytes from HOST: icmp_seq=1 time=12 ms'"};
 
 }  // namespace lockstep::data

@@ -107,7 +107,7 @@ public:
                 if (count < before)
                     return sink.refuse_at(
                         "the buckets cannot be added up, because the label sets have different "
-                        "bounds",
+                        "bounds; keep the lines of one label set, with grep",
                         cumulated.first_line);
                 sink.bucket(measure, above, Duration{bound}, count - before);
                 above = Duration{bound};

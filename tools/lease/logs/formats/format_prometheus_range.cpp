@@ -140,6 +140,12 @@ private:
         RunningTotals totals(options_, measure_, name, name.empty() ? "the value" : name,
                              RunningTotals::Rows::Samples);
         table::MissingAnswers missing;
+        const RangeSteps steps = steps_of(all);
+        if (steps.is_gap(steps.longest))
+            sink.note(fmt::format("samples are missing for {}; what happened then is missing too",
+                                  harness::span_text(steps.longest - steps.usual)));
+        // A counter's increase over a gap is the sum of all events in it, and no single length.
+        totals.skip_increases_over(steps.usual * 2);
         for (std::size_t i = 0; i < all.size(); ++i)
             for (const RangeSample& sample : all[i].samples) {
                 sink.stamp_in_any_order(sample.at);

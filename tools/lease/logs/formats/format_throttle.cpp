@@ -74,9 +74,13 @@ private:
         const Duration at = sink.now();
         if (snapshots_++ > 0) {
             if (!sink.has_now())
-                return sink.refuse("expected a line with the time before the counters");
+                return sink.refuse(
+                    "expected a line with the time before the counters, as `date +%s.%N` prints "
+                    "it");
             if (*now_.times < *before_.times || *now_.length < *before_.length)
-                return sink.refuse("the counters go back; expected snapshots of one container");
+                return sink.refuse(
+                    "the counters go back; expected snapshots of one container. If it was "
+                    "restarted, split the file before this snapshot");
             between(*now_.times - *before_.times, *now_.length - *before_.length, at, sink);
         }
         before_ = now_;
@@ -116,6 +120,7 @@ const FormatEntry throttle_format{
     [](const ReadOptions&, Measure measure) -> std::unique_ptr<Format> {
         return std::make_unique<Throttle>(measure);
     },
-    "nothing was throttled between the snapshots"};
+    "nothing was throttled between the snapshots, or they lack nr_throttled because the container "
+    "has no CPU limit; leave this file out"};
 
 }  // namespace lockstep::data

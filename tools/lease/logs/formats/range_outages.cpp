@@ -10,23 +10,6 @@
 namespace lockstep::data {
 namespace {
 
-/// The shortest and the longest time between two samples of a series.
-struct SampleSteps {
-    Duration shortest = Duration::max();
-    Duration longest;
-};
-
-SampleSteps steps_of(const std::vector<RangeSeries>& all) {
-    SampleSteps steps;
-    for (const RangeSeries& series : all)
-        for (std::size_t i = 1; i < series.samples.size(); ++i) {
-            const Duration apart = series.samples[i].at - series.samples[i - 1].at;
-            if (apart.ns > 0) steps.shortest = std::min(steps.shortest, apart);
-            steps.longest = std::max(steps.longest, apart);
-        }
-    return steps;
-}
-
 /// How the numbers of servers that are up and down change at one time.
 struct ServerChange {
     int up = 0;
@@ -34,29 +17,39 @@ struct ServerChange {
 };
 using ServerChanges = std::map<WallTime, ServerChange>;
 
-/// A zero holds until the next sample. A server without samples may have been replaced, so any
-/// other state holds for at most `stale`.
-void add_states(const RangeSeries& series, Duration stale, ServerChanges& changes) {
+/// A state holds until the next sample. Nothing is known about a gap, so a zero before it holds for
+/// one step. Other states hold for half a step more, because series need not be aligned.
+void add_states(const RangeSeries& series, const RangeSteps& steps, ServerChanges& changes) {
     const auto& samples = series.samples;
     for (std::size_t i = 0; i < samples.size(); ++i) {
         const bool down = samples[i].value == "0";
-        WallTime until = samples[i].at + stale;
-        if (i + 1 < samples.size() && (down || samples[i + 1].at < until))
+        WallTime until = samples[i].at + steps.usual + steps.usual / 2;
+        if (i + 1 < samples.size() && !steps.is_gap(samples[i + 1].at - samples[i].at))
             until = samples[i + 1].at;
+        else if (i + 1 < samples.size() && down)
+            until = samples[i].at + steps.usual;
         const auto count = down ? &ServerChange::down : &ServerChange::up;
         ++(changes[samples[i].at].*count);
         --(changes[until].*count);
     }
 }
 
-void add_outages_of_job(const ServerChanges& changes, bool needs_majority, Sink& sink) {
+/// Returns the longest time in which no server has a state.
+Duration add_outages_of_job(const ServerChanges& changes, Duration step, bool needs_majority,
+                            Sink& sink) {
     ServerChange servers;
     std::optional<WallTime> since;
+    Duration longest_silence;
     for (const auto& [at, change] : changes) {
         servers.up += change.up;
         servers.down += change.down;
-        if (servers.up + servers.down == 0) continue;
-        const bool down = needs_majority ? servers.down >= servers.up : servers.up == 0;
+        if (servers.up + servers.down == 0) {
+            const auto next = changes.upper_bound(at);
+            if (next == changes.end() || next->first - at < step) continue;
+            longest_silence = std::max(longest_silence, next->first - at);
+        }
+        const bool down =
+            servers.down > 0 && (needs_majority ? servers.down >= servers.up : servers.up == 0);
         if (down && !since) since = at;
         if (down || !since) continue;
         sink.stamp_in_any_order(*since);
@@ -64,13 +57,26 @@ void add_outages_of_job(const ServerChanges& changes, bool needs_majority, Sink&
         since.reset();
     }
     if (since) sink.unreadable("outages that last beyond the end of the query");
+    return longest_silence;
 }
 
 }  // namespace
 
+RangeSteps steps_of(const std::vector<RangeSeries>& all) {
+    std::vector<Duration> apart;
+    for (const RangeSeries& series : all)
+        for (std::size_t i = 1; i < series.samples.size(); ++i)
+            if (series.samples[i].at > series.samples[i - 1].at)
+                apart.push_back(series.samples[i].at - series.samples[i - 1].at);
+    constexpr Duration day = seconds(86'400);
+    if (apart.empty()) return {day, {}};
+    std::ranges::sort(apart);
+    // A low quantile, because a few samples may be off their times, and many may precede a gap.
+    return {std::min(apart[apart.size() / 10], day * 365), apart.back()};
+}
+
 void add_range_outages(const std::vector<RangeSeries>& all, Sink& sink) {
-    const SampleSteps steps = steps_of(all);
-    const Duration step = std::min(steps.shortest, seconds(86'400));
+    const RangeSteps steps = steps_of(all);
     std::map<std::string, ServerChanges> jobs;
     for (const RangeSeries& series : all) {
         for (const RangeSample& sample : series.samples) {
@@ -80,10 +86,12 @@ void add_range_outages(const std::vector<RangeSeries>& all, Sink& sink) {
                 sink.unreadable("samples that are neither up (1) nor down (0)");
         }
         if (sink.refused()) return;
-        add_states(series, step + step / 2, jobs[series.job]);
+        add_states(series, steps, jobs[series.job]);
     }
+    Duration missing = steps.is_gap(steps.longest) ? steps.longest - steps.usual : Duration{};
     for (const auto& [job, changes] : jobs)
-        add_outages_of_job(changes, !mentions(job, "apiserver"), sink);
+        missing = std::max(
+            missing, add_outages_of_job(changes, steps.usual, !mentions(job, "apiserver"), sink));
     sink.saw_all(Measure::Outage);
     sink.note(all.size() == jobs.size()
                   ? "each run of zeros is an outage; outages between two samples are missing"
@@ -91,10 +99,10 @@ void add_range_outages(const std::vector<RangeSeries>& all, Sink& sink) {
                     "servers; "
                     "for another rule, query max(up) or min(up). Outages between two samples are "
                     "missing");
-    if (steps.longest / 2 >= steps.shortest)
+    if (missing.ns > 0)
         sink.note(
             fmt::format("samples are missing for {}; if that was an outage, it is missing too",
-                        harness::span_text(steps.longest - steps.shortest)));
+                        harness::span_text(missing)));
 }
 
 }  // namespace lockstep::data

@@ -19,6 +19,16 @@ struct RangeSeries {
     std::vector<RangeSample> samples;  ///< in the order of their times
 };
 
+/// The times between two samples of a series.
+struct RangeSteps {
+    Duration usual;
+    Duration longest;
+
+    /// True if a sample is missing between two that are this far apart.
+    bool is_gap(Duration apart) const { return apart / 2 >= usual; }
+};
+RangeSteps steps_of(const std::vector<RangeSeries>& all);
+
 /// Adds the outages that a metric such as `up` shows. The series of one job are the servers of one
 /// service, which is down while most of them are. API servers need no majority, so all must be
 /// down.

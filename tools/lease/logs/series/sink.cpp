@@ -61,7 +61,8 @@ void Sink::stamp_in_order(const Stamp& stamp) {
     const auto moment = moment_of(stamp);
     if (moment.jump != TimeAxis::Jump::None)
         refuse(
-            fmt::format("the time goes back by {}; expected the lines in the order of their times",
+            fmt::format("the time goes back by {}; expected the lines in the order of their times, "
+                        "so sort them, or split the file here",
                         harness::span_text(moment.distance)));
     now_ = moment.at;
 }
@@ -94,12 +95,15 @@ void Sink::began(Measure measure, Duration length) {
 
 void Sink::at(Measure measure, Duration at, Duration length) {
     if (length.ns < 0)
-        return refuse(
-            fmt::format("found a negative length, {} ns; expected at least 0", length.ns));
+        return refuse(fmt::format(
+            "found a negative length, {} ns; expected at least 0, so correct or remove this line",
+            length.ns));
     if (length > longest_length)
-        return refuse(fmt::format("a length of {} is too long; expected at most 30 days",
-                                  length == Duration::max() ? std::string("more than 292 years")
-                                                            : harness::long_span_text(length)));
+        return refuse(
+            fmt::format("a length of {} is too long; expected at most 30 days, so check its unit "
+                        "(--unit) and its column (--column)",
+                        length == Duration::max() ? std::string("more than 292 years")
+                                                  : harness::long_span_text(length)));
     const bool timed = !time_axis_.empty();
     if (timed) {
         time_axis_.begins(at);

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <vector>
 
 namespace lockstep::data {
 
@@ -17,9 +18,9 @@ public:
     HeldValues(Measure measure, const std::string& name, bool sampled);
 
     /// Takes the value of the current line and time. Returns true if it is an event of its own.
-    /// Otherwise counts the line as skipped.
+    /// Otherwise counts the line as skipped, or leaves the decision to finish().
     bool is_event(const std::string& series, Duration value, Sink& sink);
-    void finish(Sink& sink) const;
+    void finish(Sink& sink);
 
 private:
     struct Last {
@@ -29,11 +30,22 @@ private:
         std::uint64_t run = 0;  ///< evenly spaced samples with this value
     };
 
+    struct Sample {
+        Duration at;
+        Duration value;
+        std::uint64_t line = 0;
+    };
+
+    /// Takes a zero or a repeat. Counts it as skipped if it is known to be no event.
+    bool skips(Duration value, Sink& sink);
+
     Measure measure_;
     bool is_gauge_;
+    bool has_even_times_ = false;  ///< as samples have, among which a zero means "no event"
     bool skipped_any_ = false;
     std::uint64_t doubtful_line_ = 0;  ///< in a run of equal values that count as events
     std::map<std::string, Last> last_;
+    std::vector<Sample> undecided_;  ///< zeros and repeats before any sign of a gauge
 };
 
 }  // namespace lockstep::data

@@ -75,6 +75,8 @@ void RunningTotals::add_increases(Sink& sink) {
             sink.begin_line(next.line);
             if (next.value == before)
                 sink.skip("totals without an increase");
+            else if (next.at - values[i - 1].at >= gap_)
+                sink.skip("increases over a gap in the samples");
             else if (const Duration more = next.value < before ? next.value : next.value - before;
                      more.ns > 0)
                 sink.at(measure_, more > Sink::longest_length ? next.at : next.at - more, more);

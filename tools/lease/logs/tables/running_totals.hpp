@@ -28,6 +28,8 @@ public:
 
     /// Adds the value of the current line and time. Each series has its own total.
     void add(const std::string& series, Duration value, Sink& sink);
+    /// Leaves out the increase between two totals that are at least this far apart.
+    void skip_increases_over(Duration gap) { gap_ = gap; }
     void finish(Sink& sink);
 
 private:
@@ -57,6 +59,7 @@ private:
     HeldValues held_;
     /// The rises that show a total, if the name suggests one.
     std::optional<std::uint64_t> rises_for_name_;
+    Duration gap_ = Duration::max();
     std::uint64_t count_ = 0;
     std::uint64_t first_line_ = 0;
     /// All values if they are totals, otherwise only the first ones.

@@ -161,7 +161,10 @@ void Body::take(const Row& row, Sink& sink) {
     entry.selected = selection_.selects(row);
     if (!entry.selected) {
         sink.skip("rows that --where leaves out");
-        if (is_time(entry.start) && !read(entry, sink)) waiting_.push_back(entry);
+        const bool has_time = columns_.start && columns_.start->since_start_unit != 0
+                                  ? any_length(entry.start).has_value()
+                                  : is_time(entry.start);
+        if (has_time && !read(entry, sink)) waiting_.push_back(entry);
         return;
     }
     if (has_value(row)) kinds_.see(row);
@@ -220,15 +223,30 @@ void Body::take_undated(const Row& row, UndatedColumns columns, Sink& sink) cons
 
 bool Body::read(const Entry& entry, Sink& sink) {
     if (!columns_.start) return read_length(entry, false, sink);
-    const auto start = notation_.time(entry.start, entry.line);
+    const std::int64_t unit = columns_.start->since_start_unit;
+    const auto start = unit == 0 ? notation_.time(entry.start, entry.line)
+                                 : notation_.time_since_start(entry.start, unit, entry.line);
     if (!start.value) {
-        sink.refuse(
-            fmt::format("found '{}'; expected a time in this column, such as "
-                        "2026-03-01T12:00:00Z or 1772366400 (seconds since 1970)",
-                        harness::printable(entry.start.substr(0, 60))));
+        const std::size_t column = columns_.start->column;
+        const std::string called = harness::printable(column_called(header_[column], column));
+        sink.refuse(fmt::format(
+            "found '{}'; expected a time in this column, such as {}; {}. Or remove {} to read the "
+            "lengths without times",
+            harness::printable(entry.start.substr(0, 60)),
+            unit == 0 ? "2026-03-01T12:00:00Z or 1772366400 (seconds since 1970)"
+                      : "12.5 (since a start, as in the first rows)",
+            unit == 0 && any_length(entry.start)
+                ? "name the column 'timestamp_s' if all its times are seconds since a start, or "
+                  "'date' if they are a spreadsheet's day numbers"
+                : "correct it",
+            called));
         return true;
     }
-    if (!start.later) sink.stamp_in_any_order(*start.value);
+    if (!start.later) {
+        // The first stamp decides whether the times of the file are shown as dates.
+        if (unit != 0 && !sink.has_now()) sink.stamp({std::nullopt, Duration{start.value->ns}});
+        sink.stamp_in_any_order(*start.value);
+    }
     if (!entry.selected) return !start.later;
     if (measure_ == Measure::RoundTrip && !start.later && !sink.refused())
         missing_.see(*start.value, !is_blank(entry.value));

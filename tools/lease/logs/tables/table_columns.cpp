@@ -77,6 +77,42 @@ Profile profile_of(const Layout& layout, std::size_t column) {
     return made;
 }
 
+/// True for 20260301, and for 46082.5 or 1.77236e+12, as spreadsheets write times.
+bool may_be_date(std::string_view number) {
+    return day_number_in_ms(number) || mentions_any(number, {"e+09", "e+1"}) ||
+           (number.size() >= 8 && number.starts_with("20") &&
+            std::ranges::all_of(number, is_digit));
+}
+
+/// True if the column has times that count from any start, such as that of the process.
+bool counts_from_start(const Layout& layout, std::size_t column, const Profile& profile) {
+    const auto words = words_of_name(layout.header[column]);
+    const auto has = [&words](std::string_view list) {
+        return std::ranges::any_of(words,
+                                   [list](const auto& word) { return is_one_of(word, list); });
+    };
+    if (profile.day_numbers || profile.name.date || has("epoch unix utc") ||
+        !(profile.name.time || has("uptime since")))
+        return false;
+    std::vector<Duration> times;
+    bool are_dates = true;
+    for (const Row& row : layout.rows) {
+        const std::string field = folded(row[column]);
+        auto length = parse_length(field, '.', ns_per_s);
+        if (!length) length = parse_length(field, ',', ns_per_s);
+        if (is_time(field)) return false;
+        if (!length) continue;
+        times.push_back(length->value);
+        are_dates = are_dates && may_be_date(field);
+    }
+    if (times.empty() || (are_dates && !profile.has_unit())) return false;
+    // A column such as "time_ms" may also have lengths.
+    return profile.kind == Holds::Time ||
+           (profile.kind == Holds::Length &&
+            (has("timestamp ts") ||
+             (times.size() > 2 && std::ranges::is_sorted(times) && times.front() < times.back())));
+}
+
 class ColumnChooser {
 public:
     explicit ColumnChooser(const Layout& layout) : layout_(layout) {
@@ -91,6 +127,7 @@ public:
             find_times(named);
         } else if (named) {
             all_[*named].kind = Holds::Length;
+            asked_for_ = named;
             find_times({});
             made_.lengths = {*named};
             made_.is_asked_for = find_column(layout_, wanted).has_value();
@@ -171,9 +208,28 @@ private:
         return {column, after == dates.begin() ? *after : *(after - 1)};
     }
 
+    /// Returns true if the only times count from a start, and another column has the lengths.
+    bool find_times_since_start(const Positions& dates) {
+        for (std::size_t i = 0; i < all_.size(); ++i) {
+            const auto is_other = [i](std::size_t column) { return column != i; };
+            if (std::ranges::any_of(dates, is_other) || std::ranges::none_of(numeric(), is_other) ||
+                i == asked_for_ || !counts_from_start(layout_, i, all_[i]))
+                continue;
+            all_[i].kind = Holds::Time;
+            made_.start = {i, {}, false, all_[i].name.unit != 0 ? all_[i].name.unit : ns_per_s};
+            made_.notes.push_back(
+                called(i) + (all_[i].has_unit()
+                                 ? " is read as the time since a start"
+                                 : " is read as seconds since a start; for another unit, give it a "
+                                   "name such as timestamp_ms"));
+            return true;
+        }
+        return false;
+    }
+
     void find_times(std::optional<std::size_t> end) {
         const Positions dates = where([](const Profile& p) { return p.kind == Holds::Time; });
-        if (dates.empty()) return;
+        if (find_times_since_start(dates) || dates.empty()) return;
         Positions times = where([](const Profile& p) { return p.kind == Holds::TimeOfDay; });
         if (layout_.rows.front()[dates.front()].find(':') != std::string_view::npos)
             std::erase_if(times, [this](std::size_t i) { return !all_[i].name.end; });
@@ -277,7 +333,8 @@ private:
         if (made_.start && made_.end)
             notes.push_back(fmt::format("each length is the time from {} to {}",
                                         called(made_.start->column), called(made_.end->column)));
-        else if (made_.start && !all_[made_.start->column].name.time)
+        else if (made_.start && made_.start->since_start_unit == 0 &&
+                 !all_[made_.start->column].name.time)
             notes.push_back("the times come from " + called(made_.start->column));
         if (made_.lengths.size() > 1)
             notes.push_back(
@@ -302,7 +359,8 @@ private:
     }
 
     const Layout& layout_;
-    std::vector<Profile> all_;  ///< by column
+    std::vector<Profile> all_;              ///< by column
+    std::optional<std::size_t> asked_for_;  ///< the column of lengths that --column names
     Columns made_;
 };
 

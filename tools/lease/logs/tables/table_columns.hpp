@@ -14,6 +14,8 @@ struct TimeColumn {
     std::size_t column = 0;
     std::optional<std::size_t> date = {};  ///< if set, `column` has only the time of day
     bool day_numbers = false;              ///< see day_number_in_ms()
+    /// If not zero, the times count from any start, and bare numbers have this many nanoseconds.
+    std::int64_t since_start_unit = 0;
 
     std::string text(const Row& row) const;
 };

@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "support/text/text.hpp"
+#include "tools/lease/logs/series/table_rows.hpp"
 
 #include <algorithm>
 
@@ -56,6 +57,14 @@ Notation::Read<WallTime> Notation::time(std::string_view field, std::uint64_t li
     const auto month = parse_time(field, DateOrder::MonthFirst);
     const auto way = dates_.weigh({day.has_value(), month.has_value()}, day == month, field, line);
     return {way == 1U ? month : day, !way};
+}
+
+Notation::Read<WallTime> Notation::time_since_start(std::string_view field, std::int64_t unit,
+                                                    std::uint64_t line) {
+    const auto [since, later] = length(folded(field), unit, line);
+    if (later) return {WallTime{}, true};
+    if (!since || since->lacks != Length::Lacks::Nothing || since->value.ns < 0) return {};
+    return {WallTime{since->value.ns}};
 }
 
 /// For tables in which each mark has exactly three digits after it.

@@ -41,6 +41,8 @@ public:
     /// `field` must be folded. See parse_length() for `unit`.
     Read<Length> length(std::string_view field, std::int64_t unit, std::uint64_t line);
     Read<WallTime> time(std::string_view field, std::uint64_t line);
+    /// Reads a time that counts from any start, as if that start were in 1970.
+    Read<WallTime> time_since_start(std::string_view field, std::int64_t unit, std::uint64_t line);
     /// Call it after the last row. Refuses the file if a field is still ambiguous.
     void settle(Sink& sink);
 
