@@ -75,7 +75,8 @@ TEST_CASE("lease-answer: crashes, deploys and today's setting count", "[long]") 
     expect_words(folder, lease + "--crashes 2/day --failovers 0", "Use a lease of 5 s");
     // Only a system that exits without a release makes others wait after a deploy.
     expect_words(folder, lease + "--deploys 9/day", "Use a lease of 60 s");
-    expect_words(folder, lease + "--preset kubernetes --deploys 2/day --failovers 0",
+    expect_words(folder,
+                 lease + "--preset kubernetes --deploys 2/day --failovers 0 --deadline lease-2s",
                  "Use a lease of 5 s");
     expect_words(folder, lease + "--preset kubernetes", "Use a lease of 60 s");
     expect_words(folder, lease + "--now 30s/29s/10s", "Keep a lease of 30 s");
@@ -83,7 +84,7 @@ TEST_CASE("lease-answer: crashes, deploys and today's setting count", "[long]") 
     // Today's setting is the cheapest here, but a second leader may start beside the first.
     const std::string unsafe = lease + "--preset kubernetes --deploys 0/day --now ";
     expect_words(folder, unsafe + "30s/29s/5s", "Change to a lease of 60 s");
-    expect_words(folder, unsafe + "30s/25s/4s", "Keep a lease of 30 s");
+    expect_words(folder, unsafe + "30s/23s/4s", "Keep a lease of 30 s");
     expect_words(folder, unsafe + "30s/25s/4s --drift 10%", "30/25/4 s, is not safe");
 }
 

@@ -139,8 +139,9 @@ TEST_CASE("lease command: the answer as another system's settings is simulated a
 }
 
 TEST_CASE("lease command: settings that the real system refuses, or that are unsafe there") {
-    for (const std::string how : {"--emit kubernetes", "--preset kubernetes", "--preset openshift"})
+    for (const std::string how : {"--emit kubernetes", "--preset kubernetes"})
         refuses("lease --lease 15s --deadline 14s --renew 5s " + how, "works for 19 s");
+    refuses("lease --lease 15s --deadline 14s --renew 5s --preset openshift", "works for 33 s");
     refuses("lease --preset kubernetes --lease 2s --renew 100ms", "start after 1.1 s");
     refuses("lease --preset kubernetes --lease 15s --deadline 2200ms", "1.2 x retryPeriod");
     refuses("lease --preset kubernetes --lease 15.5s", "whole seconds");

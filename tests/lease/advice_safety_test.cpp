@@ -7,8 +7,7 @@
 // 2. A network partition that the setting should survive. Kubernetes' ReleaseOnCancel is turned off
 //    here. With it, no setting is safe if the partition ends while the leader is releasing.
 // 3. A network partition that lasts twice as long as the lease. This is skipped for etcd, Consul,
-//    ZooKeeper and Redisson, whose clients stop a disconnected holder too late or never. OpenShift
-//    runs without ReleaseOnCancel, because its settings leave no time for a release that hangs.
+//    ZooKeeper and Redisson, whose clients stop a disconnected holder too late or never.
 //
 // The test also checks that `lockstep lease` warns the user about each of these exceptions.
 #include "core/base/format.hpp"
@@ -125,12 +124,8 @@ void check_drawn_question() {
         RC_ASSERT(advice.says("until its release is answered"));
     RC_ASSERT(without_release.overlaps(in, cut, outage_s, seeds) == 0);
     if (!client.stops_in_time) {
-        RC_ASSERT(advice.says("next holder"));
+        RC_ASSERT(advice.screen.starts_with("Two holders are possible"));
         return;
-    }
-    if (client.preset == "openshift") {
-        RC_ASSERT(advice.says("accept this risk"));
-        leader = without_release;
     }
     const double lease_s = leader.setting.at("lease_s");
     RC_ASSERT(leader.overlaps(in, cut, lease_s * 2, seeds) == 0);

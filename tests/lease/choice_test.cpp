@@ -55,7 +55,7 @@ TEST_CASE("lease-choice: a log of less than a day may be one incident, and gives
                 "time,duration_s\n2026-01-01 00:00:00,\n2026-03-01 10:00:00,90\n"
                 "2026-03-01 10:18:00,120\n2026-04-01 00:00:00,\n");
     CHECK(cases.lease("--outages quarter.csv --emit kubernetes --loss-cost 15m")
-              .says("leaseDuration: 155s"));
+              .says("leaseDuration: 156s"));
     CHECK_FALSE(cases.lease("--outages two.csv --pauses '1/day x 40s'").says("usual lease"));
     // The log has no outage of 210 s, which a replay would make of its last and its first.
     CHECK(cases.lease("--outages two.csv --without-allowance").lease_s() == Approx(165).margin(5));
@@ -222,7 +222,7 @@ TEST_CASE("lease-choice: a target for outages gives the shortest setting with a 
     const Cases cases;
     const std::string outages = "--outages '1/month x 60s' --emit kubernetes ";
     const Advice advice = cases.lease(outages + "--want 'outage survived > 60s'");
-    CHECK(advice.says("leaseDuration: 80s renewDeadline: 77s retryPeriod: 2s"));
+    CHECK(advice.says("leaseDuration: 82s renewDeadline: 77s retryPeriod: 2s"));
     CHECK(advice.says("outage survived > 60s: yes, 76 s"));
     if (wants_all_cases()) {
         CHECK(cases.lease(outages + "--want 'outage survived > 60s' --lease 77s,78s").code == 3);
@@ -269,11 +269,11 @@ TEST_CASE("lease-choice: a Kubernetes leader that releases has quick deploys, an
 }
 
 TEST_CASE("lease-choice: a deadline in whole seconds does not lengthen a short lease") {
-    // An election needs a deadline above 4 s. Two of those and a renewal fit into 11 s.
+    // An election needs a deadline above 4 s. Two of those, a renewal and a reply fit into 14 s.
     for (const std::string system : {"--preset kubernetes", "--emit kubernetes"}) {
         const Advice advice = Cases().lease(
             system + " --release-on-cancel --pauses '3/month x 16s' --crashes 230/month");
-        CHECK(advice.lease_s() == 11);
+        CHECK(advice.lease_s() == 14);
         CHECK(advice.advised().at("outage_borne_s") >= 4);
     }
 }
@@ -297,25 +297,26 @@ TEST_CASE("lease-choice: an attempt to renew that is too late for its answer sav
 
 TEST_CASE("lease-choice: a full screen still names the prices that it assumed") {
     const Advice advice = Cases().lease(
-        "--preset openshift --pauses '3/month x 300s' --now 1300s --deadline lease-30s");
+        "--preset kubernetes --pauses '3/month x 300s' --now 1300s --deadline lease-30s");
     CHECK(advice.says("risk of two leaders if replies are slow"));
     CHECK(advice.says("assumed the holder crashes once a week"));
     CHECK(advice.says("assumed an expiry costs 10 min"));
 }
 
-TEST_CASE("lease-choice: OpenShift's leader releases, and keeps its times") {
+TEST_CASE("lease-choice: OpenShift's leader releases, and gets the time for it") {
     const Cases cases;
-    for (const char* flag : first_or_all(1, {"", " --release-on-cancel"})) {
-        const Advice advice = cases.lease(
-            std::string("--outages '1/month x 60s' --preset openshift --now 137s/107s/26s") + flag);
-        CHECK(advice.keeps());
-        CHECK(advice.says("OpenShift's times accept this risk."));
-        CHECK(advice.figure(137, "release takeover p50") < 40);
-        CHECK(advice.figure(137, "losses") == 0);
+    for (const char* options :
+         first_or_all(1, {"--outages '1/month x 60s' --now 137s",
+                          "--pauses gc-ten-minutes.log --now 137s/107s/26s",
+                          "--outages '1/month x 60s' --now 137s/107s/26s --release-on-cancel"})) {
+        const Advice advice = cases.lease(std::string("--preset openshift ") + options);
+        CHECK(advice.says("137/107/26 s, is not safe with ReleaseOnCancel"));
+        const auto& setting = advice.advised().at("setting");
+        CHECK(setting.at("renew_s") == 26);
+        CHECK(26 + 2 * setting.at("deadline_s").get<double>() < advice.lease_s());
+        CHECK(advice.advised().at("outage_borne_s") >= 104);
+        CHECK(advice.figure(advice.lease_s(), "release takeover p50") < 40);
     }
-    for (const char* input :
-         first_or_all(1, {"--outages '1/month x 60s'", "--pauses gc-ten-minutes.log"}))
-        CHECK(cases.lease(std::string("--preset openshift ") + input).lease_s() == 137);
 }
 
 TEST_CASE("lease-choice: it follows public decisions, or says why not") {
@@ -403,7 +404,8 @@ TEST_CASE("lease-choice: a long span does not keep the search from short leases"
     const Advice advice = Cases().lease(
         "--pauses '1/day x 100ms' --outages 0 --crashes 5/day --loss-cost 10s --span 540d "
         "--preset kubernetes");
-    CHECK(advice.lease_s() < 10);
+    // The deadline outlasts an election, and a reply may take 3 s.
+    CHECK(advice.lease_s() <= 10);
 }
 
 TEST_CASE("lease-choice: a rate of 0 means never") {

@@ -50,7 +50,7 @@ TEST_CASE("advice-safety: only a lever gives up today's room for a reply") {
     const Cases cases;
     CHECK(cases.lease(question).says("lever without --now"));
     CHECK(cases.lease(question + " --rtt 100ms").code == 0);
-    CHECK(cases.lease("--preset kubernetes --outages '1/week x 60s'").says("slowest with --rtt"));
+    CHECK(cases.lease("--preset kubernetes --outages '1/week x 60s'").says("a reply may take 3 s"));
 }
 
 TEST_CASE("advice-safety: a lever warns as its own answer would, and suits the program") {

@@ -44,6 +44,7 @@ public:
     explicit Grid(const Question& question) {
         base_ = lease::preset(question.preset.empty() ? "lockstep" : question.preset)->setting;
         base_.release_on_cancel = base_.release_on_cancel || question.releases;
+        if (base_.system == "kubernetes") least_room_s_ = 3;  // as with 15/10/2 s
         for (const Stops& stops : question.stops) add(stops);
         for (const std::string& want : question.wants)
             wants_.push_back(lease::parse_want(want).value());
@@ -58,7 +59,8 @@ public:
 
     /// Leaves out settings with less time for a reply than today's has.
     Grid& keeping_room_of(const std::optional<lease::SettingResult>& today) {
-        if (today && base_.system == "kubernetes") least_room_s_ = room_s(today->setting);
+        if (today && base_.system == "kubernetes")
+            least_room_s_ = std::max(least_room_s_, room_s(today->setting));
         return *this;
     }
 
@@ -103,7 +105,7 @@ public:
 
 private:
     static double room_s(const lease::Setting& setting) {
-        const int deadlines = lease::needs_room_for_release(setting) ? 2 : 1;
+        const int deadlines = setting.release_on_cancel ? 2 : 1;
         return lease::in_seconds(setting.lease - setting.renew_every -
                                  setting.deadline * deadlines);
     }

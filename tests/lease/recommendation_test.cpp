@@ -61,8 +61,8 @@ TEST_CASE("lease-recommendation: more frequent renewals survive a stop in spite 
     for (const char* more :
          first_or_all(1, {"", " --want 'losses < 1/month'", " --emit kubernetes"})) {
         const Advice advice = cases.lease(question + more);
-        CHECK(advice.lease_s() == 18);
-        CHECK(advice.says("a deadline of 16 s and a renewal every 0.5 s."));
+        CHECK(advice.lease_s() == 19);
+        CHECK(advice.says("a deadline of 15 s and a renewal every 0.2 s."));
         CHECK(advice.says("It has little margin: pauses of 14 s"));
         CHECK(advised_figure(advice, "losses") == 0);
     }
@@ -86,10 +86,10 @@ TEST_CASE("lease-recommendation: each target is searched alone, too") {
     const Cases cases;
     for (const std::string other : first_or_all(1, {"losses < 1/month", "renewals < 100"})) {
         const Advice advice = cases.lease(
-            "--preset kubernetes --outages '2/day x 60s' --want 'crash mean < 5s' --want '" +
+            "--preset kubernetes --outages '2/day x 60s' --want 'crash mean < 7s' --want '" +
             other + "'");
         CHECK(advice.code == 3);
-        CHECK(advice.says("crash mean < 5s alone: "));
+        CHECK(advice.says("crash mean < 7s alone: "));
         CHECK_FALSE(advice.says("no setting meets it"));
     }
 }
@@ -165,9 +165,9 @@ TEST_CASE(
     }
     const std::string minute = "--pauses '1/day x 1s' --now 60s --emit etcd";
     const Advice unknown = cases.lease(minute);
-    CHECK(
-        unknown.screen.starts_with("Change to a lease of 15 s, unless you must survive outages "
-                                   "of more than 9.5 s; yours survives 39.5 s."));
+    CHECK(unknown.says(
+        "and bears no drift. Change to a lease of 15 s, unless you must survive outages "
+        "of more than 9.5 s; yours survives 39.5 s."));
     CHECK(unknown.code == 3);
     CHECK_FALSE(unknown.says("WithTTL"));
     const Advice known = cases.lease(minute + " --outages 0");

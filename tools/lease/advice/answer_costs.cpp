@@ -46,7 +46,7 @@ std::vector<const SettingResult*> compared_rows(const SettingResult& winner, con
     if (answer.cheaper) show(&sweep.results[*answer.cheaper]);
     std::vector<const SettingResult*> others;
     for (const SettingResult& result : sweep.results)
-        if (works(result.figures)) others.push_back(&result);
+        if (is_option(result, sweep)) others.push_back(&result);
     const double own = pause_survived(winner);
     std::ranges::stable_sort(others, {}, [own](const SettingResult* other) {
         return std::abs(pause_survived(*other) - own);
@@ -101,13 +101,21 @@ std::vector<const SettingResult*> range_rows(const SettingResult* recommended,
     return rows;
 }
 
+/// Says in a few words why fits_inputs() is false.
+std::string misfit_text(const Setting& setting, const Sweep& sweep) {
+    if (!why_unfit(setting, sweep.round_trips).empty()) return "no room for --rtt";
+    return overlaps_avoidably(setting, sweep.drift, sweep.round_trips.slowest)
+               ? "not safe"
+               : "no room for a reply";
+}
+
 /// Returns why the setting is not allowed, or an empty text.
 std::string objection_to(const SettingResult& row, const Chooser& chooser, const Sweep& sweep,
                          const std::vector<Want>& wants) {
     if (!is_granted(row.setting)) return "lease too long";
     if (!works(row.figures)) return cannot_be_kept(row) ? "cannot be kept" : "raise --span";
     if (is_now(row, sweep) && !why_now_is_unsafe(sweep).empty()) return "not safe";
-    if (!fits_inputs(row.setting, sweep)) return "no room for --rtt";
+    if (!fits_inputs(row.setting, sweep)) return misfit_text(row.setting, sweep);
     for (const Want& want : wants)
         if (judge(want, row.figures, sweep.observed).met == Met::No) return "misses a target";
     if (!qualifies(row, sweep, wants)) return "may miss a target";
@@ -356,13 +364,19 @@ std::vector<AnswerLine> lines_without_inputs(const Sweep& sweep) {
                                        seconds(300)};
             return !is_now(*row, sweep) && std::ranges::count(usual, row->setting.lease) == 0;
         });
+    const auto remark = [&sweep](const SettingResult& row) {
+        const std::string why =
+            fits_inputs(row.setting, sweep) ? "" : misfit_text(row.setting, sweep);
+        if (!is_now(row, sweep)) return why;
+        return why.empty() ? "<- now" : fmt::format("<- now ({})", why);
+    };
     for (const SettingResult* row : shown)
         table.row({{row_name(row->setting, sweep)},
                    {survived_text(pause_survived(*row))},
                    {survived_text(outage_survived(*row))},
                    {takeover_text(*row)},
                    {renewals_text(row->setting)},
-                   {is_now(*row, sweep) ? "<- now" : ""}});
+                   {remark(*row)}});
     std::string rows = table.text({});
     rows.pop_back();
     return {{Kind::Headline, "No pauses or outages are known, so nothing is recommended.",

@@ -169,7 +169,8 @@ std::string takeover_text(const SettingResult& of) {
 
 std::string caveats_text(const SettingResult& of, const Sweep& sweep,
                          const Conclusions& conclusions) {
-    std::string text = survival_text(of);
+    std::string text = overlap_text(of.setting, sweep);
+    text += (text.empty() ? "" : " ") + survival_text(of);
     if (const std::string change = server_change_for(of.setting); !change.empty())
         text += " " + change;
     for (const AnswerLine& line : limit_lines(of, sweep, conclusions.wants))

@@ -31,6 +31,7 @@ std::string meanwhile_text(const Sweep& sweep) {
     constexpr Duration harmless_stop = seconds(8);
     const Duration survived = sweep.now ? sweep.now->figures.outage_borne : harmless_stop;
     if (!why_now_is_unsafe(sweep).empty() ||
+        (sweep.now && !fits_inputs(sweep.now->setting, sweep)) ||
         std::ranges::any_of(sweep.inputs, [survived](const Input& input) {
             const bool is_open = may_be_one_incident(input) && input.kind() != Input::Kind::Pauses;
             return costs_leases(input) && !is_open && longest_event(input) > survived;

@@ -44,6 +44,7 @@ public:
 
     std::vector<AnswerLine> tell() {
         const SettingResult* recommended = recommended_setting(sweep_, conclusions_);
+        tell_overlap(recommended);
         const bool advises = tell_verdict(recommended);
         if (conclusions_.checked && conclusions_.checked->consistent)
             line(observed_text() + (static_cast<double>(conclusions_.observed->losses) <
@@ -79,6 +80,16 @@ private:
     void add(std::vector<AnswerLine> lines) { std::ranges::move(lines, std::back_inserter(out_)); }
     std::string label(const SettingResult& of) const { return setting_label(of.setting, sweep_); }
 
+    /// Without a recommendation, speaks of the setting that bears the most drift.
+    void tell_overlap(const SettingResult* of) {
+        if (of == nullptr)
+            of = &*std::ranges::max_element(sweep_.results, {}, [this](const SettingResult& one) {
+                return drift_borne(one.setting, sweep_.round_trips.slowest).value_or(Ppm{-1}).value;
+            });
+        if (std::string text = overlap_text(of->setting, sweep_); !text.empty())
+            line(std::move(text), Kind::Doubt, Tone::Bad);
+    }
+
     /// Returns false if the figures allow no advice at all.
     bool tell_verdict(const SettingResult* recommended) {
         const auto refuse = [this](std::string why) {
@@ -107,10 +118,11 @@ private:
             add(unlisted_lines(sweep_, conclusions_));
             return false;
         }
-        if (recommended == nullptr && std::ranges::none_of(sweep_.results, [this](const auto& one) {
-                return fits_inputs(one.setting, sweep_);
-            })) {
-            refuse("None of these settings leaves room for your round trips. Try longer leases.");
+        if (recommended == nullptr && none_fits(sweep_)) {
+            refuse(has_fixed_deadline(result(0).setting)
+                       ? "None of these settings is safe with this --drift. Try shorter leases."
+                       : "None of these settings leaves room for slow replies and clocks. Try "
+                         "longer leases, or a shorter deadline.");
             add(unlisted_lines(sweep_, conclusions_));
             return true;
         }
@@ -323,7 +335,7 @@ private:
         for (std::size_t w = 0; w < conclusions_.wants.size(); ++w) {
             const auto rank = [&](std::size_t i) {
                 const Judged& judged = conclusions_.answer.judged[i][w];
-                if (!works(result(i).figures)) return std::pair{2, 0.0};
+                if (!is_option(result(i), sweep_)) return std::pair{2, 0.0};
                 // The cheapest setting that meets the target. If none does, the one that comes
                 // closest.
                 const bool more_is_better = conclusions_.wants[w].at_least > 0;

@@ -28,14 +28,29 @@ double lost_time(const SettingResult& result, const Sweep& sweep, const Prices& 
                     whole_month_s);
 }
 
+bool lacks_usual_room(const Setting& setting, const Sweep& sweep) {
+    return !sweep.room_is_given &&
+           setting.deadline > deadline_with_room(setting, usual_room(), sweep.drift);
+}
+
 bool fits_inputs(const Setting& setting, const Sweep& sweep) {
-    return why_unfit(setting, sweep.round_trips).empty() &&
-           !unsafe_with_drift(setting, sweep.drift, sweep.round_trips.slowest);
+    return why_unfit(setting, sweep.round_trips).empty() && !lacks_usual_room(setting, sweep) &&
+           !overlaps_avoidably(setting, sweep.drift, sweep.round_trips.slowest);
+}
+
+bool none_fits(const Sweep& sweep) {
+    return std::ranges::none_of(sweep.results, [&sweep](const SettingResult& one) {
+        return fits_inputs(one.setting, sweep);
+    });
+}
+
+bool is_option(const SettingResult& result, const Sweep& sweep) {
+    return works(result.figures) && fits_inputs(result.setting, sweep);
 }
 
 bool qualifies(const SettingResult& result, const Sweep& sweep, const std::vector<Want>& wants) {
-    return works(result.figures) && is_granted(result.setting) &&
-           fits_inputs(result.setting, sweep) && std::ranges::all_of(wants, [&](const Want& want) {
+    return is_option(result, sweep) && is_granted(result.setting) &&
+           std::ranges::all_of(wants, [&](const Want& want) {
                return judge(want, result.figures, sweep.observed).met == Met::Yes;
            });
 }
@@ -46,8 +61,8 @@ std::string why_now_is_unsafe(const Sweep& sweep) {
     if (const Setting& now = sweep.now->setting;
         is_of_own_clients(now) && now.deadline > shrink(now.lease, now.drift_bound))
         return "its deadline leaves no room for a slow clock";
-    return unsafe_with_drift(sweep.now->setting, sweep.drift)
-               ? "with this --drift, a cut-off leader works beside the next one"
+    return overlaps_avoidably(sweep.now->setting, sweep.drift)
+               ? "with this --drift, a cut-off holder works beside the next one"
                : "";
 }
 

@@ -20,11 +20,19 @@ inline constexpr double whole_month_s = 30 * 86'400.0;
 /// Returns the seconds that the setting loses in a month, by lost leases and by waits.
 double lost_time(const SettingResult& result, const Sweep& sweep, const Prices& prices);
 
-/// True if the setting leaves enough time for the user's round trips and clock drift.
+/// True if the setting leaves less than usual_room() for a reply, and the user did not ask for
+/// that.
+bool lacks_usual_room(const Setting& setting, const Sweep& sweep);
+/// True if the setting leaves enough time for slow replies and for the user's clock drift, or if no
+/// setting of its client can.
 bool fits_inputs(const Setting& setting, const Sweep& sweep);
-/// True if the setting may be recommended: the holder can renew its lease, fits_inputs() is true,
-/// and all targets in `wants` are met. A target is met only if the whole confidence interval of the
-/// result meets it.
+/// True if fits_inputs() rules out all of Sweep::results.
+bool none_fits(const Sweep& sweep);
+/// True if the answer may name the setting as an alternative: the holder can renew its lease, and
+/// fits_inputs() is true.
+bool is_option(const SettingResult& result, const Sweep& sweep);
+/// True if the setting may be recommended: is_option() is true, and all targets in `wants` are met.
+/// A target is met only if the whole confidence interval of the result meets it.
 bool qualifies(const SettingResult& result, const Sweep& sweep, const std::vector<Want>& wants);
 /// Returns the reason why today's setting is never recommended, or an empty text.
 std::string why_now_is_unsafe(const Sweep& sweep);

@@ -92,7 +92,7 @@ std::optional<Duration> longest_deadline(const Setting& base, Duration lease, Du
     // These libraries leave the room for slow clocks to the user. Keep at least 1% of the lease.
     const Duration room = lease - shrink(lease, {std::max<std::int64_t>(drift.value, 10'000)});
     const Duration safe = std::min(longest_safe_deadline(setting, round_trip) - room,
-                                   deadline_with_room(setting, least_room));
+                                   deadline_with_room(setting, least_room, drift));
     return typeable(system == &patroni ? std::min(safe, (lease - renewal) / 2) : safe,
                     whole_deadlines_from(setting));
 }

@@ -41,9 +41,11 @@ std::string seconds_text(const Figure& figure) {
 }
 
 std::string setting_text(const Setting& setting) {
-    const std::string text =
-        fmt::format("{}/{}/{} s", length_text(setting.lease),
-                    length_text(setting.stops_working_after()), length_text(setting.renew_every));
+    // Such long times are printed in whole seconds, and a deadline must not be rounded up.
+    const Duration exact = setting.stops_working_after();
+    const Duration deadline = exact < seconds(1'000) ? exact : seconds(exact.ns / seconds(1).ns);
+    const std::string text = fmt::format("{}/{}/{} s", length_text(setting.lease),
+                                         length_text(deadline), length_text(setting.renew_every));
     return setting.name.empty() ? text : fmt::format("{} ({})", text, setting.name);
 }
 

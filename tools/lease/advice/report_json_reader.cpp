@@ -218,6 +218,8 @@ Sweep parsed(const Json& json, std::string& command) {
     };
     sweep.crashes_by_default = json.value("crashes_by_default", lacks(" --crashes "));
     sweep.deploys_by_default = json.value("deploys_by_default", lacks(" --deploys "));
+    sweep.room_is_given =
+        !lacks(" --deadline lease-") || (!lacks(" --deadline ") && sweep.axes.empty());
     sweep.searched = json.value("searched", false);
     sweep.is_list = json.value("is_list", false);
     sweep.now_is_scaled = json.value("now_is_scaled", false);

@@ -341,7 +341,7 @@ private:
                !base.system.empty() && !is_of_own_clients(base) &&
                choices_.lock_delay.kind == Choice::Kind::Unset &&
                base.renew_every <= choices_.rarest_renewal && fits_inputs(base, inputs_) &&
-               room_for_answer(base) >= choices_.least_room;
+               base.deadline <= deadline_with_room(base, choices_.least_room);
     }
 
     /// Finds by simulation which settings of the chain meet the targets.

@@ -5,6 +5,7 @@
 #include "support/text/text.hpp"
 #include "tools/lease/advice/answer_parts.hpp"
 #include "tools/lease/advice/costs.hpp"
+#include "tools/lease/advice/grid.hpp"
 #include "tools/lease/advice/report.hpp"
 #include "tools/lease/model/own_clients.hpp"
 #include "tools/lease/model/system_rules.hpp"
@@ -30,13 +31,11 @@ bool has_own_renewal(const Setting& setting) {
     return std::abs((setting.renew_every - usual).ns) > usual.ns / 100;
 }
 
-std::string release_text(const Setting& setting, Duration round_trip) {
+std::string release_text(Duration round_trip) {
     return fmt::format(
         "With ReleaseOnCancel, a cut-off leader tries to release for a second renewDeadline, and "
-        "can free the next leader's lease. {}{}",
-        needs_room_for_release(setting)
-            ? "So the preset's deadline is cut to fit into the lease twice."
-            : "OpenShift's times accept this risk.",
+        "can free the next leader's lease. So the preset's deadline is cut to fit into the lease "
+        "twice.{}",
         round_trip.ns > 0
             ? fmt::format(" It works until its release is answered, so with any setting it can "
                           "overlap with the next leader for {}.",
@@ -49,7 +48,23 @@ bool any_setting(const Sweep& sweep, bool (*has)(const Setting&)) {
            (sweep.now && has(sweep.now->setting));
 }
 
+/// The deadline of Lockstep's clients bears less drift with longer leases.
+void add_note_on_longest_lease(const Sweep& sweep, std::vector<AnswerLine>& notes) {
+    const Setting& base = sweep.results.front().setting;
+    if (!has_fixed_deadline(base) || sweep.drift.value <= base.drift_bound.value) return;
+    for (const Duration lease : grid_leases(seconds(86'400)))
+        if (overlaps_avoidably(with_times(base, lease, {}, base.renew_every), sweep.drift)) {
+            notes.push_back(warning_line(
+                fmt::format("Leases from {} on are ruled out: the client's fixed deadline does not "
+                            "bear this --drift with them. Try --preset embedded.",
+                            harness::span_text(lease)),
+                AnswerLine::Rank::Essential));
+            return;
+        }
+}
+
 void add_notes_of_own_clients(const Sweep& sweep, std::vector<AnswerLine>& notes) {
+    add_note_on_longest_lease(sweep, notes);
     if (any_setting(sweep, has_own_deadline))
         notes.push_back(
             warning_line("Lockstep's clients cannot be set to your deadline. Its figures hold "
@@ -60,11 +75,25 @@ void add_notes_of_own_clients(const Sweep& sweep, std::vector<AnswerLine>& notes
             "renewals hold for a client that retries as they do."));
 }
 
+/// Returns why the setting leaves too little time for a reply, or an empty text.
+std::string why_too_tight(const Setting& setting, const Sweep& sweep) {
+    if (std::string why = why_unfit(setting, sweep.round_trips); !why.empty()) return why;
+    if (std::string why = why_unsafe(setting); !why.empty()) return why;
+    if (overlaps_avoidably(setting, sweep.drift, sweep.round_trips.slowest) &&
+        !overlaps_avoidably(setting, sweep.drift))
+        return "with this --drift and --rtt, a cut-off leader works beside the next one";
+    if (!lacks_usual_room(setting, sweep)) return "";
+    return fmt::format(
+        "a slow reply gives two leaders sooner than with client-go's default, which "
+        "leaves {} for it",
+        seconds_text(in_seconds(usual_room())));
+}
+
 /// Warns about settings that leave too little time for the round trips. Adds at most one warning
 /// for the user's current setting, and one for the other settings of the sweep.
 void add_notes_on_round_trips(const Sweep& sweep, std::vector<AnswerLine>& notes) {
     const auto add = [&](const char* words, const Setting& setting) {
-        const std::string why = why_unfit(setting, sweep.round_trips);
+        const std::string why = why_too_tight(setting, sweep);
         if (!why.empty())
             notes.push_back(
                 warning_line(fmt::format(fmt::runtime(words), setting_text(setting), why),
@@ -76,16 +105,17 @@ void add_notes_on_round_trips(const Sweep& sweep, std::vector<AnswerLine>& notes
             sweep.now->setting);
     for (const SettingResult& one : sweep.results)
         if (add("{} is ruled out: {}.", one.setting)) break;
-    // Reports from Lockstep 0.8.0 or earlier do not store the 99.9th percentile of the round trips,
-    // so `slow` is zero in them.
-    const bool is_old_report = sweep.round_trips.slow.ns == 0 && sweep.round_trips.slowest.ns > 0;
-    if (is_old_report && std::ranges::any_of(sweep.results, [&](const SettingResult& one) {
-            return !why_unfit(one.setting, sweep.round_trips).empty();
-        }))
-        notes.push_back(warning_line(
-            "This report's settings were chosen without room for round trips, so those that are "
-            "left may be far from the best. Ask again, without --from.",
-            AnswerLine::Rank::Essential));
+}
+
+/// True for a report of an earlier release, whose search has kept settings that are ruled out.
+/// Reports from Lockstep 0.8.0 or earlier lack the 99.9th percentile of the round trips.
+bool is_outdated(const Sweep& sweep) {
+    const bool lacks_percentile =
+        sweep.round_trips.slow.ns == 0 && sweep.round_trips.slowest.ns > 0;
+    return (sweep.searched || lacks_percentile) &&
+           std::ranges::any_of(sweep.results, [&sweep](const SettingResult& one) {
+               return !fits_inputs(one.setting, sweep);
+           });
 }
 
 /// Old reports name their system only in their command.
@@ -116,17 +146,23 @@ std::vector<AnswerLine> client_lines(const Sweep& sweep, std::string_view comman
     const auto assume = [&lines](std::string text, Rank rank) {
         lines.push_back({AnswerLine::Kind::Basis, std::move(text), {}, false, rank, "assumed"});
     };
-    if (setting.system.empty() && !names_other_system(command))
+    if (setting.system.empty() && sweep.drift.value > setting.drift_bound.value)
+        assume("the embedded client (core/client); to get this deadline, set its drift_bound to " +
+                   scenario::text_of(sweep.drift),
+               Rank::Essential);
+    else if (setting.system.empty() && !names_other_system(command))
         assume(
             fmt::format("the embedded client (core/client) with a drift bound of {}; a scenario's "
                         "default is {}",
                         scenario::text_of(setting.drift_bound),
                         scenario::text_of(scenario::Lease().drift_bound)),
             Rank::Comparison);
-    if (const Duration room = sweep.now ? room_for_answer(sweep.now->setting) : Duration{};
-        sweep.searched && room.ns > 0 && sweep.round_trips.slowest.ns == 0)
-        assume(fmt::format("a reply may take {}, as today's setting allows (--rtt)",
-                           seconds_text(in_seconds(room))),
+    const Duration today = sweep.now ? room_for_answer(sweep.now->setting) : Duration{};
+    if (sweep.searched && setting.system == systems::kubernetes.name && !sweep.room_is_given &&
+        sweep.round_trips.slowest.ns == 0)
+        assume(fmt::format("a reply may take {}, as {} allows (--rtt)",
+                           seconds_text(in_seconds(std::max(today, usual_room()))),
+                           today >= usual_room() ? "today's setting" : "client-go's default"),
                Rank::Comparison);
     if (!is_of_own_clients(setting)) return lines;
     assume("Lockstep's HTTP client (C++, Python, lockstepctl); for core/client: --preset embedded",
@@ -140,12 +176,27 @@ std::vector<AnswerLine> client_lines(const Sweep& sweep, std::string_view comman
     return lines;
 }
 
+std::string overlap_text(const Setting& setting, const Sweep& sweep) {
+    const Duration round_trip = sweep.round_trips.slowest;
+    if (!has_fixed_deadline(setting) || !can_overlap(setting, sweep.drift, round_trip)) return "";
+    const std::string_view client = system_named(setting.system)->client;
+    if (const std::optional<Ppm> borne = drift_borne(setting, round_trip))
+        return fmt::format(
+            "Two holders are possible at a drift of {}: the deadline of {} is fixed, and bears a "
+            "drift of {}{}.",
+            scenario::text_of(sweep.drift), client, scenario::text_of(*borne),
+            borne->value > 0 ? " with a lease of " + harness::span_text(setting.lease) : "");
+    return fmt::format("Two holders are possible with any lease: {} {}, and bears no drift.",
+                       client,
+                       notices_late(setting, round_trip) ? "stops too late" : "has no deadline");
+}
+
 std::vector<AnswerLine> notes_on_less_room(const Sweep& sweep, const Setting& advised) {
     // If the user gave round trips with --rtt, the advised setting already leaves time for the
     // slowest of them, so no warning is needed.
     if (advised.system != systems::kubernetes.name || sweep.round_trips.slowest.ns > 0) return {};
     const Duration room = room_for_answer(advised);
-    if (!sweep.now && room < room_for_answer(preset(advised.system)->setting))
+    if (!sweep.now && room < usual_room())
         return {warning_line(fmt::format(
             "A reply that takes over {} can give two leaders. Give your slowest with --rtt.",
             seconds_text(in_seconds(room))))};
@@ -159,20 +210,24 @@ std::vector<AnswerLine> system_notes(const Sweep& sweep, std::string_view comman
     using Rank = AnswerLine::Rank;
     if (sweep.results.empty()) return {};
     const systems::System* system = system_named(sweep.results.front().setting.system);
-    if (system == nullptr) {
-        if (!names_other_system(command)) return {};
+    if (system == nullptr && names_other_system(command))
         return {warning_line(
             "An earlier version made this report, without the limits and deadlines of the real "
             "system. Simulate again before you rely on its figures.",
             Rank::Essential)};
-    }
     std::vector<AnswerLine> notes;
+    if (is_outdated(sweep))
+        notes.push_back(warning_line(
+            "This report's settings were chosen without room for slow replies or clocks, so those "
+            "that are left may be far from the best. Ask again, without --from.",
+            Rank::Essential));
     if (const std::string why = why_now_is_unsafe(sweep); sweep.now && !why.empty())
         notes.push_back(warning_line(
             fmt::format("Your current setting, {}, is not safe{}: {}.",
                         setting_text(sweep.now->setting),
                         sweep.now->setting.release_on_cancel ? " with ReleaseOnCancel" : "", why),
             Rank::Essential));
+    if (system == nullptr) return notes;
     if (system == &own_clients) {
         add_notes_of_own_clients(sweep, notes);
         return notes;
@@ -184,9 +239,8 @@ std::vector<AnswerLine> system_notes(const Sweep& sweep, std::string_view comman
     notes.push_back(warning_line(fmt::format("{} {}: {} {}", system->title, library,
                                              system->warning, fencing_advice(*system)),
                                  Rank::Essential));
-    if (const Setting& first = sweep.results.front().setting; first.release_on_cancel)
-        notes.push_back(
-            warning_line(release_text(first, sweep.round_trips.slowest), Rank::Essential));
+    if (sweep.results.front().setting.release_on_cancel)
+        notes.push_back(warning_line(release_text(sweep.round_trips.slowest), Rank::Essential));
     if (system == &systems::kubernetes)
         notes.push_back(
             warning_line("If requests hang in an outage instead of failing, a shorter outage can "

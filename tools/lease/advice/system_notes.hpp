@@ -12,9 +12,11 @@ namespace lockstep::lease {
 /// limits, what no lease prevents, and how to fence. `command` is Conclusions::command. The result
 /// is empty for a sweep that was made without --preset and --emit.
 std::vector<AnswerLine> system_notes(const Sweep& sweep, std::string_view command);
-/// Warns if the advised setting leaves less time for a slow round trip than the user's current
-/// setting. Returns no warning if the user gave --rtt, because the advice then takes the round
-/// trips into account.
+/// If the client's fixed deadline lets a cut-off holder work beside the next one, or if it has
+/// none, says so, and which drift the client bears. Otherwise returns an empty text.
+std::string overlap_text(const Setting& setting, const Sweep& sweep);
+/// Warns if the user's own --deadline leaves less time for a slow reply than client-go's default or
+/// the current setting does. Returns no warning if the user gave --rtt.
 std::vector<AnswerLine> notes_on_less_room(const Sweep& sweep, const Setting& advised);
 
 /// Says which of Lockstep's two kinds of clients the figures are for, because their deadlines

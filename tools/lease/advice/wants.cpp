@@ -1,6 +1,7 @@
 #include "tools/lease/advice/wants.hpp"
 
 #include "core/base/format.hpp"
+#include "scenarios/format/scenario_values.hpp"
 #include "support/input/words.hpp"
 #include "support/text/text.hpp"
 #include "tools/lease/advice/answer_parts.hpp"
@@ -87,8 +88,11 @@ std::optional<double> bound_of(std::string_view text, const Metric& metric) {
         return period > 0 ? std::optional(*number * month_s / period) : std::nullopt;
     }
     if (metric.unit == "share") {
-        if (rest == "%") return *number / 100;
-        return rest == "ppm" ? std::optional(*number / 1e6) : std::nullopt;
+        std::string tight(text);
+        std::erase(tight, ' ');
+        Ppm share;
+        if (scenario::parse(tight, share)) return std::nullopt;
+        return static_cast<double>(share.value) / 1e6;
     }
     if (metric.unit == "a second") return rest.empty() ? number : std::nullopt;
     const std::size_t slash = rest.find('/');
@@ -142,7 +146,7 @@ bool only_seems_cheap(const SettingResult& result, const Sweep& sweep, const Pri
 void find_deciding_target(const Sweep& sweep, std::size_t chosen, Answer& out) {
     std::optional<std::size_t>& cheaper = out.cheaper;
     for (std::size_t i = 0; i < out.costs.size(); ++i)
-        if (works(sweep.results[i].figures) && out.costs[i] < out.costs[chosen] &&
+        if (is_option(sweep.results[i], sweep) && out.costs[i] < out.costs[chosen] &&
             std::ranges::count(out.judged[i], Met::Yes, &Judged::met) < std::ssize(out.judged[i]) &&
             (!cheaper || out.costs[i] > out.costs[*cheaper]))
             cheaper = i;
@@ -329,6 +333,7 @@ Answer answer(const Sweep& sweep, const std::vector<Want>& wants, const Prices& 
     if (!usual.loss_cost_stated) usual.loss_cost_s = default_loss_cost_s;
     const Chooser priced = chooser.at(usual);
     std::pair nearest{unbounded, unbounded};
+    const bool has_no_fit = none_fits(sweep);
     for (std::size_t i = 0; i < sweep.results.size(); ++i) {
         const SettingResult& result = sweep.results[i];
         out.costs.push_back(lost_time(result, sweep, out.prices));
@@ -338,7 +343,8 @@ Answer answer(const Sweep& sweep, const std::vector<Want>& wants, const Prices& 
             judged.push_back(judge(want, result.figures, sweep.observed));
         if (&result == best) out.chosen = i;
         const std::pair distance{missed_by(judged, wants), priced.cost(result)};
-        if (works(result.figures) && distance < nearest) {
+        if (works(result.figures) && (has_no_fit || fits_inputs(result.setting, sweep)) &&
+            distance < nearest) {
             nearest = distance;
             out.nearest = i;
         }
@@ -367,12 +373,14 @@ std::vector<std::size_t> front(const Sweep& sweep) {
     std::vector<std::size_t> all;
     for (std::size_t i = 0; i < sweep.results.size(); ++i) {
         const Figures& mine = sweep.results[i].figures;
-        if (!works(mine)) continue;
+        if (!is_option(sweep.results[i], sweep)) continue;
         const bool beaten = std::ranges::any_of(sweep.results, [&](const SettingResult& other) {
             const Figures& f = other.figures;
-            return works(f) && f.losses.value <= mine.losses.value &&
+            return f.losses.value <= mine.losses.value &&
                    f.crash_p99.value <= mine.crash_p99.value &&
-                   (f.losses.value < mine.losses.value || f.crash_p99.value < mine.crash_p99.value);
+                   (f.losses.value < mine.losses.value ||
+                    f.crash_p99.value < mine.crash_p99.value) &&
+                   is_option(other, sweep);
         });
         if (!beaten) all.push_back(i);
     }

@@ -305,7 +305,8 @@ ExitCode advise(const LeaseArguments& arguments) {
     if (const auto error = write_lease_files(arguments, contents)) return bad_input(*error);
     print(arguments, plan, sweep, conclusions, settings);
     if (part) return ExitCode::AsExpected;
-    if (lease::withholds_advice(sweep)) return ExitCode::Undecided;
+    if (lease::withholds_advice(sweep) || (lease::none_fits(sweep) && !conclusions.answer.keep_now))
+        return ExitCode::Undecided;
     return settings.found ? code_of(conclusions) : ExitCode::Undecided;
 }
 

@@ -89,7 +89,7 @@ Result<LeaseSettings> lease_emit(const std::string& system, const lease::Sweep& 
         return only_a_sentence(
             fmt::format("Nothing is recommended, so there are no settings for {}.", system), false);
     const lease::Setting& setting = recommended->setting;
-    const auto emitted = lease::emit(system, setting, sweep.round_trips.slowest);
+    const auto emitted = lease::emit(system, setting, sweep.round_trips.slowest, sweep.drift);
     if (conclusions.answer.keep_now && setting.system == system &&
         !(emitted && was_simulated(emitted.value().setting, setting) &&
           lease::support_of(sweep, conclusions).is_full()))
@@ -115,6 +115,16 @@ Result<LeaseSettings> lease_emit(const std::string& system, const lease::Sweep& 
                 system, lease::setting_text(setting), lease::setting_text(emitted.value().setting),
                 system),
             "", 0, 0};
+    // A stored report may be for another client, whose deadline is safe with the same times.
+    if (const lease::Setting& real = emitted.value().setting;
+        setting.system != system &&
+        (!lease::fits_inputs(real, sweep) ||
+         lease::can_overlap(real, sweep.drift, sweep.round_trips.slowest)))
+        return only_a_sentence(
+            fmt::format("No settings for {0}, because its client can have two holders with these "
+                        "times. Simulate again with --emit {0}.",
+                        system),
+            false);
     LeaseSettings out{fmt::format("Settings for {}:\n\n{}", system, emitted.value().text)};
     for (const std::string& note : emitted.value().notes) out.text += "# " + note + "\n";
     out.found = true;

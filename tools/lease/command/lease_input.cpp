@@ -37,8 +37,13 @@ Result<lease::Setting> scaled_setting(const lease::Setting& base, Duration lease
                            base.deadline.ns > 0 ? scaled(base.deadline, base) : lease::Choice{},
                            {}};
     choices.base.name.clear();
+    // OpenShift's proportions stay as they are, although they leave no room for a release.
+    choices.base.release_on_cancel = base.release_on_cancel && !base.accepts_slow_release;
     const auto settings = lease::settings_of(choices);
-    return settings ? Result<lease::Setting>(settings.value().front()) : settings.error();
+    if (!settings) return settings.error();
+    lease::Setting setting = settings.value().front();
+    setting.release_on_cancel = base.release_on_cancel;
+    return setting;
 }
 
 /// Parses "15s/10s/2s": lease, deadline, renewal, or the lease alone. Other values come from
@@ -151,21 +156,16 @@ void complete_choices(const LeaseArguments& arguments, lease::Choices& choices) 
     choices.emit = arguments.emit;
 }
 
-/// Restricts `choices`, so that the advice keeps the safeguards of the user's current setting,
-/// `now`. For example, `now` may leave time for a release request that hangs, although the preset
-/// does not.
-void keep_safety_of_now(lease::Setting& now, lease::Choices& choices) {
-    lease::Setting with_room = now;
-    with_room.accepts_slow_release = false;
-    if (now.accepts_slow_release && lease::why_unsafe(with_room).empty()) {
-        now = with_room;
-        choices.base.accepts_slow_release = false;
-        choices.base.name.clear();
-    }
+/// Restricts `choices`, so that the advice keeps the safeguards of the user's current setting.
+void keep_safety_of_now(const lease::Setting& now, lease::Choices& choices) {
+    if (choices.slowest_answer.ns == 0)
+        choices.least_room = std::max(choices.least_room, lease::room_for_answer(now));
     // Some client libraries have no renewal deadline. If the user's current setting has a deadline
     // anyway, the user's own code enforces it. So the advice needs a deadline too.
     if (choices.deadline.kind == lease::Choice::Kind::Unset && lease::has_own_deadline(now) &&
-        lease::overlaps_after_cut(*lease::system_named(now.system)))
+        !lease::is_of_own_clients(now) &&
+        lease::can_overlap(lease::with_times(now, now.lease, {}, now.renew_every), choices.drift,
+                           {}))
         choices.deadline = scaled(std::max(now.deadline, now.lease * 2 / 3), now);
 }
 
@@ -195,10 +195,10 @@ std::optional<Error> read_settings(const LeaseArguments& arguments, lease::Choic
         *choice = read.value();
         if (choice->is_range()) plan.axes.emplace_back(option + 2);
     }
-    if (plan.now) keep_safety_of_now(*plan.now, choices);
     choices.slowest_answer = lease::round_trips_of(plan.world).slowest;
-    if (plan.now && choices.slowest_answer.ns == 0)
-        choices.least_room = lease::room_for_answer(*plan.now);
+    choices.least_room = lease::usual_room();
+    choices.drift = plan.world.drift;
+    if (plan.now) keep_safety_of_now(*plan.now, choices);
     // Beside two other ranges, the lease of a preset stays as it is.
     const bool has_own_lease =
         !arguments.preset.empty() && (plan.axes.size() >= 2 || arguments.fidelity != "lease");
@@ -214,6 +214,8 @@ std::optional<Error> read_settings(const LeaseArguments& arguments, lease::Choic
                                  harness::printable(lease)),
                      "", 0, 0};
     if (choices.lease.is_range()) plan.axes.insert(plan.axes.begin(), "lease");
+    plan.room_is_given =
+        choices.deadline.kind == Kind::Less || (!arguments.deadline.empty() && plan.axes.empty());
     plan.is_list = !choices.lease.listed.empty();
     complete_choices(arguments, choices);
     plan.searched = searches_leases(arguments) && choices.lease.is_range() && plan.axes.size() <= 2;
@@ -235,6 +237,13 @@ std::optional<Error> add_searched(lease::Choices choices, const std::vector<leas
     if (!settings) return settings.error();
     plan.settings = std::move(settings).value();
     if (!plan.settings.empty()) return std::nullopt;
+    // remove_unsafe_with_drift() explains why no lease is long enough for these renewals.
+    if (const Duration renewal = choices.renew.low;
+        lease::is_of_own_clients(choices.base) &&
+        choices.renew.kind == lease::Choice::Kind::Fixed &&
+        lease::overlaps_avoidably(lease::with_times(choices.base, renewal * 3, {}, renewal),
+                                  choices.drift))
+        return std::nullopt;
     // The preset's own lease shows best what is wrong with the other options.
     if (!choices.base.system.empty() && !lease::is_of_own_clients(choices.base)) choices.lease = {};
     choices.points = std::max<std::size_t>(choices.points, 2);
@@ -266,16 +275,18 @@ bool states_crashes(const LeaseArguments& arguments) {
            std::ranges::count(arguments.given, "--crashes") > 0;
 }
 
-/// Removes the settings in which only the slow clock makes a cut-off leader work beside the next.
+/// Removes the settings whose chosen deadline is too late on the slow clock.
 std::optional<Error> remove_unsafe_with_drift(lease::SweepPlan& plan) {
     for (auto* settings : {&plan.settings, &plan.unlisted})
         std::erase_if(*settings, [&plan](const lease::Setting& setting) {
-            return lease::unsafe_with_drift(setting, plan.world.drift);
+            return !lease::has_fixed_deadline(setting) &&
+                   lease::can_overlap(setting, plan.world.drift, {});
         });
     if (!plan.settings.empty()) return std::nullopt;
     return Error{
-        "no setting is possible: with this --drift, a cut-off leader works beside the next one; "
-        "expected a longer lease or a shorter deadline",
+        "no setting is possible: with this --drift and --rtt, a cut-off holder works beside the "
+        "next one; "
+        "expected a longer lease, or a shorter --deadline or --renew",
         "", 0, 0};
 }
 
@@ -363,6 +374,9 @@ Result<lease::SweepPlan> lease_plan(const LeaseArguments& arguments,
         if (want.metric->figure == &lease::Figures::release_p50 ||
             want.metric->figure == &lease::Figures::release_p99)
             plan.release_limit_s = std::max(plan.release_limit_s, want.at_most);
+    const auto drift = parse_drift("--drift", arguments.drift);
+    if (!drift) return drift.error();
+    plan.world.drift = drift.value();
     lease::Choices choices;
     if (const auto error = read_settings(arguments, choices, plan)) return *error;
     plan.span = lease::default_span(plan.world);
@@ -376,9 +390,6 @@ Result<lease::SweepPlan> lease_plan(const LeaseArguments& arguments,
         if (!budget) return budget.error();
         plan.budget = budget.value();
     }
-    const auto drift = parse_drift("--drift", arguments.drift);
-    if (!drift) return drift.error();
-    plan.world.drift = drift.value();
     plan.seed = arguments.seed;
     plan.every_renewal = arguments.every_renewal;
     if (arguments.fidelity == "full") plan.fidelity = lease::Fidelity::Full;

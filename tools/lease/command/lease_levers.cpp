@@ -52,7 +52,8 @@ std::vector<Lever> levers_of_settings(const LeaseArguments& arguments,
                           "a leader works until its release is answered, and a late release can "
                           "free the next leader's lease",
                           [](Question& q) { q.arguments.release_on_cancel = true; }});
-    if (sweep.now && round_trip.ns == 0 && lease::room_for_answer(sweep.now->setting).ns > 0)
+    if (sweep.now && round_trip.ns == 0 &&
+        lease::room_for_answer(sweep.now->setting) > lease::usual_room())
         levers.push_back({"without --now",
                           "less room for slow replies than today can give two leaders, so give "
                           "your slowest with --rtt",

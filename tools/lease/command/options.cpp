@@ -196,7 +196,7 @@ private:
         list("--deploys", arguments_.deploys,
              "How often the holder restarts cleanly (default: not counted)", "RATE");
         text("--drift", arguments_.drift,
-             "How slow the holder's clock may run, such as 200ppm or 1%", "SHARE");
+             "How slow the holder's clock may run, such as 200ppm or 0.5%", "SHARE");
     }
 
     void add_reading() {

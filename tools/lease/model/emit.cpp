@@ -21,13 +21,13 @@ std::string go_text(Duration d) {
 }
 
 /// client-go tries to release for up to renewDeadline before it cancels the leader's context.
-std::string release_advice(const Setting& s, Duration round_trip) {
+std::string release_advice(const Setting& s, Duration round_trip, Ppm drift) {
     const std::string works =
         harness::span_text(std::min(round_trip, s.deadline) + s.believes_for() + s.deadline);
     if (s.accepts_slow_release)
         return fmt::format(
             "ReleaseOnCancel is on, as always in library-go. If its requests hang, a cut-off "
-            "leader works for up to {}.",
+            "leader works for up to {}, which is within the lease.",
             works);
     const bool is_slow = round_trip > slowest_harmless_release;
     if (s.release_on_cancel && is_slow)
@@ -45,7 +45,10 @@ std::string release_advice(const Setting& s, Duration round_trip) {
     if (is_slow)
         return "Leave ReleaseOnCancel off (the default). With it, a leader that gives up works "
                "beside the next one until its release is answered.";
-    if (s.deadline * 2 + round_trip <= longest_safe_deadline(s))
+    Setting releasing = s;
+    releasing.release_on_cancel = true;
+    if (s.deadline <= std::min(longest_safe_deadline(releasing, round_trip, drift),
+                               deadline_with_room(releasing, usual_room(), drift)))
         return fmt::format(
             "ReleaseOnCancel is off in these figures. You may turn it on for faster deploys, if "
             "your work ends before you cancel the context. A cut-off leader then works for up to "
@@ -59,7 +62,7 @@ std::string release_advice(const Setting& s, Duration round_trip) {
         works);
 }
 
-Result<Emitted> kubernetes(const Setting& setting, Duration round_trip) {
+Result<Emitted> kubernetes(const Setting& setting, Duration round_trip, Ppm drift) {
     const Duration lease = systems::kubernetes.granted(setting.lease);
     const Duration whole_from = whole_deadlines_from(setting);
     const Duration asked = rounded_down(setting.stops_working_after(), whole_from);
@@ -91,7 +94,7 @@ Result<Emitted> kubernetes(const Setting& setting, Duration round_trip) {
             "renewDeadline is {} instead of {}, because client-go starts it one retryPeriod after "
             "the last renewal{}.",
             harness::span_text(s.deadline), harness::span_text(asked),
-            needs_room_for_release(s) ? ", and then tries to release for as long" : ""));
+            s.release_on_cancel ? ", and then tries to release for as long" : ""));
     if (s.deadline.ns <= 0 || s.renew_every.ns <= 0)
         return Error{
             fmt::format("--emit kubernetes: a lease of {} is too short; expected leaseDuration > "
@@ -112,7 +115,7 @@ Result<Emitted> kubernetes(const Setting& setting, Duration round_trip) {
         go_text(s.lease), go_text(s.deadline), go_text(s.renew_every));
     made.notes.emplace_back(
         "In Go (client-go, controller-runtime), set LeaseDuration, RenewDeadline and RetryPeriod.");
-    made.notes.push_back(release_advice(s, round_trip));
+    made.notes.push_back(release_advice(s, round_trip, drift));
     return made;
 }
 
@@ -182,8 +185,9 @@ Result<Emitted> emit(std::string_view system, const Setting& setting) {
     return emit(system, setting, {});
 }
 
-Result<Emitted> emit(std::string_view system, const Setting& setting, Duration round_trip) {
-    auto made = system == "kubernetes"       ? kubernetes(setting, round_trip)
+Result<Emitted> emit(std::string_view system, const Setting& setting, Duration round_trip,
+                     Ppm drift) {
+    auto made = system == "kubernetes"       ? kubernetes(setting, round_trip, drift)
                 : system == own_clients.name ? lockstep_clients(setting)
                                              : etcd(setting);
     if (!made) return made;

@@ -34,6 +34,7 @@ const std::vector<std::string>& emit_names();
 /// Fails if no rounding meets a rule. The error names the rule.
 Result<Emitted> emit(std::string_view system, const Setting& setting);
 /// Like the overload above, but allows the service up to `round_trip` to answer a request.
-Result<Emitted> emit(std::string_view system, const Setting& setting, Duration round_trip);
+Result<Emitted> emit(std::string_view system, const Setting& setting, Duration round_trip,
+                     Ppm drift = {});
 
 }  // namespace lockstep::lease

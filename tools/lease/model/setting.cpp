@@ -298,6 +298,23 @@ bool keeps_renewal(const Choices& choices, Duration lease) {
     return lease > base.lease && (choices.keeps_renewal || system == &patroni);
 }
 
+/// Shortens a deadline that the user did not give, as far as slow answers and a slow clock demand.
+/// If that makes the setting invalid, it stays as it is, and the advice rules it out later.
+Setting with_safe_deadline(const Setting& setting, const Choices& choices) {
+    const bool is_free = choices.deadline.kind == Choice::Kind::Scaled ||
+                         choices.deadline.kind == Choice::Kind::Unset;
+    const bool has_demands =
+        choices.slowest_answer.ns > 0 || choices.least_room.ns > 0 || choices.drift.value > 0;
+    if (!is_free || !has_demands || has_fixed_deadline(setting)) return setting;
+    const Duration longest =
+        std::min(longest_safe_deadline(setting, choices.slowest_answer, choices.drift),
+                 deadline_with_room(setting, choices.least_room, choices.drift));
+    if (setting.stops_working_after() <= longest) return setting;
+    Setting cut = setting;
+    cut.deadline = rounded_down(longest, seconds(setting.system.empty() ? 100 : 3));
+    return cut.deadline.ns > 0 && why_not(cut).empty() ? cut : setting;
+}
+
 /// Returns the setting with these times, rounded as far as the choices or the system ask.
 Setting typed_setting(const Choices& choices, Duration lease, Duration deadline, Duration renew) {
     const systems::System* system = system_named(choices.base.system);
@@ -316,21 +333,10 @@ Setting typed_setting(const Choices& choices, Duration lease, Duration deadline,
         needs_whole(choices.renew))
         renew = typed_down(renew, seconds(3));
     Setting setting = with_times(choices.base, lease, deadline, renew);
-    if (deadline_is_free && needs_room_for_release(setting))
+    if (deadline_is_free && setting.release_on_cancel)
         setting.deadline =
             std::min(deadline, typed_down(longest_safe_deadline(setting), seconds(3)));
-    if (deadline_is_free && system != nullptr &&
-        system->deadline == systems::Deadline::FromNextRenewal &&
-        (choices.slowest_answer.ns > 0 || choices.least_room.ns > 0)) {
-        Setting cut = setting;
-        cut.deadline = typed_down(std::min(longest_safe_deadline(setting, choices.slowest_answer),
-                                           deadline_with_room(setting, choices.least_room)),
-                                  seconds(3));
-        // Use the shorter deadline only if the setting stays valid. Otherwise keep the longer
-        // deadline. why_unfit() then rejects this setting later.
-        if (cut.deadline < setting.deadline && cut.deadline.ns > 0 && why_not(cut).empty())
-            setting = cut;
-    }
+    setting = with_safe_deadline(setting, choices);
     // Our own client works until just before its lease ends. A second less would cost a short lease
     // much of its room.
     if ((choices.round_deadline &&
@@ -350,7 +356,7 @@ Result<Setting> candidate_of(const Setting& setting, const Choices& choices) {
     if (emit_for.empty()) return setting;
     const auto emitted = emit(emit_for, setting, choices.slowest_answer);
     if (!emitted) return emitted.error();
-    return emitted.value().setting;
+    return with_safe_deadline(emitted.value().setting, choices);
 }
 
 /// Returns all possible combinations, with `points` values for each range. `why` receives the

@@ -43,7 +43,7 @@ struct Setting {
     std::string system = {};
     /// Kubernetes' ReleaseOnCancel: the leader releases its lease before it exits.
     bool release_on_cancel = false;
-    /// The deadline need not leave room for a release that hangs. OpenShift accepts this risk.
+    /// The preset is OpenShift's, whose own times leave no room for a release that hangs.
     bool accepts_slow_release = false;
 
     /// How long the client works after it sent the last renewal that was answered, on its own
@@ -141,6 +141,8 @@ struct Choices {
     Duration slowest_answer = {};
     /// If the user gave no deadline, the chosen one leaves this room. See room_for_answer().
     Duration least_room = {};
+    /// If the user gave no deadline, the chosen one is safe on a clock that is this slow.
+    Ppm drift = {};
 };
 /// Returns the possible settings in ascending order, without impossible and unsafe ones.
 Result<std::vector<Setting>> settings_of(const Choices& choices);

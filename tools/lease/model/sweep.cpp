@@ -471,6 +471,7 @@ Result<Sweep> sweep_without_results(const SweepPlan& plan) {
     result.searched = plan.searched;
     result.now_is_scaled = plan.now_is_scaled;
     result.is_list = plan.is_list;
+    result.room_is_given = plan.room_is_given;
     result.round_trips = round_trips_of(plan.world);
     result.drift = plan.world.drift;
     result.span = plan.span;

@@ -117,6 +117,8 @@ struct SweepPlan {
     bool may_shorten_span = false;
     /// The user gave only the lease of `now`. Its other times are in proportion to the preset's.
     bool now_is_scaled = false;
+    /// The user has fixed the room for a reply: by one whole setting, or by --deadline lease-3s.
+    bool room_is_given = false;
     bool is_list = false;  ///< the user has named each lease, and expects a row for it
     /// The limit of a target for takeovers after a release; zero: none. A setting that may meet it
     /// gets as many simulated releases as its p99 needs.
@@ -289,6 +291,7 @@ struct Sweep {
     bool now_is_scaled = false;
     bool is_list = false;
     RoundTrips round_trips = {};
+    bool room_is_given = false;  ///< see SweepPlan
 };
 
 /// True if the budget ended the simulation of this setting early.

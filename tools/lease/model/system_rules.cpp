@@ -32,9 +32,19 @@ bool counts_from_answer(const Setting& setting) {
     return system != nullptr && system->deadline == Deadline::FromNextRenewal;
 }
 
+/// Patroni's own rule leaves room for any answer that it waits for.
+bool needs_room(const Setting& setting) {
+    return counts_from_answer(setting) && setting.system != patroni.name;
+}
+
+const Setting& client_go_defaults() {
+    static const Setting usual = defaults_of(systems::kubernetes, systems::kubernetes.lease);
+    return usual;
+}
+
 /// client-go tries to release for another renewDeadline, before it stops the leader's work.
 std::int64_t deadlines_of(const Setting& setting) {
-    return needs_room_for_release(setting) ? 2 : 1;
+    return setting.release_on_cancel ? 2 : 1;
 }
 
 std::string why_lease_refused(const System& system, Duration lease) {
@@ -93,17 +103,13 @@ bool releases_at_exit(const Setting& setting) {
     return system == nullptr || system->releases_at_exit || setting.release_on_cancel;
 }
 
-bool needs_room_for_release(const Setting& setting) {
-    return setting.release_on_cancel && !setting.accepts_slow_release;
-}
-
 Duration rounded_down(Duration length, Duration whole_from) {
     const Duration step = length >= whole_from ? seconds(1) : milliseconds(100);
     return step * (length.ns / step.ns);
 }
 
 Duration whole_deadlines_from(const Setting& setting) {
-    return seconds(needs_room_for_release(setting) ? 10 : 3);
+    return seconds(setting.release_on_cancel ? 10 : 3);
 }
 
 Setting defaults_of(const System& system, Duration lease) {
@@ -183,10 +189,12 @@ std::string why_refused(const System& system, const Setting& setting) {
 }
 
 /// Leaves as much room for clocks and answers as Lockstep's own client does.
-Duration longest_safe_deadline(const Setting& setting, Duration round_trip) {
+Duration longest_safe_deadline(const Setting& setting, Duration round_trip, Ppm drift) {
     const Setting own;
     const Duration safe = std::max(protected_for(setting), Duration{});
-    const Duration room = shrink(safe, own.drift_bound) - own.margin - setting.deadline_grace;
+    const Duration room = shrink(safe, {std::max(drift.value, own.drift_bound.value)}) -
+                          own.margin - setting.deadline_grace;
+    if (!counts_from_answer(setting)) return room;
     const std::int64_t deadlines = deadlines_of(setting);
     // `room` must cover all deadlines plus the wait for one answer. That wait is `round_trip`, but
     // at most one deadline, because the client then gives up. So the wait is at most room /
@@ -195,13 +203,20 @@ Duration longest_safe_deadline(const Setting& setting, Duration round_trip) {
 }
 
 Duration room_for_answer(const Setting& setting) {
-    // Patroni's own rule leaves room for any answer that it waits for.
-    if (!counts_from_answer(setting) || setting.system == patroni.name) return {};
+    if (!needs_room(setting)) return {};
     return (deadline_with_room(setting, {}) - setting.deadline) * deadlines_of(setting);
 }
 
-Duration deadline_with_room(const Setting& setting, Duration room) {
-    return (protected_for(setting) - setting.deadline_grace - room) / deadlines_of(setting);
+Duration usual_room() {
+    return room_for_answer(client_go_defaults());
+}
+
+Duration deadline_with_room(const Setting& setting, Duration room, Ppm drift) {
+    if (!needs_room(setting)) return Duration::max();
+    const Duration usual = client_go_defaults().believes_for();
+    const Duration left = protected_for(setting) - room;
+    const Duration works = std::min(left, shrink(left + stretch(usual, drift) - usual, drift));
+    return (works - setting.deadline_grace) / deadlines_of(setting);
 }
 
 /// Patroni uses retry_timeout, which is our `deadline`. client-go uses half of the deadline, but at
@@ -223,7 +238,7 @@ std::string why_unfit(const Setting& setting, const RoundTrips& round_trips) {
             "leader works for {}, and a second leader can start after {}",
             system->client, span_text(answer),
             span_text(answer + setting.believes_for() +
-                      (needs_room_for_release(setting) ? setting.deadline : Duration{})),
+                      (setting.release_on_cancel ? setting.deadline : Duration{})),
             span_text(std::max(protected_for(setting), Duration{})));
     }
     const Duration timeout = request_timeout(setting);
@@ -239,7 +254,7 @@ std::string why_unsafe(const Setting& setting) {
     const Duration longest = longest_safe_deadline(setting);
     if (setting.deadline <= longest) return "";
     const Duration tenths = milliseconds(longest.ns / milliseconds(100).ns * 100);
-    const bool releases = needs_room_for_release(setting);
+    const bool releases = setting.release_on_cancel;
     return fmt::format(
         "{} starts the deadline one retry period after the last renewal{}, so a cut-off leader "
         "works for {}, and a second leader can start after {}; expected {}",
@@ -251,13 +266,32 @@ std::string why_unsafe(const Setting& setting) {
             : "a longer lease");
 }
 
-bool unsafe_with_drift(const Setting& setting, Ppm drift, Duration round_trip) {
-    const System* system = system_named(setting.system);
-    const double rate = 1 - static_cast<double>(drift.value) / 1e6;
-    Setting judged = setting;
-    judged.release_on_cancel = needs_room_for_release(setting);
-    return system != nullptr && system->deadline == Deadline::FromNextRenewal &&
-           skew_survived(judged, std::min(round_trip, setting.deadline)).ratio * rate < 1;
+std::optional<Ppm> drift_borne(const Setting& setting, Duration round_trip) {
+    // client-go and Patroni wait at most one deadline for an answer.
+    const auto late = notices_late(
+        setting, counts_from_answer(setting) ? std::min(round_trip, setting.deadline) : round_trip);
+    if (!late) return std::nullopt;
+    const Duration next_starts = protected_for(setting) + setting.lock_delay;
+    const Duration spare = next_starts - setting.believes_for() - *late;
+    if (spare.ns < 0 || next_starts.ns <= 0) return std::nullopt;
+    return Ppm{
+        static_cast<std::int64_t>(static_cast<__int128>(spare.ns) * million / next_starts.ns)};
+}
+
+bool can_overlap(const Setting& setting, Ppm drift, Duration round_trip) {
+    const std::optional<Ppm> borne = drift_borne(setting, round_trip);
+    return !borne || borne->value < drift.value;
+}
+
+bool has_fixed_deadline(const Setting& setting) {
+    return system_named(setting.system) != nullptr && setting.deadline.ns == 0;
+}
+
+bool overlaps_avoidably(const Setting& setting, Ppm drift, Duration round_trip) {
+    if (!can_overlap(setting, drift, round_trip)) return false;
+    // Lockstep's clients bear the most drift with short leases, such as their default.
+    return !has_fixed_deadline(setting) ||
+           (is_of_own_clients(setting) && !can_overlap(own_client_defaults(), drift, round_trip));
 }
 
 bool overlaps_after_cut(const System& system) {

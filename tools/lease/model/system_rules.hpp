@@ -44,8 +44,6 @@ bool releases_at_exit(const Setting& setting);
 /// leaders could overlap. The new leader may start as soon as the release is stored, while the old
 /// leader works until the answer to its release arrives.
 inline constexpr Duration slowest_harmless_release = milliseconds(100);
-/// True if the lease must also cover the time for which a cut-off leader tries to release.
-bool needs_room_for_release(const Setting& setting);
 /// Rounds down to whole seconds from `whole_from`, and otherwise to tenths of a second.
 Duration rounded_down(Duration length, Duration whole_from = seconds(3));
 /// Returns the length from which an advised deadline is rounded down to whole seconds. If the
@@ -67,20 +65,31 @@ std::string why_refused(const systems::System& system, const Setting& setting);
 /// Returns a reason if the chosen deadline lets a cut-off holder work beyond its lease, or else an
 /// empty text. Such a setting can be simulated, but is never recommended.
 std::string why_unsafe(const Setting& setting);
-/// True if only the slow clock makes a cut-off leader work beside the next one.
-bool unsafe_with_drift(const Setting& setting, Ppm drift, Duration round_trip = {});
+/// Returns how slow the clock of a cut-off holder may run, so that it still stops before the next
+/// holder starts. std::nullopt: it stops too late even with a perfect clock.
+std::optional<Ppm> drift_borne(const Setting& setting, Duration round_trip);
+/// True if a cut-off holder that is not paused can work beside the next one.
+bool can_overlap(const Setting& setting, Ppm drift, Duration round_trip);
+/// True if the client derives its deadline from the lease, or has none.
+bool has_fixed_deadline(const Setting& setting);
+/// Like can_overlap(), but false if the client has a fixed deadline that is too late with any
+/// lease.
+bool overlaps_avoidably(const Setting& setting, Ppm drift, Duration round_trip = {});
 /// Returns the longest deadline that is safe if a renewal takes up to `round_trip`. May be
 /// negative.
 ///
 /// A slow renewal needs a shorter deadline. client-go and Patroni start their timers when the
 /// answer arrives, but the lease began when the service stored the renewal, up to a round trip
 /// earlier.
-Duration longest_safe_deadline(const Setting& setting, Duration round_trip = {});
+Duration longest_safe_deadline(const Setting& setting, Duration round_trip = {}, Ppm drift = {});
 /// Returns the time that the setting leaves for the answer to a renewal, before two leaders are
 /// possible. Zero for a client that needs no such room.
 Duration room_for_answer(const Setting& setting);
-/// Returns the deadline with which the setting leaves this room.
-Duration deadline_with_room(const Setting& setting, Duration room);
+/// Returns the room that client-go's default times leave. No advice leaves less.
+Duration usual_room();
+/// Returns the longest deadline that leaves this room. A slow clock may use up as much of the room
+/// as it does with client-go's default times. Duration::max() for a client that needs no room.
+Duration deadline_with_room(const Setting& setting, Duration room, Ppm drift = {});
 /// Returns the time after which the client gives up on a request, or Duration::max().
 Duration request_timeout(const Setting& setting);
 /// Returns why the setting is unsuitable for these round trips, or "". Either the slowest round
