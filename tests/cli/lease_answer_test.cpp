@@ -76,7 +76,7 @@ TEST_CASE("lease-answer: crashes, deploys and today's setting count", "[long]") 
     // Only a system that exits without a release makes others wait after a deploy.
     expect_words(folder, lease + "--deploys 9/day", "Use a lease of 60 s");
     expect_words(folder,
-                 lease + "--preset kubernetes --deploys 2/day --failovers 0 --deadline lease-2s",
+                 lease + "--preset kubernetes --deploys 2/day --failovers 0 --deadline lease-3s",
                  "Use a lease of 5 s");
     expect_words(folder, lease + "--preset kubernetes", "Use a lease of 60 s");
     expect_words(folder, lease + "--now 30s/29s/10s", "Keep a lease of 30 s");

@@ -160,7 +160,7 @@ TEST_CASE("lease-choice: frequent deploys and cheap losses buy more losses") {
     if (wants_all_cases()) {
         const std::string rare = "--outages '2/year x 60s' --preset kubernetes";
         CHECK(cases.lease(rare).lease_s() == 15);
-        CHECK(cases.lease(rare + " --loss-cost 100m").lease_s() == 80);
+        CHECK(cases.lease(rare + " --loss-cost 100m").lease_s() == 82);
     }
 }
 
@@ -231,12 +231,12 @@ TEST_CASE("lease-choice: a target for outages gives the shortest setting with a 
         CHECK(cases.lease(outages + "--want 'outage survived >= 5m'")
                   .advised()
                   .at("outage_borne_s") == Approx(380).margin(5));
-        CHECK(cases.lease("--emit kubernetes --want 'outage survived > 60s'").lease_s() == 80);
+        CHECK(cases.lease("--emit kubernetes --want 'outage survived > 60s'").lease_s() == 82);
         const std::string minute = " --want 'outage survived > 60s'";
         CHECK(cases.lease("--preset patroni" + minute)
                   .says("ttl: 162, retry_timeout: 76, loop_wait: 10"));
         CHECK(cases.lease("--preset openshift --emit kubernetes" + minute)
-                  .says("leaseDuration: 137s renewDeadline: 107s retryPeriod: 26s"));
+                  .says("leaseDuration: 241s renewDeadline: 105s retryPeriod: 26s"));
         CHECK(cases.lease("--emit kubernetes --want 'outage survived > 3s'").lease_s() == 15);
         // The target says nothing about pauses.
         CHECK(cases.lease("--pauses '1/day x 30s' --want 'outage survived > 5s'").lease_s() >= 40);

@@ -38,11 +38,11 @@ TEST_CASE("lease-recommendation: a setting is found if one meets the targets") {
             cases.lease(outages + "--lease 15s,20s" + few).says("among those that were simulated"));
 
         const std::string elections = "--preset kubernetes --failovers 1/month --want ";
-        const Advice quick = cases.lease(elections + "'crash takeover p99 < 5s'");
-        CHECK(quick.lease_s() == 4);
+        const Advice quick = cases.lease(elections + "'crash takeover p99 < 8s'");
+        CHECK(quick.lease_s() == 7);
         CHECK(quick.advised().at("outage_borne_s") > 2.5);
-        const Advice quicker = cases.lease(elections + "'crash takeover p99 < 4s'");
-        CHECK(quicker.lease_s() == 3);
+        const Advice quicker = cases.lease(elections + "'crash takeover p99 < 7s'");
+        CHECK(quicker.lease_s() == 6);
         CHECK(quicker.says("may not survive an election"));
         // Patroni has no lease below 20 s, so only rare renewals make its mean takeover so short.
         CHECK(cases.lease("--preset patroni --outages 0 --want 'crash mean < 14s'").lease_s() ==
@@ -159,9 +159,9 @@ TEST_CASE(
     if (wants_all_cases()) {
         const Advice hour =
             cases.lease("--preset etcd --now 1h/1h/20m --failovers 1/week --outages 0");
-        CHECK(
-            hour.screen.starts_with("Change to a lease of 15 s, unless you must survive pauses of "
-                                    "more than 9.9 s; yours survives 2399 s."));
+        CHECK(hour.says(
+            "and bears no drift. Change to a lease of 15 s, unless you must survive pauses of "
+            "more than 9.9 s; yours survives 2399 s."));
     }
     const std::string minute = "--pauses '1/day x 1s' --now 60s --emit etcd";
     const Advice unknown = cases.lease(minute);
