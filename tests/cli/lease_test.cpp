@@ -195,12 +195,13 @@ TEST_CASE("lease command: of a world in which nothing happens nothing is recomme
 
 TEST_CASE("lease command: Ctrl-C ends it, and leaves what was there") {
     const Folder folder;
-    folder.write("old.json", "old");
+    const std::string earlier = "{\n  \"lockstep_lease\": 4}";
+    folder.write("old.json", earlier);
     const Answer answer =
         folder.interrupt("lease --pauses '9/day x 1s..20s' --span 900d --json old.json");
     INFO(answer.out);
     CHECK(says(answer, "interrupted; nothing was written"));
-    CHECK(folder.read("old.json") == "old");
+    CHECK(folder.read("old.json") == earlier);
 }
 
 TEST_CASE("lease command: probe draws its progress only on a terminal that can do it") {
