@@ -340,7 +340,13 @@ TEST_CASE("lease-laws: terminal, JSON and page agree") {
         const std::string answer = advice.report.at("answer");
         const std::string first_line = answer.substr(0, answer.find('\n'));
         RC_ASSERT(advice.screen.starts_with(first_line));
-        RC_ASSERT(page.find("<p class=\"big\">" + first_line + "</p>") != std::string::npos);
+        std::string headline = first_line;
+        if (first_line.starts_with("Two holders are possible")) {
+            RC_ASSERT(page.find("<p class=\"doubt\">" + first_line + "</p>") != std::string::npos);
+            const std::string rest = answer.substr(first_line.size() + 1);
+            headline = rest.substr(0, rest.find('\n'));
+        }
+        RC_ASSERT(page.find("<p class=\"big\">" + headline + "</p>") != std::string::npos);
         if (!advises(advice)) return;
         const Json& advised = advice.advised();
         const Json& prices = advice.report.at("prices");
