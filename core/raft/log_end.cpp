@@ -54,7 +54,9 @@ std::uint64_t apply_tail(std::span<const std::byte> tail, std::vector<std::byte>
     const std::uint64_t offset = in.u64();
     const std::span<const std::byte> bytes = in.raw(in.u64());
     if (in.failed() || checksum != tail_checksum(tail, bytes.size())) return 0;
-    // A short log has its Head in its last block, so the Head itself may be torn.
+    // A short log has its Head in its last block, so the Head itself may be torn. If a disk
+    // damages the Head of a new file before that file's first tail, an old tail is taken for its
+    // own.
     if (wal::first_checksum(log).value_or(file) != file) return 0;
     if (offset > log.size()) return offset;
     log.resize(std::max<std::size_t>(log.size(), offset + bytes.size()));

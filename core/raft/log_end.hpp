@@ -9,7 +9,7 @@
 
 namespace lockstep::raft {
 
-/// The end of a log: its bytes from the start of the last block that its file has.
+/// The end of a log: the last, partly filled block of its file, and all later records.
 ///
 /// A disk writes whole blocks, and a power loss may destroy the blocks that are being written. An
 /// append rewrites the file's last block, which has synced records. So these need a second copy,

@@ -64,7 +64,7 @@ void LogFile::open(std::optional<Stored> first) {
 
 void LogFile::refuse(const wal::Recovery& recovery) {
     refusal_ = recovery.foreign.empty() ? recovery.reason : recovery.foreign;
-    if (refusal_.empty()) refusal_ = "the file is damaged or cut off before its tail";
+    if (refusal_.empty()) refusal_ = "it is damaged or cut off: its file .tail has later records";
     owner_.on_event(events::StorageRefused{recovery.valid_bytes});
 }
 

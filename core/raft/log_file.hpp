@@ -45,7 +45,7 @@ public:
     class Disk {
     public:
         virtual ~Disk() = default;
-        /// Only open() calls these three, before it changes anything else.
+        /// Only open() calls these three, before it writes or syncs anything.
         virtual bool exists(const std::string& file) = 0;
         virtual std::vector<std::byte> read(const std::string& file) = 0;
         virtual void install(const std::string& file, std::span<const std::byte> bytes) = 0;

@@ -61,8 +61,8 @@ void LogAudit::check_start(std::size_t kept) const {
                     kept);
 }
 
-void LogAudit::check_refusal(Bytes left) const {
-    LOCKSTEP_DEMAND("refused-log-is-unchanged", std::ranges::equal(left, versions_.at(read_).bytes),
+void LogAudit::check_refusal(Bytes found, Bytes left) {
+    LOCKSTEP_DEMAND("refused-log-is-unchanged", std::ranges::equal(left, found),
                     "it refuses its log file, but changes the file, so its next start may not "
                     "notice the damage");
 }

@@ -30,8 +30,8 @@ public:
 
     /// The server starts with the first `kept` bytes of what it has read.
     void check_start(std::size_t kept) const;
-    /// The server refuses to start, and leaves this content in the file.
-    void check_refusal(Bytes left) const;
+    /// The server refuses to start. One of its files had the content `found`, and now has `left`.
+    static void check_refusal(Bytes found, Bytes left);
 
 private:
     struct Witness {

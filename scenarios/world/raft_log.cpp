@@ -133,12 +133,13 @@ void RaftLog::Adapter::open(std::optional<raft::Stored> first) {
     const std::vector<std::byte> found = whole_log();
     audit->on_read(log.name(), found);
     kept_ = found.size();
+    const std::vector<std::byte> file = read(log.name());
+    const std::vector<std::byte> tail = read(log.tail_name());
     log.open(std::move(first));
-    always_audited(*recorder, Judge::Audits, process_.id(), [this] {
-        if (kept_)
-            audit->check_start(*kept_);
-        else
-            audit->check_refusal(whole_log());
+    always_audited(*recorder, Judge::Audits, process_.id(), [&] {
+        if (kept_) return audit->check_start(*kept_);
+        audit::LogAudit::check_refusal(file, read(log.name()));
+        audit::LogAudit::check_refusal(tail, read(log.tail_name()));
     });
 }
 

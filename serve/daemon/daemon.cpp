@@ -120,16 +120,10 @@ void Daemon::on_signal() {
 void Daemon::run() {
     folder_.set_version(open_folder_version);
     crew_.run([this](bool batch_done) { return turn(batch_done); }, logs_.size());
-    if (has_closed_logs())
-        folder_.set_version(closed_folder_version);
-    else
+    if (!crew_.is_done(last_batch_) || last_batch_.thrown)
         log_warning(
-            "the disk is too slow for a clean stop. Nothing is lost, but before a rollback to an "
-            "earlier release, start and stop this one once more");
-}
-
-bool Daemon::has_closed_logs() const {
-    return std::ranges::all_of(logs_, &GroupLog::is_closed);
+            "the disk is too slow or too full for a clean stop. Nothing is lost, but before a "
+            "rollback to an earlier release, start and stop this one once more");
 }
 
 bool Daemon::turn(bool batch_done) {
@@ -146,7 +140,12 @@ bool Daemon::turn(bool batch_done) {
     mark_folder();
     news_.look_at(*node_, metrics_);
     if (left_ && !closing_ && (node_->has_left() || boot_time() >= stop_at_)) close_logs();
-    return !closing_ || (!has_closed_logs() && boot_time() < stop_at_);
+    if (!closing_) return true;
+    if (last_batch_.jobs.empty() && std::ranges::all_of(logs_, &GroupLog::is_closed)) {
+        last_batch_.jobs.emplace_back([this] { folder_.set_version(closed_folder_version); });
+        crew_.add(last_batch_);
+    }
+    return !crew_.is_done(last_batch_) && boot_time() < stop_at_;
 }
 
 void Daemon::close_logs() {

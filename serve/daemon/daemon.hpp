@@ -68,7 +68,6 @@ private:
     void carry_out();
     void mark_folder();
     void close_logs();
-    bool has_closed_logs() const;
 
     DataFolder& folder_;
     DaemonSettings settings_;
@@ -92,6 +91,7 @@ private:
     LocalTime stop_at_ = LocalTime::never();
     bool upgraded_ = settings_.node.was_upgraded.value_or(false);
     bool closing_ = false;
+    Batch last_batch_;   ///< gives the folder its version after all logs are closed
     bool left_ = false;  ///< Node::leave was called
     Crew crew_;          ///< its threads end before all that they use
 };

@@ -54,10 +54,10 @@ TEST_CASE("audit: the copy of a log keeps its witnesses, and a power loss may un
 }
 
 TEST_CASE("audit: a server leaves a log that it refuses as it is") {
-    LogAudit audit = four_records();
-    audit.on_read("log", bytes("aa?bccdd"));
-    CHECK(objection_to([&] { audit.check_refusal(bytes("aa?bccdd")); }).empty());
-    CHECK(objection_to([&] { audit.check_refusal(bytes("aa")); }) == "refused-log-is-unchanged");
+    const auto found = bytes("aa?bccdd");
+    CHECK(objection_to([&] { LogAudit::check_refusal(found, bytes("aa?bccdd")); }).empty());
+    CHECK(objection_to([&] { LogAudit::check_refusal(found, bytes("aa")); }) ==
+          "refused-log-is-unchanged");
 }
 
 }  // namespace lockstep::audit::tests::logs

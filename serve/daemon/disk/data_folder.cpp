@@ -53,19 +53,19 @@ void create_durably(const File& folder, const std::string& name, std::span<const
     file.sync_data();
 }
 
-bool has_name(const File& file) {
-    struct stat status{};
-    if (::fstat(file.descriptor(), &status) != 0)
-        throw_system_failure("cannot look at " + file.path());
-    return status.st_nlink > 0;
+bool has_its_name(const File& file) {
+    struct stat opened{};
+    struct stat named{};
+    return ::fstat(file.descriptor(), &opened) == 0 && ::stat(file.path().c_str(), &named) == 0 &&
+           opened.st_ino == named.st_ino;
 }
 
 /// Returns false, with the reason in errno, if the file system cannot lock the file.
-bool lock_exclusively(const File& file, const std::string& folder) {
+bool lock_exclusively(const File& file, const std::string& folder, bool may_be_replaced = false) {
     const bool locked = ::flock(file.descriptor(), LOCK_EX | LOCK_NB) == 0;
     if (!locked && errno != EWOULDBLOCK) return false;
     // A server that has just stopped may have replaced the file since we opened it.
-    if (locked && has_name(file)) return true;
+    if (locked && (!may_be_replaced || has_its_name(file))) return true;
     throw Fatal(fmt::format(
         "{} is in use by another lockstepd; stop that process, or choose another folder", folder));
 }
@@ -98,7 +98,7 @@ DataFolder::DataFolder(const std::string& path) : folder_(path, O_RDONLY | O_DIR
 
 void DataFolder::lock_file(const std::string& name, int flags) {
     const File& file = locked_.emplace_back(folder_.open(name, flags));
-    if (lock_exclusively(file, folder_.path())) return;
+    if (lock_exclusively(file, folder_.path(), name == identity_name)) return;
     const int error = errno;
     log_warning(system_failure("cannot lock " + file.path(), error).message +
                 "; make sure that no other machine uses this folder");
@@ -185,7 +185,10 @@ void DataFolder::note_upgraded(bool upgraded) const {
 }
 
 void DataFolder::check_exists() const {
-    if (!has_name(folder_)) refuse_data(folder_.path(), "the folder was removed");
+    struct stat status{};
+    if (::fstat(folder_.descriptor(), &status) != 0)
+        throw_system_failure("cannot look at " + folder_.path());
+    if (status.st_nlink == 0) refuse_data(folder_.path(), "the folder was removed");
 }
 
 raft::Identity DataFolder::identity() const {

@@ -31,8 +31,10 @@ GroupLog::GroupLog(Crew& crew, Metrics& metrics, const File& folder, const raft:
                         "not be noticed. This is normal only after a crash",
                         folder_.path(), log_.name()));
     } else if (whole < *noted_size_) {
-        refuse(fmt::format("it is damaged or cut off at byte {}, but {} bytes were durable", whole,
-                           *noted_size_));
+        refuse(
+            fmt::format("it ends at byte {}, but {} bytes were durable, so it or its file .tail is "
+                        "damaged, cut off or missing",
+                        whole, *noted_size_));
     }
 }
 

@@ -126,7 +126,7 @@ class DiskTest(unittest.TestCase):
             self.server.acquire("newest" + os.urandom(4).hex())
         self.server.kill()
         (self.server.data / "log.tail").unlink()
-        self.assert_refused("bytes were durable")
+        self.assert_refused(".tail is")
 
     def test_init_makes_the_log_durable_before_the_identity(self):
         run(LOCKSTEPD, "init", "--data", self.cluster.folder / "new", env=self.bad_disk())
@@ -270,7 +270,7 @@ class DiskTest(unittest.TestCase):
         connection.request("POST", "/locks/last/acquire", b'{"clientId":"a","leaseDurationMs":600000}')
         until(hanging.exists)
         self.assertEqual(self.server.stop(), 0)
-        self.assertIn("too slow for a clean stop", self.server.log())
+        self.assertIn("for a clean stop", self.server.log())
         self.assertEqual(self.version(), 3)
 
     def test_a_rewritten_log_keeps_its_grants(self):
