@@ -153,6 +153,12 @@ void Disk::outlive_process(std::string_view file) {
     file_of(named(file)).outlives = true;
 }
 
+void Disk::time_like(std::string_view file, std::string_view model) {
+    LOCKSTEP_ASSERT(exists(file) && exists(model), "{} or {} does not exist", file, model);
+    const std::uint64_t name_hash = file_of(named(model)).name_hash;
+    file_of(named(file)).name_hash = name_hash;
+}
+
 // Syncs.
 
 Disk::Syncs& Disk::syncs_of(Inode file) {

@@ -102,6 +102,9 @@ public:
     /// From now on, the cache may keep what a failed sync of this file has lost, also across
     /// restarts (see above). The file must exist, and keeps this property when it is renamed.
     void outlive_process(std::string_view file);
+    /// A sync's random duration depends on its file. This gives `file` the durations of `model`,
+    /// for two files that are synced in turn. Both must exist.
+    void time_like(std::string_view file, std::string_view model);
     /// Later writes may tear a block of this size (see above). Zero, the default, turns that off.
     void tear_blocks(std::uint64_t size) { block_size_ = size; }
 

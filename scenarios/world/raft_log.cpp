@@ -67,6 +67,9 @@ private:
     bool overwrite(const std::string& file, std::span<const std::byte> bytes) override {
         if (!disk().overwrite(file, bytes)) return false;
         if (bytes.empty()) disk().outlive_process(file);
+        // So a stored seed keeps its timing, whichever of the two files a sync writes.
+        if (std::exchange(timed_renames_, renames_) != renames_ || bytes.empty())
+            disk().time_like(file, log.name());
         return true;
     }
     void truncate(const std::string& file, std::uint64_t size) override {
@@ -115,7 +118,8 @@ private:
     sim::Process& process_;
     const Report report_;
     const OnDurable on_durable_;
-    std::uint32_t syncs_ = 0;  ///< of the current file
+    std::uint32_t syncs_ = 0;                     ///< of the current file
+    std::optional<std::uint64_t> timed_renames_;  ///< `renames_` at the last write of the tail
     // For the audit.
     std::optional<std::uint64_t> kept_;  ///< the bytes that open() accepts; empty after a refusal
     std::uint64_t renames_ = 0;
