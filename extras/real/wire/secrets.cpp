@@ -42,11 +42,14 @@ constexpr std::string_view common_passwords =
 constexpr std::string_view plain_variables =
     " _ CLASSPATH GOPATH GOROOT HOME HOSTNAME JAVA_HOME LANG LANGUAGE LC_ALL LC_CTYPE"
     " LD_LIBRARY_PATH LOGNAME MANPATH NODE_PATH OLDPWD PATH PWD PYTHONPATH SHELL"
-    " TEMP TERM TMP TMPDIR TZ USER VIRTUAL_ENV ";
+    " TEMP TERM TMP TMPDIR TZ USER VIRTUAL_ENV XDG_CACHE_HOME XDG_CONFIG_DIRS XDG_CONFIG_HOME"
+    " XDG_CURRENT_DESKTOP XDG_DATA_DIRS XDG_DATA_HOME XDG_RUNTIME_DIR XDG_SESSION_CLASS"
+    " XDG_SESSION_DESKTOP XDG_SESSION_ID XDG_SESSION_TYPE XDG_STATE_HOME ";
 
-bool is_plain_variable(std::string_view name) {
-    return is_among(name, plain_variables) || name.starts_with("XDG_") ||
-           name.starts_with("BASH_FUNC_");
+/// Bash exports a function as BASH_FUNC_name%%. Its lines are code, which would mangle commands.
+bool is_plain_variable(std::string_view name, std::string_view value) {
+    return is_among(name, plain_variables) ||
+           (name.starts_with("BASH_FUNC_") && value.starts_with("() {"));
 }
 
 bool is_letter(char c) {
@@ -344,16 +347,55 @@ std::string in_json(const std::string& text, bool only_ascii) {
     return quoted.substr(1, quoted.size() - 2);
 }
 
-/// As it is, as in bytes_text(), and in JSON.
-std::vector<std::string> spellings_of(const std::string& secret) {
+std::string in_hex(std::string_view bytes, std::string_view separator) {
     std::string hex;
-    for (const char byte : secret) hex += fmt::format(" {:02x}", static_cast<unsigned char>(byte));
-    std::vector<std::string> all{secret, hex.substr(1)};
+    for (const char byte : bytes)
+        hex += fmt::format("{}{:02x}", separator, static_cast<unsigned char>(byte));
+    return hex.substr(separator.size());
+}
+
+/// As it is, as in bytes_text(), as a bytea, and in JSON.
+std::vector<std::string> spellings_of(const std::string& secret) {
+    std::vector<std::string> all{secret, in_hex(secret, " "), in_hex(secret, "")};
     for (const bool only_ascii : {false, true}) all.push_back(in_json(secret, only_ascii));
     std::string of_php;
     for (const char c : all.back()) (of_php += c == '/' ? "\\" : "") += c;
     all.push_back(of_php);
     return all;
+}
+
+/// The parts of scheme://user:password@host/path?name=value that a client sends apart from the
+/// rest. Only a web address has a secret path: other URLs name a database there.
+std::vector<std::string> parts_of_url(std::string_view url) {
+    const std::size_t scheme_end = url.find("://");
+    if (scheme_end == nowhere) return {};
+    const bool is_web = is_among(in_lower_case(url.substr(0, scheme_end)), " http https ws wss ");
+    url = url.substr(0, url.find('#', scheme_end)).substr(scheme_end + 3);
+    std::vector<std::string> parts;
+    const auto take_until = [&url](std::string_view ends) {
+        const std::string_view part = url.substr(0, url.find_first_of(ends));
+        url.remove_prefix(part.size());
+        return part;
+    };
+    const std::string_view authority = take_until("/?");
+    if (const std::size_t at = authority.rfind('@'); at != nowhere) {
+        const std::string_view login = authority.substr(0, at);
+        parts.emplace_back(login);
+        parts.emplace_back(login.substr(0, login.find(':')));
+        parts.emplace_back(login.substr(login.find(':') + 1));
+    }
+    const std::string_view target = url;
+    const std::string_view path = take_until("?");
+    if (is_web) {
+        parts.emplace_back(target);
+        parts.emplace_back(path.substr(0, path.find_last_not_of('/') + 1));
+    }
+    while (!url.empty()) {
+        url.remove_prefix(1);
+        const std::string_view parameter = take_until("&");
+        parts.emplace_back(parameter.substr(parameter.find('=') + 1));
+    }
+    return parts;
 }
 
 }  // namespace
@@ -363,15 +405,15 @@ Secrets::Secrets(std::string_view commands) {
         const std::string_view text = *entry;
         const std::size_t equals = text.find('=');
         const std::string name(text.substr(0, equals));
-        if (equals == nowhere || is_plain_variable(name)) continue;
+        if (equals == nowhere) continue;
         const std::string value(text.substr(equals + 1));
         if (is_variable_of_secret(name))
             add(value);
-        else
+        else if (!is_plain_variable(name, value))
             add_value(value, "$" + name);
     }
     for (const auto& [name, value, typed] : assignments_in(commands)) {
-        if (is_plain_variable(name)) continue;
+        if (is_plain_variable(name, value) && !is_variable_of_secret(name)) continue;
         // NAME=$NAME still works as a command, but not with the quotes of the typed value.
         if (add_value(value, "$" + name))
             values_.add(typed, "$" + name);
@@ -385,7 +427,22 @@ void Secrets::add(const std::string& secret) {
 }
 
 bool Secrets::add_value(const std::string& value, const std::string& label) {
-    return values_.add(value, label) && values_.add(in_json(value, true), label);
+    if (!values_.add(value, label)) return false;
+    values_.add(in_json(value, true), label);
+    // A shell would put the value itself for $NAME, so other forms need another label.
+    const std::string other_label = label == stars ? label : "<from " + label + ">";
+    std::vector<std::string> parts = parts_of_url(value);
+    std::erase_if(parts, [&](const std::string& part) { return !values_.add(part, other_label); });
+    parts.push_back(value);
+    // PostgreSQL prints a bytea in hex. It folds a name to lower case, and cuts it.
+    constexpr std::size_t longest_name = 63;
+    for (const std::string& part : parts) {
+        values_.add(in_hex(part, ""), other_label);
+        const std::string lower = in_lower_case(part);
+        for (const std::string& name : {lower, lower.substr(0, longest_name)})
+            if (name != part) values_.add(name, other_label);
+    }
+    return true;
 }
 
 void Secrets::add_spellings(const std::string& secret) {

@@ -131,6 +131,52 @@ TEST_CASE("wire: a variable is found however it is quoted or escaped") {
     CHECK(secrets_with({{"KEY", "ab12-walrus-34"}}).hidden("5%ab12-walrus-34") == "5%$KEY");
 }
 
+TEST_CASE("wire: a prefix alone makes no variable plain") {
+    const Secrets secrets = secrets_with({{"XDG_API_TOKEN", "walrus77"},
+                                          {"XDG_SESSION_COOKIE", "narwhal-12345"},
+                                          {"XDG_DATA_HOME", "/opt/shop/share"},
+                                          {"BASH_FUNC_PASSWORD", "() { manatee"},
+                                          {"BASH_FUNC_KEY", "dugong-123456"},
+                                          {"BASH_FUNC_job%%", "() {  ./send-all-mails\n}"}},
+                                         "XDG_MAIL_TOKEN=sesame XDG_KEY=beluga-123456 ./job");
+    CHECK(secrets.hidden("walrus77, () { manatee, sesame") == "***, ***, ***");
+    CHECK(secrets.gist_of_command("SET x walrus77") == "SET x ***");
+    CHECK(secrets.hidden("narwhal-12345 dugong-123456 beluga-123456") ==
+          "$XDG_SESSION_COOKIE $BASH_FUNC_KEY $XDG_KEY");
+    for (const char* plain : {"/opt/shop/share", "() { ./send-all-mails }"})
+        CHECK(secrets.hidden(plain) == plain);
+}
+
+TEST_CASE("wire: the long parts of a URL in a variable are hidden") {
+    const Secrets secrets =
+        secrets_with({{"HOOK", "http://localhost/services/T0/walrus/?v=2&sig=narwhal-12345#top"},
+                      {"SHORT", "https://localhost/a?key=seals"},
+                      {"DSN", "https://manatee-12345@localhost/1"},
+                      {"DB", "postgres://app:dugong-123456@db/shop_production?sslmode=disable"},
+                      {"MAIL_SECRET", "https://localhost/send/beluga"}});
+    CHECK(secrets.hidden("GET /services/T0/walrus/?v=2&sig=narwhal-12345") == "GET <from $HOOK>");
+    CHECK(secrets.hidden("GET /services/T0/walrus/7?sig=narwhal-12345&v=2") ==
+          "GET <from $HOOK>/7?sig=<from $HOOK>&v=2");
+    CHECK(secrets.hidden("GET /a?key=seals") == "GET <from $SHORT>");
+    CHECK(secrets.hidden("key=manatee-12345 dugong-123456") == "key=<from $DSN> <from $DB>");
+    CHECK(secrets.hidden("POST /send/beluga") == "POST ***");
+    CHECK(secrets.hidden("https://manatee-12345@localhost/1") == "$DSN");
+    for (const char* plain : {"postgres://app@localhost/shop_production?sslmode=disable", "GET /1"})
+        CHECK(secrets.hidden(plain) == plain);
+    CHECK(secrets.gist_of_command("GET /services/T0/walrus") == "GET /services/T0/walrus");
+}
+
+TEST_CASE("wire: a variable is found as PostgreSQL prints a bytea or a name") {
+    const Secrets secrets = secrets_with({{"KEY", "Walrus_12345"},
+                                          {"LONG", "Narwhal" + std::string(70, 'Z')},
+                                          {"DB_PASSWORD", "Orca77"}});
+    CHECK(secrets.hidden(R"('\x0157616c7275735f3132333435')") == R"('\x01<from $KEY>')");
+    CHECK(secrets.hidden(R"(\x4f7263613737)") == R"(\x***)");
+    CHECK(secrets.hidden("no table t_walrus_12345") == "no table t_<from $KEY>");
+    CHECK(secrets.hidden("no table narwhal" + std::string(56, 'z')) == "no table <from $LONG>");
+    CHECK(secrets.hidden("Walrus_12345") == "$KEY");
+}
+
 TEST_CASE("wire: each line of a variable is hidden") {
     const Secrets secrets = secrets_with({{"KEY", "first\r\n  a-long-second-line\nthird\nlast"}});
     CHECK(secrets.hidden("key: first") == "key: $KEY");
