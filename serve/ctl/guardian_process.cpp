@@ -19,6 +19,7 @@
 #include <fcntl.h>
 #include <map>
 #include <optional>
+#include <string>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -31,14 +32,16 @@ namespace {
 
 constexpr Duration between_kills = milliseconds(5);
 constexpr Duration between_looks = milliseconds(100);
+/// Reading all descriptors of all descendants costs more than a look.
+constexpr Duration between_looks_at_pipes = milliseconds(500);
 /// A shorter wait for workers is not worth a line, which cron would mail.
 constexpr Duration silent_wait = milliseconds(250);
 /// What is left may be about to end by itself, so it gets this long before a signal.
 constexpr Duration time_for_leftovers = seconds(1);
 
-Names packed(const std::vector<pid_t>& processes) {
+Names packed(const std::string& text) {
     Names names{};
-    names_of(processes).copy(names.data(), names.size() - 1);
+    text.copy(names.data(), names.size() - 1);
     return names;
 }
 
@@ -195,6 +198,7 @@ private:
         }
         const LocalTime now = serve::boot_time();
         if (!has_told_ && now >= job_ended_ + silent_wait) tell_whom_we_wait_for();
+        if (now >= next_look_at_pipes_) stop_blocking_daemons(now);
         leftovers_.glance(witness_.process());
         if (!leftovers_.may_have_workers()) {
             witness_.dismiss();
@@ -212,12 +216,37 @@ private:
         return now + between_looks;
     }
 
+    /// These daemons cannot wait for the workers' end, because the workers wait for theirs.
+    void stop_blocking_daemons(LocalTime now) {
+        leftovers_.look(witness_.process());
+        const std::vector<pid_t> daemons = leftovers_.blocking_daemons();
+        next_look_at_pipes_ = daemons.empty() ? now + between_looks_at_pipes : now;
+        if (daemons.empty()) blocked_since_.reset();
+        if (!daemons.empty() && !blocked_since_) blocked_since_ = now;
+        if (!blocked_since_ || now < *blocked_since_ + time_for_leftovers) return;
+        name_as_stopped(daemons);
+        for (const pid_t daemon : daemons) {
+            const auto [entry, is_new] = kill_daemon_at_.try_emplace(daemon, now + grace_);
+            if (is_new)
+                for (const int signal : {SIGTERM, SIGCONT}) static_cast<void>(kill(daemon, signal));
+            else if (now >= entry->second)
+                static_cast<void>(kill(daemon, SIGKILL));
+        }
+    }
+
+    void name_as_stopped(std::vector<pid_t> daemons) {
+        std::erase_if(daemons, [this](pid_t daemon) { return kill_daemon_at_.contains(daemon); });
+        std::string names = outcome_.daemons.data();
+        if (!names.empty() && !daemons.empty()) names += ", ";
+        outcome_.daemons = packed(names + names_of(daemons));
+    }
+
     void tell_whom_we_wait_for() {
         leftovers_.look(witness_.process());
         if (leftovers_.workers().empty()) return;
         has_told_ = true;
         // The wrapper does not watch its end of the socket.
-        if (tell(wrapper_, Waiting{packed(leftovers_.workers())}))
+        if (tell(wrapper_, Waiting{packed(names_of(leftovers_.workers()))}))
             static_cast<void>(kill(getppid(), SIGCHLD));
     }
 
@@ -230,7 +259,7 @@ private:
             if (job_ != 0 || leftovers_.may_have_workers())
                 outcome_.ran_out = true;
             else
-                outcome_.daemons = packed(leftovers_.daemons());
+                name_as_stopped(leftovers_.daemons());
             kill_at_ = std::min(now + grace_, schedule_.kill);
             if (now < *kill_at_) {
                 posix::signal_descendants(SIGTERM, {}, job_);
@@ -261,7 +290,10 @@ private:
     bool has_told_ = false;
     LocalTime stop_at_ = LocalTime::never();  ///< when the wrapper died
     LocalTime stop_daemons_at_ = LocalTime::never();
-    std::optional<LocalTime> kill_at_;  ///< once it is set, no renewal saves the job
+    LocalTime next_look_at_pipes_;
+    std::optional<LocalTime> blocked_since_;
+    std::map<pid_t, LocalTime> kill_daemon_at_;  ///< the blocking daemons that have had SIGTERM
+    std::optional<LocalTime> kill_at_;           ///< once it is set, no renewal saves the job
     Outcome outcome_;
 };
 

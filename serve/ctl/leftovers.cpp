@@ -5,9 +5,15 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
+#include <fcntl.h>
+#include <filesystem>
 #include <fstream>
 #include <set>
 #include <string_view>
+#include <sys/stat.h>
+#include <system_error>
+#include <tuple>
 #include <unistd.h>
 
 namespace lockstep::ctl {
@@ -25,6 +31,30 @@ std::string status_field(pid_t process, std::string_view label) {
 bool is_zombie(pid_t process) {
     return status_field(process, "State:\t").starts_with('Z') &&
            status_field(process, "Threads:\t") == "1";
+}
+
+/// Device and inode.
+using PipeId = std::tuple<std::uint32_t, std::uint32_t, std::uint64_t>;
+
+/// The pipes and FIFOs that these processes have open with this `access`: S_IRUSR or S_IWUSR.
+std::set<PipeId> pipes_of(const std::vector<pid_t>& processes, mode_t access) {
+    std::set<PipeId> pipes;
+    for (const pid_t process : processes) {
+        std::error_code error;
+        const std::string folder = fmt::format("/proc/{}/fd", process);
+        for (std::filesystem::directory_iterator entry(folder, error), end; !error && entry != end;
+             entry.increment(error)) {
+            const char* const path = entry->path().c_str();
+            struct stat link{};
+            struct statx file{};
+            // A plain stat() would wait for a file server that hangs.
+            if (lstat(path, &link) == 0 && (link.st_mode & access) != 0 &&
+                statx(AT_FDCWD, path, AT_STATX_DONT_SYNC, STATX_TYPE | STATX_INO, &file) == 0 &&
+                S_ISFIFO(file.stx_mode))
+                pipes.emplace(file.stx_dev_major, file.stx_dev_minor, file.stx_ino);
+        }
+    }
+    return pipes;
 }
 
 }  // namespace
@@ -60,6 +90,23 @@ void Leftovers::glance(pid_t witness) {
                !is_zombie(process);
     };
     if (std::ranges::none_of(workers_, runs)) look(witness);
+}
+
+std::vector<pid_t> Leftovers::blocking_daemons() const {
+    if (daemons_.empty()) return {};
+    std::set<PipeId> stuck = pipes_of(workers_, S_IRUSR);
+    for (const PipeId& pipe : pipes_of(workers_, S_IWUSR)) stuck.erase(pipe);
+    // A worker may start a program in a new session, and wait for its output. That is work, too.
+    std::set<pid_t> at_work(workers_.begin(), workers_.end());
+    std::vector<pid_t> blocking;
+    for (const pid_t daemon : daemons_) {  // parents come first
+        if (at_work.contains(posix::parent_of(daemon)))
+            at_work.insert(daemon);
+        else if (std::ranges::any_of(pipes_of({daemon}, S_IWUSR),
+                                     [&](const PipeId& pipe) { return stuck.contains(pipe); }))
+            blocking.push_back(daemon);
+    }
+    return blocking;
 }
 
 std::string names_of(const std::vector<pid_t>& processes) {

@@ -25,6 +25,9 @@ public:
     bool may_have_workers() const { return !workers_.empty() || may_have_missed_; }
     const std::vector<pid_t>& workers() const { return workers_; }
     const std::vector<pid_t>& daemons() const { return daemons_; }
+    /// The daemons that keep a worker such as `tee` from ending: they hold the write end of a pipe
+    /// that a worker reads, and no worker holds that end. Call it right after look().
+    std::vector<pid_t> blocking_daemons() const;
 
 private:
     std::vector<pid_t> sessions_;

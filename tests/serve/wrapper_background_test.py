@@ -152,6 +152,43 @@ class Daemons(Case):
             finish_work(wrapper)
             self.assert_ends(wrapper, 0, self.NAMED)
 
+    def test_a_daemon_does_not_keep_the_reader_of_its_output_waiting(self) -> None:
+        reader = "while read -r row; do sleep 0.3; echo $row; done >rows"
+        kinds = {
+            "process substitution": f"exec > >({reader}); setsid sleep 200 &",
+            "two readers": f"exec > >({reader}); exec 2> >(cat); setsid sleep 200 &",
+            "FIFO": f"mkfifo f; ({reader}) <f & exec >f; setsid sleep 200 &",
+            "ignores SIGTERM": f"""exec > >({reader}); setsid sh -c 'trap "" TERM; sleep 200; :' &""",
+            "late daemon": f"exec > >({reader}); (sleep 1; exec setsid sleep 200) &",
+        }
+        for kind, script in kinds.items():
+            with self.subTest(kind), tempfile.TemporaryDirectory() as folder, \
+                    self.waiting("exec bash -c " + shlex.quote(f"cd {folder}; {script} seq 8; exit 3")) as wrapper:
+                self.assert_ends(wrapper, 3, self.NAMED)
+                self.assertEqual(wrapper.errors.count("sleep ("), 1)
+                self.assertEqual(pathlib.Path(folder, "rows").read_text().split(), list("12345678"))
+                self.assertFalse(self.is_held())
+
+    def test_a_daemon_with_a_pipe_serves_while_a_worker_writes_to_it(self) -> None:
+        daemon = "setsid sh -c 'sleep 3; echo serves >&3; exec sleep 200' &"
+        with self.waiting(f"({daemon} {WORK}) | cat &") as wrapper:
+            wrapper.hear("serves")
+            finish_work(wrapper)
+            self.assert_ends(wrapper, 0, self.NAMED)
+
+    def test_only_the_daemon_that_blocks_a_reader_is_stopped_early(self) -> None:
+        agent = "setsid sh -c 'sleep 3; echo serves >&3; exec tail -f /dev/null' &"
+        with self.waiting(f"{agent} (setsid sleep 200 &) | (cat; echo read >&3; {WORK}) &") as wrapper:
+            wrapper.hear("read")
+            wrapper.hear("serves")
+            finish_work(wrapper)
+            self.assert_ends(wrapper, 0, r"as daemons: sleep \(\d+\), tail \(\d+\)\n\Z")
+
+    def test_a_worker_may_wait_for_the_output_of_its_child_in_another_session(self) -> None:
+        with self.waiting("""(echo "$(setsid sh -c 'sleep 3; echo whole')" >&3) &""") as wrapper:
+            self.assert_ends(wrapper, 0)
+            self.assertIn("whole", wrapper.said)
+
 
 class Signals(Case):
     # The second worker is in another process group, and the third is a grandchild.
