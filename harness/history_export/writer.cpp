@@ -378,6 +378,7 @@ std::string Writer::write() {
     const harness::ServiceEntry* const service = harness::find_service(settings_.service);
     if (service == nullptr || !service->face.has_sessions) header.number("ttl", settings_.ttl.ns);
     header.number("drift_ppm", settings_.drift_bound.value).text("lost", "exact");
+    header.text("note", "simulated; lockstep run may overwrite this file");
     put(header);
     for (const LoggedEvent& logged : outcome_.log) {
         at_ = logged.at;

@@ -63,6 +63,11 @@ TEST_CASE("outputs: no option of any command overwrites a file of the user") {
         {"recorded.jsonl",
          "{\"lockstep_history\":1,\"drift_ppm\":10000}\n"
          R"({"time":1,"process":"a","id":1,"op":"acquire","type":"call"})"},
+        {"exact.jsonl",
+         R"({"lockstep_history":1,"ttl":10000000000,"drift_ppm":10000,"lost":"exact"})"
+         "\n"
+         R"({"time":1,"process":"a","id":"open-1","op":"renew","type":"call"})"},
+        {"clients.jsonl", R"({"time":1,"process":"client-1","id":1,"op":"acquire","type":"call"})"},
         {"gc.log.gz", std::string("\x1f\x8b\x08\0\0", 5)},
         {"log.json", R"({"server":"db","pause_ms":5})"},
         {"pauses.csv", "name,pause_ms\na,5\n"}};
@@ -120,6 +125,17 @@ TEST_CASE("outputs: each option replaces what it has written") {
             CHECK((!report.empty() && !report.ends_with("outdated")));
         }
     }
+}
+
+TEST_CASE("outputs: run replaces a history that 0.10.0 has simulated") {
+    const Folder folder;
+    folder.write("h.jsonl",
+                 R"({"lockstep_history":1,"ttl":12000000000,"drift_ppm":10000,"lost":"exact"})"
+                 "\n"
+                 R"({"time":209666929,"process":"worker-d","id":"open-7360615023560052105",)"
+                 R"("op":"renew","type":"call"})");
+    CHECK(folder.lockstep_says("run calm --history h.jsonl").code == 0);
+    CHECK(says({0, folder.read("h.jsonl")}, R"("note":"simulated)"));
 }
 
 TEST_CASE("outputs: pipes, descriptors, links and empty files take a report") {

@@ -41,11 +41,17 @@ constexpr std::array output_looks{
     OutputLook{"--events", R"({"at_ns":*,"process":"*","event":"*)"},
     OutputLook{"--perfetto", R"({"displayTimeUnit":"ms","traceEvents":*)"},
     OutputLook{"--history",
-               "{\"lockstep_history\":1,?(\"ttl\":+([0-9]),)\"drift_ppm\":+([0-9]),"
-               "\"lost\":\"exact\"}\n*"},
-    OutputLook{"live history",
-               "?({\"lockstep_history\":1,\"drift_ppm\":+([0-9])}\n)"
-               R"-({"time":+([0-9]),"process":"client-+([0-9])","id":1,"op":*)-"},
+               R"-({"lockstep_history":1,?("ttl":+([0-9]),)"drift_ppm":+([0-9]),"lost":"exact",)-"
+               R"("note":"simulated; lockstep run may overwrite this file"}*)"},
+    // 0.10.0 writes no note. But its first session opens with a random number of 64 bits.
+    OutputLook{"--history",
+               R"-({"lockstep_history":1,?("ttl":+([0-9]),)"drift_ppm":+([0-9]),"lost":"exact"})-"
+               "\n"
+               R"-({"time":+([0-9]),"process":"+([!"])",)-"
+               R"("id":"open-[0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9])"
+               R"-(+([0-9])","op":"renew","type":"call"}*)-"},
+    OutputLook{"live history", R"({"lockstep_history":1,?("drift_ppm":+([0-9]),))"
+                               R"("note":"a test; lockstep live may overwrite this file"}*)"},
 };
 
 }  // namespace

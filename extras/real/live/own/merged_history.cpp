@@ -45,9 +45,9 @@ std::optional<Error> merge_history(const std::vector<std::filesystem::path>& cli
     std::stable_sort(lines.begin(), lines.end(),
                      [](const auto& a, const auto& b) { return a.first < b.first; });
     std::ofstream file(path);
-    if (drift_ppm != 0)
-        file << JsonObject().raw("lockstep_history", "1").number("drift_ppm", drift_ppm).str()
-             << '\n';
+    JsonObject header = JsonObject().raw("lockstep_history", "1");
+    if (drift_ppm != 0) header.number("drift_ppm", drift_ppm);
+    file << header.text("note", "a test; lockstep live may overwrite this file").str() << '\n';
     for (const auto& [time, line] : lines) file << line << '\n';
     if (!file.flush()) return Error{std::strerror(errno), path};
     return std::nullopt;

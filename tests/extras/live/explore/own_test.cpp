@@ -73,6 +73,8 @@ TEST_CASE("own-clients: one seed gives one run, whatever the history is called")
     CHECK(folder.read("a.jsonl") == folder.read("a-longer-name.jsonl"));
     CHECK(folder.read("a.jsonl") != folder.read("b.jsonl"));
     CHECK(folder.lockstep_says("check a.jsonl").code == 0);
+    CHECK(folder.lockstep_says(calm + "7 --history b.jsonl").code == 0);
+    CHECK(folder.read("a.jsonl") == folder.read("b.jsonl"));
 }
 
 TEST_CASE("own-clients: a killed Redis forgets the lock, and the printed command repeats that") {
