@@ -80,6 +80,18 @@ TEST_CASE("data: the zeros and repeats of a gauge do not count, wherever they st
     });
 }
 
+TEST_CASE("data: a length of 0 is no pause and no outage") {
+    data::ReadOptions pattern;
+    pattern.pattern = R"(stalled (\d+s))";
+    expect_outcomes({
+        {sampled_table("pause", "07"), "7 ."},
+        {"time,pause_s\n0,0\n1,0\n3,0.25\n4,0\n6,0\n7,0.1", "0.25 0.1 ."},
+        {"pause_s\n0\n7\n0", "7 . untimed"},
+        {"start,end\n@,^\n@,@", "3600 . 2h"},
+        {"stalled 0s\nstalled 7s", "7 .", pattern},
+    });
+}
+
 TEST_CASE("data: a gap in a range query is neither an outage nor a pause") {
     CHECK(outcome_of_case("up-with-gap.json") == "60 . 24h ");
     const std::string etcd = R"({"__name__":"up","job":"etcd"})";
@@ -87,7 +99,11 @@ TEST_CASE("data: a gap in a range query is neither an outage nor a pause") {
     data::ReadOptions cumulative;
     cumulative.cumulative = "yes";
     expect_outcomes({
-        {range_answer(etcd, {"100------001"}), "30 30 ."},
+        // An outage continues over a gap of up to 5 minutes.
+        {range_answer(etcd, {"100-001"}), "75 ."},
+        {range_answer(etcd, {"100" + std::string(20, '-') + "001"}), "360 ."},
+        {range_answer(etcd, {"100" + std::string(21, '-') + "001"}), "30 30 ."},
+        {range_answer(etcd, {"100-001", "1000-01", "1111111"}), "75 ."},
         {range_answer(etcd, {"10------11", "10------11", "11------11"}), "15 ."},
         {range_answer(etcd, {"10------11", "10------11", "1111111111"}), "15 ."},
         {range_answer(etcd, {"11------01"}), "15 ."},
@@ -112,7 +128,12 @@ TEST_CASE("data: the times of a table may count from a start") {
         {"time,pause_ms\n3.35E+00,5\n7.2E+03,7", "0.005 0.007 . 2h"},
         {"time,pause_ms\n20260301,5\n20260302,7", "2: found '20260301'; expected a time"},
         {"time,pause_ms\n1,5\nnoon,7", "3: found 'noon'; expected a time"},
+        {"threads,elapsed_ms\n4,5\n2,7\n8,9", "0.005 0.007 0.009 . untimed"},
     });
+    for (const std::string name : {"elapsed", "elapsed_s", "t", "start", "offset_s", "seconds"})
+        expect_outcomes({{name + ",pause_ms\n12.5,9\n900,5\n7200,7", "0.009 0.005 0.007 . 2h"}});
+    const auto unknown = data::read_text("log", "x,pause_ms\n12.5,9\n900,5\n7200,7", {});
+    CHECK(unknown.value().at(0).notes.front().ends_with("name it timestamp_s"));
 }
 
 TEST_CASE("data: a refusal names its cause, and a way out") {
@@ -123,9 +144,23 @@ TEST_CASE("data: a refusal names its cause, and a way out") {
     };
     CHECK(
         outcome_of_case("ping-german.txt").starts_with("2: this output of ping is not in English"));
-    data::ReadOptions as_advised;
-    as_advised.pattern = R"([=<]([\d.,]+ ?ms))";
-    CHECK(outcome_of_case("ping-german.txt", as_advised).starts_with("0.0123 1.234 0.000345 ."));
+    for (const std::string answer :
+         {"64 Bytes von a: icmp_seq=1 ttl=64 Zeit=45.0 ms",
+          "64 字节，来自 a: icmp_seq=1 ttl=64 时间=45.0 毫秒\n来自 a icmp_seq=2 目标主机不可达",
+          "64 バイト応答 送信元 a: icmp_seq=1 ttl=64 時間=45.0ミリ秒",
+          "64 bytes from a: icmp_seq=1 ttl=64 время=45,0 мс",
+          "Réponse de a : octets=32 temps=45 ms TTL=117",
+          "Ответ от a: число байт=32 время=45мс TTL=117"}) {
+        const std::string refusal = outcome_of(data::read_text("log", answer, {}));
+        const std::string option = "--unit ms --pattern '";
+        INFO(refusal);
+        REQUIRE(refusal.find(option) != std::string::npos);
+        data::ReadOptions as_advised;
+        as_advised.unit = "ms";
+        as_advised.pattern = refusal.substr(refusal.find(option) + option.size());
+        as_advised.pattern.pop_back();
+        expect_outcomes({{answer, "0.045 .", as_advised}});
+    }
     names("64 octets de a : icmp_seq=1 ttl=64 temps=12,3 ms", "LC_ALL=C");
     names("Antwort von 10.0.0.1: Bytes=32 Zeit<1ms TTL=64", "not in English");
     names("PING a (a) 56 bytes\n3 packets transmitted, 3 received, time 2003ms", "without -q");

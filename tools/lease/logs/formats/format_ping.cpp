@@ -43,8 +43,11 @@ bool is_unanswered(std::string_view text) {
 /// True for an answer such as "64 Bytes von a: icmp_seq=1 ttl=64 Zeit=1 ms" or, on Windows,
 /// "Antwort von a: Bytes=32 Zeit<1ms TTL=64".
 bool is_translated_answer(std::string_view text) {
-    if (after(text, "time=") || after(text, "time<") || after(text, " bytes from ") ||
-        after(text, "Reply from "))
+    if (after(text, "time=") || after(text, "time<") || after(text, "Reply from ")) return false;
+    // A translation may keep "bytes from", but so does a damaged line in English.
+    if (const auto hops = after(text, " ttl=");
+        after(text, " bytes from ") &&
+        !(hops && std::ranges::any_of(*hops, [](unsigned char c) { return c > 0x7f; })))
         return false;
     const auto values = std::ranges::count_if(text, [](char c) { return c == '=' || c == '<'; });
     const auto hops = after(text, " TTL=");
@@ -54,9 +57,12 @@ bool is_translated_answer(std::string_view text) {
 }
 
 /// Lockstep could find the times, but would miss the lost packets that other lines report.
-constexpr const char* translated_ping =
-    "this output of ping is not in English; run `LC_ALL=C ping -D HOST`, or Windows in English. "
-    "To read only the answers of this file, add --as rtt --pattern '[=<]([\\d.,]+ ?ms)'";
+std::string translated_ping(std::string_view answer) {
+    return fmt::format(
+        "this output of ping is not in English; run `LC_ALL=C ping -D HOST`, or Windows in "
+        "English. To read only the answers of this file, add --as rtt --unit ms --pattern '{}'",
+        after(answer, " TTL=") ? R"([=<](\d+)[^=<]*TTL=)" : R"(ttl=\d+[^=]+=([\d.,]+))");
+}
 
 class Ping final : public Format {
 public:
@@ -128,7 +134,7 @@ private:
 
     Line answer(std::string_view text, Sink& sink) {
         if (is_translated_answer(text)) {
-            sink.refuse(translated_ping);
+            sink.refuse(translated_ping(text));
             return Line::Ours;
         }
         const bool from =

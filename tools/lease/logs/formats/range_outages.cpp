@@ -17,21 +17,36 @@ struct ServerChange {
 };
 using ServerChanges = std::map<WallTime, ServerChange>;
 
+/// True if the gap between two zeros is so short that the server was probably down all the time.
+/// Prometheus itself holds a sample for 5 minutes.
+bool is_one_outage(const RangeSample& last, const RangeSample& next, Duration step) {
+    return last.value == "0" && next.value == "0" &&
+           next.at - last.at <= step + std::max(step * 3, seconds(300));
+}
+
 /// A state holds until the next sample. Nothing is known about a gap, so a zero before it holds for
 /// one step. Other states hold for half a step more, because series need not be aligned.
-void add_states(const RangeSeries& series, const RangeSteps& steps, ServerChanges& changes) {
+/// Returns the longest such gap.
+Duration add_states(const RangeSeries& series, const RangeSteps& steps, ServerChanges& changes) {
     const auto& samples = series.samples;
+    Duration missing;
     for (std::size_t i = 0; i < samples.size(); ++i) {
         const bool down = samples[i].value == "0";
         WallTime until = samples[i].at + steps.usual + steps.usual / 2;
-        if (i + 1 < samples.size() && !steps.is_gap(samples[i + 1].at - samples[i].at))
-            until = samples[i + 1].at;
-        else if (i + 1 < samples.size() && down)
-            until = samples[i].at + steps.usual;
+        if (i + 1 < samples.size()) {
+            const Duration apart = samples[i + 1].at - samples[i].at;
+            if (!steps.is_gap(apart) || is_one_outage(samples[i], samples[i + 1], steps.usual)) {
+                until = samples[i + 1].at;
+            } else {
+                missing = std::max(missing, apart - steps.usual);
+                if (down) until = samples[i].at + steps.usual;
+            }
+        }
         const auto count = down ? &ServerChange::down : &ServerChange::up;
         ++(changes[samples[i].at].*count);
         --(changes[until].*count);
     }
+    return missing;
 }
 
 /// Returns the longest time in which no server has a state.
@@ -78,6 +93,7 @@ RangeSteps steps_of(const std::vector<RangeSeries>& all) {
 void add_range_outages(const std::vector<RangeSeries>& all, Sink& sink) {
     const RangeSteps steps = steps_of(all);
     std::map<std::string, ServerChanges> jobs;
+    Duration missing;
     for (const RangeSeries& series : all) {
         for (const RangeSample& sample : series.samples) {
             sink.stamp_in_any_order(sample.at);
@@ -86,9 +102,8 @@ void add_range_outages(const std::vector<RangeSeries>& all, Sink& sink) {
                 sink.unreadable("samples that are neither up (1) nor down (0)");
         }
         if (sink.refused()) return;
-        add_states(series, steps, jobs[series.job]);
+        missing = std::max(missing, add_states(series, steps, jobs[series.job]));
     }
-    Duration missing = steps.is_gap(steps.longest) ? steps.longest - steps.usual : Duration{};
     for (const auto& [job, changes] : jobs)
         missing = std::max(
             missing, add_outages_of_job(changes, steps.usual, !mentions(job, "apiserver"), sink));

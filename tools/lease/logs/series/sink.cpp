@@ -111,6 +111,11 @@ void Sink::at(Measure measure, Duration at, Duration length) {
     }
     Found& found = this->found(measure);
     found.timed = found.timed && timed;
+    // A sync or a round trip may be too quick for its unit, but a stop without a length is no stop.
+    if (length.ns == 0 && (measure == Measure::Pause || measure == Measure::Outage)) {
+        found.may_be_empty = true;
+        return skip("lengths of 0");
+    }
     ++found.count;
     const Point point{timed ? at : Duration{}, length, 0, narrowed(line_)};
     const std::size_t most_kept = length >= milliseconds(100) ? 500'000 : 20'000;

@@ -37,8 +37,6 @@ bool HeldValues::is_event(const std::string& series, Duration value, Sink& sink)
     const bool steady = step.ns > 0 && std::abs((step - last.step).ns) <= step.ns / 8;
     const bool even = last.run == 1 || steady;
     const bool repeats = follows && value == last.value;
-    // A sync may be too quick for its unit, so only a gauge's zeros are no syncs.
-    has_even_times_ = has_even_times_ || (steady && measure_ != Measure::DiskSync);
     last = {sink.now(), value, last.run > 0 ? step : Duration{},
             repeats && even ? last.run + 1 : 1};
     if (last.run >= telling_run && value.ns == 0) is_gauge_ = true;
@@ -52,8 +50,8 @@ bool HeldValues::is_event(const std::string& series, Duration value, Sink& sink)
 }
 
 bool HeldValues::skips(Duration value, Sink& sink) {
-    if (!is_gauge_ && !(has_even_times_ && value.ns == 0)) return false;
-    sink.skip(value.ns == 0 ? "samples of 0"
+    if (!is_gauge_) return false;
+    sink.skip(value.ns == 0 ? "lengths of 0"
                             : "samples that repeat the value before, as a gauge does");
     skipped_any_ = true;
     return true;

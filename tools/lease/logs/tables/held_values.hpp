@@ -41,7 +41,6 @@ private:
 
     Measure measure_;
     bool is_gauge_;
-    bool has_even_times_ = false;  ///< as samples have, among which a zero means "no event"
     bool skipped_any_ = false;
     std::uint64_t doubtful_line_ = 0;  ///< in a run of equal values that count as events
     std::map<std::string, Last> last_;

@@ -84,15 +84,22 @@ bool may_be_date(std::string_view number) {
             std::ranges::all_of(number, is_digit));
 }
 
-/// True if the column has times that count from any start, such as that of the process.
-bool counts_from_start(const Layout& layout, std::size_t column, const Profile& profile) {
+/// True if the column has times that count from any start, such as that of the process. A name
+/// such as "elapsed" may also mean lengths, so it counts only `beside_lengths`.
+bool counts_from_start(const Layout& layout, std::size_t column, const Profile& profile,
+                       bool beside_lengths) {
     const auto words = words_of_name(layout.header[column]);
     const auto has = [&words](std::string_view list) {
         return std::ranges::any_of(words,
                                    [list](const auto& word) { return is_one_of(word, list); });
     };
+    const bool may_be_time =
+        beside_lengths && !words.empty() && std::ranges::all_of(words, [](const auto& word) {
+            return is_one_of(word, "t time elapsed start started begin offset relative") ||
+                   unit_of_word(word) != 0;
+        });
     if (profile.day_numbers || profile.name.date || has("epoch unix utc") ||
-        !(profile.name.time || has("uptime since")))
+        !(profile.name.time || has("uptime since") || may_be_time))
         return false;
     std::vector<Duration> times;
     bool are_dates = true;
@@ -212,8 +219,12 @@ private:
     bool find_times_since_start(const Positions& dates) {
         for (std::size_t i = 0; i < all_.size(); ++i) {
             const auto is_other = [i](std::size_t column) { return column != i; };
+            const bool beside_lengths = std::ranges::any_of(numeric(), [&](std::size_t other) {
+                return other != i &&
+                       (other == asked_for_ || (all_[other].name.length && all_[other].has_unit()));
+            });
             if (std::ranges::any_of(dates, is_other) || std::ranges::none_of(numeric(), is_other) ||
-                i == asked_for_ || !counts_from_start(layout_, i, all_[i]))
+                i == asked_for_ || !counts_from_start(layout_, i, all_[i], beside_lengths))
                 continue;
             all_[i].kind = Holds::Time;
             made_.start = {i, {}, false, all_[i].name.unit != 0 ? all_[i].name.unit : ns_per_s};
@@ -327,6 +338,10 @@ private:
 
     void add_notes(bool guessed) {
         auto& notes = made_.notes;
+        if (!made_.start && numeric().size() > made_.lengths.size())
+            notes.emplace_back(
+                "the rows have no times; if a column has seconds since a start, name it "
+                "timestamp_s");
         if (made_.start && made_.start->day_numbers)
             notes.push_back(called(made_.start->column) +
                             " is read as a spreadsheet's day numbers");
