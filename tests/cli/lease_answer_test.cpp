@@ -159,7 +159,7 @@ TEST_CASE("lease-answer: no option is ignored in silence", "[long]") {
              {"--lease 30s --unit ms --skip-unreadable",
               "--unit, --skip-unreadable have no effect"},
              {"--lease 30s --emit etcd --renew 2s", "--renew 2s is not simulated as given"},
-             {"--lease 30s --emit etcd --deadline lease/2", "--deadline lease/2 is not simulated"},
+             {"--lease 30s,60s --emit lockstep --deadline lease-3s", "23.7 s for a lease of 30 s"},
              {"--lease 30s --emit kubernetes --lock-delay 5s", "--lock-delay 5s is not simulated"},
              {"--lease 10.5s --emit etcd", "it is 11 s"},
              {"--lease 2s..40s --points 2 --preset zookeeper", "it is 4 s to 40 s"},

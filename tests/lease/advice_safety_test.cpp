@@ -202,7 +202,8 @@ TEST_CASE("advice-safety: a setting that is safer than its preset stays that saf
                            .at("setting");
     CHECK(timed.at("lease_s") > 30);
     CHECK(timed.at("deadline_s") < timed.at("lease_s").get<double>() * 0.9);
-    CHECK(in.lease("--now 30s/25s/10s --pauses '1/day x 30s' --emit etcd").says("Keep the timer"));
+    CHECK(in.lease("--now 30s/25s/10s --pauses '1/day x 30s' --emit etcd")
+              .says("Your own timer must stop the work 63.333 s"));
     const json released = in.lease("--preset openshift --now 137s/50s/26s --outages '1/day x 80s'")
                               .advised()
                               .at("setting");

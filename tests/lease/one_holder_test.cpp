@@ -72,6 +72,10 @@ struct CutOff {
         return first + t.lease;
     }
 
+    double room_for_reply(const Times& t) const {
+        return next_starts_at(t) - CutOff{client, releases, drift}.stops_at(t);
+    }
+
     bool has_one_holder(const Times& t) const { return stops_at(t) <= next_starts_at(t) + 1e-9; }
 };
 
@@ -96,17 +100,30 @@ std::vector<Times> offered_by(const Advice& advice) {
     return all;
 }
 
+std::optional<double> assumed_reply(const Advice& advice) {
+    const std::string answer = advice.report.value("answer", "");
+    std::smatch found;
+    if (!std::regex_search(answer, found, std::regex(R"(a reply may take ([\d.]+) s)")))
+        return std::nullopt;
+    return std::stod(found[1]);
+}
+
 void check_law(const Advice& advice, const CutOff& cut) {
     RC_LOG() << advice.report.value("answer", "") << "\n";
     const std::vector<Times> offered = offered_by(advice);
-    const bool admits = advice.screen.starts_with("Two holders are possible");
+    // A release may be stored long before its answer arrives, whatever the times are.
+    RC_ASSERT(advice.screen.starts_with("Two holders are possible with ReleaseOnCancel") ==
+              cut.releases);
+    const bool admits = !cut.releases && advice.screen.starts_with("Two holders are possible");
     for (const Times& times : offered) {
         RC_LOG() << times.lease << "/" << times.deadline << "/" << times.renewal << "\n";
         RC_ASSERT(cut.has_one_holder(times) || (admits && cut.is_fixed(times)));
-        // client-go's default is 15/10/2 s.
-        if (cut.is_client_go())
-            RC_ASSERT(times.lease - times.renewal - times.deadline * (cut.releases ? 2 : 1) > 2.99);
+        // client-go's default, 15/10/2 s, leaves 3 s. A drift may take 50 ms of that.
+        if (cut.is_client_go()) RC_ASSERT(cut.room_for_reply(times) >= 2.95 - 1e-9);
     }
+    if (const auto assumed = assumed_reply(advice);
+        assumed && (advice.keeps() || advice.report.contains("chosen")))
+        RC_ASSERT(cut.room_for_reply(offered.front()) >= *assumed - 1e-9);
     if (!admits || !advice.report.contains("chosen")) return;
     const Times& advised = offered.front();
     RC_ASSERT(!cut.has_one_holder(advised));
@@ -155,7 +172,9 @@ void check_drawn_question(const std::string& preset) {
     }
     if (one_in(2)) options += " --lease " + drawn_leases();
     if (one_in(4)) options += fmt::format(" --renew {}s", one_of<int>({1, 2, 5}));
-    if (one_in(3) && cut.client == preset) {
+    if (!cut.is_client_go() && cut.client != "patroni" && one_in(4))
+        options += fmt::format(" --deadline lease*{}", one_of<double>({0.55, 0.7}));
+    else if (one_in(3) && cut.client == preset) {
         const double lease = std::ceil(drawn_between(20, 400));
         options += one_in(2) || preset == "lockstep"
                        ? fmt::format(" --now {}s", lease)
@@ -212,6 +231,53 @@ TEST_CASE("one-holder: the advice for Kubernetes survives the slow reply that it
     CHECK(exit_code_with_slow_reply(in, {21, 18, 2}) == 1);
 }
 
+TEST_CASE("one-holder: the reply that the answer assumes has room at the given drift") {
+    const auto [options, drift, reply] = GENERATE(table<std::string, double, double>({
+        {"--pauses '1/day x 14s' --drift 20%", 0.2, 3},
+        {"--pauses '1/day x 6s' --drift 10%", 0.1, 3},
+        {"--pauses '1/day x 6s' --drift 10% --now 15s/10s/2s", 0.1, 3},
+        {"--pauses '1/day x 60s' --drift 10% --now 30s/16s/2s", 0.1, 10},
+        {"--pauses '1/day x 6s' --drift 100ppm --now 15s/10s/2s", 1e-4, 2.99},
+    }));
+    const Advice advice = Cases().lease("--preset kubernetes --span 1d " + options);
+    REQUIRE(assumed_reply(advice) == reply);
+    CHECK(CutOff{"kubernetes", false, drift, reply}.has_one_holder(times_of(advice.advised())));
+    CHECK(advice.keeps() == (reply < 3));
+    if (advice.keeps()) CHECK_FALSE(advice.says("too little room"));
+}
+
+TEST_CASE("one-holder: a deadline that fixes the room is kept, and the answer names the room") {
+    CHECK(Cases()
+              .lease("--pauses '1/day x 9s' --emit kubernetes --lease 15s,16s --renew 2s "
+                     "--deadline lease-3s --drift 1%")
+              .says("A reply that takes over 0.8"));
+}
+
+TEST_CASE("one-holder: --emit keeps the deadline of the program's own timer") {
+    const std::string options =
+        GENERATE("--emit etcd --drift 5%", "--emit etcd", "--emit lockstep --drift 30%",
+                 "--preset kubernetes --emit etcd --lease 45s",
+                 "--preset embedded --emit lockstep --lease 30s,40s --drift 30%");
+    const Advice advice =
+        Cases().lease("--pauses '1/day x 9s' --span 1d --deadline lease*0.6 " + options);
+    const Times times = times_of(advice.advised());
+    CHECK(std::abs(times.deadline - 0.6 * times.lease) < 1e-6);
+    CHECK_FALSE(advice.says("Two holders are possible"));
+    CHECK(advice.says(fmt::format("Your own timer must stop the work {:g} s", times.deadline)));
+}
+
+TEST_CASE("one-holder: the answer names only deadlines that exist, and options that were given") {
+    const Cases in;
+    const std::string pauses = "--pauses '1/day x 9s' --span 1d ";
+    for (const char* preset : {"redisson", "consul", "zookeeper"})
+        CHECK_FALSE(in.lease(pauses + "--preset " + preset).says("a deadline of"));
+    CHECK_FALSE(in.lease(pauses + "--now 21s/18s/2s --emit kubernetes").says("your round trips"));
+    CHECK(program::says(
+        in.lockstep_says("lease " + pauses + "--lease 20s --deadline 19.9s --drift 5%"),
+        "with this --drift, a cut-off holder"));
+    CHECK(in.lease(pauses + "--drift 7.5% -v").says("drift 7.5%"));
+}
+
 TEST_CASE("one-holder: a current or stored setting with less room is not advised") {
     const Cases in;
     const std::string question = "--pauses '1/day x 14s' --emit kubernetes ";
@@ -240,6 +306,10 @@ TEST_CASE("one-holder: the answer begins with a fixed deadline that is too late"
         {"--preset dynamodb --drift 0.02%",
          "at a drift of 0.02%: the deadline of amazon-dynamodb-lock-client is fixed, and bears a "
          "drift of 0%"},
+        {"--preset openshift --rtt 100ms..2s",
+         "with ReleaseOnCancel, with any lease: a leader that gives up works beside the next one "
+         "until its release is answered, for up to 2 s"},
+        {"--preset kubernetes --release-on-cancel", "with ReleaseOnCancel"},
         {"--preset redisson", "with any lease: Redisson has no deadline, and bears no drift"},
         {"--emit etcd", "with any lease: clientv3/concurrency stops too late, and bears no drift"},
     }));

@@ -1,6 +1,7 @@
 // The part of the answer that says what it rests on.
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
+#include "scenarios/format/scenario_fields.hpp"
 #include "tools/lease/advice/answer_parts.hpp"
 #include "tools/lease/advice/costs.hpp"
 #include "tools/lease/advice/plot_text.hpp"
@@ -69,7 +70,7 @@ std::string assumed_inputs_text(const Sweep& sweep, bool priced) {
             counts)
             parts.push_back(input.name + " " + harness::printable(input.said));
     }
-    if (sweep.drift.value != 0) parts.push_back(fmt::format("drift {}ppm", sweep.drift.value));
+    if (sweep.drift.value != 0) parts.push_back("drift " + scenario::text_of(sweep.drift));
     return joined(parts, "; ");
 }
 

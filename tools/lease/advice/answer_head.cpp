@@ -35,9 +35,16 @@ bool sets_own_deadline(const Setting& setting) {
     return is_of_own_clients(setting) && setting.deadline.ns == 0;
 }
 
+bool has_no_deadline(const Setting& setting) {
+    return !notices_late(setting, {});
+}
+
 std::string other_times_words(const Setting& setting) {
     const std::string delay =
         setting.lock_delay.ns > 0 ? "a lock delay of " + typed_time(setting.lock_delay) + ", " : "";
+    if (has_no_deadline(setting))
+        return fmt::format("{}{}a renewal every {}", delay, delay.empty() ? "" : "and ",
+                           typed_time(setting.renew_every));
     if (sets_own_deadline(setting))
         return fmt::format("{}a renewal every {} (the client sets a deadline of {})", delay,
                            typed_time(setting.renew_every),
@@ -151,9 +158,9 @@ std::string expected_losses_text(const SettingResult& result, const Sweep& sweep
 }  // namespace
 
 std::string setting_words(const Setting& setting) {
-    return lease_words(setting) +
-           (sets_own_deadline(setting) && setting.lock_delay.ns == 0 ? " and " : ", ") +
-           other_times_words(setting);
+    const bool only_renewal =
+        (sets_own_deadline(setting) || has_no_deadline(setting)) && setting.lock_delay.ns == 0;
+    return lease_words(setting) + (only_renewal ? " and " : ", ") + other_times_words(setting);
 }
 
 std::string survived_text(double seconds) {

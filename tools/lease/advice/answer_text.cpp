@@ -54,7 +54,7 @@ public:
                  Kind::Checked, Tone::Good);
         space();
         if (advises) tell_warnings(recommended);
-        add(client_lines(sweep_, conclusions_.command));
+        add(client_lines(sweep_, conclusions_.command, recommended));
         add(basis_lines(sweep_, conclusions_, recommended != nullptr));
         if (advises) add(doubt_lines(sweep_, conclusions_.wants));
         return std::move(out_);

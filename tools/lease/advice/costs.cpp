@@ -29,8 +29,7 @@ double lost_time(const SettingResult& result, const Sweep& sweep, const Prices& 
 }
 
 bool lacks_usual_room(const Setting& setting, const Sweep& sweep) {
-    return !sweep.room_is_given &&
-           setting.deadline > deadline_with_room(setting, usual_room(), sweep.drift);
+    return !sweep.room_is_given && is_short_of_room(setting, sweep.drift);
 }
 
 bool fits_inputs(const Setting& setting, const Sweep& sweep) {

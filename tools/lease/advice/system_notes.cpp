@@ -31,16 +31,10 @@ bool has_own_renewal(const Setting& setting) {
     return std::abs((setting.renew_every - usual).ns) > usual.ns / 100;
 }
 
-std::string release_text(Duration round_trip) {
-    return fmt::format(
-        "With ReleaseOnCancel, a cut-off leader tries to release for a second renewDeadline, and "
-        "can free the next leader's lease. So the preset's deadline is cut to fit into the lease "
-        "twice.{}",
-        round_trip.ns > 0
-            ? fmt::format(" It works until its release is answered, so with any setting it can "
-                          "overlap with the next leader for {}.",
-                          harness::span_text(round_trip))
-            : "");
+/// Rounds down, so that the room is never less than the text says.
+std::string room_text(Duration room) {
+    const std::int64_t hundredths = std::max<std::int64_t>(room.ns, 0) / milliseconds(10).ns;
+    return fmt::format("{:.10g} s", static_cast<double>(hundredths) / 100);
 }
 
 bool any_setting(const Sweep& sweep, bool (*has)(const Setting&)) {
@@ -81,12 +75,11 @@ std::string why_too_tight(const Setting& setting, const Sweep& sweep) {
     if (std::string why = why_unsafe(setting); !why.empty()) return why;
     if (overlaps_avoidably(setting, sweep.drift, sweep.round_trips.slowest) &&
         !overlaps_avoidably(setting, sweep.drift))
-        return "with this --drift and --rtt, a cut-off leader works beside the next one";
+        return "with this --rtt, a cut-off leader works beside the next one";
     if (!lacks_usual_room(setting, sweep)) return "";
-    return fmt::format(
-        "a slow reply gives two leaders sooner than with client-go's default, which "
-        "leaves {} for it",
-        seconds_text(in_seconds(usual_room())));
+    return fmt::format("{}a reply that takes over {} can give two leaders; expected room for {}",
+                       sweep.drift.value > 0 ? "with this --drift, " : "",
+                       room_text(room_for_answer(setting, sweep.drift)), room_text(usual_room()));
 }
 
 /// Warns about settings that leave too little time for the round trips. Adds at most one warning
@@ -101,8 +94,7 @@ void add_notes_on_round_trips(const Sweep& sweep, std::vector<AnswerLine>& notes
         return !why.empty();
     };
     if (sweep.now && why_now_is_unsafe(sweep).empty())
-        add("Your current setting, {}, has too little room for your round trips: {}.",
-            sweep.now->setting);
+        add("Your current setting, {}, has too little room: {}.", sweep.now->setting);
     for (const SettingResult& one : sweep.results)
         if (add("{} is ruled out: {}.", one.setting)) break;
 }
@@ -139,7 +131,8 @@ void add_notes_on_safety(const Sweep& sweep, const systems::System& system,
 
 }  // namespace
 
-std::vector<AnswerLine> client_lines(const Sweep& sweep, std::string_view command) {
+std::vector<AnswerLine> client_lines(const Sweep& sweep, std::string_view command,
+                                     const SettingResult* advised) {
     using Rank = AnswerLine::Rank;
     const Setting& setting = sweep.results.front().setting;
     std::vector<AnswerLine> lines;
@@ -157,13 +150,20 @@ std::vector<AnswerLine> client_lines(const Sweep& sweep, std::string_view comman
                         scenario::text_of(setting.drift_bound),
                         scenario::text_of(scenario::Lease().drift_bound)),
             Rank::Comparison);
-    const Duration today = sweep.now ? room_for_answer(sweep.now->setting) : Duration{};
     if (sweep.searched && setting.system == systems::kubernetes.name && !sweep.room_is_given &&
-        sweep.round_trips.slowest.ns == 0)
+        sweep.round_trips.slowest.ns == 0) {
+        const Duration today =
+            sweep.now ? room_for_answer(sweep.now->setting, sweep.drift) : Duration{};
+        const Duration wanted = std::max(today, usual_room());
+        const Duration left =
+            advised != nullptr ? room_for_answer(advised->setting, sweep.drift) : wanted;
         assume(fmt::format("a reply may take {}, as {} allows (--rtt)",
-                           seconds_text(in_seconds(std::max(today, usual_room()))),
-                           today >= usual_room() ? "today's setting" : "client-go's default"),
+                           room_text(std::min(wanted, left)),
+                           left < wanted     ? "this setting"
+                           : today == wanted ? "today's setting"
+                                             : "client-go's default"),
                Rank::Comparison);
+    }
     if (!is_of_own_clients(setting)) return lines;
     assume("Lockstep's HTTP client (C++, Python, lockstepctl); for core/client: --preset embedded",
            Rank::Comparison);
@@ -178,6 +178,13 @@ std::vector<AnswerLine> client_lines(const Sweep& sweep, std::string_view comman
 
 std::string overlap_text(const Setting& setting, const Sweep& sweep) {
     const Duration round_trip = sweep.round_trips.slowest;
+    // In leaderelection.go, renew() calls release() before Run() cancels the leader's context. A
+    // candidate may take the lease as soon as the release is stored.
+    if (setting.release_on_cancel)
+        return fmt::format(
+            "Two holders are possible with ReleaseOnCancel, with any lease: a leader that gives up "
+            "works beside the next one until its release is answered{}.",
+            round_trip.ns > 0 ? ", for up to " + harness::span_text(round_trip) : "");
     if (!has_fixed_deadline(setting) || !can_overlap(setting, sweep.drift, round_trip)) return "";
     const std::string_view client = system_named(setting.system)->client;
     if (const std::optional<Ppm> borne = drift_borne(setting, round_trip))
@@ -195,12 +202,12 @@ std::vector<AnswerLine> notes_on_less_room(const Sweep& sweep, const Setting& ad
     // If the user gave round trips with --rtt, the advised setting already leaves time for the
     // slowest of them, so no warning is needed.
     if (advised.system != systems::kubernetes.name || sweep.round_trips.slowest.ns > 0) return {};
-    const Duration room = room_for_answer(advised);
-    if (!sweep.now && room < usual_room())
+    const Duration room = room_for_answer(advised, sweep.drift);
+    if (!sweep.now && is_short_of_room(advised, sweep.drift))
         return {warning_line(fmt::format(
             "A reply that takes over {} can give two leaders. Give your slowest with --rtt.",
-            seconds_text(in_seconds(room))))};
-    if (!sweep.now || room >= room_for_answer(sweep.now->setting)) return {};
+            room_text(room)))};
+    if (!sweep.now || room >= room_for_answer(sweep.now->setting, sweep.drift)) return {};
     return {warning_line(
         "The change adds a risk of two leaders if replies are slow. Give your slowest with --rtt.",
         AnswerLine::Rank::Caveat)};
@@ -240,7 +247,11 @@ std::vector<AnswerLine> system_notes(const Sweep& sweep, std::string_view comman
                                              system->warning, fencing_advice(*system)),
                                  Rank::Essential));
     if (sweep.results.front().setting.release_on_cancel)
-        notes.push_back(warning_line(release_text(sweep.round_trips.slowest), Rank::Essential));
+        notes.push_back(warning_line(
+            "With ReleaseOnCancel, a cut-off leader tries to release for a second renewDeadline, "
+            "and can free the next leader's lease. So the preset's deadline is cut to fit into the "
+            "lease twice.",
+            Rank::Essential));
     if (system == &systems::kubernetes)
         notes.push_back(
             warning_line("If requests hang in an outage instead of failing, a shorter outage can "

@@ -36,7 +36,7 @@ bool is_far_from_best(const lease::SettingResult& recommended, const lease::Swee
 /// Returns the options that describe this setting alone.
 std::string options_for(const lease::Setting& setting) {
     const std::string lease = fmt::format("--lease {:.10g}s", lease::in_seconds(setting.lease));
-    if (lease::is_of_own_clients(setting))
+    if (lease::is_of_own_clients(setting) && setting.deadline.ns == 0)
         return fmt::format("{} --renew {:.10g}s", lease, lease::in_seconds(setting.renew_every));
     if (setting.deadline.ns == 0) return lease;
     return fmt::format("{} --deadline {:.10g}s --renew {:.10g}s", lease,

@@ -1,6 +1,7 @@
 #include "tools/lease/command/lease_input.hpp"
 
 #include "core/base/format.hpp"
+#include "core/base/joined.hpp"
 #include "harness/explore/explore_shard.hpp"
 #include "harness/services.hpp"
 #include "support/text/text.hpp"
@@ -159,7 +160,8 @@ void complete_choices(const LeaseArguments& arguments, lease::Choices& choices) 
 /// Restricts `choices`, so that the advice keeps the safeguards of the user's current setting.
 void keep_safety_of_now(const lease::Setting& now, lease::Choices& choices) {
     if (choices.slowest_answer.ns == 0)
-        choices.least_room = std::max(choices.least_room, lease::room_for_answer(now));
+        choices.least_room =
+            std::max(choices.least_room, lease::room_for_answer(now, choices.drift));
     // Some client libraries have no renewal deadline. If the user's current setting has a deadline
     // anyway, the user's own code enforces it. So the advice needs a deadline too.
     if (choices.deadline.kind == lease::Choice::Kind::Unset && lease::has_own_deadline(now) &&
@@ -283,10 +285,14 @@ std::optional<Error> remove_unsafe_with_drift(lease::SweepPlan& plan) {
                    lease::can_overlap(setting, plan.world.drift, {});
         });
     if (!plan.settings.empty()) return std::nullopt;
+    std::vector<std::string_view> causes;
+    if (plan.world.drift.value > 0) causes.emplace_back("this --drift");
+    if (lease::round_trips_of(plan.world).slowest.ns > 0) causes.emplace_back("this --rtt");
+    if (causes.empty()) causes.emplace_back("these times");
     return Error{
-        "no setting is possible: with this --drift and --rtt, a cut-off holder works beside the "
-        "next one; "
-        "expected a longer lease, or a shorter --deadline or --renew",
+        fmt::format("no setting is possible: with {}, a cut-off holder can work beside the "
+                    "next one; expected a longer lease, or a shorter --deadline or --renew",
+                    joined(causes, " and ")),
         "", 0, 0};
 }
 

@@ -53,7 +53,7 @@ std::vector<Lever> levers_of_settings(const LeaseArguments& arguments,
                           "free the next leader's lease",
                           [](Question& q) { q.arguments.release_on_cancel = true; }});
     if (sweep.now && round_trip.ns == 0 &&
-        lease::room_for_answer(sweep.now->setting) > lease::usual_room())
+        lease::room_for_answer(sweep.now->setting, sweep.drift) > lease::usual_room())
         levers.push_back({"without --now",
                           "less room for slow replies than today can give two leaders, so give "
                           "your slowest with --rtt",

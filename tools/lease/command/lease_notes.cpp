@@ -135,8 +135,14 @@ private:
             return;
         const Duration low = value(std::ranges::min(settings, {}, value));
         const Duration high = value(std::ranges::max(settings, {}, value));
-        const std::string instead =
-            harness::span_text(low) + (low == high ? "" : " to " + harness::span_text(high));
+        std::string instead = harness::span_text(low);
+        if (low != high && choice.is_range()) {
+            instead += " to " + harness::span_text(high);
+        } else if (low != high) {
+            const lease::Setting& example = *std::ranges::find_if_not(settings, follows);
+            instead = fmt::format("{} for a lease of {}", harness::span_text(value(example)),
+                                  harness::span_text(example.lease));
+        }
         const std::string& system = settings.front().system;
         notes_.push_back(fmt::format(
             "--{} {} is not simulated as given: with {}the other options, it is {}", axis, text,

@@ -52,8 +52,8 @@ std::string release_advice(const Setting& s, Duration round_trip, Ppm drift) {
         return fmt::format(
             "ReleaseOnCancel is off in these figures. You may turn it on for faster deploys, if "
             "your work ends before you cancel the context. A cut-off leader then works for up to "
-            "{}, which is within the lease. But a late release, such as after a pause, can free "
-            "the next leader's lease (client-go 0.36.3).",
+            "{}, which is within the lease. But it works beside the next leader until its release "
+            "is answered, and a late release can free the next leader's lease (client-go 0.36.3).",
             works);
     return fmt::format(
         "Leave ReleaseOnCancel off (the default). With it, a cut-off leader works for up to {}, "
@@ -119,10 +119,20 @@ Result<Emitted> kubernetes(const Setting& setting, Duration round_trip, Ppm drif
     return made;
 }
 
+/// The library has no option for a deadline, so the program has to keep it.
+std::string timer_comment(std::string_view mark, const Setting& s) {
+    if (!has_own_deadline(s)) return "";
+    return fmt::format(
+        "{} Your own timer must stop the work {:.10g} s after the last answered renewal was "
+        "sent.\n",
+        mark, in_seconds(milliseconds(s.deadline.ns / million)));
+}
+
 Result<Emitted> etcd(const Setting& setting) {
     Emitted made;
     made.setting = defaults_of(systems::etcd, systems::etcd.granted(setting.lease));
-    const Setting& s = made.setting;
+    Setting& s = made.setting;
+    if (has_own_deadline(setting)) s = with_times(s, s.lease, setting.deadline, s.renew_every);
     if (s.lease - setting.lease >= second)
         made.notes.emplace_back(
             "The TTL is 2 s, because etcd does not grant less than 1.5 election timeouts (2 s by "
@@ -131,13 +141,14 @@ Result<Emitted> etcd(const Setting& setting) {
         made.notes.push_back(
             fmt::format("etcd's client always renews after a third of the TTL, not every {}.",
                         harness::span_text(setting.renew_every)));
-    if (setting.deadline.ns > 0)
+    if (setting.deadline != s.deadline)
         made.notes.emplace_back("etcd's client has no deadline that you can set.");
     if (setting.lock_delay.ns > 0)
         made.notes.emplace_back("etcd has no lock delay, so yours is left out.");
     made.text =
         fmt::format("session, err := concurrency.NewSession(client, concurrency.WithTTL({}))\n",
-                    s.lease.ns / second.ns);
+                    s.lease.ns / second.ns) +
+        timer_comment("//", s);
     made.notes.emplace_back(
         "Stop your work when session.Done() is closed. The library does not stop it for you.");
     made.notes.emplace_back(
@@ -152,6 +163,9 @@ Result<Emitted> lockstep_clients(const Setting& setting) {
     Setting& s = made.setting;
     s = with_times(own_client_defaults(), lease, {},
                    whole_ms(std::min(setting.renew_every, own_client_renewal(lease))));
+    // The client stops at its own deadline, so only an earlier timer has an effect.
+    if (has_own_deadline(setting) && setting.deadline < s.stops_working_after())
+        s = with_times(s, lease, setting.deadline, s.renew_every);
     s.lock_delay = setting.lock_delay;
     if (!is_granted(s)) return Error{"--emit lockstep: " + own_server_change_for(s), "", 0, 0};
     if (!own_clients_can_renew(s) || lease < server::Config().ttl_min)
@@ -161,13 +175,14 @@ Result<Emitted> lockstep_clients(const Setting& setting) {
                      "", 0, 0};
     if (!own_clients_can_renew(setting))
         made.notes.emplace_back("The clients renew after a third of the lease at the latest.");
-    if (setting.deadline.ns > 0)
+    if (setting.deadline != s.deadline)
         made.notes.emplace_back("The clients have no deadline that you can set.");
     made.text = fmt::format(
         "lockstepctl lock NAME --lease {0} --renew {1} -- COMMAND\n"
         "lockstep::Client client({{.lease = {0}, .renew_every = {1}}});  // C++\n"
         "client = Client(servers, lease={2:.10g}, renew_every={3:.10g})  # Python\n",
         go_text(s.lease), go_text(s.renew_every), in_seconds(s.lease), in_seconds(s.renew_every));
+    made.text += timer_comment("#", s);
     if (s.lock_delay.ns > 0)
         made.notes.push_back(
             fmt::format("Start all servers with --lock-delay {}.", go_text(s.lock_delay)));

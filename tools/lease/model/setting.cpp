@@ -298,14 +298,17 @@ bool keeps_renewal(const Choices& choices, Duration lease) {
     return lease > base.lease && (choices.keeps_renewal || system == &patroni);
 }
 
+bool has_free_deadline(const Choices& choices) {
+    return choices.deadline.kind == Choice::Kind::Scaled ||
+           choices.deadline.kind == Choice::Kind::Unset;
+}
+
 /// Shortens a deadline that the user did not give, as far as slow answers and a slow clock demand.
 /// If that makes the setting invalid, it stays as it is, and the advice rules it out later.
 Setting with_safe_deadline(const Setting& setting, const Choices& choices) {
-    const bool is_free = choices.deadline.kind == Choice::Kind::Scaled ||
-                         choices.deadline.kind == Choice::Kind::Unset;
     const bool has_demands =
         choices.slowest_answer.ns > 0 || choices.least_room.ns > 0 || choices.drift.value > 0;
-    if (!is_free || !has_demands || has_fixed_deadline(setting)) return setting;
+    if (!has_free_deadline(choices) || !has_demands || has_fixed_deadline(setting)) return setting;
     const Duration longest =
         std::min(longest_safe_deadline(setting, choices.slowest_answer, choices.drift),
                  deadline_with_room(setting, choices.least_room, choices.drift));
@@ -354,7 +357,13 @@ Result<Setting> candidate_of(const Setting& setting, const Choices& choices) {
     if (why.empty()) why = why_unsafe(setting);
     if (!why.empty()) return Error{why, "", 0, 0};
     if (emit_for.empty()) return setting;
-    const auto emitted = emit(emit_for, setting, choices.slowest_answer);
+    auto emitted = emit(emit_for, setting, choices.slowest_answer);
+    // emit() leaves out the deadline of another preset. One that the user gave is for a timer.
+    if (emitted && !has_free_deadline(choices) && has_fixed_deadline(emitted.value().setting)) {
+        Setting timed = emitted.value().setting;
+        timed.deadline = setting.deadline;
+        emitted = emit(emit_for, timed, choices.slowest_answer);
+    }
     if (!emitted) return emitted.error();
     return with_safe_deadline(emitted.value().setting, choices);
 }

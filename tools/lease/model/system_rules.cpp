@@ -37,11 +37,6 @@ bool needs_room(const Setting& setting) {
     return counts_from_answer(setting) && setting.system != patroni.name;
 }
 
-const Setting& client_go_defaults() {
-    static const Setting usual = defaults_of(systems::kubernetes, systems::kubernetes.lease);
-    return usual;
-}
-
 /// client-go tries to release for another renewDeadline, before it stops the leader's work.
 std::int64_t deadlines_of(const Setting& setting) {
     return setting.release_on_cancel ? 2 : 1;
@@ -202,20 +197,30 @@ Duration longest_safe_deadline(const Setting& setting, Duration round_trip, Ppm 
     return (room - std::min(round_trip, std::max(room, Duration{}) / (deadlines + 1))) / deadlines;
 }
 
-Duration room_for_answer(const Setting& setting) {
+Duration room_for_answer(const Setting& setting, Ppm drift) {
     if (!needs_room(setting)) return {};
-    return (deadline_with_room(setting, {}) - setting.deadline) * deadlines_of(setting);
+    const Duration on_its_clock = setting.deadline_grace + setting.deadline * deadlines_of(setting);
+    const std::int64_t rate = std::max<std::int64_t>(million - drift.value, 1);
+    const __int128 works = (static_cast<__int128>(on_its_clock.ns) * million + rate - 1) / rate;
+    return protected_for(setting) -
+           Duration{static_cast<std::int64_t>(std::min<__int128>(works, Duration::max().ns / 2))};
 }
 
 Duration usual_room() {
-    return room_for_answer(client_go_defaults());
+    static const Duration room =
+        room_for_answer(defaults_of(systems::kubernetes, systems::kubernetes.lease));
+    return room;
+}
+
+bool is_short_of_room(const Setting& setting, Ppm drift) {
+    return needs_room(setting) &&
+           (room_for_answer(setting) < usual_room() ||
+            room_for_answer(setting, drift) < usual_room() - milliseconds(50));
 }
 
 Duration deadline_with_room(const Setting& setting, Duration room, Ppm drift) {
     if (!needs_room(setting)) return Duration::max();
-    const Duration usual = client_go_defaults().believes_for();
-    const Duration left = protected_for(setting) - room;
-    const Duration works = std::min(left, shrink(left + stretch(usual, drift) - usual, drift));
+    const Duration works = shrink(std::max(protected_for(setting) - room, Duration{}), drift);
     return (works - setting.deadline_grace) / deadlines_of(setting);
 }
 

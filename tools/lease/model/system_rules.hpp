@@ -83,12 +83,16 @@ bool overlaps_avoidably(const Setting& setting, Ppm drift, Duration round_trip =
 /// earlier.
 Duration longest_safe_deadline(const Setting& setting, Duration round_trip = {}, Ppm drift = {});
 /// Returns the time that the setting leaves for the answer to a renewal, before two leaders are
-/// possible. Zero for a client that needs no such room.
-Duration room_for_answer(const Setting& setting);
-/// Returns the room that client-go's default times leave. No advice leaves less.
+/// possible at this drift. Zero for a client that needs no such room.
+Duration room_for_answer(const Setting& setting, Ppm drift = {});
+/// Returns the room that client-go's default times leave. The advice leaves less only if the user
+/// asks for that (SweepPlan::room_is_given).
 Duration usual_room();
-/// Returns the longest deadline that leaves this room. A slow clock may use up as much of the room
-/// as it does with client-go's default times. Duration::max() for a client that needs no room.
+/// True if the setting leaves less than usual_room(). The drift may use up 50 ms of the room, so
+/// that the error of an ordinary clock does not rule out client-go's default times.
+bool is_short_of_room(const Setting& setting, Ppm drift);
+/// Returns the longest deadline that leaves this whole room at this drift. Duration::max() for a
+/// client that needs no room.
 Duration deadline_with_room(const Setting& setting, Duration room, Ppm drift = {});
 /// Returns the time after which the client gives up on a request, or Duration::max().
 Duration request_timeout(const Setting& setting);
