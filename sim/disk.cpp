@@ -426,8 +426,10 @@ void Disk::tear(File& file, std::span<const std::byte> lost, Prng& luck) {
 /// The first block that a write which is not durable may tear. Later blocks have no durable bytes.
 Disk::Range Disk::block_in_flight(const File& file) {
     Range first;
+    std::uint64_t number = file.first_pending;
     for (const Write& write : file.pending) {
-        if (write.block_size == 0) continue;
+        // A write that a lying sync has confirmed waits in a cache, and is lost without a trace.
+        if (number++ < file.syncs.lied || write.block_size == 0) continue;
         const std::uint64_t place = write.before - write.cut.size();
         const std::uint64_t from = place - place % write.block_size;
         if (first.to == 0 || from < first.from) first = {from, from + write.block_size};
