@@ -12,7 +12,7 @@ EDITS = {
     "if (!persists_.empty()) logs_[group]->write(persists_);":
         "if (!persists_.empty()) { handed_over[group] = persists_.back().id; logs_[group]->write(persists_); }",
     "logs_[group]->collect()": "(logs_[group]->collect(), std::exchange(handed_over[group], {}))",
-    "log->submit();": "if (++turns % 8 == 0) log->submit();",
+    "logs_) log->submit();": "logs_) if (++turns % 8 == 0 || closing_) log->submit();",
 }
 
 

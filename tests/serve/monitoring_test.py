@@ -167,6 +167,7 @@ class Broken(Case):
             change()
             for member in cluster.running():
                 member.kill()
+                (member.data / "log-1.tail").unlink()
             for path, content in saved.items():
                 path.write_bytes(content)
             for member in members:
