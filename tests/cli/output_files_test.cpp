@@ -7,6 +7,7 @@
 #include "tests/cli/program.hpp"
 
 #include <map>
+#include <sys/stat.h>
 #include <vector>
 
 namespace lockstep::test::program {
@@ -147,8 +148,7 @@ TEST_CASE("outputs: pipes, descriptors, links and empty files take a report") {
           "lockstep run calm --json /dev/fd/3 --html /dev/null --events /dev/null 3>&1 >/dev/null",
           "echo a >log; lockstep run calm --json /dev/stderr 2>>log >/dev/null; sed '1{/a/d}' log",
           "mkdir d; ln -s ../new d/l; lockstep run calm --json d/l >/dev/null; cat new",
-          "chmod 640 new; lockstep run calm --json d/l >/dev/null; find new -perm 640 | xargs "
-          "cat"}) {
+          "chmod 640 new; lockstep run calm --json d/l >/dev/null; cat $(find new -perm 640)"}) {
         INFO(script);
         CHECK(shell_in(folder, "true; " + std::string(script)).out == report);
     }
@@ -183,8 +183,8 @@ TEST_CASE("outputs: a read-only folder or file is refused") {
     const Folder folder;
     folder.write("old", "old");
     const std::string locked = folder.write("locked", "old");
-    fs::permissions(locked, fs::perms(0444));
-    fs::permissions(folder.path() + "/old", fs::perms(0666));
+    ::chmod(locked.c_str(), 0444);
+    ::chmod((folder.path() + "/old").c_str(), 0666);
     const auto refused = [&](const std::string& name, unsigned folder_mode) {
         fs::permissions(folder.path(), fs::perms(folder_mode));
         const pid_t child = ::fork();

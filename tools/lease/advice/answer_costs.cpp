@@ -365,8 +365,7 @@ std::vector<AnswerLine> lines_without_inputs(const Sweep& sweep) {
             return !is_now(*row, sweep) && std::ranges::count(usual, row->setting.lease) == 0;
         });
     const auto remark = [&sweep](const SettingResult& row) {
-        const std::string why =
-            fits_inputs(row.setting, sweep) ? "" : misfit_text(row.setting, sweep);
+        std::string why = fits_inputs(row.setting, sweep) ? "" : misfit_text(row.setting, sweep);
         if (!is_now(row, sweep)) return why;
         return why.empty() ? "<- now" : fmt::format("<- now ({})", why);
     };

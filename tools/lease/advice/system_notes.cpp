@@ -118,6 +118,19 @@ bool names_other_system(std::string_view command) {
     return has(" --emit ") || (has(" --preset ") && !has(" --preset embedded"));
 }
 
+void add_notes_on_own_times(const Sweep& sweep, const systems::System& system,
+                            std::vector<AnswerLine>& notes) {
+    if (any_setting(sweep, has_own_deadline))
+        notes.push_back(warning_line(
+            "The library does not stop the holder at the deadline that you gave. The figures for "
+            "this deadline hold only if your program stops by its own timer."));
+    if (any_setting(sweep, has_own_renewal))
+        notes.push_back(warning_line(fmt::format(
+            "The library always renews after {}/{} of the lease. The figures for other intervals "
+            "hold only if your program renews by itself.",
+            system.renew_every.times, system.renew_every.over)));
+}
+
 void add_notes_on_safety(const Sweep& sweep, const systems::System& system,
                          std::vector<AnswerLine>& notes) {
     add_notes_on_round_trips(sweep, notes);
@@ -270,15 +283,7 @@ std::vector<AnswerLine> system_notes(const Sweep& sweep, std::string_view comman
                                      system->title, harness::span_text(system->shortest_lease),
                                      harness::span_text(usual->longest_lease)),
                          Rank::Basis));
-    if (any_setting(sweep, has_own_deadline))
-        notes.push_back(warning_line(
-            "The library does not stop the holder at the deadline that you gave. The figures for "
-            "this deadline hold only if your program stops by its own timer."));
-    if (any_setting(sweep, has_own_renewal))
-        notes.push_back(warning_line(fmt::format(
-            "The library always renews after {}/{} of the lease. The figures for other intervals "
-            "hold only if your program renews by itself.",
-            system->renew_every.times, system->renew_every.over)));
+    add_notes_on_own_times(sweep, *system, notes);
     return notes;
 }
 

@@ -70,7 +70,8 @@ void add_search_options(CLI::App* command, VerifyArguments& arguments) {
         ->add_flag("--keep-going", arguments.keeps_going,
                    "Goes on after a failure, and shows up to five different ones")
         ->group(group);
-    command->add_flag("--strict", "Has no effect: an excused failure always gives exit code 4")
+    command->add_flag("--strict")
+        ->description("Has no effect: an excused failure always gives exit code 4")
         ->group(group);
     add("--seeds", exploring.seeds, "N", "Number of runs with several random faults (default 16)")
         ->check(whole_number())

@@ -53,8 +53,10 @@ struct MadeUpSearch {
             for (std::size_t i = 0; i < end; ++i) {
                 const Played played = play(batch.episodes[i]);
                 if (played.failed() && batch.episodes[i].has_faults()) ++failed_runs;
-                if (wants_more && !(wants_more = batch.take(i, played)))
+                if (wants_more && !batch.take(i, played)) {
+                    wants_more = false;
                     end = std::min(end, i + jobs);
+                }
                 if (played.failed()) batch.on_failure(i, played.result);
             }
         };
