@@ -1,5 +1,6 @@
 #include "extras/real/wire/secrets.hpp"
 
+#include "extras/real/wire/wire.hpp"
 #include "extras/real/wire/wording.hpp"
 #include "tests/support/catch.hpp"
 
