@@ -19,8 +19,6 @@ namespace {
 constexpr std::uint32_t first_look = 8;
 constexpr std::uint32_t last_look = 32;
 constexpr std::uint64_t short_log = 16'384;  ///< bytes
-/// Real blocks have 4 KiB. Smaller ones are quicker to copy, and short logs fill more of them.
-constexpr std::size_t simulated_block = 512;
 
 }  // namespace
 
@@ -56,7 +54,7 @@ private:
         if (audit != nullptr) audit->on_append(file, bytes, 0);
         if (!ideal) disk().outlive_process(file);
     }
-    std::size_t block_size() const override { return simulated_block; }
+    std::size_t block_size() const override { return block; }
     bool is_ideal() const override { return ideal; }
     std::uint64_t size(const std::string& file) override { return disk().size(file); }
     bool append(const std::string& file, std::span<const std::byte> bytes) override {
@@ -128,7 +126,7 @@ private:
 };
 
 void RaftLog::Adapter::open(std::optional<raft::Stored> first) {
-    disk().tear_blocks(ideal ? 0 : simulated_block);
+    disk().tear_blocks(ideal ? 0 : block);
     if (audit == nullptr) return log.open(std::move(first));
     if (!exists(log.name())) {
         audit->on_missing();

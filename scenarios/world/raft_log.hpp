@@ -36,6 +36,9 @@ public:
     using Report = std::function<void(const events::Event&)>;
     using OnDurable = std::function<void(PersistId)>;
 
+    /// Real blocks have 4 KiB. Smaller ones are quicker to copy, and short logs fill more of them.
+    static constexpr std::size_t block = 512;
+
     /// `on_durable` is called when a request and all earlier ones are durable. Pass this to the
     /// replica as raft::Persisted.
     RaftLog(sim::Process& process, Report report, OnDurable on_durable)

@@ -2,7 +2,9 @@
 
 #include "core/lock/order.hpp"
 #include "core/node/ask.hpp"
+#include "core/raft/log_file.hpp"
 #include "scenarios/world/base_events.hpp"
+#include "scenarios/world/raft_log.hpp"
 #include "sim/disk.hpp"
 
 #include <utility>
@@ -83,6 +85,7 @@ BaseNode::~BaseNode() {
 }
 
 void BaseNode::open_next_log(const std::optional<FirstState>& first, Term term) {
+    process_.disk().tear_blocks(lockstep_base_has_tail() ? world::RaftLog::block : 0);
     base_calls::Words out;
     out.put(base_calls::OpenLog);
     if (first) {
@@ -177,6 +180,16 @@ void BaseNode::tell_owner(base_calls::ToSimulator what, std::uint32_t group, Rea
     if (const auto event = read_event(in)) owner_.on_event(group, *event);
 }
 
+bool BaseNode::overwrite_tail(std::uint32_t group, std::string_view file,
+                              std::span<const std::byte> bytes) {
+    sim::Disk& disk = process_.disk();
+    if (!disk.overwrite(file, bytes)) return false;
+    if (bytes.empty()) disk.outlive_process(file);
+    if (!std::exchange(groups_[group].is_tail_timed_, true) || bytes.empty())
+        disk.time_like(file, raft::LogFile::name_of(config_.identity(group)));
+    return true;
+}
+
 /// Performs a disk operation, such as a read or a sync, for the Raft log of the old server version.
 /// world::RaftLog does the same for the current version.
 std::string BaseNode::serve_log(Reading in) {
@@ -199,6 +212,10 @@ std::string BaseNode::serve_log(Reading in) {
             return word(disk.size(file));
         case base_calls::Append:
             return word(disk.append(file, read_bytes(in)) ? 1 : 0);
+        case base_calls::Overwrite:
+            return word(overwrite_tail(group, file, read_bytes(in)) ? 1 : 0);
+        case base_calls::BlockSize:
+            return word(world::RaftLog::block);
         case base_calls::Life:
             return word(process_.life());
         case base_calls::Install:
@@ -210,6 +227,7 @@ std::string BaseNode::serve_log(Reading in) {
             break;
         case base_calls::Rename:
             disk.rename(file, in.text());
+            groups_[group].is_tail_timed_ = false;
             break;
         case base_calls::Remove:
             disk.remove(file);

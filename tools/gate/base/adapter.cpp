@@ -51,6 +51,18 @@ private:
     void truncate(Name name, std::uint64_t size) override {
         simulator_(calls::Truncate, group_, name, size);
     }
+    // These two override nothing in a commit whose log has no tail.
+    // NOLINTBEGIN(modernize-use-override)
+#pragma GCC diagnostic push
+#ifdef __clang__
+#pragma GCC diagnostic ignored "-Winconsistent-missing-override"
+#endif
+    bool overwrite(Name name, Bytes bytes) {
+        return simulator_.word(calls::Overwrite, group_, name, as_text(bytes)) != 0;
+    }
+    std::size_t block_size() const { return simulator_.word(calls::BlockSize, group_, ""); }
+#pragma GCC diagnostic pop
+    // NOLINTEND(modernize-use-override)
     void rename(Name from, Name to) override { simulator_(calls::Rename, group_, from, to); }
     void remove(Name name) override { simulator_(calls::Remove, group_, name); }
     void sync(Name name, Sync purpose) override {
@@ -76,6 +88,14 @@ private:
     calls::Side simulator_;
     std::uint32_t group_;
 };
+
+template <class File>
+constexpr bool has_tail = requires(File file) { file.close(); };
+
+template <class File>
+void close_log(File& file) {
+    if constexpr (has_tail<File>) file.close();
+}
 
 /// Sets the field of `config` that is called `name`, and returns false if there is none. This
 /// function is a template, so that it also compiles against a commit that lacks some of the fields.
@@ -141,6 +161,9 @@ public:
                 logs_[write.group].file.write(std::span(&write.persist, 1));
                 return {};
             }
+            case calls::CloseLogs:
+                for (Log& log : logs_) close_log(log.file);
+                return {};
             case calls::KeyOf:
                 return calls::Words().put(node().key_of(node::CallId(in.word()))).bytes;
             default:
@@ -281,6 +304,10 @@ const char* lockstep_base_settings() {
 
 std::uint32_t lockstep_base_link_version() {
     return lockstep::node::link_version;
+}
+
+bool lockstep_base_has_tail() {
+    return lockstep::has_tail<lockstep::raft::LogFile>;
 }
 
 base_calls::Side lockstep_base_server(base_calls::Side simulator) {
