@@ -57,7 +57,7 @@ void Holder::follow(LocalTime now, Effects& effects) {
         effects.notices.push_back(Notice::KillJob);
     }
     if (!session_.is_closed()) return;
-    if (phase_ == Phase::Asking) return ask_older_servers(now, effects);
+    if (phase_ == Phase::Asking) return ask_for_longer_lease(now, effects);
     phase_ = Phase::Done;
 }
 
@@ -88,8 +88,8 @@ void Holder::on(const News& news, LocalTime now, Effects& effects) {
     }
 }
 
-/// Cron jobs must go on during an upgrade. So the lease stands in for the minimum time.
-void Holder::ask_older_servers(LocalTime now, Effects& effects) {
+/// etcd keeps no minimum time, so the lease stands in for it.
+void Holder::ask_for_longer_lease(LocalTime now, Effects& effects) {
     Terms longer = terms();
     longer.longer_lease = wish_.at_least;
     session_ = Session(std::move(longer));

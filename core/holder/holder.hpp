@@ -50,7 +50,7 @@ private:
     void follow(LocalTime now, Effects& effects);
     void follow_failures(LocalTime now, Effects& effects);
     void on(const News& news, LocalTime now, Effects& effects);
-    void ask_older_servers(LocalTime now, Effects& effects);
+    void ask_for_longer_lease(LocalTime now, Effects& effects);
     void give_up(Setback setback, LocalTime now, Effects& effects);
     void close(Duration limit, bool after_at_least, LocalTime now, Effects& effects);
 

@@ -25,7 +25,7 @@ struct Terms {
     /// The session serves a single request. So it renews only that grant, which needs one shard.
     /// Its wait ends with its connection, so that a killed wrapper gets no lock for Wish::at_least.
     bool one_lock = false;
-    Duration longer_lease{};          ///< stands in for Wish::at_least at servers before 0.4.0
+    Duration longer_lease{};          ///< stands in for Wish::at_least at etcd
     Duration first_try = seconds(2);  ///< no server gets longer before the others have had a turn
     /// HOST:PORT of each given server. Unless this is empty, the client learns the members.
     std::vector<std::string> addresses{};

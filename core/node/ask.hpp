@@ -27,13 +27,13 @@ struct Ask {
         Await,
         Show,  ///< the lock `order.name`
         /// `limit` locks that begin with `order.name` and come after `after`. For a limit of zero,
-        /// the reply's token is the last applied index, or zero from a release before 0.4.0.
+        /// the reply's token is the last applied index.
         List,
         Position,  ///< the highest token so far
         Change,
         Join,  ///< adds a learner at `change.address`, with an id that the leader chooses
         Move,  ///< gives `change.server` a new address
-        // Release 0.2.0 takes the following for Position.
+        // The following travel in the extension of an ask.
         Revoke,  ///< the grant of `order.name` and `order.token`
         // These change nothing. They say whether the group would agree to a call for all groups.
         MayOpen,
@@ -50,9 +50,7 @@ struct Ask {
     raft::Change change{};
     std::string after{};
     std::uint32_t limit = 0;
-    /// A reply may have so many bytes of locks. Zero: the sender is of release 0.2.0, and can read
-    /// neither TooLarge nor LockView::Times.
-    std::uint64_t room = 0;
+    std::uint64_t room = 0;  ///< a reply may have so many bytes of locks
 
     /// For the renewal of a session: its caller stops using the locks that the reply lacks.
     bool takes_partial() const { return limit > 1; }
@@ -100,7 +98,6 @@ struct Reply {
         NoAddress,     ///< `member` has none, so a new member could not reach it
         TooLarge,      ///< the reply `needs` more room; with `session`, the lease was renewed
         NotYours,      ///< only for an order with an owner (ownership.hpp); nothing was done
-        OldLeader,     ///< never sent: the gateway has found that the leader cannot do this
     };
 
     std::uint64_t id = 0;

@@ -61,11 +61,6 @@ std::int64_t lease_max_ms(std::span<const Reply> replies, const server::Config& 
     return (longest.ns + million - 1) / million;
 }
 
-// A leader of version 0.2.0 names no lease.
-bool covers_leases(std::span<const Reply> replies) {
-    return std::ranges::all_of(replies, [](const Reply& reply) { return reply.ttl.ns > 0; });
-}
-
 Result<Backup> parse_backup(std::string_view text) {
     constexpr std::uint64_t year_ms = 366ULL * 86'400'000;
     JsonMembers members(text);

@@ -34,7 +34,6 @@ Duration longest_promise(const lock::Table& table, const server::Config& config)
 /// These two make a backup from the leaders' replies to Ask::Kind::Position. The server that took
 /// the call adds its own limit, because it decides which leases its callers may have.
 std::int64_t lease_max_ms(std::span<const Reply> replies, const server::Config& config);
-bool covers_leases(std::span<const Reply> replies);
 
 /// Accepts any bytes. An error continues "The file ...".
 Result<Backup> parse_backup(std::string_view text);

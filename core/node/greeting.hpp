@@ -26,8 +26,8 @@ struct Hello {
     std::uint64_t cluster = 0;
     std::uint32_t groups = 1;
     NodeId member;
-    std::string address;  ///< empty if the member does not know how others reach it
-    NodeId receiver{};    ///< zero makes it a greeting of version 1, which every release reads
+    std::string address;        ///< empty if the member does not know how others reach it
+    NodeId receiver{};          ///< zero if the sender has accepted the link; it then has version 1
     std::uint32_t version = 2;  ///< of the link; counts only with a receiver
     bool operator==(const Hello&) const = default;
 };

@@ -92,7 +92,6 @@ bool Links::on_frame(LinkId id, std::span<const std::byte> frame,
         greet(link, frame, now, effects);
         return false;
     }
-    if (link.stage == Stage::Unconfirmed && !open(link, now, effects)) return false;
     if (link.has_checksums() && checksum != checksum_of(frame)) {
         close(link, damaged_frame, effects);
         return false;
@@ -116,7 +115,8 @@ void Links::greet(Link& link, std::span<const std::byte> frame, LocalTime now,
     if (std::exchange(peer.announced, hello.address) != hello.address) peer.sought = true;
 
     if (link.dialed) return answer(link, hello.member, now, effects);
-    if (hello.receiver && hello.receiver != own_.member)
+    if (!hello.receiver) return close(link, "it runs a release before 0.3.0", effects);
+    if (hello.receiver != own_.member)
         return close(link,
                      fmt::format("member {} expects member {} at this address, but this is member "
                                  "{}; if member {} is gone, remove it",
@@ -124,8 +124,6 @@ void Links::greet(Link& link, std::span<const std::byte> frame, LocalTime now,
                                  hello.receiver.value),
                      effects);
     link.member = hello.member;
-    link.stage = Stage::Unconfirmed;
-    if (!hello.receiver) return;
     link.version = hello.version;
     open(link, now, effects);
 }
@@ -133,11 +131,9 @@ void Links::greet(Link& link, std::span<const std::byte> frame, LocalTime now,
 /// The member `found` has introduced itself on a link that this member has dialed.
 void Links::answer(Link& link, NodeId found, LocalTime now, LinkEffects& effects) {
     Hello hello = own_;
-    if (link.version > 1) hello.receiver = link.member;
+    hello.receiver = link.member;
     hello.version = link.version;
-    // A server of version 1 would give up its working link for any connection that greets it.
-    if (found == link.member || hello.receiver)
-        effects.sends.push_back({link.id, encode_hello(hello)});
+    effects.sends.push_back({link.id, encode_hello(hello)});
     if (found == link.member)
         open(link, now, effects);
     else
@@ -283,7 +279,6 @@ void Links::dial(NodeId member, Peer& peer, LocalTime now, LinkEffects& effects)
 
 /// Tells only of open links. So no address goes round after its member has left it.
 void Links::tell_addresses(Link& link, LinkEffects& effects) {
-    if (link.version < 2) return;
     Addresses addresses;
     for (const auto& [member, peer] : peers_)
         if (peer.open && member != link.member && !peer.announced.empty())

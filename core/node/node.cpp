@@ -6,7 +6,6 @@
 #include "core/node/call.hpp"
 #include "core/node/gateway.hpp"
 #include "core/node/leader_side.hpp"
-#include "core/node/releases.hpp"
 
 #include <algorithm>
 #include <deque>
@@ -39,6 +38,15 @@ CallId move_call(std::uint32_t group) {
     return CallId(UINT64_MAX - group);
 }
 
+// Members up to 0.10.0 ask whether each peer runs at least 0.4.0. Without this reply, they refuse
+// values, watches and minimum times during an upgrade.
+bool asks_for_release(const Ask& ask) {
+    return ask.id == 0 && !ask.term && ask.kind == Ask::Kind::Position;
+}
+Reply all_are_current() {
+    return {.session = SessionId(1), .token = FencingToken(4)};
+}
+
 }  // namespace
 
 struct Node::Parts {
@@ -63,7 +71,6 @@ struct Node::Parts {
     /// Call this after each step of a group's server.
     void collect(std::uint32_t number, Now now, Effects& effects);
     void check_address(std::uint32_t number, Now now);
-    void follow_members(Now now);
     void deliver(Letter&& letter, Now now, Effects& effects);
     /// Ends each step of the node. Passes letters on until none is left, and answers calls.
     [[gnu::always_inline]] void settle(Now now, Effects& effects) {
@@ -78,7 +85,6 @@ struct Node::Parts {
     std::vector<Letter> mail;  ///< to any member, including this one
     std::vector<Letter> sorting;
     Gateway gateway;
-    Releases releases{config, mail};
     std::deque<Group> group_storage;  ///< a group cannot move
     /// Every step looks up its group several times, which is slow in a deque.
     std::vector<std::reference_wrapper<Group>> groups;
@@ -95,10 +101,7 @@ void Node::Parts::collect(std::uint32_t number, Now now, Effects& effects) {
     for (raft::Persist& persist : group.effects.persist)
         effects.writes.emplace_back(number, std::move(persist));
     for (const events::Event& event : group.effects.events) {
-        if (std::holds_alternative<events::MembersChanged>(event)) {
-            group.address_checked = false;
-            follow_members(now);
-        }
+        if (std::holds_alternative<events::MembersChanged>(event)) group.address_checked = false;
         effects.reports.emplace_back(number, event);
     }
     if (gateway.is_watched(number)) gateway.on_events(number, group.effects.events, now.local);
@@ -110,15 +113,6 @@ void Node::Parts::collect(std::uint32_t number, Now now, Effects& effects) {
                     &group.server.table()},
                    now.local);
     if (!group.address_checked) check_address(number, now);
-}
-
-void Node::Parts::follow_members(Now now) {
-    if (!config.was_upgraded.has_value()) return;
-    std::set<NodeId> members;
-    for (const Group& group : groups)
-        for (const raft::Member& member : group.server.replica().members().members)
-            members.insert(member.id);
-    releases.follow(members, now.local);
 }
 
 void Node::Parts::check_address(std::uint32_t number, Now now) {
@@ -141,14 +135,12 @@ void Node::Parts::deliver(Letter&& letter, Now now, Effects& effects) {
                        collect(letter.group, now, effects);
                    },
                    [&](Ask& ask) {
-                       if (Releases::is_question(ask)) return releases.answer(letter.peer);
+                       if (asks_for_release(ask))
+                           return mail.push_back({letter.peer, 0, all_are_current()});
                        group.leader_side.on_ask(letter.peer, std::move(ask), now.local);
                        collect(letter.group, now, effects);
                    },
-                   [&](Reply& reply) {
-                       if (reply.id == 0) return releases.on_reply(letter.peer, reply);
-                       gateway.on_reply(std::move(reply), now.local);
-                   },
+                   [&](Reply& reply) { gateway.on_reply(std::move(reply), now.local); },
                    [&](Wake& wake) { gateway.on_wake(wake, now.local); },
                },
                letter.content);
@@ -218,7 +210,6 @@ Node::Node(Config config, std::vector<raft::Stored> stored, Prng prng, Now now, 
             own, number, std::move(stored[number]), Prng(prng.next()), start, parts_->mail));
         parts_->collect(number, now, effects);
     }
-    parts_->follow_members(now);
     tick(now, effects);
 }
 
@@ -239,8 +230,6 @@ void Node::on_request(CallId call, const Request& request, Now now, Effects& eff
                               own.members(), group.server.table()});
         }
         effects.answers.push_back({call, render_status(config(), groups, quiet_for(now.local))});
-    } else if (auto refused = parts_->releases.refuse(*intent, now.local)) {
-        effects.answers.push_back({call, *std::move(refused)});
     } else {
         parts_->gateway.begin(call, std::move(*intent), now.local);
         parts_->settle(now, effects);
@@ -267,7 +256,6 @@ void Node::on_link_reset(NodeId peer, Now now, Effects& effects) {
         group.server.step(server::LinkReset{peer}, now.local, group.effects);
         parts_->collect(number, now, effects);
     }
-    parts_->releases.on_link_reset(peer, now.local);
     parts_->gateway.on_link_reset(peer, now.local);
     parts_->settle(now, effects);
 }
@@ -287,14 +275,12 @@ void Node::tick(Now now, Effects& effects) {
         parts_->collect(number, now, effects);
     }
     if (parts_->hand_over_at <= now.local) parts_->hand_over(now, effects);
-    if (parts_->releases.wake_at() <= now.local) parts_->releases.tick(now.local);
     parts_->gateway.tick(now.local);
     parts_->settle(now, effects);
 }
 
 LocalTime Node::wake_at() const {
     LocalTime first = std::min(parts_->gateway.wake_at(), parts_->hand_over_at);
-    first = std::min(first, parts_->releases.wake_at());
     for (const Parts::Group& group : parts_->groups)
         first = std::min(first, group.server.wake_at());
     return first;
@@ -351,10 +337,6 @@ Duration Node::quiet_for(LocalTime now) const {
     for (const Parts::Group& group : parts_->groups)
         longest = std::max(longest, group.leader_side.quiet_time().left(now));
     return longest;
-}
-
-bool Node::is_upgraded() const {
-    return parts_->releases.is_upgraded();
 }
 
 std::uint64_t Node::key_of(CallId call) const {

@@ -230,8 +230,6 @@ void Gateway::on_revoke_reply(Call& call, Part& part, LocalTime now) {
     if (!call.checking) {
         // If the grant has ended meanwhile, the call has what it wants.
         if (reply.status == Status::Gone) reply.status = Status::Done;
-        if (reply.status == Status::Done && !intent.immediately && !reply.session)
-            reply.status = Status::OldLeader;
         call.acted = !part.unanswered.empty();
         part.done = true;
         return;
@@ -239,8 +237,8 @@ void Gateway::on_revoke_reply(Call& call, Part& part, LocalTime now) {
     const LockView lock = reply.locks.empty() ? LockView() : reply.locks.front();
     const bool held = lock.name == intent.name.text() && lock.token &&
                       (!intent.token || intent.token == lock.token);
-    if (!held || (!lock.times && !intent.immediately)) {
-        reply.status = held ? Status::OldLeader : Status::Gone;
+    if (!held) {
+        reply.status = Status::Gone;
         call.end = Ending::Kind::Answered;
         return;
     }
@@ -251,7 +249,6 @@ void Gateway::on_revoke_reply(Call& call, Part& part, LocalTime now) {
     part.ask.order.token = intent.token = lock.token;
 }
 
-/// A leader of release 0.2.0 agrees to everything.
 void Gateway::on_check_reply(Call& call, Part& part, LocalTime now) {
     const Reply& reply = part.last;
     forget_sendings(part);

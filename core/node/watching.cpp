@@ -12,9 +12,6 @@ void Gateway::on_watch_reply(Call& call, Part& part, LocalTime now) {
     next_ask(part, part.ask.kind, LocalTime::never());
     call.watches_from = LogIndex(part.last.token.value);
     leave_lane(call, now);
-    if (call.watches_from) return;
-    part.last.status = Reply::Status::OldLeader;
-    part.done = true;
 }
 
 void Gateway::on_events(std::uint32_t group, std::span<const events::Event> events, LocalTime now) {

@@ -38,7 +38,7 @@ void Replica::send_piece(const Leader& leader, Peer& peer, Step& s) {
 void Replica::continue_snapshot(Leader& leader, Peer& peer, const SnapshotReply& reply, Step& s) {
     if (peer.mode() != Peer::Mode::Snapshot || reply.incomplete != peer.sending().index) return;
     const Delivered* delivered = delivered_to(peer);
-    // The peer has not kept the pieces of an earlier term. Releases up to 0.3.0 never do.
+    // The peer has not kept the pieces of an earlier term.
     const bool starts_over = reply.bytes == 0 && delivered != nullptr && delivered->term < term();
     if (!starts_over && !peer.took_bytes(reply.incomplete, reply.bytes, s.now)) return;
     std::erase_if(delivered_, [&](const Delivered& old) { return old.peer == peer.id(); });

@@ -103,7 +103,6 @@ paths:
       requestBody: *acquireBody
       responses:
         <<: *acquireAnswers
-        "501": {$ref: "#/components/responses/NotUpgraded"}
 
   /locks/{resourceKey}/watch:
     parameters: [$ref: "#/components/parameters/resourceKey"]
@@ -127,7 +126,6 @@ paths:
               schema: {$ref: "#/components/schemas/Lock", required: [changed]}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/NoCertificate"}
-        "501": {$ref: "#/components/responses/NotUpgraded"}
         "503": {$ref: "#/components/responses/Unavailable"}
         4XX: {$ref: "#/components/responses/BadHttp"}
 
@@ -425,7 +423,6 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Refusal", required: [closed]}
-        "501": {$ref: "#/components/responses/NotUpgraded"}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/NoCertificate"}
         "403": {$ref: "#/components/responses/NotOwner"}
@@ -669,7 +666,6 @@ components:
     TooLarge: {description: The body has more than 4096 bytes., content: *refusal}
     Limit: {description: "There are too many locks, sessions or waiters.", content: *refusal}
     BadHttp: {description: "The request is malformed, too large or too slow, has an Origin header, or is for another cluster.", content: *refusal}
-    NotUpgraded: {description: "Nothing was done, because a member may be too old for this call.", content: *refusal}
     Unavailable:
       description: |
         Nothing was done. The server has no leader, is overloaded or is stopping, or the cluster

@@ -5,7 +5,7 @@ import time
 from pathlib import Path
 
 from lock_load import Broken, Load
-from real_cluster import Failure, Lockstepd, Server, call, wait_for
+from real_cluster import Failure, Lockstepd, Server, wait_for
 
 PATIENCE = 30  # seconds, for a restarted server to serve
 
@@ -51,20 +51,14 @@ def let_each_lead(cluster: Lockstepd, load: Load, control: OldControl) -> None:
         load.wait_for_grants(10)
 
 
-def try_new_features(cluster: Lockstepd, new: Path, upgraded: int, works: bool) -> None:
-    """At each server, values and watches are refused until the last upgrade. --at-least always works."""
+def try_values(cluster: Lockstepd, new: Path, upgraded: int) -> None:
+    """An old member refuses a value unless each peer answers its question for the release."""
     for server in cluster.servers:
-        name = f"feature-{upgraded}-{server.member}"
-        tries = [(["lock", "--value", "v", name, "--", "true"], works),
-                 (["lock", "--at-least", "10s", name, "--", "true"], True)]
-        for words, expected in tries if works else [*tries, (["watch", name], False)]:
-            done = subprocess.run([new / "lockstepctl", "--server", f"127.0.0.1:{server.port}", *words],
-                                  capture_output=True, text=True, timeout=120, check=False)
-            if (done.returncode == 0) != expected or not (expected or "0.4.0" in done.stderr):
-                raise Broken(f"with {upgraded} members upgraded, `lockstepctl {' '.join(words)}` exits with "
-                             f"{done.returncode} at member {server.member}: {done.stderr.strip()}")
-        if call(server.port, "GET", f"/locks/{name}")[1].get("held") is False:
-            raise Broken(f"with {upgraded} members upgraded, --at-least does not keep {name}")
+        done = subprocess.run([new / "lockstepctl", "--server", f"127.0.0.1:{server.port}", "--fixed-servers",
+                               "lock", "--value", "v", "valued", "--", "true"],
+                              capture_output=True, text=True, timeout=120, check=False)
+        if done.returncode != 0:
+            raise Broken(f"with {upgraded} members upgraded, member {server.member} refuses a value: {done.stderr}")
 
 
 def check_refusal_after_kill(server: Server, old: Path) -> None:
@@ -89,7 +83,6 @@ def roll_back(cluster: Lockstepd, load: Load, control: OldControl, old: Path, ne
 
 def upgrade_all(cluster: Lockstepd, load: Load, old: Path, new: Path, rest: int) -> None:
     control = OldControl(old / "lockstepctl", cluster)
-    old_has_them = call(cluster.servers[0].port, "GET", "/locks/any/watch?waitMs=0")[0] != 404
     old_has_tail = any(cluster.servers[0].data.glob("*.tail"))
     with control.hold(load.lease_ms) as wrapper:
         for done, server in enumerate(cluster.servers, 1):
@@ -98,7 +91,7 @@ def upgrade_all(cluster: Lockstepd, load: Load, old: Path, new: Path, rest: int)
             for other in cluster.servers[done:done + 1]:
                 restart(cluster, load, other, old / "lockstepd")
             let_each_lead(cluster, load, control)
-            try_new_features(cluster, new, done, old_has_them or done == len(cluster.servers))
+            try_values(cluster, new, done)
             time.sleep(rest)  # so that the drill outlasts a lease
             print(f"member {server.member} is upgraded, and each member has led", flush=True)
         if not old_has_tail:

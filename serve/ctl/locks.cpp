@@ -29,9 +29,7 @@ std::string time_left(const Json& body, const char* name = "remainingMs") {
     return harness::span_text(milliseconds(body.at(name).get<std::int64_t>() / 100 * 100));
 }
 
-/// A leader of release 0.2.0 names no times.
 std::string since_text(const Json& holder) {
-    if (!holder.contains("heldSince")) return "-";
     const auto since = holder.at("heldSince").get<std::string>();
     return fmt::format("{}since {}Z", holder.at("heldForIsExact") == true ? "" : "at least ",
                        harness::printable(since.substr(0, since.find('.'))));
@@ -100,10 +98,6 @@ void release_lock(const Options& options) {
                     {"immediately", options.immediately}};
     const Reply reply =
         service.attempt({"POST", path + "/revoke", json_text(body), "", seconds(25)}, "revoked");
-    if (reply.status == 404)
-        throw Failure(Exit::Refused, reply.server +
-                                         " runs an older release, which cannot take a "
-                                         "lock by force; upgrade all members first");
     if (reply.status == 504 || reply.problem == serve::HttpAnswer::Problem::Unknown)
         throw Failure(Exit::Unavailable,
                       fmt::format("{}: no clear answer came, and the lock may have been revoked; "

@@ -112,8 +112,8 @@ std::uint64_t entries_behind(const Json& member, const std::vector<std::uint64_t
     for (std::size_t i = 0; i < committed.size(); ++i) {
         const Json& group = member.at("view").at("groups").at(i);
         const auto applied = group.at("appliedIndex").get<std::uint64_t>();
-        // A follower whose disk hangs still applies entries. Release 0.2.0 names no storedIndex.
-        const std::uint64_t stored = group.value("storedIndex", applied);
+        // A follower whose disk hangs still applies entries.
+        const auto stored = group.at("storedIndex").get<std::uint64_t>();
         missing += committed[i] - std::min({committed[i], applied, stored});
     }
     return missing;

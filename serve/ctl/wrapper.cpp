@@ -193,7 +193,7 @@ private:
         holder_.on_job_end(serve::boot_time(), effects_);
     }
 
-    /// For etcd and servers before 0.4.0, leaves a process behind that gives the lock back when
+    /// For etcd, leaves a process behind that gives the lock back when
     /// --at-least is over. If it is killed, the lock stays taken until its lease ends, which is
     /// never earlier.
     void release_later() {

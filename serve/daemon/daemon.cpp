@@ -137,7 +137,6 @@ bool Daemon::turn(bool batch_done) {
         step([this](node::Now now) { node_->leave(now, effects_); });
     }
     carry_out();
-    mark_folder();
     news_.look_at(*node_, metrics_);
     if (left_ && !closing_ && (node_->has_left() || boot_time() >= stop_at_)) close_logs();
     if (!closing_) return true;
@@ -155,11 +154,6 @@ void Daemon::close_logs() {
         log->close();
         log->submit();
     }
-}
-
-void Daemon::mark_folder() {
-    if (const bool upgraded = node_->is_upgraded(); std::exchange(upgraded_, upgraded) != upgraded)
-        folder_.note_upgraded(upgraded);
 }
 
 // After SIGCONT, the wait ends without a look at the sockets. But renewals and heartbeats that have

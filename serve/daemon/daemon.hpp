@@ -66,7 +66,6 @@ private:
     void run_timers();
     void write_logs();
     void carry_out();
-    void mark_folder();
     void close_logs();
 
     DataFolder& folder_;
@@ -89,7 +88,6 @@ private:
     std::unique_ptr<Listener> listener_;
     LocalTime sweep_at_;
     LocalTime stop_at_ = LocalTime::never();
-    bool upgraded_ = settings_.node.was_upgraded.value_or(false);
     bool closing_ = false;
     Batch last_batch_;   ///< gives the folder its version after all logs are closed
     bool left_ = false;  ///< Node::leave was called

@@ -98,7 +98,6 @@ void run_server(const RunOptions& options) {
     settings.node.cluster = identity.cluster;
     settings.node.self = identity.member;
     settings.node.groups = identity.groups;
-    settings.node.was_upgraded = folder.was_upgraded();
     share_descriptors(settings);
     tune_heap();
 

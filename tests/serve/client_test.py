@@ -128,7 +128,6 @@ class Control(unittest.TestCase):
         job = start(cluster, LOCKSTEPCTL, "lock", "--client-id", "me", "--value", "10.0.0.1:80", "a", "--", "cat")
         self.assertRegex(plain.stdout.readline(), r"^held by me with token \d+: 10.0.0.1:80$")
         self.assertIn("value: 10.0.0.1:80", ctl(cluster[2].url, "locks").stdout)
-        until(lambda: all((server.data / "upgraded").exists() for server in cluster.servers))
         cluster[0].kill()
         cluster[1].kill()
         cluster[1].start()

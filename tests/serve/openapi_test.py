@@ -139,15 +139,7 @@ class Interface(unittest.TestCase):
         self.call(server, "campaign", 409, body)
         for name in ("watch", "showLock"):
             self.assertEqual(self.call(server, name, 200)["holder"]["value"], "v")
-        # As after an upgrade that one member has missed.
-        cluster.join()
-        server.stop()
-        (server.data / "upgraded").unlink()
-        server.start().settled("GET", "/locks/a/watch")
-        self.call(server, "campaign", 501, body)
-        self.call(server, "acquire", 409, self.lease | {"value": 42})  # as in earlier releases, it is ignored
-        self.assertIn("member 2", self.call(server, "watch", 501)["error"])
-        self.call(server, "closeSession", 501, {"clientId": "me"}, {"afterAtLeast": "true"})
+        self.call(server, "acquire", 409, self.lease | {"value": 42})  # this route ignores a value
 
     def members(self):
         cluster = Cluster(self)

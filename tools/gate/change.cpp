@@ -24,7 +24,6 @@ std::string list_of(std::vector<std::string> items, const char* separator, bool 
 constexpr const char* old_decisions = "the decisions of old clients";
 constexpr const char* old_connections =
     "the old version's connections, apart from greetings and addresses";
-constexpr const char* check_of_releases = "the check of each member's release";
 constexpr const char* owners = "the owners of grants";
 constexpr const char* old_restores = "restores by the old version";
 constexpr const char* native_protocol = "the protocol of the service raft";
@@ -35,7 +34,6 @@ constexpr std::pair<std::string_view, const char*> parts_of_files[] = {
     {"core/holder/", old_decisions},
     {"core/node/links.", old_connections},
     {"core/node/send_queue.", old_connections},
-    {"core/node/releases.", check_of_releases},
     {"core/node/ownership.", owners},
     {"core/node/backup.", old_restores},
     {"core/client/", native_protocol},
@@ -125,7 +123,6 @@ void add_compared(const Comparison& compared, std::vector<ResultLine>& lines) {
 std::vector<std::string> left_out_of_upgrades() {
     return {old_decisions,
             old_connections,
-            check_of_releases,
             owners,
             old_restores,
             native_protocol,

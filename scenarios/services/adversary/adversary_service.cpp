@@ -84,7 +84,6 @@ std::vector<world::KeyCondition> layer_conditions() {
         {"lease.hold_max", "the layer server", plays<Server>},
         {"service_settings.table_bytes", "the layer node", plays<Node>},
         {"service_settings.shards", "the layer node or client", plays<Node, Client>},
-        {"service_settings.asks_releases", "the layer node or client", plays<Node, Client>},
         {"service_settings.one_address", "the layer client", plays<Client>},
         {"service_settings.overloads", "the layer client", plays<Client>},
         {"service_settings.renewals_in_lease", "the layer client", plays<Client>}};
@@ -122,7 +121,6 @@ world::ServiceFace adversary_face() {
                      adversary::lowers_lease_max,
                      adversary::one_address,
                      adversary::overloads,
-                     adversary::asks_releases,
                      adversary::renewals_in_lease,
                      {scenario::moves_setting, scenario::drawn_moves,
                       "the moves to play, as in a repro", adversary::objection_to_moves}};

@@ -43,10 +43,6 @@ void Nodes::start(Host& host, std::vector<raft::Stored> logs) {
         config.server.text_bytes = table_bytes.in(stage.settings);
     config.call_timeout = config.change_timeout = stage.settings.election_max * 2;
     Program& program = programs_[host.id.value - 1];
-    // Until all members have answered, a new cluster refuses calls that the clients rely on.
-    if (asks_releases.in(stage.settings))
-        config.was_upgraded = layer.in(stage.settings) == scenario::Layer::Client ||
-                              (program.node && program.node->is_upgraded());
     program.node = std::make_unique<node::Node>(std::move(config), std::move(logs), prng_of(host),
                                                 node::Now{host.clock}, effects_);
     program.calls.clear();

@@ -29,11 +29,11 @@ std::string upgrade_response() {
 
 std::uint32_t offered_version(std::string_view response) {
     const std::size_t place = response.find(link_version_header);
-    if (place == std::string_view::npos) return 1;
+    if (place == std::string_view::npos) return 2;
     const std::string_view digits = response.substr(place + link_version_header.size());
-    std::uint32_t version = 1;
+    std::uint32_t version = 2;
     std::from_chars(std::to_address(digits.begin()), std::to_address(digits.end()), version);
-    return std::max(version, std::uint32_t{1});
+    return std::max(version, std::uint32_t{2});
 }
 
 Result<Piece> read_upgrade_response(std::string_view input) {

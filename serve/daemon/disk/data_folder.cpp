@@ -29,7 +29,6 @@ namespace fs = std::filesystem;
 constexpr const char* identity_name = "identity";
 constexpr const char* unfinished_identity = "identity.new";
 constexpr const char* next_identity = "identity.next";
-constexpr const char* upgraded_name = "upgraded";
 
 /// Creates the folder and its parents, and makes their names durable.
 void create_folders(const fs::path& path, mode_t mode) {
@@ -86,7 +85,7 @@ void refuse_data(const std::string& path, const std::string& why) {
         path, why));
 }
 
-// Version 0.2.0 locks only the folder. But over NFS, only a regular file's lock reaches other
+// A new folder has no file to lock. But over NFS, only a regular file's lock reaches other
 // machines.
 DataFolder::DataFolder(const std::string& path) : folder_(path, O_RDONLY | O_DIRECTORY) {
     if (!lock_exclusively(folder_, path)) throw_system_failure("cannot lock " + path);
@@ -171,17 +170,6 @@ void DataFolder::set_version(std::uint32_t version) {
     lock_file(next_identity, O_RDWR);
     folder_.rename(next_identity, identity_name);
     folder_.sync_names();
-}
-
-bool DataFolder::was_upgraded() const {
-    return folder_.has(upgraded_name);
-}
-
-void DataFolder::note_upgraded(bool upgraded) const {
-    if (upgraded)
-        folder_.open(upgraded_name, O_WRONLY | O_CREAT);
-    else if (was_upgraded())
-        folder_.remove(upgraded_name);
 }
 
 void DataFolder::check_exists() const {

@@ -29,9 +29,6 @@ public:
     raft::Identity identity() const;
     /// Stores one of the versions of identity_file.hpp.
     void set_version(std::uint32_t version);
-    /// These two keep node::Config::was_upgraded. If a crash loses it, the members are asked again.
-    bool was_upgraded() const;
-    void note_upgraded(bool upgraded) const;
     /// Throws if somebody has removed the folder: all later grants would be lost.
     void check_exists() const;
     const File& files() const { return folder_; }

@@ -881,8 +881,6 @@ class _Servers:
             self.trouble = ""
             self.strangers.forget()
             return _Answer(status == 200, body, attempt.sent, server)
-        if status == 404 and call.path.endswith(("/campaign", "/watch")):
-            reason = "values and watches need release 0.4.0 or later; upgrade all members first"
         trouble = self.trouble = f"{server.url}: {reason}"
         known = self._known()
         self.strangers.note(server, attempt.is_of_other_cluster, known, began)

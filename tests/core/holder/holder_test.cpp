@@ -151,7 +151,7 @@ TEST_CASE("holder: the servers keep at_least beside a short lease, but only afte
     CHECK(bench.holder.phase() == Phase::Done);
 }
 
-TEST_CASE("holder: at older servers, a long lease and a later release stand in for at_least") {
+TEST_CASE("holder: at etcd, a long lease and a later release stand in for at_least") {
     Bench bench({.at_least = seconds(300)});
     bench.answer(Verb::OpenSession, Kind::Yes);
     bench.answer(Verb::Acquire, Kind::Unsupported);

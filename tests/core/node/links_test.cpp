@@ -154,58 +154,16 @@ TEST_CASE("links: members that have moved find each other, with nothing to send"
     }
 }
 
-TEST_CASE("links: an old server that dials gets the old greeting, and no list of addresses") {
+TEST_CASE("links: whoever accepts greets in version 1, and refuses a dialer of that version") {
     LinkedMember one(1, "a:1", {});
-    const LinkId third = one.links.on_accepted("there", {}, one.effects);
-    one.hear(third, node::encode_hello({7, 1, NodeId(3), "c:1", NodeId(1)}).text());
-    one.effects.clear();
-
     const LinkId link = one.links.on_accepted("there", {}, one.effects);
     REQUIRE(one.effects.sends.size() == 1);
     CHECK(one.effects.sends[0].frame.text() ==
           std::string_view("\1\0\0\0\7\0\0\0\0\0\0\0\1\0\0\0\1\3a:1", 21));
-    one.effects.clear();
     CHECK_FALSE(one.hear(link, released_hello));
-    CHECK(one.links.connected() == 1);
-    CHECK(one.hear(link, "frame"));
-    CHECK(one.links.connected() == 2);
-    one.links.sweep({}, one.effects);
-    for (const auto& send : one.effects.sends) CHECK(send.frame.empty() == (send.link == link));
-}
-
-TEST_CASE("links: an old server that wanted another member does not replace its link") {
-    LinkedMember one(1, "a:1", {});
-    const LinkId working = one.links.on_accepted("there", {}, one.effects);
-    one.hear(working, released_hello);
-    one.hear(working, "");
-    const LinkId stray = one.links.on_accepted("there", {}, one.effects);
-    one.hear(stray, released_hello);
-    one.links.on_closed(stray, "closed", one.effects);
-    CHECK(one.links.has(working));
-    CHECK(one.effects.resets.empty());
-
-    const LinkId after_restart = one.links.on_accepted("there", {}, one.effects);
-    one.hear(after_restart, released_hello);
-    CHECK(one.hear(after_restart, "frame"));
-    CHECK_FALSE(one.links.has(working));
-    CHECK(one.effects.resets == std::vector{NodeId(2)});
-}
-
-TEST_CASE("links: an old server is greeted in its own version, and only if it was wanted") {
-    for (const std::uint32_t wanted : {2U, 3U}) {
-        LinkedMember one(1, "a:1", {{NodeId(wanted), "b:1"}});
-        one.links.queue(NodeId(wanted), node::blob_of("frame"));
-        one.links.flush({}, one.effects);
-        REQUIRE(one.effects.dials.size() == 1);
-        const LinkId link = one.effects.dials[0].link;
-        one.links.on_connected(link, 1);
-        one.hear(link, released_hello);
-        REQUIRE(one.effects.sends.size() == (wanted == 2 ? 1 : 0));
-        CHECK(one.links.has(link) == (wanted == 2));
-        for (const auto& send : one.effects.sends)
-            CHECK(send.frame.text() ==
-                  std::string_view("\1\0\0\0\7\0\0\0\0\0\0\0\1\0\0\0\1\3a:1", 21));
-    }
+    CHECK_FALSE(one.links.has(link));
+    REQUIRE(one.effects.notes.size() == 1);
+    CHECK(one.effects.notes[0].text.ends_with("it runs a release before 0.3.0"));
 }
 
 TEST_CASE("links: frames have checksums only if both ends know them, whoever dials") {

@@ -50,8 +50,7 @@ TEST_CASE(
     CHECK(backup.taken_at_us == nodes.now().unix_ms * 1'000);
     CHECK(quiet_after(backup) == seconds(2));
 
-    const std::array replies{node::Reply{.ttl = seconds(2)}, node::Reply()};  // the last of 0.2.0
-    backup.covers_leases = node::covers_leases(replies);
+    backup.covers_leases = false;  // as in a backup of 0.2.0
     CHECK(quiet_after(backup) == seconds(3'600));
     CHECK(quiet_after(backup, {seconds(1)}) == seconds(1));
     backup.lease_max = seconds(7'200);
