@@ -3,7 +3,7 @@
 // With a log, also replays its longest pause. The exit code is 1 if a row disagrees.
 
 #include "core/base/format.hpp"
-#include "tools/lease/known/comparison.hpp"
+#include "tests/lease/known/comparison.hpp"
 #include "tools/lease/logs/series/read.hpp"
 
 #include <algorithm>

@@ -83,7 +83,6 @@ const std::vector<Arrows>& arrows() {
         {"tools/lease/page", {"tools/lease/advice"}},
         {"tools/lease", {"tools/lease/page"}},
         {"tools/lease/scenario", {"tools/lease/page"}},
-        {"tools/lease/known", {"tools/lease"}},
         {"extras/history/server_events", {"harness"}},
         {"extras/history/read", {"harness/history_export"}},
         {"extras/history/check", {"extras/history/read"}},
@@ -125,8 +124,7 @@ const std::vector<Arrows>& arrows() {
         {"tools/repro/command",
          {"tools/cli", "tools/repro/shrink", "tools/repro/timeline", "harness/history_export"}},
         {"tools/gate/command", {"tools/repro/command", "tools/gate"}},
-        {"tools/lease/command",
-         {"tools/cli", "tools/lease/known", "tools/lease/scenario", "tools/repro/shrink"}},
+        {"tools/lease/command", {"tools/cli", "tools/lease/scenario", "tools/repro/shrink"}},
         {"extras/compare/command", {"tools/cli", "extras/compare"}},
         {"extras/history/command", {"tools/cli", "extras/history"}},
         {"extras/real/episodes/command", {"tools/gate/command", "extras/real/episodes"}},
@@ -164,7 +162,6 @@ const std::vector<Guest>& guests() {
         {"valgrind/", {"sim/fiber", "tests/bench/"}},
         {"cxxabi.h",
          {"tools/testing/common/promise_judge", "sim/fiber", "harness/explore/crash_place"}},
-        {"lockstep_state_machines.hpp", {"scenarios/services/"}},
         {"lockstep/", {"tests/manual/"}},
         {"link.h", {"harness/crash_trap"}},
         {"elf.h", {"harness/explore/program_hash"}},
@@ -187,10 +184,12 @@ const std::vector<Guest>& guests() {
           "tools/gate/changed_code",
           "tools/gate/comparison",
           "tools/lease/advice/report_json",
+          "tools/lease/advice/migrations",
           "extras/compare/compare_json",
           "extras/real/live/own/etcd",
           "extras/real/live/own/lockstepd",
           "extras/real/episodes/shard_reader",
+          "extras/real/episodes/migrations",
           "extras/real/wire/secrets",
           "support/input/json_wrappers",
           "tools/lease/logs/formats/format_prometheus_range",
@@ -262,7 +261,7 @@ const std::vector<Guest>& guests() {
           "extras/real/live/", "extras/real/engine/", "tools/cli/", "tools/repro/command/",
           "extras/compare/command/", "extras/history/command/", "tests/"}},
         {"fnmatch.h",
-         {"support/input/file", "tools/cli/output", "tools/repro/former_fingerprints"}},
+         {"support/input/file", "tools/cli/output", "tools/repro/migrations/fingerprints"}},
         {"netdb.h",
          {"tools/lease/command/probe", "extras/real/live/own/zookeeper", "tests/serve/"}},
         {"dlfcn.h", {"tests/serve/"}},
@@ -354,6 +353,7 @@ std::string room_of(std::string_view path) {
     // These two are part of harness, because they and it include each other: a run owns its meters
     // and checks, and they fill in the run's outcome.
     if (folder == "harness/meters" || folder == "harness/checks") return "harness";
+    if (folder == "tools/repro/migrations") return "tools/repro";
     // A service of one file would share the room with all others.
     if (folder == "scenarios/services") return "";
     if (folder.starts_with("scenarios/services/")) {

@@ -1,5 +1,5 @@
+#include "tests/lease/known/comparison.hpp"
 #include "tests/support/catch.hpp"
-#include "tools/lease/known/comparison.hpp"
 
 #include <algorithm>
 

@@ -52,9 +52,6 @@ struct LeaseArguments {
     std::string json;   ///< like `csv`
     std::string html;   ///< like `csv`
     std::string plots;  ///< folder for the page's plots
-    // Options of an earlier release, which the help does not show.
-    std::string fidelity = "lease";  ///< or "full"
-    bool compare = false;            ///< compares the model with known results instead
     // How to read the files: see data::ReadOptions.
     std::string format;
     std::string column;

@@ -17,7 +17,6 @@
 #include "tools/lease/command/lease_scenario.hpp"
 #include "tools/lease/command/lease_tables.hpp"
 #include "tools/lease/command/lease_unrenewed.hpp"
-#include "tools/lease/known/comparison.hpp"
 #include "tools/lease/model/account.hpp"
 #include "tools/lease/model/excerpts.hpp"
 #include "tools/lease/model/sweep.hpp"
@@ -46,18 +45,6 @@ void show_share(StatusLine& line, double done) {
                               std::string(width - filled, '.'), done * 100));
     else
         line.show(fmt::format("lease: {:.0f}%", done * 100));
-}
-
-ExitCode compare_with_known(const lease::SweepPlan& plan, const std::string& plots) {
-    const auto all = lease::all_comparisons(plan.world.pauses.series, plan.seed);
-    for (const lease::Comparison& one : all) {
-        fmt::print("{}", lease::comparison_text(one));
-        if (plots.empty() || one.name.empty()) continue;
-        if (const auto error = write_plot(plots, {one.name, one.title, lease::comparison_svg(one)}))
-            return bad_input(*error);
-    }
-    return std::ranges::all_of(all, &lease::Comparison::agrees) ? ExitCode::AsExpected
-                                                                : ExitCode::Inconclusive;
 }
 
 /// The questions that the user asks about a sweep. They are read before the simulation starts.
@@ -253,8 +240,6 @@ std::optional<Error> answer(lease::Sweep& sweep, Asked& asked) {
 }
 
 ExitCode advise(const LeaseArguments& arguments) {
-    if (arguments.compare && !(arguments.csv + arguments.json + arguments.html).empty())
-        return bad_input({"--compare excludes --csv, --json and --html; use --plots", {}});
     auto read = asked_of(arguments);
     if (!read) return bad_input(read.error());
     Asked& asked = read.value();
@@ -271,10 +256,6 @@ ExitCode advise(const LeaseArguments& arguments) {
     }
     if (const auto error = check_lease_files(arguments, files_read(arguments, plan)))
         return bad_input(*error);
-    if (arguments.compare) {
-        fmt::print(stderr, "{}", notes_text(unused_by_compare(arguments)));
-        return compare_with_known(plan, arguments.plots);
-    }
     bool interrupted = false;
     auto made = swept(arguments, plan, conclusions, interrupted);
     if (!made) return bad_input(made.error());

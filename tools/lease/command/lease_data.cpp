@@ -290,12 +290,11 @@ Result<LeaseSource> lease_source(const std::string& option, const std::string& t
     return made;
 }
 
-std::optional<Error> add_unanswered(lease::Conditions& world, lease::Source unanswered,
-                                    bool with_slow_answers) {
+std::optional<Error> add_unanswered(lease::Conditions& world, lease::Source unanswered) {
     std::string what = "unanswered pings";
     lease::Source slow;
     world.slowest_answer = lease::longest_of(world.round_trip);
-    if (with_slow_answers) slow.series = lease::take_slow_answers(world.round_trip.series);
+    slow.series = lease::take_slow_answers(world.round_trip.series);
     if (slow.from_series()) {
         what = unanswered.from_series() ? "unanswered pings and answers slower than 1 s"
                                         : "answers slower than 1 s";

@@ -117,10 +117,7 @@ Result<lease::Setting> base_setting(const LeaseArguments& arguments) {
     const lease::Preset* known = lease::preset(name);
     if (known == nullptr && !name.empty())
         return Error{fmt::format("--preset: no preset is called '{}'", name), "", 0, 0};
-    // The whole cluster is simulated with the embedded client.
-    lease::Setting base = known != nullptr                ? known->setting
-                          : arguments.fidelity == "lease" ? lease::own_client_defaults()
-                                                          : lease::Setting();
+    lease::Setting base = known != nullptr ? known->setting : lease::own_client_defaults();
     if (!arguments.release_on_cancel) return base;
     if (base.system != "kubernetes" || (!arguments.emit.empty() && arguments.emit != base.system))
         return Error{"--release-on-cancel is a setting of Kubernetes; add --preset kubernetes", "",
@@ -130,15 +127,11 @@ Result<lease::Setting> base_setting(const LeaseArguments& arguments) {
     return base;
 }
 
-bool searches_leases(const LeaseArguments& arguments) {
-    return arguments.lease.empty() && arguments.fidelity == "lease";
-}
-
 /// Sets the renewal and the deadline, as far as the user has not.
 void complete_choices(const LeaseArguments& arguments, lease::Choices& choices) {
     using Kind = lease::Choice::Kind;
     const lease::Setting& base = choices.base;
-    const bool searches = searches_leases(arguments);
+    const bool searches = arguments.lease.empty();
     choices.keeps_renewal = true;
     if (!base.system.empty() && !lease::is_of_own_clients(base))
         choices.rarest_renewal = std::min(choices.rarest_renewal, base.renew_every);
@@ -202,8 +195,7 @@ std::optional<Error> read_settings(const LeaseArguments& arguments, lease::Choic
     choices.drift = plan.world.drift;
     if (plan.now) keep_safety_of_now(*plan.now, choices);
     // Beside two other ranges, the lease of a preset stays as it is.
-    const bool has_own_lease =
-        !arguments.preset.empty() && (plan.axes.size() >= 2 || arguments.fidelity != "lease");
+    const bool has_own_lease = !arguments.preset.empty() && plan.axes.size() >= 2;
     const std::string lease =
         arguments.lease.empty() && !has_own_lease ? "2s..120s" : arguments.lease;
     auto read = lease::parse_choice("--lease", lease);
@@ -220,8 +212,8 @@ std::optional<Error> read_settings(const LeaseArguments& arguments, lease::Choic
         choices.deadline.kind == Kind::Less || (!arguments.deadline.empty() && plan.axes.empty());
     plan.is_list = !choices.lease.listed.empty();
     complete_choices(arguments, choices);
-    plan.searched = searches_leases(arguments) && choices.lease.is_range() && plan.axes.size() <= 2;
-    if (!arguments.without_defaults && arguments.fidelity == "lease")
+    plan.searched = arguments.lease.empty() && choices.lease.is_range() && plan.axes.size() <= 2;
+    if (!arguments.without_defaults)
         for (const lease::Preset& known : lease::presets())
             if (known.is_default) plan.marked.push_back(known.setting);
     return std::nullopt;
@@ -264,7 +256,7 @@ std::optional<Error> add_listed(const LeaseArguments& arguments, const lease::Ch
     search.axes.clear();
     search.marked.clear();
     lease::Choices open;
-    if (!arguments.compare && !read_settings(without_list, open, search) && search.searched) {
+    if (!read_settings(without_list, open, search) && search.searched) {
         open.points = 0;
         if (!add_searched(open, wants, search)) plan.unlisted = std::move(search.settings);
     }
@@ -326,8 +318,7 @@ std::optional<Error> read_lease_sources(const LeaseArguments& arguments, lease::
         Duration otherwise;
         lease::Source& source;
     };
-    const std::string deploys =
-        arguments.deploys.empty() && arguments.fidelity == "lease" ? "2/day" : arguments.deploys;
+    const std::string deploys = arguments.deploys.empty() ? "2/day" : arguments.deploys;
     const Wanted all[] = {
         {"--pauses", arguments.pauses, Measure::Pause, {}, world.pauses},
         {"--rtt", arguments.rtt, Measure::RoundTrip, {}, world.round_trip},
@@ -350,8 +341,7 @@ std::optional<Error> read_lease_sources(const LeaseArguments& arguments, lease::
             if (auto error = refuse_half_used(wanted.option, *part)) return error;
         if (wanted.measure == Measure::RoundTrip) unanswered = std::move(source.value().unanswered);
     }
-    if (auto error = add_unanswered(world, std::move(unanswered), arguments.fidelity == "lease"))
-        return error;
+    if (auto error = add_unanswered(world, std::move(unanswered))) return error;
     simulate_lengths(world.failovers, arguments.seed);
     return std::nullopt;
 }
@@ -398,8 +388,7 @@ Result<lease::SweepPlan> lease_plan(const LeaseArguments& arguments,
     }
     plan.seed = arguments.seed;
     plan.every_renewal = arguments.every_renewal;
-    if (arguments.fidelity == "full") plan.fidelity = lease::Fidelity::Full;
-    plan.spreads_excerpts = plan.fidelity == lease::Fidelity::Lease && !arguments.compare;
+    plan.spreads_excerpts = true;
     plan.may_shorten_span = arguments.span.empty();
     if (const auto error = plan.searched ? add_searched(choices, wants, plan)
                                          : add_listed(arguments, choices, wants, plan))
@@ -439,7 +428,6 @@ std::string lease_command(const LeaseArguments& arguments) {
         {"--drift", &LeaseArguments::drift},
         {"--span", &LeaseArguments::span},
         {"--budget", &LeaseArguments::budget},
-        {"--fidelity", &LeaseArguments::fidelity},
         {"--now", &LeaseArguments::now},
     };
     std::string text = harness::program_name() + " lease";

@@ -48,8 +48,7 @@ Result<LeaseSource> lease_source(const std::string& option, const std::string& t
                                  const LeaseArguments& arguments);
 
 /// Adds the outages that the log of round trips shows, unless the world already has longer ones.
-/// `with_slow_answers`: also those of take_slow_answers().
-std::optional<Error> add_unanswered(lease::Conditions& world, lease::Source unanswered,
-                                    bool with_slow_answers);
+/// Those of take_slow_answers() count, too.
+std::optional<Error> add_unanswered(lease::Conditions& world, lease::Source unanswered);
 
 }  // namespace lockstep::cli

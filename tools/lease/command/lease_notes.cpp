@@ -168,16 +168,4 @@ std::vector<std::string> unused_options(const LeaseArguments& arguments,
     return unused.take();
 }
 
-std::vector<std::string> unused_by_compare(const LeaseArguments& arguments) {
-    std::vector<std::string> options = arguments.given;
-    // --compare is hidden from the help, so CLI11 lists it under the name "".
-    for (const char* used : {"", "--compare", "--seed", "--plots"}) std::erase(options, used);
-    if (!arguments.pauses.empty() && !lease::looks_like_rate(arguments.pauses)) {
-        std::erase(options, "--pauses");
-        for (const std::string& used : arguments.given_for_reading) std::erase(options, used);
-    }
-    if (options.empty()) return {};
-    return {no_effect_text(options, "--compare takes only a log of pauses, --seed and --plots")};
-}
-
 }  // namespace lockstep::cli

@@ -13,7 +13,5 @@ namespace lockstep::cli {
 std::vector<std::string> unused_options(const LeaseArguments& arguments,
                                         const lease::SweepPlan& plan, const lease::Sweep& sweep,
                                         const lease::Conclusions& conclusions);
-/// The same for --compare, which runs its own sweeps.
-std::vector<std::string> unused_by_compare(const LeaseArguments& arguments);
 
 }  // namespace lockstep::cli

@@ -59,8 +59,6 @@ Table::Cell mark_of(const Row& row) {
         case lease::Role::Nearest:
             return {"<- nearest", Tone::Plain};
         case lease::Role::Chosen:
-        case lease::Role::Knee:
-            break;
     }
     return {fmt::format("<- {}", lease::role_name(*row.role)), Tone::Good};
 }

@@ -51,7 +51,7 @@ bool is_used_without_renewals(const LeaseArguments& arguments, const std::string
 
 /// Whoever gives these relies on a file, a target or an exit code that would not come.
 std::optional<Error> refuse_other_answers(const LeaseArguments& arguments) {
-    const std::array<std::pair<const char*, bool>, 10> others{
+    const std::array<std::pair<const char*, bool>, 9> others{
         {{"--csv", !arguments.csv.empty()},
          {"--json", !arguments.json.empty()},
          {"--html", !arguments.html.empty()},
@@ -60,8 +60,7 @@ std::optional<Error> refuse_other_answers(const LeaseArguments& arguments) {
          {"--want", !arguments.wants.empty()},
          {"--observed", !arguments.observed.empty()},
          {"--from", !arguments.from.empty()},
-         {"--shard", !arguments.shard.empty()},
-         {"--compare", arguments.compare}}};
+         {"--shard", !arguments.shard.empty()}}};
     for (const auto& [option, is_given] : others)
         if (is_given)
             return error_of(

@@ -128,7 +128,6 @@ public:
         add_world();
         add_reading();
         reading_group_ = group_;
-        add_former_options();
         add_settings();
         add_simulation();
         add_questions();
@@ -233,13 +232,6 @@ private:
         grouped(command_.add_flag(
             "--without-defaults", arguments_.without_defaults,
             "Skips the comparison with the usual leases of etcd, Kubernetes and others"));
-    }
-
-    void add_former_options() {
-        group_ = "";  // the help does not show this group
-        text("--fidelity", arguments_.fidelity, "", "lease|full")
-            ->check(CLI::IsMember({"lease", "full"}).description(""));
-        grouped(command_.add_flag("--compare", arguments_.compare));
     }
 
     void add_simulation() {

@@ -1,6 +1,6 @@
 #include "core/base/format.hpp"
 #include "core/base/prng.hpp"
-#include "tools/lease/known/support.hpp"
+#include "tests/lease/known/support.hpp"
 #include "tools/lease/model/failovers.hpp"
 #include "tools/lease/model/full.hpp"
 #include "tools/lease/model/model.hpp"

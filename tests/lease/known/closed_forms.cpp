@@ -1,7 +1,7 @@
 #include "core/base/format.hpp"
 #include "core/base/prng.hpp"
 #include "support/text/text.hpp"
-#include "tools/lease/known/support.hpp"
+#include "tests/lease/known/support.hpp"
 #include "tools/lease/model/figures.hpp"
 #include "tools/lease/model/model.hpp"
 #include "tools/lease/model/statistics.hpp"

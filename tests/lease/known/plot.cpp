@@ -1,5 +1,5 @@
 #include "core/base/format.hpp"
-#include "tools/lease/known/comparison.hpp"
+#include "tests/lease/known/comparison.hpp"
 #include "tools/lease/page/plot_frame.hpp"
 
 namespace lockstep::lease {

@@ -2,7 +2,7 @@
 #include "core/base/prng.hpp"
 #include "core/wire/messages.hpp"
 #include "scenarios/world/payloads.hpp"
-#include "tools/lease/known/support.hpp"
+#include "tests/lease/known/support.hpp"
 #include "tools/lease/model/figures.hpp"
 #include "tools/lease/model/model.hpp"
 #include "tools/lease/model/statistics.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "tools/lease/known/comparison.hpp"
+#include "tests/lease/known/comparison.hpp"
 #include "tools/lease/model/statistics.hpp"
 #include "tools/lease/model/sweep.hpp"
 
