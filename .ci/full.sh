@@ -4,7 +4,6 @@
 
 full_stages='slow-tests  the slow cases, the pages with slow examples, and the tests of live, the sandbox and the kit
 new-seeds   script/test with new seeds for the property tests, the drawn scenarios and the small worlds
-old-tests   the tests of the clients, verify() and explore() of the last two releases, with this code
 runtimes    the tests that need Kubernetes, Erlang and .NET; none may be skipped
 servers     lockstep live with real servers and libraries, and the model of etcd beside real servers
 drills      faults against real servers of lockstepd
@@ -17,6 +16,7 @@ promises    the property tests alone catch the planted bugs that break a promise
 verdicts    a second judge finds no wrong pass in drawn scenarios, with and without planted bugs
 growth      the work of a call does not grow with the table
 packages    the archive, the Debian packages and FetchContent
+examples    the examples of today and of the last release, installed and through FetchContent
 compilers   ten seeds give the same runs with -O2, and with clang and libc++
 leases      each build and each split into shards gives the same advice
 plain       cmake, make and ctest alone, with the oldest CMake
@@ -49,17 +49,6 @@ stage_slow_tests() {
 
 stage_new_seeds() {
     LOCKSTEP_PROPERTY_SEED=$turn script/test || fail "LOCKSTEP_ALL_CASES=1 LOCKSTEP_PROPERTY_SEED=$turn script/test"
-}
-
-stage_old_tests() {
-    indented tests/released/old_tests.py || fail "tests/released/old_tests.py"
-    # No old test covers these programs, which worked with 0.5.0 and not with 0.6.0.
-    script/test tests_testing.calls || fail "script/test tests_testing.calls"
-    local row
-    for row in a_restored_cluster_takes_all_addresses the_program_waits_for_its_child_at_the_exit \
-        the_program_exits_and_leaves_a_grandchild_at_work; do
-        LOCKSTEP_TROUBLE=$row script/test tests_serve.troubles || fail "the row $row of tests/serve/troubles_test.py"
-    done
 }
 
 stage_runtimes() {
@@ -166,6 +155,12 @@ stage_packages() {
     OTHER_GXX=$PWD/build/tools/newest-gxx/bin/g++ tests/released/ways-in || fail "tests/released/ways-in"
 }
 
+stage_examples() {
+    script/bootstrap --libraft
+    script/build dev lockstep lockstepd lockstepctl
+    indented tests/released/examples || fail "tests/released/examples"
+}
+
 # The builds differ in compiler, standard library and optimisation. Each build changes several of
 # these at once, so that a few builds cover all of them.
 stage_compilers() {
@@ -199,7 +194,7 @@ stage_leases() {
     cmp "$out/lease-release.json" "$out/lease-merged.json" || fail "the report of the parts differs from that of the whole"
     examples/lease/run "$out/lease.html" >"$out/lease-example.txt" || fail "examples/lease/run"
     grep -A1 '^Now ' "$out/lease-example.txt" || fail "examples/lease/run does not judge the current setting"
-    build/release/lockstep lease --compare >"$out/lease-compare.txt" || fail "the model disagrees with what is known"
+    build/release/bench/bench_lease_model >"$out/lease-compare.txt" || fail "the model disagrees with what is known"
     echo "ci:   compared with what is known: $(grep -c ' agrees' "$out/lease-compare.txt") rows agree"
 }
 

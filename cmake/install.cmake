@@ -108,7 +108,7 @@ install(CODE "
 
 configure_package_config_file(cmake/lockstepConfig.cmake.in lockstepConfig.cmake
   INSTALL_DESTINATION ${LOCKSTEP_PACKAGE})
-# A program that asks for an earlier version keeps working (docs/install.md).
+# A program that follows the manual of an earlier version keeps working (docs/install.md).
 write_basic_package_version_file(lockstepConfigVersion.cmake COMPATIBILITY AnyNewerVersion)
 install(FILES
   ${PROJECT_BINARY_DIR}/lockstepConfig.cmake

@@ -1,23 +1,20 @@
 cmake_policy(VERSION 3.22)
 
-# lockstep_write_forwarders(SOURCES FOLDER): writes a forwarding header into FOLDER for each header
-# of cmake/headers.txt that has moved. Sets `forwarders` to their paths, and `needed` to the listed
-# headers that are in SOURCES.
+# lockstep_write_forwarders(SOURCES FOLDER): writes a forwarding header into FOLDER for each short
+# name in cmake/headers.txt. Sets `forwarders` to these names, and `needed` to the listed headers in
+# SOURCES.
 function(lockstep_write_forwarders sources folder)
   file(STRINGS "${sources}/cmake/headers.txt" lines REGEX "^[a-z]")
   set(forwarders "")
   set(needed "")
   foreach(line IN LISTS lines)
-    string(REPLACE " " ";" replacements "${line}")
-    list(POP_FRONT replacements header)
-    if(NOT replacements)
-      list(APPEND needed ${header})
-      continue()
+    string(REPLACE " " ";" words "${line}")
+    list(POP_BACK words header)
+    list(APPEND needed ${header})
+    if(words)
+      list(APPEND forwarders ${words})
+      file(CONFIGURE OUTPUT "${folder}/${words}" CONTENT "#pragma once\n\n#include \"${header}\"\n" @ONLY)
     endif()
-    list(APPEND forwarders ${header})
-    list(APPEND needed ${replacements})
-    list(JOIN replacements "\"\n#include \"" includes)
-    file(CONFIGURE OUTPUT "${folder}/${header}" CONTENT "#pragma once\n\n#include \"${includes}\"\n" @ONLY)
   endforeach()
   set(forwarders ${forwarders} PARENT_SCOPE)
   set(needed ${needed} PARENT_SCOPE)
@@ -28,10 +25,8 @@ endfunction()
 function(lockstep_install_headers sources scratch destination)
   cmake_path(ABSOLUTE_PATH destination BASE_DIRECTORY "${CMAKE_INSTALL_PREFIX}")
   lockstep_write_forwarders("${sources}" "${scratch}")
-  foreach(header IN LISTS forwarders)
-    cmake_path(GET header PARENT_PATH folder)
-    file(INSTALL "${scratch}/${header}" DESTINATION "${destination}/${folder}")
-  endforeach()
+  list(TRANSFORM forwarders PREPEND "${scratch}/")
+  file(INSTALL ${forwarders} DESTINATION "${destination}")
 
   set(done "")
   while(needed)

@@ -1,8 +1,5 @@
 lockstep_library(plain_text NO_PRECOMPILED FILES text/lengths.cpp text/text.cpp text/utf8.cpp
   LINKS lockstep::assertions)
-# Quick builds link every object of `text` into each program. StatusLine has its own library,
-# because programs that copied the command line of 0.1.0 define a class of the same name.
-lockstep_library(status_line COLD FILES text/status_line.cpp LINKS lockstep::base)
 lockstep_library(text NO_PRECOMPILED FOLDERS text LINKS lockstep::base lockstep::plain_text)
 lockstep_library(plot COLD FOLDERS text/plot LINKS lockstep::text)
 lockstep_library(posix COLD FOLDERS posix LINKS lockstep::base)

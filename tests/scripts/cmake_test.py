@@ -7,6 +7,20 @@ import unittest
 from scratch import BUILD, ROOT, Scratch
 
 HEAD = "cmake_minimum_required(VERSION 3.22)\nproject(mine CXX)\n"
+PUBLIC_HEADERS = {"testing.hpp", "catch2.hpp", "rapidcheck.hpp", "locks.hpp", "client.hpp", "lockstep.hpp",
+                  "raft_kit.hpp", "core/server/server.hpp", "core/client/client.hpp"}
+PUBLIC_TARGETS = {"verify", "testing", "cli", "lock_client", "raft_kit", "server", "client", "core"}
+# With all that the public ones need. Users can come to rely on whatever is installed.
+MOST_HEADERS = 124
+MOST_TARGETS = 59
+
+
+def reachable(first, next_of):
+    found, todo = set(), set(first)
+    while todo:
+        found |= todo
+        todo = {other for one in todo for other in next_of(one)} - found
+    return found
 
 
 def without(*packages):
@@ -92,11 +106,20 @@ class Installed(Project):
             self.assertEqual((self.folder / "prefix/bin" / program).exists(), (BUILD / program).exists())
         headers = self.folder / "prefix/include/lockstep"
         installed = {str(path.relative_to(headers)) for path in headers.rglob("*.hpp")}
-        listed = (ROOT / "tests/released/aa7eb62/headers.txt").read_text()
-        released = {name.removeprefix("lockstep/") for name in listed.split()}
-        self.assertEqual(released - installed, set())
-        included = {name for path in installed for name in re.findall('#include "(.*)"', (headers / path).read_text())}
-        self.assertEqual({name for name in installed - released - included if "/" in name}, set())
+        needed = reachable(PUBLIC_HEADERS, lambda path: re.findall('#include "(.*)"', (headers / path).read_text()))
+        self.assertEqual(installed, needed)
+        self.assertLessEqual(len(installed), MOST_HEADERS)
+
+    def test_it_has_only_the_targets_that_users_need(self):
+        text = next((self.folder / "prefix").rglob("lockstepTargets.cmake")).read_text()
+        installed = dict(re.findall(r"add_library\(lockstep::(\w+) (.*?)(?=# Create imported|# Load info)", text, re.S))
+        optional = set() if (BUILD / "lockstepd").exists() else {"lock_client"} - set(installed)
+        needed = reachable(PUBLIC_TARGETS - optional, lambda name: re.findall(r"lockstep::(\w+)", installed[name]))
+        self.assertEqual(set(installed), needed)
+        self.assertLessEqual(len(installed), MOST_TARGETS)
+        self.mine("find_package(lockstep REQUIRED)\n"
+                  "get_target_property(place lockstep::program LOCATION)", "core")
+        self.configure(0, ".", self.prefix)
 
     def test_a_target_demands_only_its_own_libraries(self):
         self.configure(0, ".", self.prefix, *without("CURL", "OpenSSL"))

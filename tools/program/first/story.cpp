@@ -1,6 +1,5 @@
-// Runs one scenario of the catalogue and tells what happened, like `lockstep run`. Shows how to use
-// Lockstep as a library. script/run builds this program first, because it needs only a part of the
-// code.
+// Runs one scenario of the catalogue and tells what happened, like `lockstep run`. script/run
+// builds this program first, because it needs only a part of the code.
 #include "tools/repro/story/story.hpp"
 
 #include "core/base/format.hpp"
