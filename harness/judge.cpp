@@ -93,16 +93,7 @@ Judgement judge(const Demands& demands, const Outcome& outcome) {
         auto& list = demands.expects(report.id) ? judgement.as_intended : judgement.unexpected;
         list.push_back(report.id);
     }
-    judgement.as_foretold = judgement.as_intended;
     return judgement;
-}
-
-std::string nothing_at_risk(const Demands& demands, bool faults_fired, bool hold_lost) {
-    if (!faults_fired || hold_lost || !demands.required_marks.empty()) return "";
-    return "no client lost a lock, so this result says little about the lock. Make the fault "
-           "longer than the lease (lease.ttl), make clients hold the lock for longer "
-           "(workload.hold), or aim the fault at the client that holds the lock (aim = "
-           "\"holder\")";
 }
 
 std::string failure_name(PropertyId id) {
@@ -125,10 +116,6 @@ std::string failure_name(PropertyId id, const Outcome& outcome) {
 
 bool ran_job_twice(const Outcome& outcome) {
     return kind_of_failure(PropertyId::Fence2, outcome) == call_applied_twice;
-}
-
-std::string reproduced_text(const std::vector<PropertyId>& violated) {
-    return reproduced_text(violated, Outcome());
 }
 
 std::string reproduced_text(const std::vector<PropertyId>& violated, const Outcome& outcome) {

@@ -39,17 +39,11 @@ Result<Demands> demands_of(const scenario::Scenario& scenario, std::uint64_t see
 struct Judgement {
     bool ended_badly = false;  ///< the run got stuck, crashed or was stopped early
     std::vector<properties::PropertyId> unexpected;
-    std::vector<properties::PropertyId> as_intended;       ///< violated as the scenario intends
-    std::vector<properties::PropertyId> as_foretold = {};  ///< its name in release d62095c
+    std::vector<properties::PropertyId> as_intended;  ///< violated as the scenario intends
 
     bool as_expected() const { return !ended_badly && unexpected.empty(); }
 };
 Judgement judge(const Demands& demands, const Outcome& outcome);
-
-/// Returns a warning for a run without failures in which faults fired, but no client lost a lock.
-/// Such a run says little about the lock. Returns "" if the scenario requires marks, because the
-/// marks then say what must happen. For programs of release 157646f; `warning_of` knows more.
-std::string nothing_at_risk(const Demands& demands, bool faults_fired, bool hold_lost);
 
 /// Returns a noun for a violation of the property: "lost update", "violation of LOCK-1".
 std::string failure_name(properties::PropertyId id);
@@ -61,7 +55,6 @@ std::string failure_name(properties::PropertyId id, const Outcome& outcome);
 /// false if an update was lost.
 bool ran_job_twice(const Outcome& outcome);
 /// "lost update reproduced, as this scenario intends"
-std::string reproduced_text(const std::vector<properties::PropertyId>& violated);
 std::string reproduced_text(const std::vector<properties::PropertyId>& violated,
                             const Outcome& outcome);
 
@@ -73,8 +66,6 @@ enum class ExitCode : int {
     Undecided = 3,  ///< interrupted, or no result for some seeds
     /// Inconclusive: digests differ, a mark was not reached, a fault never fired, ...
     Inconclusive = 4,
-    GaveUp = Undecided,           ///< its name in release d62095c
-    Untrustworthy = Inconclusive  ///< its name in release d62095c
 };
 
 }  // namespace lockstep::harness

@@ -71,8 +71,6 @@ public:
     void set_closing(SessionId session);
 
     void encode(Writer& out) const;
-    /// Accepts any bytes. Returns false unless they are what encode() writes for some callers.
-    bool decode(Reader& in);
     /// Reads one caller, whose session must be above `last`, and returns that session. Returns zero
     /// if it is invalid. If `in` fails, nothing has changed.
     SessionId decode_one(Reader& in, SessionId last);

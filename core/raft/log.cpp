@@ -94,11 +94,6 @@ void Log::truncate(LogIndex from, LogIndex commit) {
     last_ = from.prev();
 }
 
-void Log::compact(Snapshot snapshot) {
-    const LogIndex index = snapshot.index;
-    compact(std::move(snapshot), index);
-}
-
 void Log::compact(Snapshot snapshot, LogIndex tail_after) {
     LOCKSTEP_ASSERT(has(snapshot.index, snapshot.term), "index={}/{} base={} last={}",
                     snapshot.index.value, snapshot.term.value, base_index().value,

@@ -44,15 +44,12 @@ public:
     LogIndex last_at_or_below(LogIndex index, Term term) const;
     /// True if a log that ends with (index, term) is at least as up to date as this one (§3.6.1).
     bool is_up_to_date(LogIndex index, Term term) const;
-    /// For programs of release d62095c.
-    bool not_ahead_of(LogIndex index, Term term) const { return is_up_to_date(index, term); }
 
     void append(Entry entry);
     /// Removes the entries from index `from` on. None of them may be committed.
     void truncate(LogIndex from, LogIndex commit);
     /// Replaces the log up to `snapshot.index` by the snapshot. The log must cover that index.
-    void compact(Snapshot snapshot);
-    /// The same, but keeps the entries after `tail_after` in memory, as far as it still has them.
+    /// Keeps the entries after `tail_after` in memory, as far as it still has them.
     void compact(Snapshot snapshot, LogIndex tail_after);
     /// Replaces everything by the snapshot.
     void reset(Snapshot snapshot);

@@ -20,11 +20,6 @@ namespace lockstep::wire {
 template <class M, class Message>
 concept Is = std::same_as<std::remove_const_t<M>, Message>;
 
-/// Visitors that were written for release 157646f do not know this type of field.
-void later_field(auto& f, const char* name, auto& blob) {
-    if constexpr (requires { f(name, blob); }) f(name, blob);
-}
-
 void fields(Is<Open> auto& m, auto&& f) {
     f("nonce", m.nonce);
     f("sending", m.sending);
@@ -44,14 +39,14 @@ void fields(Is<Acquire> auto& m, auto&& f) {
     f("mark", m.mark);
     f("lock", m.lock);
     f("try_only", m.try_only);
-    later_field(f, "name", m.name);
+    f("name", m.name);
 }
 void fields(Is<Cancel> auto& m, auto&& f) {
     f("session", m.session);
     f("seq", m.seq);
     f("mark", m.mark);
     f("lock", m.lock);
-    later_field(f, "name", m.name);
+    f("name", m.name);
 }
 void fields(Is<Release> auto& m, auto&& f) {
     f("session", m.session);
@@ -59,7 +54,7 @@ void fields(Is<Release> auto& m, auto&& f) {
     f("mark", m.mark);
     f("lock", m.lock);
     f("token", m.token);
-    later_field(f, "name", m.name);
+    f("name", m.name);
 }
 void fields(Is<NotLeader> auto& m, auto&& f) {
     f("leader", m.leader);
@@ -67,7 +62,7 @@ void fields(Is<NotLeader> auto& m, auto&& f) {
     f("session", m.session);
     f("seq", m.seq);
     f("outcome_unknown", m.outcome_unknown);
-    later_field(f, "roster", m.roster);
+    f("roster", m.roster);
 }
 void fields(Is<OpenReply> auto& m, auto&& f) {
     f("nonce", m.nonce);
@@ -76,7 +71,7 @@ void fields(Is<OpenReply> auto& m, auto&& f) {
     f("session", m.session);
     f("ttl", m.ttl);
     f("hold_max", m.hold_max);
-    later_field(f, "roster", m.roster);
+    f("roster", m.roster);
 }
 void fields(Is<HeldGrant> auto& m, auto&& f) {
     f("lock", m.lock);
@@ -89,7 +84,7 @@ void fields(Is<KeepAliveReply> auto& m, auto&& f) {
     f("status", m.status);
     f("grants", m.grants);
     f("waits", m.waits);
-    later_field(f, "roster", m.roster);
+    f("roster", m.roster);
 }
 void fields(Is<RequestReply> auto& m, auto&& f) {
     f("operation", m.operation);

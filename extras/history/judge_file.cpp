@@ -24,7 +24,7 @@ void apply_doubt(const UnitDoubt& doubt, HistoryReport& report) {
             continue;
         finding = {};
         finding.id = id;
-        finding.not_exercised_because = finding.idle_because = reason;
+        finding.not_exercised_because = reason;
     }
     if (!report.any(State::Violated)) report.inconclusive = reason;
 }
@@ -61,7 +61,6 @@ Result<HistoryReport> judge_files(const std::vector<HistoryFile>& files, const G
             files.front().name};
     HistoryReport out;
     for (const HistoryFile& file : files) out.files.push_back(file.name);
-    out.file = out.files.front();
     out.terms = terms.value();
     out.findings = checker.finish();
     out.warnings = checker.warnings();

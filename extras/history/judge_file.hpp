@@ -32,7 +32,6 @@ struct HistoryReport {
     std::vector<Warning> warnings = {};
     /// Why the history shows nothing about the lock. Empty if it does.
     std::string inconclusive = {};
-    std::string file = {};  ///< the first of `files`, for programs of release d62095c
 
     const Finding& of(PropertyId id) const { return findings[static_cast<std::size_t>(id)]; }
     bool any(State state) const;

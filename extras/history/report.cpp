@@ -190,10 +190,8 @@ std::string finding_json(const HistoryReport& report, const Finding& finding) {
     for (const Evidence& note : finding.notes)
         notes += (notes.empty() ? "" : ",") + evidence_json(report, note);
     if (!notes.empty()) out.raw("readings", "[" + notes + "]");
-    if (!finding.not_exercised_because.empty()) {
+    if (!finding.not_exercised_because.empty())
         out.text("not_exercised_because", finding.not_exercised_because);
-        out.text("idle_because", finding.not_exercised_because);  // its key in release d62095c
-    }
     return out.str();
 }
 

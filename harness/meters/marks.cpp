@@ -158,13 +158,6 @@ bool run_reached(const Outcome& outcome, Mark mark) {
     });
 }
 
-bool shows_lost_hold(std::string_view mark) {
-    constexpr std::array<Mark, 6> marks{
-        Mark::DeadlinePassedWhileHolding, Mark::ExpiredWhileBelieved, Mark::ToldOfLoss,
-        Mark::GrantedAfterExpiry,         Mark::HolderCrashed,        Mark::HoldEnded};
-    return std::ranges::any_of(marks, [mark](Mark shows) { return to_string(shows) == mark; });
-}
-
 std::optional<Mark> mark_of(std::string_view name) {
     const auto text = std::ranges::find(texts, name, &Text::name);
     if (text == texts.end()) return std::nullopt;

@@ -125,16 +125,10 @@ inline constexpr std::size_t mark_count = static_cast<std::size_t>(Mark::GrantAt
 /// explanation.
 std::string_view to_string(Mark mark);
 std::string_view meaning(Mark mark);
-/// Returns true if the mark shows that a client lost a lock without releasing it.
-bool shows_lost_hold(std::string_view mark);
 struct Outcome;
 bool run_reached(const Outcome& outcome, Mark mark);
 /// Returns the mark with that name, or std::nullopt.
 std::optional<Mark> mark_of(std::string_view name);
-/// For programs of release d62095c.
-inline bool is_mark(std::string_view name) {
-    return mark_of(name).has_value();
-}
 
 /// Counts how often a run reached each mark. Uses only the run's events.
 class Marks final : public world::Observer {

@@ -344,10 +344,6 @@ std::string warning_of(const Tally& tally, bool has_users_settings) {
                                                  tally.failed() > 0 || tally.intended_runs() > 0));
 }
 
-std::string batch_text(const Batch& batch, const Printing& how) {
-    return batch_text(batch, how, "");
-}
-
 std::string batch_text(const Batch& batch, const Printing& how, const std::string& subject) {
     std::string out = scenario_table(batch, how, how.verbose);
     if (how.verbose)

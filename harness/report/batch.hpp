@@ -78,16 +78,7 @@ ExitCode exit_code(const Batch& batch);
 
 /// Describes what the batch covered, then the failures with the commands that reproduce them. If
 /// verbose, adds tables of all scenarios, faults, marks and properties.
-std::string batch_text(const Batch& batch, const Printing& how);
-/// Also names what was tested; see subject_text().
-std::string batch_text(const Batch& batch, const Printing& how, const std::string& subject);
-/// For programs of release d62095c.
-template <std::same_as<Paint> P>
-std::string batch_text(const Batch& batch, const P& paint) {
-    return batch_text(batch, Printing{paint, 0, true});
-}
-inline std::string batch_text(const Batch& batch, const Paint& paint, std::size_t width) {
-    return batch_text(batch, Printing{paint, width, true});
-}
+/// `subject` names what was tested; see subject_text().
+std::string batch_text(const Batch& batch, const Printing& how, const std::string& subject = "");
 
 }  // namespace lockstep::harness

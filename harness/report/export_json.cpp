@@ -90,7 +90,6 @@ Json property_json(PropertyId id, const PropertyTally& tally, std::uint64_t inte
             {"excused", tally.excused},
             {"excused_by", std::move(excused)},
             {"not_exercised", tally.not_exercised},
-            {"idle", tally.not_exercised},  // the same, for programs of release d62095c
             {"judged", tally.judged},
             {"checks", tally.checks},
             {"violations", tally.violations}};

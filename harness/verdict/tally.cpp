@@ -31,7 +31,6 @@ PropertyTally& PropertyTally::operator+=(const PropertyTally& other) {
     violated += other.violated;
     excused += other.excused;
     not_exercised += other.not_exercised;
-    idle = not_exercised;
     judged += other.judged;
     shown += other.shown;
     checks += other.checks;

@@ -28,7 +28,6 @@ struct PropertyTally {
     std::uint64_t violations = 0;  ///< in all runs; a run can have several
     /// Excused runs by the broken assumption or the name of the excuse: "clock-rate(server)".
     std::map<std::string, std::uint64_t> excused_by;
-    std::uint64_t idle = 0;       ///< `not_exercised` under its name in release d62095c
     std::uint64_t shown = 0;      ///< runs for which shows_promise() is true
     std::string first_kind = {};  ///< Violation::kind in the first run that violated it
     std::optional<properties::ExcuseId> not_judged = {};  ///< in the first run with such a reason
@@ -143,7 +142,6 @@ public:
     /// would inflate the total.
     Duration simulated() const { return simulated_; }
     std::uint64_t intended_runs() const { return intended_runs_; }
-    std::uint64_t foretold_runs() const { return intended_runs_; }  ///< its name in release d62095c
     /// Returns a hash over the digests of all runs, in the order in which they were added.
     std::uint64_t digest() const { return digest_; }
     std::uint64_t marks_required() const;

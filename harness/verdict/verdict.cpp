@@ -213,15 +213,6 @@ std::string warning_of(const Outcome& outcome, const Demands& demands) {
                                                  std::ranges::any_of(outcome.reports, violated)));
 }
 
-std::string verdict_text(const Outcome& outcome, const Demands& demands, const Printing& how) {
-    return verdict_text(outcome, demands, how, "");
-}
-
-std::string verdict_text(const Outcome& outcome, const Demands& demands, const Printing& how,
-                         const std::string& subject) {
-    return verdict_text(outcome, demands, how, subject, true);
-}
-
 std::string verdict_text(const Outcome& outcome, const Demands& demands, const Printing& how,
                          const std::string& subject, bool with_figures) {
     std::string out;

@@ -28,21 +28,9 @@ std::string warning_of(const Outcome& outcome, const Demands& demands);
 
 /// Describes the result of one run: violations with their evidence, and what the run missed. If
 /// verbose, adds marks, faults, roles, counts, and the properties that were not exercised.
-std::string verdict_text(const Outcome& outcome, const Demands& demands, const Printing& how);
-/// Also names what was tested; see subject_text().
+/// `subject` names what was tested; see subject_text(). Without figures, leaves out the counts of
+/// grants and the waits, unless it is verbose.
 std::string verdict_text(const Outcome& outcome, const Demands& demands, const Printing& how,
-                         const std::string& subject);
-/// Without figures, leaves out the counts of grants and the waits, unless it is verbose.
-std::string verdict_text(const Outcome& outcome, const Demands& demands, const Printing& how,
-                         const std::string& subject, bool with_figures);
-/// For programs of release d62095c. The template keeps a call with `{}` unambiguous.
-template <std::same_as<Paint> P>
-std::string verdict_text(const Outcome& outcome, const Demands& demands, const P& paint) {
-    return verdict_text(outcome, demands, Printing{paint, 0, true});
-}
-inline std::string verdict_text(const Outcome& outcome, const Demands& demands, const Paint& paint,
-                                std::size_t width) {
-    return verdict_text(outcome, demands, Printing{paint, width, true});
-}
+                         const std::string& subject = "", bool with_figures = true);
 
 }  // namespace lockstep::harness

@@ -34,8 +34,6 @@ private:
 class Ledger {
 public:
     Ledger();
-    /// For programs of release d62095c.
-    explicit Ledger(const Setup&) : Ledger() {}
 
     /// Counts one check: the property compared something that could have been wrong.
     void checked(PropertyId id) { ++entries_[index(id)].checks; }
@@ -49,18 +47,8 @@ public:
     /// The same for a promise that holds even if the disks of servers lose or damage data.
     void object_despite_disks(PropertyId id, const char* kind, const Stamp& stamp,
                               const std::function<std::string()>& evidence);
-    /// For programs of version 0.5.0 and before.
-    void object_despite_disks(PropertyId id, const char* kind, const Stamp& stamp,
-                              std::string evidence) {
-        object_despite_disks(id, kind, stamp, [&evidence] { return evidence; });
-    }
     /// True if the property was violated, with or without an excuse.
     bool objected(PropertyId id) const { return entries_[index(id)].violations > 0; }
-    /// For programs of version 0.1.0. Without a kind, the fingerprint depends on the sentence.
-    template <class Evidence>
-    void object(PropertyId id, const Stamp& stamp, Evidence&& evidence) {
-        object(id, "", stamp, std::forward<Evidence>(evidence));
-    }
     /// The checks of this property prove nothing in this run. Its verdict is "not exercised",
     /// unless it was violated.
     void forgo(PropertyId id) { entries_[index(id)].forgone = true; }

@@ -118,9 +118,8 @@ struct Stamp {
 enum class Verdict : std::uint8_t {
     Held,
     Violated,
-    Excused,              ///< violated, but only within the span of an excuse
-    NotExercised,         ///< the run gave the property nothing to check
-    Idle = NotExercised,  ///< its name in release d62095c
+    Excused,       ///< violated, but only within the span of an excuse
+    NotExercised,  ///< the run gave the property nothing to check
 };
 
 enum class ExcuseId : std::uint8_t;  // properties/facts/excuses.hpp

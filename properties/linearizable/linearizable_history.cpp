@@ -113,16 +113,6 @@ void History::refused(CallId id, sim::SimTime now) {
     judge_->refuse({judge_->lock_index(call->lock), call->session, call->called, now.ns});
 }
 
-void History::cancelled(CallId id, sim::SimTime now) {
-    judge_->advance(now.ns);
-    const auto call = judge_->outcome(id, Judge::Call::Kind::Acquire);
-    if (!call) return;
-    const Maybe maybe{judge_->slot_of(call->session), call->called, now.ns, true, 1};
-    const std::uint32_t lock = judge_->lock_index(call->lock);
-    for (Schedule& schedule : judge_->schedules) schedule.add_maybe(lock, maybe);
-    judge_->changed.push_back(lock);
-}
-
 void History::turned_away(CallId id, sim::SimTime now) {
     judge_->advance(now.ns);
     judge_->outcome(id, Judge::Call::Kind::Acquire);
@@ -132,7 +122,7 @@ void History::acquire_unknown(CallId id, bool given_back, sim::SimTime now) {
     judge_->advance(now.ns);
     const auto call = judge_->outcome(id, Judge::Call::Kind::Acquire);
     if (!call) return;
-    const Maybe maybe{judge_->slot_of(call->session), call->called, never, given_back, 1};
+    const Maybe maybe{judge_->slot_of(call->session), call->called, given_back, 1};
     const std::uint32_t lock = judge_->lock_index(call->lock);
     for (Schedule& schedule : judge_->schedules) schedule.add_maybe(lock, maybe);
 }
@@ -310,8 +300,8 @@ bool Schedule::covers(const Schedule& other) const {
         }
         if (a != none || b != none) return false;
         const auto same = [](const Maybe& x, const Maybe& y) {
-            return x.session == y.session && x.called == y.called && x.latest == y.latest &&
-                   x.given_back == y.given_back && x.times >= y.times;
+            return x.session == y.session && x.called == y.called && x.given_back == y.given_back &&
+                   x.times >= y.times;
         };
         auto at = mine.maybes.begin();
         for (const Maybe& maybe : its.maybes) {

@@ -36,7 +36,6 @@ struct EvidenceNames {
     std::function<bool(LockId)> has_tokens;
     std::function<std::string(sim::SimTime)> time;  ///< "1.250000 s"
 };
-using Names = EvidenceNames;  ///< its name in release d62095c
 
 /// Why the history has no sequential explanation.
 struct Objection {
@@ -111,8 +110,6 @@ public:
     void granted(CallId call, FencingToken token, sim::SimTime now);
     /// The acquire was refused, because somebody held the lock.
     void refused(CallId call, sim::SimTime now);
-    /// The acquire holds nothing now. During the call, it may have held the lock and released it.
-    void cancelled(CallId call, sim::SimTime now);
     /// The service rejected the request without looking at the lock.
     void turned_away(CallId call, sim::SimTime now);
     /// The outcome will never be known. `given_back`: if the lock was granted, somebody may have

@@ -296,14 +296,14 @@ Schedule::HoldId Schedule::started_by(std::uint32_t lock, std::int64_t at) const
 bool Schedule::may_explain(const Maybe& maybe, const Refusal& refusal) const {
     // After the acquire, a lock delay of any length may follow.
     const std::int64_t until = rules_.lock_delay ? always : refusal.called;
-    return maybe.called <= refusal.answered && maybe.latest >= until &&
+    return maybe.called <= refusal.answered &&
            sessions_[maybe.session].latest >= std::max(maybe.called, until);
 }
 
 bool Schedule::hinders(std::int64_t until) const {
     for (const Lock& lock : locks_)
         for (const Maybe& maybe : lock.maybes)
-            if (maybe.latest < until || sessions_[maybe.session].latest < until) return true;
+            if (sessions_[maybe.session].latest < until) return true;
     return false;
 }
 
@@ -333,8 +333,7 @@ bool Schedule::place(std::uint32_t index, std::size_t which, HoldId before,
     hold.lock = index;
     hold.session = maybe.session;
     hold.called = maybe.called;
-    hold.start_latest = std::min(maybe.latest, refusal.answered);
-    hold.end_latest = maybe.latest;
+    hold.start_latest = refusal.answered;
     hold.given_back = maybe.given_back;
     if (--maybe.times == 0) {
         uncount(maybe);

@@ -189,11 +189,10 @@ void Schedule::add_maybe(std::uint32_t index, const Maybe& maybe) {
     // A client whose acquires often time out must not fill the memory. Beyond a few, similar
     // acquires are counted as repetitions of an older acquire. This may explain more, but never
     // less.
-    if (maybe.given_back && maybe.latest == never) {
+    if (maybe.given_back) {
         std::size_t alike = 0;
         for (Maybe& other : maybes)
-            if (other.session == maybe.session && other.given_back && other.latest == never &&
-                ++alike == maybes_kept) {
+            if (other.session == maybe.session && other.given_back && ++alike == maybes_kept) {
                 ++other.times;
                 return;
             }

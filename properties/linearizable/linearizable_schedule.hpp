@@ -45,9 +45,8 @@ struct Interval {
 struct Maybe {
     std::uint32_t session = 0;
     std::int64_t called = 0;
-    std::int64_t latest = never;  ///< when it was over at the latest, if it happened
-    bool given_back = false;      ///< the lock may have been released at any time
-    std::uint32_t times = 1;      ///< how many similar acquires are kept as this one
+    bool given_back = false;  ///< the lock may have been released at any time
+    std::uint32_t times = 1;  ///< how many similar acquires are kept as this one
 };
 
 /// One way in which the calls of unknown outcome may have happened, and the earliest times that it
@@ -274,7 +273,7 @@ public:
             return;
         const std::int64_t before = over_by(lock, horizon);
         std::erase_if(lock.maybes, [&](const Maybe& maybe) {
-            if (maybe.latest >= before && sessions_[maybe.session].latest >= before) return false;
+            if (sessions_[maybe.session].latest >= before) return false;
             uncount(maybe);
             emptied(maybe.session);
             return true;

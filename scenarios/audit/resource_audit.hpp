@@ -43,8 +43,4 @@ private:
     std::uint64_t durable_ = 0;
 };
 
-/// Audits a resource of its own with random requests, whose tokens and keys come in any order.
-/// Only tests call this; no run does.
-void play_resource(Prng& luck);
-
 }  // namespace lockstep::audit

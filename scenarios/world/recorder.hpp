@@ -114,12 +114,7 @@ public:
         if (keeps_notes_)
             keep_note(kind, process, fmt::format(format, std::forward<Args>(args)...));
     }
-    /// For programs of release d62095c.
     bool keeps_notes() const { return keeps_notes_; }
-    template <std::same_as<std::string> Text>
-    void note(sim::ProcessId process, const Text& text) {
-        note(process, "{}", text);
-    }
 
     /// Counts one check. Like notes, checks and objections do not change the run.
     void checked(Judge judge) { ++findings_[static_cast<std::size_t>(judge)].checks; }

@@ -95,17 +95,14 @@ private:
     }
     void acquire(Lock& held, std::uint32_t lock, std::uint64_t session) {
         if (held.holder != 0) {
-            // What is cancelled holds the lock until its answer at the latest.
-            LinCall& holder = history_.calls[held.call];
-            if (holder.outcome == Outcome::Cancelled)
-                holder.answered = std::max(holder.answered, now_);
             add(lock, session, Outcome::Refused);
             return;
         }
         if (ended_[session]) return;
         static constexpr std::array<Outcome, 8> outcomes{
-            Outcome::Granted, Outcome::Granted,   Outcome::Granted,          Outcome::Granted,
-            Outcome::Unknown, Outcome::Cancelled, Outcome::UnknownGivenBack, Outcome::Granted};
+            Outcome::Granted,          Outcome::Granted, Outcome::Granted,
+            Outcome::Granted,          Outcome::Unknown, Outcome::UnknownGivenBack,
+            Outcome::UnknownGivenBack, Outcome::Granted};
         LinCall& call = add(lock, session, outcomes[static_cast<std::size_t>(draw_.below(8))]);
         tokens_[lock] += 1 + static_cast<std::uint64_t>(draw_.below(2));
         if (call.outcome == Outcome::Granted) call.token = tokens_[lock];
@@ -143,7 +140,7 @@ void distort(LinHistory& history, const std::vector<std::uint8_t>& bytes) {
             if (call.token > 1) call.token -= 1;
             break;
         case 1:
-            if (call.outcome == Outcome::Refused) call.outcome = Outcome::Cancelled;
+            if (call.outcome == Outcome::Refused) call.outcome = Outcome::UnknownGivenBack;
             if (call.outcome == Outcome::Granted) call.outcome = Outcome::Refused;
             break;
         case 2:

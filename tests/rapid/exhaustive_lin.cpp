@@ -54,14 +54,7 @@ private:
                 return false;
         for (std::uint32_t s = 0; s < history_.sessions.size(); ++s)
             if (!(state.ended >> s & 1) && history_.sessions[s].over != INT64_MAX) return false;
-        for (const Lock& lock : state.locks)
-            if (lock.holder >= 0 && call(lock.holder).outcome == Outcome::Cancelled) return false;
         return true;
-    }
-
-    /// An acquire that is said to hold nothing by its answer has ended by then.
-    bool may_free(const Lock& lock, std::int64_t now) const {
-        return call(lock.holder).outcome != Outcome::Cancelled || now <= call(lock.holder).answered;
     }
 
     /// A release follows the answer that gave its token, be it of the same instant.
@@ -95,7 +88,6 @@ private:
             case Outcome::Refused:
                 if (lock.holder < 0 && !(history_.rules.lock_delay && lock.delay)) return false;
                 break;
-            case Outcome::Cancelled:
             case Outcome::Unknown:
             case Outcome::UnknownGivenBack:
                 if (lock.holder >= 0 || !alive) return false;
@@ -127,7 +119,6 @@ private:
         state.ended |= 1U << s;
         for (Lock& lock : state.locks) {
             if (lock.holder < 0 || call(lock.holder).session != s + 1) continue;
-            if (!may_free(lock, state.now)) return false;
             lock.holder = -1;
             lock.delay = true;
         }
@@ -138,13 +129,11 @@ private:
     bool end_alone(State state, std::uint32_t l) {
         Lock& lock = state.locks[l];
         const Outcome outcome = call(lock.holder).outcome;
-        const bool given_back =
-            outcome == Outcome::Cancelled || outcome == Outcome::UnknownGivenBack;
+        const bool given_back = outcome == Outcome::UnknownGivenBack;
         if (!given_back) {
             if (history_.rules.hold_least.ns == 0) return false;
             state.now = std::max(state.now, lock.since + history_.rules.hold_least.ns);
         }
-        if (!may_free(lock, state.now)) return false;
         lock.holder = -1;
         lock.delay = true;
         return step(state);
@@ -228,9 +217,6 @@ lin::History tell(const LinHistory& history, std::uint64_t turn) {
             case Outcome::Refused:
                 told.refused(id, at);
                 break;
-            case Outcome::Cancelled:
-                told.cancelled(id, at);
-                break;
             case Outcome::Unknown:
                 told.acquire_unknown(id, false, at);
                 break;
@@ -256,9 +242,9 @@ lin::History tell(const LinHistory& history, std::uint64_t turn) {
 }
 
 std::ostream& operator<<(std::ostream& out, const LinHistory& history) {
-    static constexpr std::array<const char*, 9> names{"granted",  "refused",     "cancelled",
-                                                      "unknown",  "given back?", "released",
-                                                      "not held", "given up",    "released?"};
+    static constexpr std::array<const char*, 8> names{"granted",     "refused",  "unknown",
+                                                      "given back?", "released", "not held",
+                                                      "given up",    "released?"};
     out << "delay " << history.rules.lock_delay << " hold " << history.rules.hold_least.ns << '\n';
     for (const LinCall& c : history.calls)
         out << "  [" << c.called << ", " << c.answered << "] lock " << c.lock << " session "

@@ -14,7 +14,6 @@ struct LinCall {
     enum class Outcome : std::uint8_t {
         Granted,
         Refused,
-        Cancelled,
         Unknown,
         UnknownGivenBack,
         Released,
@@ -30,7 +29,7 @@ struct LinCall {
 
     bool is_release() const { return outcome >= Outcome::Released; }
     bool is_maybe() const {
-        return outcome >= Outcome::Cancelled && outcome <= Outcome::UnknownGivenBack;
+        return outcome >= Outcome::Unknown && outcome <= Outcome::UnknownGivenBack;
     }
 };
 

@@ -1,6 +1,5 @@
 #include "core/base/assert.hpp"
 #include "scenarios/audit/name_audit.hpp"
-#include "scenarios/audit/resource_audit.hpp"
 #include "scenarios/audit/table_audit.hpp"
 #include "tests/rapid/commands.hpp"
 #include "tests/rapid/damaged_snapshot.hpp"
@@ -84,13 +83,6 @@ void play_commands(Luck& luck) {
 
 TEST_CASE("lock: a table with tiny limits follows its model, and refuses damaged snapshots") {
     check_with_luck(600, play_commands);
-}
-
-TEST_CASE("store: each kind of resource follows its model, whatever the order of tokens and keys") {
-    check_with_luck(500, [](Luck& luck) {
-        Prng prng(luck.next());
-        audit::play_resource(prng);
-    });
 }
 
 }  // namespace lockstep::test::small_table

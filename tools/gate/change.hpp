@@ -25,7 +25,6 @@ struct Upgrades {
     std::uint64_t rolled_back = 0;
     std::uint64_t left_mixed = 0;
     bool out_of_time = false;
-    std::string impossible = {};  ///< always empty; for programs of release 0.9.0
     /// The base has the same core/. Then the runs have one version, and the three counters stay
     /// zero.
     bool has_same_core = false;

@@ -166,15 +166,6 @@ Result<std::vector<RegressionFile>> load_regressions(const std::string& director
     return files;
 }
 
-std::vector<GateRegression> replay_regressions(const std::vector<RegressionFile>& files) {
-    return replay_regressions(files, true);
-}
-
-std::vector<GateRegression> replay_regressions(const std::vector<RegressionFile>& files,
-                                               bool searches) {
-    return replay_regressions(files, searches, {});
-}
-
 std::vector<GateRegression> replay_regressions(
     const std::vector<RegressionFile>& files, bool searches,
     const std::function<void(const RegressionFile&)>& before_search) {

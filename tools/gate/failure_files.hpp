@@ -20,16 +20,12 @@ struct RegressionFile {
 /// Loads the repros in a folder, ordered by name. Fails at the first file that is not a repro.
 Result<std::vector<RegressionFile>> load_regressions(const std::string& directory);
 /// Replays the repros. Each one runs in a process of its own, so that a crash affects no other run.
-std::vector<GateRegression> replay_regressions(const std::vector<RegressionFile>& files);
-/// Without `searches`, it tries no other seeds and timings.
-std::vector<GateRegression> replay_regressions(const std::vector<RegressionFile>& files,
-                                               bool searches);
-/// Replays saved failing runs. After a code change, a saved seed may produce a different run. If
-/// `searches` is set, other seeds and timings are then tried as well. That search takes seconds, so
-/// `before_search` is called first.
+/// After a code change, a saved seed may produce a different run. If `searches` is set, other seeds
+/// and timings are then tried as well. That search takes seconds, so `before_search` is called
+/// first.
 std::vector<GateRegression> replay_regressions(
-    const std::vector<RegressionFile>& files, bool searches,
-    const std::function<void(const RegressionFile&)>& before_search);
+    const std::vector<RegressionFile>& files, bool searches = true,
+    const std::function<void(const RegressionFile&)>& before_search = {});
 
 struct ReproOptions {
     std::string directory;

@@ -162,11 +162,6 @@ std::optional<Reason> reason_of(const std::vector<Fingerprint>& found,
     return reason;
 }
 
-void find_reasons(const GatePlan& plan, const std::vector<KnownFailure>& known,
-                  GateReport& report) {
-    find_reasons(plan, known, report, {});
-}
-
 void find_reasons(const GatePlan& plan, const std::vector<KnownFailure>& known, GateReport& report,
                   const GateProgress& on_progress) {
     Reasons reasons(plan, known, report);

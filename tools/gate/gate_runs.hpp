@@ -83,8 +83,7 @@ std::optional<Reason> reason_of(const std::vector<Fingerprint>& found,
 /// (Tally::failures_kept), or all with GatePlan::causes_decide. After SIGINT or SIGTERM, leaves out
 /// the runs that were not examined. Looks for causes only in what `report.elapsed` has left of the
 /// budget.
-void find_reasons(const GatePlan& plan, const std::vector<KnownFailure>& known, GateReport& report);
 void find_reasons(const GatePlan& plan, const std::vector<KnownFailure>& known, GateReport& report,
-                  const GateProgress& on_progress);
+                  const GateProgress& on_progress = {});
 
 }  // namespace lockstep::harness

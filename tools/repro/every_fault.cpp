@@ -175,10 +175,6 @@ Explanation explain_with_faults(const scenario::Scenario& scenario, const Outcom
     return told;
 }
 
-Explanation last_steps_of_repro(const Outcome& outcome, const scenario::Resolved& settings) {
-    return last_steps_of_repro(outcome, settings, true);
-}
-
 Explanation last_steps_of_repro(const Outcome& outcome, const scenario::Resolved& settings,
                                 bool is_minimal) {
     return with_every_fault(last_steps(outcome, settings), outcome, settings, is_minimal);

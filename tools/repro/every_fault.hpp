@@ -20,7 +20,6 @@ Explanation explain_with_faults(const scenario::Scenario& scenario, const Outcom
                                 const properties::Violation& violation,
                                 const std::function<bool()>& stop = nullptr);
 /// Like last_steps(), for a repro.
-Explanation last_steps_of_repro(const Outcome& outcome, const scenario::Resolved& settings);
 Explanation last_steps_of_repro(const Outcome& outcome, const scenario::Resolved& settings,
                                 bool is_minimal);
 

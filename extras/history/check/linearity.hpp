@@ -35,8 +35,6 @@ public:
     void lost(const OpenCall& said);
     void finish(std::int64_t now, std::uint64_t line);
     std::string not_exercised_because() const;
-    /// For programs of release d62095c.
-    std::string idle_because() const { return not_exercised_because(); }
 
 private:
     using SessionId = lockstep::SessionId;

@@ -31,8 +31,6 @@ public:
     Got read_row(std::string_view row, Record& record);
 
     const Problem& problem() const { return problem_; }
-    /// The line on which the refused map began.
-    std::uint64_t problem_line() const { return maps_.line(); }
 
     /// False if the operations have no :time. Only `read_map` and `read_row` accept that, and set
     /// each time to zero.

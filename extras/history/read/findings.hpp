@@ -39,7 +39,6 @@ struct Finding {
     std::uint64_t more_notes = 0;
     std::string not_exercised_because;
     bool beyond_histories = false;  ///< no history can exercise this property
-    std::string idle_because = {};  ///< `not_exercised_because` as release d62095c named it
 };
 
 /// Something that the user should know, and that changes no verdict.
@@ -83,12 +82,7 @@ public:
     }
     const std::vector<Warning>& warnings() const { return warnings_; }
     void not_exercised_because(PropertyId id, std::string reason) {
-        at(id).idle_because = reason;
         at(id).not_exercised_because = std::move(reason);
-    }
-    /// For programs of release d62095c.
-    void idle_because(PropertyId id, std::string reason) {
-        not_exercised_because(id, std::move(reason));
     }
 
     /// Returns the findings in the order of PropertyId, with their states.

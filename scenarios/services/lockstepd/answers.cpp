@@ -176,11 +176,6 @@ Answer parse_answer(simdjson::dom::parser& parser, Verb verb, int status, std::s
 
 }  // namespace
 
-Answer read_answer(Verb verb, int status, std::string_view body) {
-    simdjson::dom::parser parser;
-    return parse_answer(parser, verb, status, body);
-}
-
 struct AnswerCache::Parser {
     simdjson::dom::parser json;
 };

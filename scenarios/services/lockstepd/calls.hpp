@@ -135,16 +135,14 @@ struct Answer {
     bool failed() const { return status == 0 || status >= 500; }
 };
 
-Answer read_answer(Verb verb, int status, std::string_view body);
-
-/// Remembers recent results of read_answer. The audit and the caller read the same body, and most
+/// Reads answers, and remembers recent ones. The audit and the caller read the same body, and most
 /// refusals and releases have a body that came before.
 class AnswerCache {
 public:
     AnswerCache();
     ~AnswerCache();
 
-    /// Returns what read_answer would. The result is valid until the next call.
+    /// The result is valid until the next call.
     const Answer& read(Verb verb, int status, std::string_view body);
 
 private:

@@ -30,18 +30,6 @@ public:
     Teller(const Sweep& sweep, const Conclusions& conclusions)
         : sweep_(sweep), conclusions_(conclusions) {}
 
-    /// Describes only this setting.
-    void tell_one(std::size_t i) {
-        const Figures& f = result(i).figures;
-        line(fmt::format("{}: {}; crash takeover p99 {}, graceful {}.",
-                         setting_text(result(i).setting), losses_text(f), seconds_text(f.crash_p99),
-                         seconds_text(f.release_p99)),
-             Kind::Headline);
-        for (std::size_t w = 0; w < conclusions_.wants.size(); ++w)
-            line(verdict(conclusions_.wants[w], conclusions_.answer.judged[i][w]), Kind::Want);
-    }
-    std::vector<AnswerLine> take() { return std::move(out_); }
-
     std::vector<AnswerLine> tell() {
         const SettingResult* recommended = recommended_setting(sweep_, conclusions_);
         tell_overlap(recommended);
@@ -420,13 +408,6 @@ std::vector<AnswerLine> answer_lines(const Sweep& sweep, const Conclusions& conc
 std::string answer_text(const Sweep& sweep, const Conclusions& conclusions, const Paint& paint,
                         std::size_t width) {
     return lines_text(answer_lines(sweep, conclusions), paint, width);
-}
-
-std::string setting_answer_text(const Sweep& sweep, const Conclusions& conclusions,
-                                std::size_t setting, const Paint& paint, std::size_t width) {
-    Teller teller(sweep, conclusions);
-    teller.tell_one(setting);
-    return lines_text(teller.take(), paint, width);
 }
 
 }  // namespace lockstep::lease

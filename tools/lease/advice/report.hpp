@@ -88,10 +88,6 @@ struct AnswerLine {
 std::vector<AnswerLine> answer_lines(const Sweep& sweep, const Conclusions& conclusions);
 std::string answer_text(const Sweep& sweep, const Conclusions& conclusions,
                         const harness::Paint& paint = {}, std::size_t width = 0);
-/// Describes one setting of the sweep, and says whether it meets the targets.
-std::string setting_answer_text(const Sweep& sweep, const Conclusions& conclusions,
-                                std::size_t setting, const harness::Paint& paint = {},
-                                std::size_t width = 0);
 /// Returns the answer, and every figure with its intervals, as one JSON object.
 std::string sweep_json(const Sweep& sweep, const Conclusions& conclusions);
 /// Reads what sweep_json wrote, without the targets and the answer. `command` receives the command

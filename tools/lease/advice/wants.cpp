@@ -313,11 +313,6 @@ Judged judge(const Want& want, const Figures& figures, Duration observed) {
     return judged;
 }
 
-double cost_of(const Figures& figures, const Prices& prices) {
-    return prices.crashes_a_month * figures.crash_mean.value +
-           figures.losses.value * prices.loss_cost_s;
-}
-
 Answer answer(const Sweep& sweep, const std::vector<Want>& wants, const Prices& prices) {
     Answer out;
     out.prices = prices;

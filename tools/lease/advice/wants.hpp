@@ -80,8 +80,6 @@ struct Prices {
     bool deploys_stated = true;  ///< false: answer() does not count the deploys
     bool allowance = true;       ///< for stops that the logs have not seen
 };
-/// Leaves out the waits after deploys, which depend on the system. Answer::costs has them.
-double cost_of(const Figures& figures, const Prices& prices);
 
 /// The recommendation.
 struct Answer {

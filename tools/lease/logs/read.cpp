@@ -141,10 +141,7 @@ Result<std::vector<Series>> read_series(const std::vector<std::string>& files,
 
 Result<std::vector<Summary>> summarise(const std::vector<std::string>& files,
                                        const ReadOptions& options) {
-    auto all = read_all(files, options, false);
-    if (all)
-        for (Summary& one : all.value()) one.tally = one.histogram;
-    return all;
+    return read_all(files, options, false);
 }
 
 Result<std::vector<Series>> read_text(const std::string& name, std::string_view bytes,

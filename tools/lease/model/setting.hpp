@@ -51,8 +51,6 @@ struct Setting {
     Duration stops_working_after() const {
         return deadline.ns > 0 ? deadline : shrink(lease, drift_bound) - margin;
     }
-    /// For programs of release d62095c.
-    Duration stands_down_after() const { return stops_working_after(); }
     /// The longest time for which the client may work, counted from the same moment.
     Duration believes_for() const { return stops_working_after() + deadline_grace; }
     bool operator==(const Setting&) const = default;

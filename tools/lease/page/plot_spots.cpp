@@ -14,8 +14,6 @@ std::string_view role_name(Role role) {
             return "chosen";
         case Role::Nearest:
             return "nearest";
-        case Role::Knee:
-            return "best trade-off";
         case Role::Now:
             return "now";
         case Role::Known:

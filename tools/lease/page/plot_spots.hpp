@@ -14,7 +14,6 @@ namespace lockstep::lease {
 enum class Role {
     Chosen,   ///< meets all targets at the lowest cost
     Nearest,  ///< no setting meets all targets, and this one comes closest
-    Knee,     ///< not used; for programs of releases up to 0.2.0
     Now,      ///< the setting in use today
     Known,    ///< the default of a known system
     Unlisted  ///< outside the user's list, and clearly better

@@ -54,8 +54,7 @@ private:
     Names names_;
 };
 
-// For programs of version 0.5.0, and for notes. Violation::mentions has these facts without a
-// search.
+// For notes. Violation::mentions has these facts without a search.
 
 /// Returns the processes whose names occur in the text as whole words.
 std::vector<sim::ProcessId> processes_in(const Outcome& outcome, std::string_view text);

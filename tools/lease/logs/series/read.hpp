@@ -55,7 +55,6 @@ Result<std::vector<Series>> read_series(const std::vector<std::string>& files,
 struct Summary {
     Series series;
     Histogram histogram;
-    Histogram tally = {};  ///< a copy from summarise(), under its name in release d62095c
 };
 /// Like read_series, but in constant memory for files of any length.
 Result<std::vector<Summary>> summarise(const std::vector<std::string>& files,

@@ -139,14 +139,6 @@ void Sink::bucket(Measure measure, Duration above, Duration up_to, std::uint64_t
     found.buckets.push_back({above, up_to, count});
 }
 
-std::uint64_t Sink::forget(Measure measure) {
-    const auto it = std::ranges::find(found_, measure, &Found::measure);
-    if (it == found_.end()) return 0;
-    const std::uint64_t count = it->count;
-    found_.erase(it);
-    return count;
-}
-
 void Sink::skip(std::string_view why, std::uint64_t lines) {
     for (Skipped& skipped : skipped_) {
         if (skipped.why != why || skipped.unreadable) continue;

@@ -79,9 +79,6 @@ public:
     void looked_for(Measure measure) { found(measure); }
     /// Says that the file would show each event of this measure. If it has none, none happened.
     void saw_all(Measure measure) { found(measure).may_be_empty = true; }
-    /// Discards the data about this measure: a better source follows. Returns how many lengths
-    /// there were.
-    std::uint64_t forget(Measure measure);
     /// Says that the file leaves out shorter lengths.
     void none_below(Measure measure, Duration length) { found(measure).none_below = length; }
     /// Sets how long the source was observed, for files that say so. Otherwise the stamps show it.
@@ -113,8 +110,6 @@ public:
     const std::vector<NamedStop>& named_stops() const { return named_stops_; }
     const std::string& why_empty() const { return why_empty_; }
     const TimeAxis& time_axis() const { return time_axis_; }
-    /// For programs of release d62095c.
-    const TimeAxis& timeline() const { return time_axis_; }
     Duration looked() const { return looked_; }
 
 private:
