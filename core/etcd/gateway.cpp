@@ -1,5 +1,6 @@
 #include "core/etcd/gateway.hpp"
 
+#include "core/base/base64.hpp"
 #include "core/base/format.hpp"
 
 #include <nlohmann/json.hpp>
@@ -14,37 +15,6 @@ namespace {
 
 using Json = nlohmann::json;
 using Kind = Request::Kind;
-
-constexpr std::string_view digits =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
-std::string to_base64(std::string_view bytes) {
-    std::string text;
-    std::uint32_t bits = 0;
-    unsigned count = 0;
-    for (const char byte : bytes) {
-        bits = bits << 8U | static_cast<unsigned char>(byte);
-        for (count += 8; count >= 6; count -= 6) text += digits[bits >> (count - 6) & 63U];
-    }
-    if (count > 0) text += digits[bits << (6 - count) & 63U];
-    return text.append((4 - text.size() % 4) % 4, '=');
-}
-
-std::string from_base64(std::string_view text) {
-    std::string bytes;
-    std::uint32_t bits = 0;
-    unsigned count = 0;
-    for (const char digit : text) {
-        const std::size_t value = digits.find(digit);
-        if (value == std::string_view::npos) break;
-        bits = bits << 6U | static_cast<std::uint32_t>(value);
-        count += 6;
-        if (count < 8) continue;
-        count -= 8;
-        bytes += static_cast<char>(bits >> count & 255U);
-    }
-    return bytes;
-}
 
 // Requests
 
@@ -132,6 +102,10 @@ std::string text_in(const Json& json) {
     return json.is_string() ? json.get<std::string>() : "";
 }
 
+std::string bytes_in(const Json& json) {
+    return from_base64(text_in(json)).value_or("");
+}
+
 template <class Number>
 Number number_in(const Json& json) {
     const std::string text = json.is_number_integer() ? json.dump() : text_in(json);
@@ -206,8 +180,7 @@ Response failure_in(const Json& json, int status, std::string_view body, const R
 
 void read_entries(const Json& range, Response& response) {
     for (const Json& entry : at(range, "kvs"))
-        response.entries.push_back({from_base64(text_in(at(entry, "key"))),
-                                    from_base64(text_in(at(entry, "value"))),
+        response.entries.push_back({bytes_in(at(entry, "key")), bytes_in(at(entry, "value")),
                                     number_in<Revision>(at(entry, "create_revision")),
                                     number_in<LeaseId>(at(entry, "lease"))});
 }
@@ -250,7 +223,7 @@ Response read_response(const Request& request, int status, std::string_view body
     read_entries(json, response);
     for (const Json& step : at(json, "responses"))
         read_entries(at(step, "response_range"), response);
-    for (const Json& key : at(json, "keys")) response.keys.push_back(from_base64(text_in(key)));
+    for (const Json& key : at(json, "keys")) response.keys.push_back(bytes_in(key));
     return is_complete(response, request) ? response : not_from_etcd(status, body);
 }
 

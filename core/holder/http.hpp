@@ -19,9 +19,6 @@ struct Reading {
     std::string reason{};  ///< for people; empty after a success
 };
 
-/// Encodes a path segment or the value of a query parameter.
-std::string percent_encoded(std::string_view text);
-
 /// The driver adds Call::key as the header Idempotency-Key.
 CallText text_of(const Call& call, const std::string& client_id);
 

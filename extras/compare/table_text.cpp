@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
+#include "core/base/strings.hpp"
 #include "extras/compare/costs_table.hpp"
 #include "extras/compare/findings.hpp"
 #include "extras/compare/legend.hpp"
@@ -36,12 +37,10 @@ Printing for_tables(Printing how) {
 
 std::vector<std::string> lines_of(std::string_view head) {
     std::vector<std::string> lines{""};
-    while (!head.empty()) {
-        const std::string_view word = head.substr(0, head.find(' '));
-        head.remove_prefix(std::min(head.size(), word.size() + 1));
+    for (const std::string& word : words_in(head)) {
         if (!lines.back().empty() && lines.back().size() + 1 + word.size() > head_width)
             lines.emplace_back();
-        lines.back() += (lines.back().empty() ? "" : " ") + std::string(word);
+        lines.back() += (lines.back().empty() ? "" : " ") + word;
     }
     return lines;
 }

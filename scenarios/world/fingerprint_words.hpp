@@ -1,5 +1,7 @@
 #pragma once
 
+#include "core/base/strings.hpp"
+
 #include <string>
 #include <string_view>
 
@@ -9,10 +11,8 @@ namespace lockstep::world {
 /// fingerprints, so the result for a text must never change.
 inline std::string fingerprint_words(std::string_view text, bool with_digits) {
     std::string out;
-    for (const char c : text) {
-        if (c >= 'A' && c <= 'Z')
-            out += static_cast<char>(c - 'A' + 'a');
-        else if ((c >= 'a' && c <= 'z') || (with_digits && c >= '0' && c <= '9'))
+    for (const char c : in_lower_case(text)) {
+        if ((c >= 'a' && c <= 'z') || (with_digits && c >= '0' && c <= '9'))
             out += c;
         else if (!out.empty() && out.back() != '-')
             out += '-';

@@ -1,6 +1,7 @@
 #include "serve/common/http_client.hpp"
 
 #include "core/base/format.hpp"
+#include "core/base/strings.hpp"
 #include "core/holder/http.hpp"
 #include "serve/common/connections.hpp"
 #include "serve/common/failure.hpp"
@@ -403,10 +404,6 @@ Result<std::vector<std::string>> parse_servers(std::string_view list, const TlsF
 
 std::string address_in(std::string_view server) {
     return std::string(host_and_port(server));
-}
-
-std::string percent_encoded(std::string_view text) {
-    return holder::percent_encoded(text);
 }
 
 struct HttpClient::State {

@@ -56,9 +56,6 @@ Result<std::vector<std::string>> parse_servers(std::string_view list, const TlsF
 /// Returns HOST:PORT of a URL from parse_servers().
 std::string address_in(std::string_view server);
 
-/// Encodes a path segment or the value of a query parameter.
-std::string percent_encoded(std::string_view text);
-
 /// A client that keeps its connections open. It ignores proxy variables and redirects. With TLS, it
 /// accepts only a certificate with the host of the URL and, except from etcd, the role `server`.
 /// Each `server` comes from parse_servers().

@@ -1,4 +1,5 @@
 #include "core/base/format.hpp"
+#include "core/base/strings.hpp"
 #include "serve/ctl/commands.hpp"
 #include "serve/ctl/output.hpp"
 #include "serve/ctl/service.hpp"
@@ -14,13 +15,12 @@ namespace {
 Json all_locks(Service& service, const std::string& prefix) {
     Json locks = Json::array();
     std::string target = "/locks?limit=1000";
-    if (!prefix.empty()) target += "&prefix=" + serve::percent_encoded(prefix);
+    if (!prefix.empty()) target += "&prefix=" + percent_encoded(prefix);
     for (std::string after;;) {
         Json page = service.get(target + after, "locks");
         for (Json& lock : page.at("locks")) locks.push_back(std::move(lock));
         if (page.at("more") != true || page.at("locks").empty()) return locks;
-        after =
-            "&after=" + serve::percent_encoded(locks.back().at("resourceKey").get<std::string>());
+        after = "&after=" + percent_encoded(locks.back().at("resourceKey").get<std::string>());
     }
 }
 
@@ -73,10 +73,10 @@ std::string locks_text(const Json& locks) {
 
 void show_locks(const Options& options) {
     Service service(access_in(options));
-    const Json locks = options.name.empty()
-                           ? all_locks(service, options.prefix)
-                           : Json::array({service.get(
-                                 "/locks/" + serve::percent_encoded(options.name), "resourceKey")});
+    const Json locks =
+        options.name.empty()
+            ? all_locks(service, options.prefix)
+            : Json::array({service.get("/locks/" + percent_encoded(options.name), "resourceKey")});
     print(options.json ? json_text({{"locks", locks}}, 2) + "\n" : locks_text(locks));
 }
 
@@ -89,7 +89,7 @@ void release_lock(const Options& options) {
                       "holder, type: lockstepctl locks " +
                           name);
     Service service(access_in(options));
-    const std::string path = "/locks/" + serve::percent_encoded(options.name);
+    const std::string path = "/locks/" + percent_encoded(options.name);
     const Json lock =
         service.get(path, "resourceKey");  // also finds a server that knows the leader
     if (!lock.contains("holder")) throw Failure(Exit::Refused, "nobody holds the lock " + name);

@@ -1,5 +1,6 @@
 #include "support/input/zones.hpp"
 
+#include "core/base/strings.hpp"
 #include "support/input/words.hpp"
 
 #include <array>
@@ -33,8 +34,7 @@ std::optional<Duration> zone_named(std::string_view name) {
         {-480, "pst akdt"},
         {-540, "akst"},
     }};
-    std::string lower(name);
-    for (char& c : lower) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+    const std::string lower = in_lower_case(name);
     for (auto [minutes, names] : zones)
         while (!names.empty())
             if (take_word(names) == lower) return seconds(60) * minutes;

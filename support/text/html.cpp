@@ -1,28 +1,29 @@
 #include "support/text/html.hpp"
 
 #include "support/text/text.hpp"
+#include "support/text/utf8.hpp"
+
+#include <algorithm>
 
 namespace lockstep::harness {
 
-std::string escaped(std::string_view text) {
+std::string escaped(std::string_view text, std::string_view kept) {
     std::string out;
-    for (const char c : printable(text)) {
-        switch (c) {
-            case '&':
-                out += "&amp;";
-                break;
-            case '<':
-                out += "&lt;";
-                break;
-            case '>':
-                out += "&gt;";
-                break;
-            case '"':
-                out += "&quot;";
-                break;
-            default:
-                out += c;
-        }
+    while (!text.empty()) {
+        const std::string_view one = text.substr(0, std::max<std::size_t>(utf8_length(text), 1));
+        text.remove_prefix(one.size());
+        if (one == "&")
+            out += "&amp;";
+        else if (one == "<")
+            out += "&lt;";
+        else if (one == ">")
+            out += "&gt;";
+        else if (one == "\"")
+            out += "&quot;";
+        else if (one == "\xef\xbf\xbe" || one == "\xef\xbf\xbf")  // XML 1.0 forbids these
+            out += printable(one.substr(0, 2)) + printable(one.substr(2));
+        else
+            out += kept.find(one) == std::string_view::npos ? printable(one) : std::string(one);
     }
     return out;
 }

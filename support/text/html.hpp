@@ -6,9 +6,10 @@
 /// What the HTML pages of this program have in common.
 namespace lockstep::harness {
 
-/// Escapes text of unknown origin for HTML and SVG, in elements and in attributes. Markup becomes
-/// plain text. Control characters, and bytes that are not UTF-8, are spelled out.
-std::string escaped(std::string_view text);
+/// Escapes text of unknown origin for HTML, SVG and XML, in elements and in attributes. Markup
+/// becomes plain text. Bytes that are not UTF-8 are spelled out as "\xe9", and so are control
+/// characters, except those in `kept`.
+std::string escaped(std::string_view text, std::string_view kept = "");
 
 /// CSS colours by name, for light and dark mode. Pages and standalone SVG files use them.
 std::string_view palette();

@@ -1,7 +1,7 @@
 #include "support/text/junit.hpp"
 
 #include "core/base/format.hpp"
-#include "support/text/text.hpp"
+#include "support/text/html.hpp"
 
 #include <cstddef>
 
@@ -9,6 +9,10 @@ namespace lockstep::harness {
 namespace {
 
 using CaseResult = JunitCase::Result;
+
+std::string xml_text(std::string_view text) {
+    return escaped(text, "\n\t");
+}
 
 std::string case_text(const std::string& suite, const JunitCase& one) {
     std::string out = fmt::format("    <testcase classname=\"{}\" name=\"{}\"", xml_text(suite),
@@ -49,41 +53,6 @@ struct Counts {
 };
 
 }  // namespace
-
-std::string xml_text(std::string_view text) {
-    std::string out;
-    const auto flush = [&out](std::string_view part) {
-        for (const char c : printable(part)) {
-            if (c == '&')
-                out += "&amp;";
-            else if (c == '<')
-                out += "&lt;";
-            else if (c == '>')
-                out += "&gt;";
-            else if (c == '"')
-                out += "&quot;";
-            else
-                out += c;
-        }
-    };
-    std::size_t begin = 0;
-    for (std::size_t i = 0; i < text.size(); ++i) {
-        const std::string_view rest = text.substr(i);
-        const bool no_character =
-            rest.starts_with("\xef\xbf\xbe") || rest.starts_with("\xef\xbf\xbf");
-        if (text[i] != '\n' && text[i] != '\t' && !no_character) continue;
-        flush(text.substr(begin, i - begin));
-        if (no_character) {
-            out += rest[2] == '\xbe' ? "\\xef\\xbf\\xbe" : "\\xef\\xbf\\xbf";
-            i += 2;
-        } else {
-            out += text[i];
-        }
-        begin = i + 1;
-    }
-    flush(text.substr(begin));
-    return out;
-}
 
 std::string junit_text(std::string_view name, const std::vector<JunitSuite>& suites) {
     Counts all;

@@ -7,10 +7,6 @@
 
 namespace lockstep::harness {
 
-/// Escapes text for XML content and attributes. Characters that XML 1.0 does not allow (control
-/// characters, invalid UTF-8, U+FFFE and U+FFFF) are written as "\x1b". Tabs and newlines stay.
-std::string xml_text(std::string_view text);
-
 struct JunitCase {
     enum class Result : std::uint8_t { Passed, Failed, Error, Skipped };
     std::string name;

@@ -2,6 +2,7 @@
 
 #include "harness/catalogue.hpp"
 #include "harness/explore/explore_shard.hpp"
+#include "support/text/html.hpp"
 #include "tests/harness/fixtures.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/effort.hpp"
@@ -273,7 +274,7 @@ TEST_CASE("gate: each scenario of the catalogue has measured rates") {
 }
 
 TEST_CASE("junit: whatever the evidence, the text stays XML") {
-    CHECK(harness::xml_text("a<b>&\"\x01\xff\n\xef\xbf\xbf") ==
+    CHECK(harness::escaped("a<b>&\"\x01\xff\n\xef\xbf\xbf", "\n") ==
           "a&lt;b&gt;&amp;&quot;\\x01\\xff\n\\xef\\xbf\\xbf");
     harness::Batch batch = mixed_batch();
     Outcome outcome = held_outcome(9);

@@ -158,7 +158,8 @@ struct Guest {
 const std::vector<Guest>& guests() {
     static const std::vector<Guest> all = {
         {"fmt/", {"core/base/format.hpp"}},
-        {"boost/", {"sim/fiber", "extras/real/wire/http_wire", "extras/real/wire/etcd_calls.cpp"}},
+        {"boost/math/", {"tools/lease/model/statistics.cpp", "tools/gate/odds.cpp"}},
+        {"boost/", {"sim/fiber", "extras/real/wire/http_wire", "core/base/base64.hpp"}},
         {"valgrind/", {"sim/fiber", "tests/bench/"}},
         {"cxxabi.h",
          {"tools/testing/common/promise_judge", "sim/fiber", "harness/explore/crash_place"}},

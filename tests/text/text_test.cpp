@@ -1,5 +1,7 @@
 #include "support/text/text.hpp"
 
+#include "core/base/base64.hpp"
+#include "core/base/strings.hpp"
 #include "tests/support/catch.hpp"
 
 namespace lockstep::test {
@@ -24,6 +26,27 @@ TEST_CASE("text: numbers and spans as people write them") {
     CHECK(harness::long_span_text(seconds(245)) == "4 min 05 s");
     CHECK(harness::long_span_text(seconds(3 * 3'600 + 12 * 60)) == "3 h 12 min");
     CHECK(harness::long_span_text(seconds(50 * 3'600)) == "2 days 02 h");
+}
+
+TEST_CASE("text: Base64 gives the examples of RFC 4648, and refuses other characters") {
+    for (const auto& [bytes, text] : {std::pair{"", ""},
+                                      {"f", "Zg=="},
+                                      {"fo", "Zm8="},
+                                      {"foobar", "Zm9vYmFy"},
+                                      {"\xfb\xff", "+/8="}}) {
+        CHECK(to_base64(bytes) == text);
+        CHECK(from_base64(text) == bytes);
+    }
+    CHECK(from_base64("Zm8") == "fo");
+    CHECK(!from_base64("Zm!8"));
+    CHECK(!from_base64("Zg==Zg=="));
+}
+
+TEST_CASE("text: words, lower case and percent-encoding") {
+    CHECK(words_in(" a\tb  c\r\n") == std::vector<std::string>{"a", "b", "c"});
+    CHECK(words_in(",a b,,c", ",") == std::vector<std::string>{"a b", "c"});
+    CHECK(in_lower_case("@AZ[Ä") == "@az[Ä");
+    CHECK(percent_encoded("a-Z_9../ä") == "a-Z_9%2E%2E%2F%C3%A4");
 }
 
 TEST_CASE("text: columns are as wide as they need to be, whatever the colour") {

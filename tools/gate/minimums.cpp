@@ -1,6 +1,7 @@
 #include "tools/gate/minimums.hpp"
 
 #include "core/base/format.hpp"
+#include "core/base/strings.hpp"
 #include "tools/gate/odds.hpp"
 
 #include <algorithm>
@@ -89,13 +90,6 @@ Minimum minimum_of(const Tally& tally, const Rate& rate, LowerBounds& bounds) {
     return minimum;
 }
 
-std::vector<std::string> words_of(const std::string& line) {
-    std::vector<std::string> words;
-    std::istringstream in(line);
-    for (std::string word; in >> word;) words.push_back(word);
-    return words;
-}
-
 }  // namespace
 
 std::string_view to_string(Feat feat) {
@@ -129,7 +123,7 @@ Result<std::vector<Rate>> parse_rates(std::string_view text, const std::string& 
     int number = 0;
     for (std::string line; std::getline(in, line);) {
         ++number;
-        const auto words = words_of(line);
+        const auto words = words_in(line);
         if (words.empty() || words.front().starts_with('#')) continue;
         const auto refuse = [&] {
             return Error{fmt::format("found '{}'; expected a line such as \"chaos fault pause 181 "

@@ -70,13 +70,6 @@ bool is_among(std::string_view word, std::string_view list) {
     return false;
 }
 
-std::string in_lower_case(std::string_view text) {
-    std::string lower(text);
-    for (char& letter : lower)
-        if (letter >= 'A' && letter <= 'Z') letter = static_cast<char>(letter - 'A' + 'a');
-    return lower;
-}
-
 std::string fraction_text(std::uint64_t microseconds) {
     const std::string text = fmt::format(".{:06}", microseconds);
     return microseconds == 0 ? "" : text.substr(0, text.find_last_not_of('0') + 1);

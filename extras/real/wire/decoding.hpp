@@ -52,7 +52,6 @@ void add_access(Wire::Words& whole, const Wire::Words& part);
 
 /// True if `list` has the word. Each word of the list has a space before and after it.
 bool is_among(std::string_view word, std::string_view list);
-std::string in_lower_case(std::string_view text);
 /// Returns what follows the whole seconds: ".25" for 250,000, and nothing for 0.
 std::string fraction_text(std::uint64_t microseconds);
 

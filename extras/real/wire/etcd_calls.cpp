@@ -2,11 +2,12 @@
 // be a string, an enum may be a number, and a field with its default value may be missing.
 #include "extras/real/wire/etcd_calls.hpp"
 
+#include "core/base/base64.hpp"
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
+#include "core/base/strings.hpp"
 #include "extras/real/wire/decoding.hpp"
 
-#include <boost/beast/core/detail/base64.hpp>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
@@ -74,13 +75,9 @@ std::string bytes_in(const Json& object, std::string_view name) {
     const Json& value = field_of(object, name);
     if (value.is_null()) return "";
     if (!value.is_string()) throw Unreadable();
-    const auto& text = value.get_ref<const std::string&>();
-    std::string bytes(text.size(), '\0');
-    const auto [size, used] =
-        boost::beast::detail::base64::decode(bytes.data(), text.data(), text.size());
-    if (text.find_first_not_of('=', used) != text.npos) throw Unreadable();
-    bytes.resize(size);
-    return bytes;
+    const auto bytes = from_base64(value.get_ref<const std::string&>());
+    if (!bytes) throw Unreadable();
+    return *bytes;
 }
 
 std::string decoded_text(const Json& object, std::string_view name) {

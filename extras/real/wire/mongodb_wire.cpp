@@ -1,6 +1,7 @@
 // MongoDB's OP_MSG, and the OP_QUERY with which a client says hello:
 // https://www.mongodb.com/docs/manual/reference/mongodb-wire-protocol/
 #include "core/base/format.hpp"
+#include "core/base/strings.hpp"
 #include "extras/real/wire/bson_fields.hpp"
 #include "extras/real/wire/decoding.hpp"
 

@@ -1,5 +1,6 @@
 #include "extras/real/wire/redis_commands.hpp"
 
+#include "core/base/strings.hpp"
 #include "extras/real/wire/decoding.hpp"
 
 #include <algorithm>

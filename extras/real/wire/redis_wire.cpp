@@ -1,4 +1,5 @@
 // RESP 2 and 3, as https://redis.io/docs/latest/develop/reference/protocol-spec/ describes them.
+#include "core/base/strings.hpp"
 #include "extras/real/wire/decoding.hpp"
 #include "extras/real/wire/redis_commands.hpp"
 

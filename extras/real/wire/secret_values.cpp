@@ -1,5 +1,6 @@
 #include "extras/real/wire/secret_values.hpp"
 
+#include "core/base/strings.hpp"
 #include "extras/real/wire/decoding.hpp"
 
 #include <algorithm>

@@ -2,6 +2,7 @@
 #include "extras/real/wire/secrets.hpp"
 
 #include "core/base/format.hpp"
+#include "core/base/strings.hpp"
 #include "extras/real/wire/decoding.hpp"
 
 #include <nlohmann/json.hpp>

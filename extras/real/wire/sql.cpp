@@ -2,6 +2,7 @@
 #include "extras/real/wire/sql.hpp"
 
 #include "core/base/format.hpp"
+#include "core/base/strings.hpp"
 #include "extras/real/wire/decoding.hpp"
 
 #include <algorithm>

@@ -1,4 +1,5 @@
 #include "core/base/format.hpp"
+#include "core/base/strings.hpp"
 #include "harness/services.hpp"
 #include "support/text/text.hpp"
 #include "tools/cli/input.hpp"
@@ -23,16 +24,6 @@
 /// lengths.
 namespace lockstep::cli {
 namespace {
-
-std::vector<std::string> words_of(const std::string& text, char separator) {
-    std::vector<std::string> words;
-    for (std::size_t from = 0; from <= text.size();) {
-        const std::size_t end = std::min(text.find(separator, from), text.size());
-        if (end > from) words.push_back(text.substr(from, end - from));
-        from = end + 1;
-    }
-    return words;
-}
 
 /// Files, with the details that the files do not contain: "stops.csv column pause unit ms in 7d".
 struct Said {
@@ -100,7 +91,7 @@ std::optional<Error> parse_said(const std::string& option, std::string text, Sai
     if (::access(text.c_str(), F_OK) == 0)
         said.files.push_back(text);
     else
-        std::ranges::move(words_of(text, ','), std::back_inserter(said.files));
+        std::ranges::move(words_in(text, ","), std::back_inserter(said.files));
     if (said.files.empty()) return Error{option + ": expected the name of a file", "", 0, 0};
     return std::nullopt;
 }
@@ -242,7 +233,7 @@ Result<LeaseSource> logged_source(const std::string& option, const std::vector<s
 }  // namespace
 
 std::vector<std::string> words_of_list(const std::string& list) {
-    return words_of(list, LeaseArguments::list_separator);
+    return words_in(list, {&LeaseArguments::list_separator, 1});
 }
 
 std::string shell_words(const std::string& list) {

@@ -1,11 +1,11 @@
 #include "tools/repro/timeline/page_data.hpp"
 
 #include "core/base/assert.hpp"
+#include "core/base/base64.hpp"
 #include "core/base/format.hpp"
 #include "harness/verdict/describe.hpp"
 #include "harness/verdict/tally.hpp"
 #include "properties/facts/property.hpp"
-#include "support/text/base64.hpp"
 #include "tools/repro/explain/chronicle.hpp"
 #include "tools/repro/explain/phrases.hpp"
 #include "tools/repro/explain/versions.hpp"
@@ -255,7 +255,7 @@ private:
         processes(run);
         messages_and_events(run);
         run["leftOut"] = left_out();
-        return base64(compressed(run.dump(-1, ' ', false, Json::error_handler_t::replace)));
+        return to_base64(compressed(run.dump(-1, ' ', false, Json::error_handler_t::replace)));
     }
 
     void head(Json& run) const {

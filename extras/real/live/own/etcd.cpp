@@ -8,12 +8,12 @@
 // also gives up a lease that it could not renew for a TTL, and does not tell those who wait for a
 // lock.
 #ifdef LOCKSTEP_HAS_CURL
+#include "core/base/base64.hpp"
 #include "core/base/format.hpp"
 #include "extras/real/engine/common/clock.hpp"
 #include "extras/real/engine/servers/versions.hpp"
 #include "extras/real/live/own/http.hpp"
 #include "extras/real/live/own/service.hpp"
-#include "support/text/base64.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -24,7 +24,6 @@
 namespace lockstep::live {
 namespace {
 
-using harness::base64;
 using nlohmann::json;
 
 /// How long to wait for an answer before the next server is asked, and for any answer at all.
@@ -140,7 +139,7 @@ public:
     }
 
     Grant acquire() override {
-        key_ = base64(queue_ + lease_);
+        key_ = to_base64(queue_ + lease_);
         const json mine{{"key", key_}};
         const auto created = calls_.post_until_answered(
             "kv/txn",
@@ -155,8 +154,8 @@ public:
                 number(created->at("responses")[0]["response_range"]["kvs"][0], "create_revision");
         for (;;) {
             const auto older =
-                calls_.post_until_answered("kv/range", {{"key", base64(queue_)},
-                                                        {"range_end", base64(end_of(queue_))},
+                calls_.post_until_answered("kv/range", {{"key", to_base64(queue_)},
+                                                        {"range_end", to_base64(end_of(queue_))},
                                                         {"max_create_revision", revision_ - 1},
                                                         {"keys_only", true},
                                                         {"limit", 1}});
@@ -222,7 +221,7 @@ public:
             if (!got || number(*got, "leader") == 0) continue;
             access_.version = "etcd " + got->value("version", "");
             // Only this request needs the right password.
-            if (api.post("kv/range", {{"key", base64(access_.prefix + "/")}})) return true;
+            if (api.post("kv/range", {{"key", to_base64(access_.prefix + "/")}})) return true;
             problem_ = api.problem();
         }
         return false;
@@ -247,7 +246,8 @@ private:
     std::optional<std::uint64_t> count(const std::string& from, const std::string& to) {
         Api api(access_, 0, request_timeout);
         const auto got = api.post_until_answered(
-            "kv/range", {{"key", base64(from)}, {"range_end", base64(to)}, {"count_only", true}});
+            "kv/range",
+            {{"key", to_base64(from)}, {"range_end", to_base64(to)}, {"count_only", true}});
         problem_ = got ? "" : api.problem();
         return got ? std::optional(number(*got, "count")) : std::nullopt;
     }

@@ -1,4 +1,5 @@
 #include "core/base/format.hpp"
+#include "core/base/strings.hpp"
 #include "extras/real/verify/run/folding.hpp"
 #include "extras/real/verify/run/happenings.hpp"
 #include "extras/real/verify/run/request_lines.hpp"
@@ -7,7 +8,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <map>
 #include <optional>
 #include <ranges>
@@ -51,8 +51,7 @@ bool has_error(const Request& request) {
 }
 
 bool loads_script(const Request& request) {
-    std::string text = request.text;
-    for (char& c : text) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    const std::string text = in_lower_case(request.text);
     return text.find("script load ") != text.npos || text.find("eval ") != text.npos ||
            text.find("eval_ro ") != text.npos;
 }

@@ -1,5 +1,6 @@
 #include "tools/lease/logs/formats/hdr_histogram.hpp"
 
+#include "core/base/base64.hpp"
 #include "support/input/unzip.hpp"
 
 #include <bit>
@@ -18,31 +19,6 @@ Error damaged(const char* message) {
     Error error;
     error.message = message;
     return error;
-}
-
-int value_of(char c) {
-    if (c >= 'A' && c <= 'Z') return c - 'A';
-    if (c >= 'a' && c <= 'z') return c - 'a' + 26;
-    if (c >= '0' && c <= '9') return c - '0' + 52;
-    if (c == '+') return 62;
-    return c == '/' ? 63 : -1;
-}
-
-std::optional<std::string> from_base64(std::string_view text) {
-    while (text.ends_with('=')) text.remove_suffix(1);
-    std::string out;
-    std::uint32_t bits = 0;
-    int have = 0;
-    for (const char c : text) {
-        const int value = value_of(c);
-        if (value < 0) return std::nullopt;
-        bits = (bits << 6U) | static_cast<std::uint32_t>(value);
-        have += 6;
-        if (have < 8) continue;
-        have -= 8;
-        out += static_cast<char>((bits >> static_cast<unsigned>(have)) & 0xffU);
-    }
-    return out;
 }
 
 std::uint64_t big_endian(std::string_view bytes, std::size_t at, std::size_t size) {
