@@ -56,6 +56,9 @@ TEST_CASE("lease-statistics: the gamma distribution") {
     CHECK(lease::gamma_quantile(1, 0.95) == Approx(-std::log(0.05)));
     CHECK(lease::gamma_quantile(50, 0.5) == Approx(49.667).epsilon(1e-4));
     CHECK(lease::gamma_quantile(0.5, 0.5) == Approx(0.22747).epsilon(1e-3));
+    // Every machine must give the same bits.
+    CHECK(lease::gamma_quantile(4, 0.975) == 8.76727306974232F);
+    CHECK(lease::gamma_quantile(1e12, 0.975) - 1e12 == Approx(1.96e6).epsilon(1e-3));
 }
 
 TEST_CASE("lease-statistics: what a second look may see is a negative binomial") {

@@ -1,5 +1,5 @@
 lockstep_library(gate COLD FOLDERS . LINKS lockstep::shrink lockstep::posix
-  HEADERS_OF nlohmann_json::nlohmann_json)
+  HEADERS_OF Boost::headers nlohmann_json::nlohmann_json)
 lockstep_embed_text(lockstep_gate tools/gate/catalogue.rates harness::catalogue_rates)
 
 # script/gate compiles this file against another commit. This target only checks that the file

@@ -1,26 +1,16 @@
 #include "tools/gate/odds.hpp"
 
-#include <algorithm>
+#include <boost/math/special_functions/beta.hpp>
+#include <boost/math/special_functions/gamma.hpp>
+
 #include <cmath>
 #include <functional>
 
 namespace lockstep::harness {
 namespace {
 
-double log_choose(double n, double k) {
-    return std::lgamma(n + 1) - std::lgamma(k + 1) - std::lgamma(n - k + 1);
-}
-
-/// Returns the p between 0 and 1 at which a decreasing function reaches `to`.
-double where_falls_to(double to, const std::function<double(double)>& falling) {
-    double low = 0;
-    double high = 1;
-    for (int i = 0; i < 60; ++i) {
-        const double middle = (low + high) / 2;
-        (falling(middle) > to ? low : high) = middle;
-    }
-    return (low + high) / 2;
-}
+/// Does not compute in `long double`, which differs between processors.
+using InDouble = boost::math::policies::policy<boost::math::policies::promote_double<false>>;
 
 /// Returns the largest m, up to `most`, for which below(m) is at most `chance`. `below` must be
 /// increasing.
@@ -44,24 +34,14 @@ double binomial_below(std::uint64_t n, double p, std::uint64_t least) {
     if (least > n) return 1;
     if (p <= 0) return 1;
     if (p >= 1) return 0;
-    const auto runs = static_cast<double>(n);
-    double sum = 0;
-    for (std::uint64_t i = 0; i < least; ++i) {
-        const auto k = static_cast<double>(i);
-        sum += std::exp(log_choose(runs, k) + k * std::log(p) + (runs - k) * std::log1p(-p));
-    }
-    return std::min(sum, 1.0);
+    return boost::math::ibetac(static_cast<double>(least), static_cast<double>(n - least + 1), p,
+                               InDouble());
 }
 
 double poisson_below(double mean, std::uint64_t least) {
     if (least == 0) return 0;
     if (mean <= 0) return 1;
-    double sum = 0;
-    for (std::uint64_t i = 0; i < least; ++i) {
-        const auto k = static_cast<double>(i);
-        sum += std::exp(k * std::log(mean) - mean - std::lgamma(k + 1));
-    }
-    return std::min(sum, 1.0);
+    return boost::math::gamma_q(static_cast<double>(least), mean, InDouble());
 }
 
 std::uint64_t least_of_binomial(std::uint64_t n, double p, double chance) {
@@ -87,12 +67,14 @@ std::uint64_t least_of_sum(double mean, double chance, std::uint64_t together) {
 
 double rate_at_most(std::uint64_t hits, std::uint64_t n, double doubt) {
     if (hits >= n) return 1;
-    return where_falls_to(doubt, [&](double p) { return binomial_below(n, p, hits + 1); });
+    return boost::math::ibetac_inv(static_cast<double>(hits + 1), static_cast<double>(n - hits),
+                                   doubt, InDouble());
 }
 
 double rate_at_least(std::uint64_t hits, std::uint64_t n, double doubt) {
     if (hits == 0 || n == 0) return 0;
-    return where_falls_to(1 - doubt, [&](double p) { return binomial_below(n, p, hits); });
+    return boost::math::ibeta_inv(static_cast<double>(hits), static_cast<double>(n - hits + 1),
+                                  doubt, InDouble());
 }
 
 }  // namespace lockstep::harness

@@ -1,5 +1,7 @@
 #include "tools/lease/model/statistics.hpp"
 
+#include <boost/math/special_functions/gamma.hpp>
+
 #include <algorithm>
 #include <cmath>
 #include <cstddef>
@@ -10,66 +12,18 @@ namespace {
 
 constexpr double z = 1.959963984540054;
 
-/// std::lgamma writes to a global variable, but this function does not. Uses Lanczos's series with
-/// g = 7.
-double log_gamma(double x) {
-    static constexpr double c[] = {
-        0.99999999999980993,  676.5203681218851,     -1259.1392167224028,
-        771.32342877765313,   -176.61502916214059,   12.507343278686905,
-        -0.13857109526572012, 9.9843695780195716e-6, 1.5056327351493116e-7};
-    if (x < 0.5) return std::log(M_PI / std::sin(M_PI * x)) - log_gamma(1 - x);
-    x -= 1;
-    double sum = c[0];
-    for (int i = 1; i < 9; ++i) sum += c[i] / (x + i);
-    const double t = x + 7.5;
-    return 0.5 * std::log(2 * M_PI) + (x + 0.5) * std::log(t) - t + std::log(sum);
-}
-
-/// Returns the share of the gamma distribution that lies below x. Uses a series where it converges
-/// fast, and otherwise the continued fraction of the share above x.
-double gamma_below(double shape, double x) {
-    if (x <= 0) return 0;
-    const double scale = std::exp(shape * std::log(x) - x - log_gamma(shape));
-    if (x < shape + 1) {
-        double term = 1 / shape;
-        double sum = term;
-        for (int n = 1; n < 10'000 && term > sum * 1e-16; ++n) {
-            term *= x / (shape + n);
-            sum += term;
-        }
-        return sum * scale;
-    }
-    constexpr double tiny = 1e-300;
-    double b = x + 1 - shape;
-    double c = 1 / tiny;
-    double d = 1 / b;
-    double h = d;
-    for (int n = 1; n < 10'000; ++n) {
-        const double a = -n * (n - shape);
-        b += 2;
-        d = a * d + b;
-        if (std::abs(d) < tiny) d = tiny;
-        c = b + a / c;
-        if (std::abs(c) < tiny) c = tiny;
-        d = 1 / d;
-        const double factor = d * c;
-        h *= factor;
-        if (std::abs(factor - 1) < 1e-15) break;
-    }
-    return 1 - scale * h;
-}
-
 }  // namespace
 
+// NOLINTNEXTLINE(misc-no-recursion): one level deep
 double gamma_quantile(double shape, double p) {
-    double low = 0;
-    double high = shape + 1;
-    while (gamma_below(shape, high) < p) high *= 2;
-    for (int i = 0; i < 100; ++i) {
-        const double half = (low + high) / 2;
-        (gamma_below(shape, half) < p ? low : high) = half;
-    }
-    return high;
+    if (!std::isfinite(shape)) return shape;
+    // Boost gives up near a shape of 3e10. The distribution is normal long before that.
+    constexpr double large = 1e9;
+    if (shape > large) return shape + (gamma_quantile(large, p) - large) * std::sqrt(shape / large);
+    // Reports must be equal on all machines. So this uses no `long double`, which differs between
+    // processors, and rounds away the last bits, which may differ between versions of Boost.
+    using InDouble = boost::math::policies::policy<boost::math::policies::promote_double<false>>;
+    return static_cast<float>(boost::math::gamma_p_inv(shape, p, InDouble()));
 }
 
 Interval poisson_interval(std::uint64_t count) {
