@@ -144,13 +144,6 @@ int wait_for(pid_t process) {
     return status;
 }
 
-Result<Child> Child::program(const std::vector<std::string>& command,
-                             const std::filesystem::path& log) {
-    const Descriptor output(::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
-    if (!output) return error_of(log.string());
-    return program({.command = command, .output = output.get(), .errors = output.get()});
-}
-
 Result<Child> Child::program(const Launch& launch) {
     const pid_t pid = fork_bound();
     if (pid == 0) become(launch);

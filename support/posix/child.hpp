@@ -43,9 +43,6 @@ std::optional<std::string> installed(const std::string& program);
 class Child {
 public:
     Child() = default;
-    /// Runs a program. Its output is appended to the file `log`.
-    static Result<Child> program(const std::vector<std::string>& command,
-                                 const std::filesystem::path& log);
     static Result<Child> program(const Launch& launch);
     /// Runs the function in a copy of this process, and exits with what it returns.
     static Child function(const std::function<int()>& body);

@@ -77,10 +77,6 @@ std::string temporary_folder_in(const std::filesystem::path& folder) {
 
 }  // namespace
 
-std::vector<std::string> inherited_environment() {
-    return variables_for("");
-}
-
 std::vector<std::string> overlaid(std::vector<std::string> base,
                                   const std::vector<std::string>& changes) {
     for (const std::string& change : changes) {

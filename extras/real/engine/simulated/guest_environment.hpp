@@ -12,8 +12,8 @@ namespace lockstep::adapter {
 std::vector<std::string> overlaid(std::vector<std::string> base,
                                   const std::vector<std::string>& changes);
 
-/// For the commands of a user on the node that has this folder. Besides inherited_environment(), it
-/// has each variable that `commands` name as $NAME or ${NAME}.
+/// For the commands of a user on the node that has this folder. It lacks the variables of this
+/// process that differ between two shells, unless `commands` name them as $NAME or ${NAME}.
 std::vector<std::string> users_environment(const std::filesystem::path& folder,
                                            const std::string& commands = "");
 /// For an installed server of a known kind.

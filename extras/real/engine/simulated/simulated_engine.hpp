@@ -57,10 +57,6 @@ std::unique_ptr<SimulatedEngine> make_simulated_engine(const Setup& setup,
 /// Lines to append to an error, which name the missing calls. Empty if no guest has needed one.
 std::string lacks_text(const sandbox::World& world);
 
-/// The variables of this process that guests get: all but those that differ between two shells of
-/// one user. Sorted.
-std::vector<std::string> inherited_environment();
-
 /// True once a run with this Setup::store has written a file outside its folder. The first such run
 /// may have met a cold cache, so it must be repeated to give what all later runs of its seed give.
 bool has_filled_caches(const Setup& setup);

@@ -49,9 +49,9 @@ bool is_first_client(pid_t process) {
 /// Runs `live redis`, and aborts those of its processes that `is_victim` chooses.
 void check_crash(const std::string& options, bool (*is_victim)(pid_t)) {
     const test::program::Folder folder;
-    const std::string command = fmt::format("ulimit -c 0; cd {}; exec {} live redis {}",
+    const std::string command = fmt::format("ulimit -c 0; cd {}; exec {} live redis {} > out 2>&1",
                                             folder.path(), places::program, options);
-    auto started = posix::Child::program({"/bin/sh", "-c", command}, folder.path() + "/out");
+    auto started = posix::Child::program({.command = {"/bin/sh", "-c", command}});
     REQUIRE(started);
     posix::Child& program = started.value();
     for (; program.is_running(); live::sleep_for(milliseconds(5)))

@@ -244,7 +244,7 @@ TEST_CASE("simulate: nothing remains after kill -9") {
 
 TEST_CASE("simulate: guests get no variable that differs between two shells") {
     const auto has = [](const std::string& entry) {
-        const std::vector<std::string> all = adapter::inherited_environment();
+        const std::vector<std::string> all = adapter::users_environment("node");
         return std::ranges::find(all, entry) != all.end();
     };
     for (const auto& [name, is_kept] : {std::pair{"WINDOWID", false},
