@@ -9,6 +9,7 @@
 #include "serve/daemon/disk/data_folder.hpp"
 #include "serve/daemon/documents.hpp"
 #include "serve/daemon/net/address.hpp"
+#include "support/text/encoding.hpp"
 #include "support/text/text.hpp"
 
 #include <algorithm>
@@ -42,7 +43,10 @@ node::Backup read_backup(const RestoreOptions& options) {
             "expected --backup FILE. If you have no backup, give --quiet DURATION with the longest "
             "lease that the old cluster has granted");
     }
-    const auto read = node::parse_backup(File(options.backup, O_RDONLY).read_text(65'536));
+    const std::string text = File(options.backup, O_RDONLY).read_text(65'536);
+    if (const auto refusal = refuse_wide_file(text, {options.backup}))
+        throw Fatal(options.backup + ": " + *refusal);
+    const auto read = node::parse_backup(text);
     if (!read) throw Fatal(options.backup + " " + read.error().message);
     return read.value();
 }

@@ -3,6 +3,9 @@
 #include "core/base/format.hpp"
 #include "support/input/file.hpp"
 #include "support/input/line_source.hpp"
+#include "support/text/utf8.hpp"
+
+#include <algorithm>
 
 namespace lockstep::data {
 
@@ -12,7 +15,7 @@ Result<std::string> read_document(const std::string& path, std::size_t most) {
     const std::string& name = file.value().name();
     const Error too_large{fmt::format("the file is too large; expected at most {} bytes", most),
                           name};
-    LineSource source(file.value().fd());
+    LineSource source(file.value().fd(), name);
     std::string text;
     for (std::string_view part; source.next_part(part);) {
         if (source.after_zeros())
@@ -22,7 +25,12 @@ Result<std::string> read_document(const std::string& path, std::size_t most) {
         if (!source.continues() && !source.unfinished()) text += '\n';
         if (text.size() > most) return too_large;
     }
-    if (const auto& failure = source.failure()) return Error{*failure, name};
+    // Some failures concern the whole file, and then no line has been read.
+    if (const auto& failure = source.failure())
+        return Error{*failure, name, text.empty() ? 0 : static_cast<int>(source.number() + 1)};
+    if (const std::size_t stray = first_stray_byte(text); stray != std::string::npos)
+        return Error{source.not_utf8(), name,
+                     1 + static_cast<int>(std::ranges::count(text.substr(0, stray), '\n'))};
     return text;
 }
 

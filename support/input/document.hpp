@@ -10,8 +10,8 @@
 
 namespace lockstep::data {
 
-/// Reads a whole file as LineSource does, so that every line end becomes "\n". Refuses a text of
-/// more than `most` bytes, without reading the rest.
+/// Reads a whole file as LineSource does, so that every line end becomes "\n". Refuses a text that
+/// is not UTF-8. Refuses one of more than `most` bytes, without reading the rest.
 Result<std::string> read_document(const std::string& path, std::size_t most = limits::document);
 
 /// Returns an error with its line if the JSON text is nested deeper than limits::nesting. Call this

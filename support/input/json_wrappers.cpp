@@ -2,6 +2,8 @@
 #include "support/input/document.hpp"
 #include "support/input/words.hpp"
 #include "support/input/wrapper.hpp"
+#include "support/text/stray_bytes.hpp"
+#include "support/text/utf8.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -63,16 +65,27 @@ std::optional<Wrapper> journal_wrapper(const nlohmann::json& object) {
     return wrapper;
 }
 
+std::optional<Wrapper> wrapper_in_json(std::string_view line) {
+    const auto object = nlohmann::json::parse(line, nullptr, false);
+    if (object.contains("log")) return docker_wrapper(object);
+    if (object.contains("MESSAGE")) return journal_wrapper(object);
+    return std::nullopt;
+}
+
 }  // namespace
 
 std::optional<Wrapper> json_wrapper(std::string_view line) {
     if (!line.starts_with('{') || line.size() > limits::record) return std::nullopt;
     if (!after(line, "\"log\"") && !after(line, "\"MESSAGE\"")) return std::nullopt;
     if (check_json_nesting(line)) return std::nullopt;
-    const auto object = nlohmann::json::parse(line, nullptr, false);
-    if (object.contains("log")) return docker_wrapper(object);
-    if (object.contains("MESSAGE")) return journal_wrapper(object);
-    return std::nullopt;
+    if (is_utf8(line)) return wrapper_in_json(line);
+    // The parser refuses a stray byte, which would hide the whole message.
+    auto wrapper = wrapper_in_json(escape_stray_bytes(line));
+    if (wrapper) {
+        wrapper->message = restore_stray_bytes(wrapper->message);
+        wrapper->source = restore_stray_bytes(wrapper->source);
+    }
+    return wrapper;
 }
 
 bool lacks_journal_message(std::string_view line) {

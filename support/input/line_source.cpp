@@ -49,7 +49,7 @@ std::string_view LineSource::peek(std::size_t size) {
 
 bool LineSource::next_within(std::string_view& line, bool in_parts) {
     if (!begun_) begin();
-    if (too_long_) return false;
+    if (failure_) return false;
     if (!continues_) skip_padding();
     const std::size_t most = in_parts ? limits::record : longest_line;
     std::size_t end = unread().find('\n');
@@ -60,10 +60,9 @@ bool LineSource::next_within(std::string_view& line, bool in_parts) {
     }
     line = unread().substr(0, end);
     const bool is_long = line.size() > most;
-    if (is_long && !in_parts) {
-        too_long_ = line_too_long();
-        return false;
-    }
+    if (is_long && !in_parts) failure_ = line_too_long();
+    if (!failure_ && !continues_) failure_ = refuse_wide_line(line, text_.origin());
+    if (failure_) return false;
     const bool last = end == std::string_view::npos && !is_long;
     if (last && (failure() || (line.empty() && zeros_before_ <= number_))) return false;
     unfinished_ = last;

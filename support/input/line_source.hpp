@@ -18,8 +18,8 @@ namespace lockstep::data {
 /// have joined several files.
 class LineSource {
 public:
-    /// Reads from an open file. The caller closes it.
-    explicit LineSource(int fd) : text_(fd) {}
+    /// Reads from an open file. The caller closes it. `path` is for messages.
+    LineSource(int fd, const std::string& path) : text_(fd, path) {}
     /// Reads bytes from memory. They must outlive this object.
     explicit LineSource(std::string_view bytes) : text_(bytes) {}
 
@@ -47,8 +47,11 @@ public:
     bool after_zeros() const { return zeros_before_ == number_ && number_ > 0; }
     /// Why reading stopped before the end of the file. The problem is in the line after number().
     const std::optional<std::string>& failure() const {
-        return too_long_ ? too_long_ : text_.failure();
+        return failure_ ? failure_ : text_.failure();
     }
+    /// The message for a line that is not UTF-8. Such lines are returned like all others, because a
+    /// reader may not need them.
+    std::string not_utf8() const { return line_is_not_utf8(text_.origin()); }
 
     static constexpr std::size_t longest_line = limits::line;
 
@@ -70,7 +73,7 @@ private:
     bool after_return_ = false;  ///< the last converted byte was "\r"
     bool continues_ = false;
     bool unfinished_ = false;
-    std::optional<std::string> too_long_;
+    std::optional<std::string> failure_;
 };
 
 /// The message for a line that is longer than limits::line.

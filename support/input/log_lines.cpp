@@ -1,7 +1,6 @@
 #include "support/input/log_lines.hpp"
 
 #include "core/base/format.hpp"
-#include "support/input/encoding.hpp"
 #include "support/input/words.hpp"
 
 #include <algorithm>
@@ -79,11 +78,8 @@ bool LogLines::next_outer(LogLine& line) {
         raw_ = {};
         return false;
     }
-    // A runtime may have split a character between two partial lines. `remove` converts those.
     if (!is_plain_ascii(raw_)) {
         cleaned_ = without_colours(raw_);
-        if (!after(raw_, " stdout ") && !after(raw_, " stderr "))
-            cleaned_ = from_windows_1252(cleaned_);
         // Text that was copied from a web page has no-break spaces. In JSON and EDN they are data.
         if (!after(cleaned_, "{")) cleaned_ = with_plain_spaces(cleaned_);
         raw_ = cleaned_;
@@ -135,7 +131,7 @@ void LogLines::remove(Wrapper wrapper, const LogLine& outer, int depth) {
         layer.line.unfinished = false;  // the object is complete
     if (!join(layer, wrapper)) return;
     if (layer.text.ends_with('\n')) layer.text.pop_back();
-    if (!is_plain_ascii(layer.text)) layer.text = from_windows_1252(without_colours(layer.text));
+    if (!is_plain_ascii(layer.text)) layer.text = without_colours(layer.text);
     layers_.push_back(std::move(layer));
 }
 

@@ -31,8 +31,8 @@ struct LogLine {
 };
 
 /// Removes wrappers, also stacked ones, and joins the partial lines of each stream. Also removes
-/// colour codes, and reads bytes that are not UTF-8 as Windows-1252. Every line of the file is
-/// returned, with or without a wrapper.
+/// colour codes. Every line of the file is returned, with or without a wrapper, and keeps any bytes
+/// that are not UTF-8.
 class LogLines {
 public:
     /// `source` must outlive this object, and must be at its beginning.

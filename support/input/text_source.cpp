@@ -9,6 +9,7 @@
 #include <cstring>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <utility>
 
 namespace lockstep::data {
 namespace {
@@ -46,28 +47,15 @@ std::optional<std::string> advice_for_binary(std::string_view head) {
 
 }  // namespace
 
-TextSource::TextSource(int fd) : fd_(fd) {
+TextSource::TextSource(int fd, std::string path) : fd_(fd), origin_{std::move(path)} {
     struct stat status{};
     known_size_ = ::fstat(fd, &status) == 0 && S_ISREG(status.st_mode);
 }
 
 bool TextSource::append_to(std::string& text) {
     if (!begun_) begin();
-    if (encoding_.unit == 1) {
-        if (plain_.empty()) return append_plain(text);
-        text += plain_;
-        std::string().swap(plain_);
-        return true;
-    }
-    do {
-        const std::size_t used = append_converted(text, plain_, encoding_);
-        plain_.erase(0, used);
-        if (used > 0) return true;
-    } while (append_plain(plain_));
-    if (plain_.empty()) return false;
-    // The file ends inside a character. A mark keeps "12" from passing for a whole "125".
-    plain_.clear();
-    append_utf8(text, 0xfffd);
+    if (plain_.empty()) return append_plain(text);
+    text += std::exchange(plain_, {});
     return true;
 }
 
@@ -77,14 +65,16 @@ void TextSource::begin() {
     }
     if (is_gzip(plain_)) {
         gunzip_ = std::make_unique<Gunzip>();
+        origin_.gzipped = true;
         packed_.swap(plain_);
         append_plain(plain_);
     }
-    if (auto advice = advice_for_binary(plain_)) {
+    auto advice = advice_for_binary(plain_);
+    if (!advice) advice = refuse_wide_file(std::string_view(plain_).substr(0, head_size), origin_);
+    if (advice) {
         failure_ = std::move(advice);
         plain_.clear();
     }
-    encoding_ = encoding_of(plain_);
 }
 
 bool TextSource::append_plain(std::string& out) {

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "support/input/encoding.hpp"
 #include "support/input/unzip.hpp"
+#include "support/text/encoding.hpp"
 
 #include <cstdint>
 #include <memory>
@@ -11,11 +11,11 @@
 
 namespace lockstep::data {
 
-/// Reads a file in blocks. Decompresses gzip, and converts UTF-16 and UTF-32 to UTF-8.
+/// Reads a file in blocks. Decompresses gzip, and refuses UTF-16 and UTF-32.
 class TextSource {
 public:
-    /// The caller closes the file.
-    explicit TextSource(int fd);
+    /// The caller closes the file. `path` is for messages.
+    TextSource(int fd, std::string path);
     /// The bytes must outlive this object.
     explicit TextSource(std::string_view bytes) : memory_(bytes) {}
 
@@ -25,6 +25,7 @@ public:
     /// Bytes read so far, as stored in the file.
     std::uint64_t bytes() const { return bytes_; }
     const std::optional<std::string>& failure() const { return failure_; }
+    const TextOrigin& origin() const { return origin_; }
 
 private:
     void begin();
@@ -34,6 +35,7 @@ private:
     void check_limits(std::string_view block);
 
     int fd_ = -1;
+    TextOrigin origin_;
     std::string_view memory_;
     bool known_size_ = true;
     bool begun_ = false;
@@ -46,8 +48,7 @@ private:
     std::unique_ptr<Gunzip> gunzip_;  ///< null: the file is not compressed
     std::string packed_;              ///< read, but not yet decompressed
     std::uint64_t packed_used_ = 0;   ///< compressed size of the last block
-    Encoding encoding_;
-    std::string plain_;  ///< decompressed, but not yet converted
+    std::string plain_;               ///< the beginning of the text, until it is passed on
 };
 
 }  // namespace lockstep::data

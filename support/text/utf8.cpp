@@ -1,5 +1,8 @@
 #include "support/text/utf8.hpp"
 
+#include <cstdint>
+#include <cstring>
+
 namespace lockstep {
 
 std::size_t utf8_length(std::string_view text) {
@@ -18,13 +21,21 @@ std::size_t utf8_length(std::string_view text) {
     return overlong || surrogate || too_high ? 0 : length;
 }
 
-bool is_utf8(std::string_view text) {
-    while (!text.empty()) {
-        const std::size_t length = utf8_length(text);
-        if (length == 0) return false;
-        text.remove_prefix(length);
+std::size_t first_stray_byte(std::string_view text) {
+    for (std::size_t at = 0; at < text.size();) {
+        // Every line of a log comes here, so ASCII is passed 8 bytes at a time.
+        if (std::uint64_t word = 0; text.size() - at >= sizeof word) {
+            std::memcpy(&word, text.data() + at, sizeof word);
+            if ((word & 0x8080'8080'8080'8080) == 0) {
+                at += sizeof word;
+                continue;
+            }
+        }
+        const std::size_t length = utf8_length(text.substr(at));
+        if (length == 0) return at;
+        at += length;
     }
-    return true;
+    return std::string_view::npos;
 }
 
 }  // namespace lockstep

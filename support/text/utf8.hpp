@@ -9,7 +9,11 @@ namespace lockstep {
 /// is empty or does not begin with valid UTF-8.
 std::size_t utf8_length(std::string_view text);
 
-/// True if the whole text is valid UTF-8.
-bool is_utf8(std::string_view text);
+/// Returns the position of the first byte that is not valid UTF-8, or npos.
+std::size_t first_stray_byte(std::string_view text);
+
+inline bool is_utf8(std::string_view text) {
+    return first_stray_byte(text) == std::string_view::npos;
+}
 
 }  // namespace lockstep

@@ -1,6 +1,7 @@
 // Readers of logs take any bytes. What they find is ordered and in bounds, and the same when the
 // bytes come again.
 #include "tests/fuzz/fuzz.hpp"
+#include "tests/lease/logs/read_text.hpp"
 #include "tools/lease/logs/series/format.hpp"
 
 #include <string_view>

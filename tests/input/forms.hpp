@@ -37,18 +37,12 @@ inline std::string widened(std::u16string_view text, std::size_t unit, bool big_
     return out;
 }
 
-/// Draws line ends, encoding and compression for ASCII lines.
+/// Draws line ends, a byte order mark and compression.
 inline std::string stored(const TextLines& lines, Prng& random) {
     const std::string end = TextLines{"\n", "\r\n", "\r", "\r\r\n"}[random.below(4)];
     std::string text;
     for (const std::string& line : lines) text += line + end;
-    const bool mark = random.below(2) == 0;
-    const std::size_t unit = std::size_t{1} << random.below(3);
-    if (unit > 1)
-        text = widened((mark ? u"\ufeff" : u"") + std::u16string(text.begin(), text.end()), unit,
-                       random.below(2) == 0);
-    else if (mark)
-        text.insert(0, "\xEF\xBB\xBF");
+    if (random.below(2) == 0) text.insert(0, "\xEF\xBB\xBF");
     if (random.below(2) == 0) return text;
     const std::size_t half = random.below(text.size());
     return gzipped(text.substr(0, half)) + gzipped(text.substr(half));

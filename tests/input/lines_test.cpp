@@ -25,7 +25,7 @@ TextLines lines_read(const std::string& bytes, bool with_origin = false) {
 
 }  // namespace
 
-TEST_CASE("input: the same lines come out of every encoding and stack of wrappers") {
+TEST_CASE("input: the same lines come out of every form of file and stack of wrappers") {
     const TextLines clean{"[1.0s][info][gc] GC(1) Pause Young 90M->20M 12.0ms",
                           "",
                           ", 0.0200 secs]",
@@ -84,13 +84,18 @@ TEST_CASE("input: times without a year go on over New Year and February") {
 }
 
 TEST_CASE("input: characters and line ends may span two blocks") {
-    for (std::size_t size = 16'378; size < 16'384; ++size)
-        CHECK(lines_read(widened(u"\ufeff" + std::u16string(size, u'x') + u"🔒\r\nµ", 2, false)) ==
+    for (std::size_t size = 32'762; size < 32'769; ++size)
+        CHECK(lines_read(std::string(size, 'x') + "🔒\r\nµ") ==
               TextLines{std::string(size, 'x') + "🔒", "µ"});
-    CHECK(lines_read("40 \xB5s \x96") == TextLines{"40 µs –"});
     const std::string after_zeros = std::string(3'000'000, '\0') + "a\n";
     CHECK(lines_read(after_zeros) == TextLines{"a"});
     CHECK(lines_read(gzipped(after_zeros)) == TextLines{"a"});
+}
+
+TEST_CASE("input: a line keeps its stray bytes, also inside a wrapper") {
+    for (const char* line : {"caf\xe9 \x96", "app-1  | caf\xe9 \x96",
+                             "{\"log\":\"caf\xe9 \x96\\n\"}", "{\"MESSAGE\":\"caf\xe9 \x96\"}"})
+        CHECK(lines_read(line) == TextLines{"caf\xe9 \x96"});
 }
 
 TEST_CASE("input: a file past a limit is refused with the reason") {

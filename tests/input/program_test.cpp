@@ -37,7 +37,7 @@ TEST_CASE("input: files as people have them give the right verdict") {
     }
 }
 
-TEST_CASE("input: a scenario is the same in every encoding") {
+TEST_CASE("input: a scenario is the same in every form of file") {
     const program::Folder folder;
     const auto clean = scenario::parse_scenario("# A story.\n[lease]\nttl = \"12s\"\n", "s.toml");
     for (std::uint64_t seed = 0; seed < 40; ++seed) {

@@ -2,6 +2,7 @@
 #include "core/base/format.hpp"
 #include "tests/lease/lease_program.hpp"
 #include "tests/lease/logs/meaning.hpp"
+#include "tests/lease/logs/read_text.hpp"
 #include "tests/support/catch.hpp"
 
 #include <string>

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "tests/lease/drawn_question.hpp"
+#include "tests/lease/logs/read_text.hpp"
 #include "tools/lease/advice/costs.hpp"
 #include "tools/lease/advice/grid.hpp"
 #include "tools/lease/advice/margins.hpp"

@@ -4,6 +4,7 @@
 #include "harness/services.hpp"
 #include "support/input/file.hpp"
 #include "support/input/line_source.hpp"
+#include "support/text/utf8.hpp"
 #include "tools/repro/repro.hpp"
 
 #include <algorithm>
@@ -53,7 +54,7 @@ Result<Lines> read_lines(const std::string& path) {
     if (!file)
         return Error{"cannot be read; expected a file that `lockstep run --events` wrote", path};
     Lines lines;
-    data::LineSource source(file.value().fd());
+    data::LineSource source(file.value().fd(), file.value().name());
     std::string_view line;
     for (int number = 1; source.next(line); ++number) {
         if (!is_event_line(line))
@@ -62,6 +63,7 @@ Result<Lines> read_lines(const std::string& path) {
                             "--events` wrote",
                             source.unfinished() ? "complete " : ""),
                 path, number};
+        if (!is_utf8(line)) return Error{source.not_utf8(), path, number};
         if (is_skipped(line)) continue;
         if (const auto process = text_field(line, "process")) lines.processes.emplace(*process);
         lines.events.emplace_back(line);

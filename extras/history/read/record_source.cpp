@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "support/input/words.hpp"
+#include "support/text/utf8.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -62,7 +63,9 @@ bool begins_wrapped(std::string_view beginning) {
 }  // namespace
 
 RecordSource::RecordSource(const HistoryFile& file, std::size_t number)
-    : name_(file.name), number_(number), source_(std::make_unique<data::LineSource>(file.fd)) {}
+    : name_(file.name),
+      number_(number),
+      source_(std::make_unique<data::LineSource>(file.fd, file.name)) {}
 
 void RecordSource::assume(Units units, bool several_clocks) {
     units_ = units;
@@ -151,7 +154,7 @@ Got RecordSource::read_line() {
     if (form_ == Form::JsonLines) return read_json_line();
     const Got got = edn_.read_row(line_.text, record_);
     return got == Got::Bad && line_.unfinished ? cut_off(line_.number)
-                                               : from_jepsen(got, line_.number);
+                                               : from_jepsen(got, line_.text, line_.number);
 }
 
 Got RecordSource::read_json_line() {
@@ -175,7 +178,7 @@ bool RecordSource::only_blank_lines_follow() {
 
 Got RecordSource::read_map() {
     if (form_ == Form::JsonObjects) return read_json(maps_.map(), maps_.line());
-    return from_jepsen(edn_.read_map(maps_.map(), record_), maps_.line());
+    return from_jepsen(edn_.read_map(maps_.map(), record_), maps_.map(), maps_.line());
 }
 
 Got RecordSource::read_json(std::string_view text, std::uint64_t line) {
@@ -191,12 +194,16 @@ Got RecordSource::read_json(std::string_view text, std::uint64_t line) {
     if (got != Got::Bad) return got;
     const Problem& problem = json_.problem();
     const std::string_view before = text.substr(0, static_cast<std::size_t>(problem.column - 1));
+    // A cut may have split the last character.
+    const bool is_misencoded = !is_utf8(text) && !is_unfinished_object(text);
     return refuse(line + static_cast<std::uint64_t>(std::ranges::count(before, '\n')),
-                  problem.message, form_ == Form::JsonLines && !wrapped_ ? problem.column : 0);
+                  is_misencoded ? source_->not_utf8() : problem.message,
+                  form_ == Form::JsonLines && !wrapped_ ? problem.column : 0);
 }
 
-Got RecordSource::from_jepsen(Got got, std::uint64_t line) {
-    if (got == Got::Bad) return refuse(line, edn_.problem().message);
+Got RecordSource::from_jepsen(Got got, std::string_view text, std::uint64_t line) {
+    if (got == Got::Bad)
+        return refuse(line, is_utf8(text) ? edn_.problem().message : source_->not_utf8());
     if (got != Got::Record) return got;
     record_.line = line;
     if (record_.time > INT64_MAX / units_.of_time())

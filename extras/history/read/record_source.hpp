@@ -65,7 +65,7 @@ private:
     bool only_blank_lines_follow();
     Got read_map();
     Got read_json(std::string_view text, std::uint64_t line);
-    Got from_jepsen(Got got, std::uint64_t line);
+    Got from_jepsen(Got got, std::string_view text, std::uint64_t line);
     void finish();
     Got cut_off(std::uint64_t line);
     void warn(std::string_view kind, std::uint64_t line, std::string_view text);

@@ -111,7 +111,7 @@ bool has_server_events(const data::InputFile& file) {
     if (::pread(file.fd(), bytes.data(), bytes.size(), 0) <= 0) return false;
     const std::string_view text(bytes.data(), bytes.size());
     const std::size_t at = text.find(events::event_lines_magic);
-    return at != std::string_view::npos && at == text.find_first_not_of("\r\n");
+    return at != std::string_view::npos && at == text.find_first_not_of("\r\n\ufeff");
 }
 
 Error EventReader::error_here(std::string message) const {

@@ -26,7 +26,8 @@ bool has_server_events(const data::InputFile& file);
 /// cut it, and refuses all other damage.
 class EventReader {
 public:
-    explicit EventReader(const data::InputFile& file) : lines_(file.fd()), name_(file.name()) {}
+    explicit EventReader(const data::InputFile& file)
+        : lines_(file.fd(), file.name()), name_(file.name()) {}
 
     /// Returns false at the end of the file, and after an error.
     bool next();

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/base/format.hpp"
+#include "tests/lease/logs/read_text.hpp"
 #include "tests/support/catch.hpp"
 #include "tools/lease/logs/series/read.hpp"
 

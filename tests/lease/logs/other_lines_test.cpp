@@ -1,5 +1,6 @@
 // Lines of no known format: those that a pattern reads, and those that name a longer stop.
 #include "tests/lease/logs/meaning.hpp"
+#include "tests/lease/logs/read_text.hpp"
 
 namespace lockstep::test::meaning {
 namespace {

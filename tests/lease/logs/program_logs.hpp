@@ -1,5 +1,6 @@
 #pragma once
 
+#include "tests/lease/logs/read_text.hpp"
 #include "tests/support/catch.hpp"
 #include "tools/lease/logs/series/read.hpp"
 

@@ -1,5 +1,6 @@
 #include "tools/lease/logs/series/read.hpp"
 
+#include "tests/lease/logs/read_text.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/places.hpp"
 

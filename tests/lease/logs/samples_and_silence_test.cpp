@@ -1,6 +1,7 @@
 // Logs whose lines are not one event each: gauges, replicas, totals, and servers without a warning.
 #include "tests/lease/lease_program.hpp"
 #include "tests/lease/logs/meaning.hpp"
+#include "tests/lease/logs/read_text.hpp"
 
 namespace lockstep::test::meaning {
 namespace {

@@ -2,6 +2,7 @@
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "core/base/prng.hpp"
+#include "tests/lease/logs/read_text.hpp"
 #include "tests/support/catch.hpp"
 #include "tools/lease/logs/series/read.hpp"
 

@@ -1,5 +1,6 @@
 // Tables whose rows are of several kinds, and columns that only grow.
 #include "tests/lease/logs/meaning.hpp"
+#include "tests/lease/logs/read_text.hpp"
 
 namespace lockstep::test::meaning {
 namespace {

@@ -3,6 +3,7 @@
 #include "support/input/words.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/lease/logs/meaning.hpp"
+#include "tests/lease/logs/read_text.hpp"
 
 #include <algorithm>
 

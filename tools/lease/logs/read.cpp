@@ -27,7 +27,7 @@ Result<FileContents> read_path(const std::string& path, const ReadOptions& optio
                                bool keep_points) {
     const auto file = InputFile::open(path);
     if (!file) return file.error();
-    LineSource source(file.value().fd());
+    LineSource source(file.value().fd(), file.value().name());
     return read_log_file(file.value().name(), source, file.value().size(), options, keep_points);
 }
 
@@ -55,28 +55,6 @@ const FormatEntry* format_of_set(const FileContents& empty,
         }
     }
     return nullptr;
-}
-
-/// Returns an error if an option had no effect on any file.
-std::optional<Error> unused_option(std::vector<FileFound>& parts, const ReadOptions& options) {
-    const auto any_of_format = [&parts](std::initializer_list<const FormatEntry*> formats) {
-        return std::ranges::any_of(formats, [&parts](const FormatEntry* entry) {
-            return std::ranges::count(parts, entry->note.name, &FileFound::format) > 0;
-        });
-    };
-    std::string why;
-    if (!options.pattern.empty() && !any_of_format({&pattern_format}))
-        why = "--pattern matches no line";
-    else if (!options.where.empty() && !any_of_format({&csv_format, &numbers_format}))
-        why = "--where applies only to tables";
-    else if (!options.cumulative.empty() &&
-             !any_of_format({&csv_format, &numbers_format, &prometheus_range_format}))
-        why = "--cumulative applies only to tables and range queries";
-    if (why.empty() || parts.empty()) return std::nullopt;
-    if (!options.may_not_apply)
-        return Error{why + "; correct it, or leave it out", parts.front().name, 0, 0};
-    parts.front().sink.note(why);
-    return std::nullopt;
 }
 
 Result<std::vector<Summary>> read_all(const std::vector<std::string>& paths,
@@ -114,13 +92,28 @@ Result<std::vector<Summary>> read_all(const std::vector<std::string>& paths,
     return combine(found, keep_points);
 }
 
-std::vector<Series> series_of(std::vector<Summary> summaries) {
-    std::vector<Series> all;
-    for (Summary& summary : summaries) all.push_back(std::move(summary.series));
-    return all;
-}
-
 }  // namespace
+
+std::optional<Error> unused_option(std::vector<FileFound>& parts, const ReadOptions& options) {
+    const auto any_of_format = [&parts](std::initializer_list<const FormatEntry*> formats) {
+        return std::ranges::any_of(formats, [&parts](const FormatEntry* entry) {
+            return std::ranges::count(parts, entry->note.name, &FileFound::format) > 0;
+        });
+    };
+    std::string why;
+    if (!options.pattern.empty() && !any_of_format({&pattern_format}))
+        why = "--pattern matches no line";
+    else if (!options.where.empty() && !any_of_format({&csv_format, &numbers_format}))
+        why = "--where applies only to tables";
+    else if (!options.cumulative.empty() &&
+             !any_of_format({&csv_format, &numbers_format, &prometheus_range_format}))
+        why = "--cumulative applies only to tables and range queries";
+    if (why.empty() || parts.empty()) return std::nullopt;
+    if (!options.may_not_apply)
+        return Error{why + "; correct it, or leave it out", parts.front().name, 0, 0};
+    parts.front().sink.note(why);
+    return std::nullopt;
+}
 
 std::span<const FormatEntry* const> all_formats() {
     return entries;
@@ -136,22 +129,14 @@ Result<std::vector<Series>> read_series(const std::vector<std::string>& files,
                                         const ReadOptions& options) {
     auto all = read_all(files, options, true);
     if (!all) return all.error();
-    return series_of(std::move(all).value());
+    std::vector<Series> series;
+    for (Summary& summary : all.value()) series.push_back(std::move(summary.series));
+    return series;
 }
 
 Result<std::vector<Summary>> summarise(const std::vector<std::string>& files,
                                        const ReadOptions& options) {
     return read_all(files, options, false);
-}
-
-Result<std::vector<Series>> read_text(const std::string& name, std::string_view bytes,
-                                      const ReadOptions& options) {
-    LineSource source(bytes);
-    auto one = read_log_file(name, source, bytes.size(), options, true);
-    if (!one) return one.error();
-    if (const auto& error = one.value().nothing_found) return *error;
-    if (auto error = unused_option(one.value().parts, options)) return *std::move(error);
-    return series_of(combine(one.value().parts, true));
 }
 
 }  // namespace lockstep::data

@@ -4,6 +4,7 @@
 #include "core/base/joined.hpp"
 #include "support/text/text.hpp"
 #include "tools/lease/logs/mixed_log.hpp"
+#include "tools/lease/logs/stray_lines.hpp"
 #include "tools/lease/logs/tables/table_names.hpp"
 
 #include <algorithm>
@@ -111,7 +112,7 @@ const Skipped* first_unreadable(const FileFound& part) {
 class FileReader {
 public:
     FileReader(const ReadOptions& options, bool keep_points)
-        : options_(options), keep_points_(keep_points) {}
+        : options_(options), keep_points_(keep_points), stray_(options.pattern) {}
 
     Result<FileContents> read(LineSource& source, std::uint64_t size) {
         if (auto error = choose_readers(source.beginning())) return *std::move(error);
@@ -122,18 +123,22 @@ public:
             if (glance_.first_line.empty()) glance_.first_line = trimmed(line.raw).substr(0, 60);
             if (log_ && !log_->refused()) log_->take(line);
             if (raw_) line.text = line.raw;
+            stray_.take(line);
             if (whole_ && !whole_->refused()) whole_->take(line);
             if (!whole_ && log_)
-                if (const auto& error = log_->refused()) return *error;
+                if (const auto& error = log_->refused()) return with_encoding(*error, source);
             if (!log_ && whole_)
-                if (const auto& error = whole_->refused()) return *error;
+                if (const auto& error = whole_->refused())
+                    return misencoded(source).value_or(with_encoding(*error, source));
             if (is_only_a_bad_table(line.number)) break;
             if (line.number % 16'384 == 0 && options_.progress)
                 options_.progress(source.bytes(), size);
         }
         if (const auto& failure = lines.failure())
             return error_in_line(*failure, source.number() + 1);
-        return contents(source.number());
+        if (stray_.first_missed() != 0)
+            return error_in_line(source.not_utf8(), stray_.first_missed());
+        return contents(source);
     }
 
 private:
@@ -210,13 +215,40 @@ private:
         return read && values_in(table) > values_in(log);
     }
 
-    Result<FileContents> contents(std::uint64_t lines) {
+    /// Any field of a table may matter, and JSON is read as a whole. So neither may have stray
+    /// bytes.
+    std::optional<Error> misencoded(const LineSource& source) const {
+        if (!whole_ || stray_.first() == 0) return std::nullopt;
+        const FormatEntry* const entry = &whole_->entry();
+        if (entry == &prometheus_range_format)
+            return error_in_line(source.not_utf8(), stray_.first());
+        if (entry != &csv_format && entry != &numbers_format) return std::nullopt;
+        return error_in_line(
+            "a table must be in UTF-8, which Excel calls \"CSV UTF-8\"; " + source.not_utf8(),
+            stray_.first());
+    }
+
+    std::string about_stray_line(const LineSource& source) const {
+        return fmt::format("line {}: {}", stray_.first(), source.not_utf8());
+    }
+
+    /// Names the encoding as a possible cause of the error.
+    Error with_encoding(Error error, const LineSource& source) const {
+        if (stray_.first() != 0) error.message += "; " + about_stray_line(source);
+        return error;
+    }
+
+    Result<FileContents> contents(const LineSource& source) {
         FileContents file;
         if (whole_) file.parts.push_back(whole_->finish());
+        const std::optional<Error> wrong_encoding = misencoded(source);
+        if (!log_ && wrong_encoding) return *wrong_encoding;
         if (log_) {
             auto parts = log_->finish();
             if (!whole_ || !is_table(file.parts, parts)) {
                 file.parts = std::move(parts);
+            } else if (wrong_encoding) {
+                return FileContents{"", {}, wrong_encoding};
             } else if (const auto& error = file.parts.front().sink.refused()) {
                 Error why = *error;
                 if (std::ranges::count_if(glance_.first_line, is_digit) >= 6)
@@ -228,10 +260,14 @@ private:
         file.blank = glance_.first_line.empty();
         if (file.blank) file.parts.clear();
         for (const FileFound& part : file.parts)
-            if (const auto& error = part.sink.refused(); error && !lacks_flag(part)) return *error;
+            if (const auto& error = part.sink.refused(); error && !lacks_flag(part))
+                return with_encoding(*error, source);
         if (std::ranges::all_of(file.parts,
                                 [](const FileFound& part) { return part.sink.empty(); }))
-            file.nothing_found = why_nothing(file, lines);
+            file.nothing_found = with_encoding(why_nothing(file, source.number()), source);
+        for (FileFound& part : file.parts)
+            if (stray_.first() != 0 && first_unreadable(part) != nullptr)
+                part.sink.note(about_stray_line(source));
         return file;
     }
 
@@ -287,6 +323,7 @@ private:
 
     const ReadOptions& options_;
     bool keep_points_;
+    StrayLines stray_;
     Glance glance_;
     std::string beginning_;  ///< only if it shows no format
     std::optional<LinePattern> pattern_;

@@ -22,4 +22,7 @@ struct FileContents {
 Result<FileContents> read_log_file(const std::string& name, LineSource& source, std::uint64_t size,
                                    const ReadOptions& options, bool keep_points);
 
+/// Returns an error if an option had no effect on any file.
+std::optional<Error> unused_option(std::vector<FileFound>& parts, const ReadOptions& options);
+
 }  // namespace lockstep::data

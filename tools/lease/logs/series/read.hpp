@@ -60,10 +60,6 @@ struct Summary {
 Result<std::vector<Summary>> summarise(const std::vector<std::string>& files,
                                        const ReadOptions& options);
 
-/// Reads one file whose bytes are already in memory.
-Result<std::vector<Series>> read_text(const std::string& name, std::string_view bytes,
-                                      const ReadOptions& options);
-
 struct FormatNote {
     std::string_view name;   ///< "jdk-unified"
     std::string_view about;  ///< a short description

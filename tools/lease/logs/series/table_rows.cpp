@@ -1,5 +1,6 @@
 #include "tools/lease/logs/series/table_rows.hpp"
 
+#include "core/base/strings.hpp"
 #include "support/input/words.hpp"
 #include "tools/lease/logs/series/table_lengths.hpp"
 #include "tools/lease/logs/series/table_times.hpp"
@@ -94,18 +95,17 @@ std::string folded(std::string_view text) {
     while (!text.empty()) {
         const char c = text.front();
         const bool ascii = static_cast<unsigned char>(c) < 0x80;
-        if (!ascii && (take(text, "\u00a0") || take(text, "\u202f") || take(text, "\u2009") ||
-                       take(text, "\xa0"))) {
+        if (!ascii && (take(text, "\u00a0") || take(text, "\u202f") || take(text, "\u2009"))) {
             out += ' ';
         } else if (!ascii && take(text, "\u2019")) {
             out += '\'';
-        } else if (!ascii && (take(text, "\u00b5") || take(text, "\u03bc") || take(text, "\xb5"))) {
+        } else if (!ascii && (take(text, "\u00b5") || take(text, "\u03bc"))) {
             out += 'u';  // micro
         } else if (!ascii && text.substr(0, 3) >= "\uff0c" && text.substr(0, 3) <= "\uff1a") {
             out += static_cast<char>(text[2] - '\x90' + '0');  // full-width digits and marks
             text.remove_prefix(3);
         } else {
-            out += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+            out += in_lower_case(c);
             text.remove_prefix(1);
         }
     }
