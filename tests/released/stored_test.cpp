@@ -100,7 +100,7 @@ TEST_CASE("released: results of 0.9.0 keep their counts in today's format") {
     }
 }
 
-TEST_CASE("released: repros of 0.9.0 keep the cost of messages and the connections of etcd") {
+TEST_CASE("released: repros of 0.9.0 keep the cost of messages and the faults of etcd") {
     const Stored files("aa7eb62");
     for (const std::string repro : {"repro-cost.toml", "repro-model.toml"})
         CHECK_FALSE(says(files.expect("replay " + repro, 1, "FAILS AGAIN"), "edited"));
@@ -151,17 +151,43 @@ TEST_CASE("released: a repro of real programs fails again") {
          {"a2db2d0", "a9e7d30", "a51ab00", "f9dc364", "5c372e7", "aa7eb62", "d256bdf"})
         CHECK_FALSE(
             says(Stored(release).expect("replay repro-live.toml", 1, "FAILS AGAIN"), "edited"));
-    for (const char* release : since_0_6)
-        Stored(release).expect("replay repro-verify.toml", 1, "FAILS AGAIN");
+    const auto fails_again = [](const char* release, const std::string& repro) {
+        CHECK_FALSE(says(Stored(release).expect("replay " + repro, 1, "FAILS AGAIN"), "edited"));
+    };
+    for (const char* release : since_0_6) fails_again(release, "repro-verify.toml");
     for (const char* release : {"5c372e7", "aa7eb62", "d256bdf"})
-        Stored(release).expect("replay repro-verify-outage.toml", 1, "FAILS AGAIN");
+        fails_again(release, "repro-verify-outage.toml");
     for (const char* release : {"aa7eb62", "d256bdf"})
-        Stored(release).expect("replay repro-verify-vanish.toml", 1, "FAILS AGAIN");
+        fails_again(release, "repro-verify-vanish.toml");
 }
 
 TEST_CASE("released: shards of verify merge") {
     for (const char* release : since_0_6)
         Stored(release).expect("merge verify-1.json verify-2.json", 0, "PASSED");
+}
+
+TEST_CASE("released: merged shards get the newest format, and a later one is refused") {
+    const Stored files("d256bdf");
+    files.expect("merge verify-1.json verify-2.json --json verify.json", 0, "PASSED");
+    files.expect("merge live-1.json live-2.json --json live.json", 1, "BELIEF-1");
+    CHECK(nlohmann::json::parse(files.read("verify.json")).at("format") == 5);
+    CHECK(nlohmann::json::parse(files.read("live.json")).at("format") == 2);
+    files.expect("merge verify.json", 0, "PASSED");
+    files.expect("merge live.json", 1, "BELIEF-1");
+    files.edit("verify.json", "\"format\":5", "\"format\":6");
+    files.expect("merge verify.json", 2, "found a newer format");
+}
+
+TEST_CASE("released: a shard that lacks a key of its own format is refused") {
+    const Stored files("5c372e7");
+    files.edit("verify-2.json", "\"set_aside\"", "\"other\"");
+    files.expect("merge verify-1.json verify-2.json", 2, "verify-2.json");
+}
+
+TEST_CASE("released: a lease report keeps its fidelity") {
+    const Stored files("d62095c");
+    files.edit("lease.json", "\"fidelity\": \"lease\"", "\"fidelity\": \"full\"");
+    files.expect("lease --from lease.json --json -", 0, "\"fidelity\": \"full\"");
 }
 
 TEST_CASE("released: results of a later format are refused as such") {

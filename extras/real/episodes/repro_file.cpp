@@ -190,8 +190,7 @@ std::optional<Error> objection_to(const ReproFile& file) {
 
 }  // namespace
 
-std::string ReproFile::content_now(std::uint64_t its_format) {
-    format = its_format;
+std::string ReproFile::content_now() {
     std::vector<Field> fields = fields_in(*this);
     std::erase_if(fields, [](const Field& field) { return field.key == "live.folder"; });
     const std::string text = table_text(fields, "live.") + table_text(fields, "episode.") +
@@ -199,11 +198,12 @@ std::string ReproFile::content_now(std::uint64_t its_format) {
     return digest_text(hash_bytes(std::as_bytes(std::span(text))));
 }
 
-std::string ReproFile::text(std::uint64_t its_format) {
+std::string ReproFile::text(std::uint64_t newest_format) {
     std::string story;
     std::istringstream lines(repro.story);
     for (std::string line; std::getline(lines, line);) story += harness::printable(line) + "\n";
-    content = content_now(its_format);
+    format = newest_format;
+    content = content_now();
     std::vector<Field> all = fields_in(*this);
     for (const auto& [program, hash] : repro.programs.hashes)
         all.push_back({std::string(programs_table) + program, Shape::Text, hash});

@@ -25,11 +25,12 @@ struct ReproFile {
     std::string content = {};  ///< a hash of what the user may edit to get another run
     std::uint64_t format = 0;
 
-    std::string text(std::uint64_t its_format);
+    std::string text(std::uint64_t newest_format);
     /// Fills the members behind the keys, and checks what all repros have.
     std::optional<Error> read(const std::string& from, std::uint64_t newest_format);
-    /// The value that `content` has for the present members.
-    std::string content_now(std::uint64_t its_format);
+    /// The value that `content` has for the present members. It also depends on `format`, which
+    /// read() takes from the file.
+    std::string content_now();
     /// After read(): the error for a wrong value. `found` may name one word of a list.
     Error wrong(const std::string& key, const std::string& expected, std::string found = {}) const;
 };

@@ -46,7 +46,7 @@ Error no_report(const std::string& path) {
 /// What all shards of one exploration share.
 Json common_part(const Json& shard) {
     Json whole = shard.at("exploration");
-    if (const auto checksum = shard.value("command_checksum", std::uint64_t{0}); checksum != 0)
+    if (const auto checksum = ShardValue(shard)["command_checksum"].number(); checksum != 0)
         whole["command"] = checksum;
     return whole;
 }
@@ -137,7 +137,7 @@ bool shard_has(const std::string& path, const char* key) {
 }
 
 Result<std::uint64_t> merge_shards(const std::vector<std::string>& paths, bool is_partial,
-                                   std::uint64_t newest_format, Tally& tally,
+                                   const ShardFormat& format, Tally& tally,
                                    const std::function<void(ShardValue)>& add_own) {
     std::map<std::uint64_t, std::pair<std::string, Json>> shards;
     std::string path;
@@ -146,8 +146,9 @@ Result<std::uint64_t> merge_shards(const std::vector<std::string>& paths, bool i
             auto json = report_in(path = next);
             if (!json) return json.error();
             const Json& whole = json.value().at("exploration");
-            if (json.value().value("format", newest_format) > newest_format)
+            if (json.value().value("format", format.newest) > format.newest)
                 return Error{"found a newer format; merge it with the version that wrote it", path};
+            format.migrate(json.value());
             if (!shards.empty() &&
                 common_part(json.value()) != common_part(shards.begin()->second.second))
                 return Error{fmt::format("found another command, build, or number of seeds or "
@@ -166,8 +167,7 @@ Result<std::uint64_t> merge_shards(const std::vector<std::string>& paths, bool i
                                      shards.size(), count),
                          {}};
         tally.command = first["exploration"]["command"].text();
-        if (first.has("command_checksum"))
-            tally.command_checksum = first["command_checksum"].number();
+        tally.command_checksum = first["command_checksum"].number();
         tally.build = first["exploration"]["build"].text();
         tally.clients = first["clients"].text();
         for (const auto& [index, shard] : shards) {

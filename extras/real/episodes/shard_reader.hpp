@@ -39,13 +39,18 @@ RunRow row_in(ShardValue row);
 /// The findings get no stories.
 void add_findings(std::vector<Finding>& findings, ShardValue array);
 
+struct ShardFormat {
+    std::uint64_t newest;
+    void (*migrate)(nlohmann::json& shard);  ///< from an older format to the newest
+};
+
 /// False also for a file that is no JSON.
 bool shard_has(const std::string& path, const char* key);
 /// Joins the files that shard_json() wrote for the shards of one exploration. Calls `add_own` for
 /// each, in their order. Returns how many shards are missing, which is an error unless
 /// `is_partial`.
 Result<std::uint64_t> merge_shards(const std::vector<std::string>& paths, bool is_partial,
-                                   std::uint64_t newest_format, Tally& tally,
+                                   const ShardFormat& format, Tally& tally,
                                    const std::function<void(ShardValue)>& add_own);
 Error ended_early(std::size_t rows, std::uint64_t planned);
 

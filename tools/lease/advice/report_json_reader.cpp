@@ -3,11 +3,11 @@
 #include "support/input/document.hpp"
 #include "support/text/text.hpp"
 #include "tools/lease/advice/candidate.hpp"
+#include "tools/lease/advice/migrations.hpp"
 #include "tools/lease/advice/report.hpp"
 #include "tools/lease/model/account.hpp"
 #include "tools/lease/model/expected_losses.hpp"
 #include "tools/lease/model/identity.hpp"
-#include "tools/lease/model/rate.hpp"
 #include "tools/lease/model/statistics.hpp"
 
 #include <nlohmann/json.hpp>
@@ -159,11 +159,11 @@ Input input(const Json& json) {
     made.said = shown(json.at("said"));
     made.about = shown(json.at("about"));
     made.measured = json.at("measured").get<bool>();
-    for (const Json& one : json.value("skipped", Json::array()))
+    for (const Json& one : json.at("skipped"))
         made.skipped.push_back({shown(one.at("why")), count_of(one.at("lines")),
                                 shown(one.at("file")), count_of(one.at("first_line")),
                                 one.at("unreadable").get<bool>()});
-    for (const Json& one : json.value("notes", Json::array())) made.notes.push_back(shown(one));
+    for (const Json& one : json.at("notes")) made.notes.push_back(shown(one));
     if (!made.measured) return made;
     made.count = count_of(json.at("count"));
     made.observed = duration(json.at("observed_s"));
@@ -178,31 +178,23 @@ Input input(const Json& json) {
     return made;
 }
 
-/// Reports up to release 0.2.0 have this rate only in the description of their inputs.
-double deploys_in(const std::vector<Input>& inputs) {
-    const Input* deploys = find_input(inputs, Input::Kind::Deploys);
-    if (deploys == nullptr) return 0;
-    if (const auto assumed = assumed_source(*deploys)) return assumed->per_day * 30;
-    const double days = in_seconds(deploys->observed) / 86'400;
-    return days > 0 ? static_cast<double>(deploys->count) / days * 30 : 0;
-}
-
-Sweep parsed(const Json& json, std::string& command) {
+Sweep parsed(Json json, std::string& command) {
     if (const int version = json.at("lockstep_lease").get<int>(); version < 1 || version > 4)
         throw Nonsense{"the file has another version of the format"};
+    migrate_report(json);
     command = json.at("command").get<std::string>();
     Sweep sweep;
     sweep.seed = json.at("seed").get<std::uint64_t>();
     sweep.span = duration(json.at("span_s"));
-    sweep.fidelity = json.value("fidelity", "lease") == "full" ? Fidelity::Full : Fidelity::Lease;
-    sweep.release =
-        json.value("release", json.contains("fidelity") ? "0.1.0 (d62095c)" : "0.1.0 (157646f)");
+    const bool is_full = json.at("fidelity").get<std::string>() == "full";
+    sweep.fidelity = is_full ? Fidelity::Full : Fidelity::Lease;
+    sweep.release = json.at("release").get<std::string>();
     sweep.identity = hex(json.at("identity"));
     sweep.shard = json.at("shard").get<std::uint64_t>();
     sweep.shards = json.at("shards").get<std::uint64_t>();
     sweep.total = json.at("total").get<std::uint64_t>();
     sweep.whole = json.at("whole").get<bool>();
-    sweep.skip_unreadable = json.value("skip_unreadable", false);
+    sweep.skip_unreadable = json.at("skip_unreadable").get<bool>();
     sweep.axes = json.at("axes").get<std::vector<std::string>>();
     sweep.observed = duration(json.at("observed_s"));
     sweep.crashes_a_month = amount(json.at("crashes_a_month"));
@@ -210,31 +202,23 @@ Sweep parsed(const Json& json, std::string& command) {
     for (const Json& one : json.at("settings")) sweep.results.push_back(result(one));
     for (const Json& one : json.at("marked")) sweep.marked.push_back(result(one));
     if (json.contains("now")) sweep.now = result(json.at("now"));
-    sweep.deploys_a_month = json.contains("deploys_a_month") ? amount(json.at("deploys_a_month"))
-                                                             : deploys_in(sweep.inputs);
-    // Reports up to release 0.3.0 show only in their command which rates were given.
+    sweep.deploys_a_month = amount(json.at("deploys_a_month"));
+    sweep.crashes_by_default = json.at("crashes_by_default").get<bool>();
+    sweep.deploys_by_default = json.at("deploys_by_default").get<bool>();
     const auto lacks = [&command](const char* option) {
         return command.find(option) == std::string::npos;
     };
-    sweep.crashes_by_default = json.value("crashes_by_default", lacks(" --crashes "));
-    sweep.deploys_by_default = json.value("deploys_by_default", lacks(" --deploys "));
     sweep.room_is_given =
         !lacks(" --deadline lease-") || (!lacks(" --deadline ") && sweep.axes.empty());
-    sweep.searched = json.value("searched", false);
-    sweep.is_list = json.value("is_list", false);
+    sweep.searched = json.at("searched").get<bool>();
+    sweep.is_list = json.at("is_list").get<bool>();
     sweep.now_is_scaled = json.value("now_is_scaled", false);
-    sweep.searched_for = json.value("searched_for", std::vector<std::string>{});
-    sweep.drift = {json.value("drift_ppm", std::int64_t{0})};
-    // Reports from Lockstep 0.8.0 or earlier have no keys for round trips. For such a report, take
-    // the slowest round trip from `sweep.inputs`.
-    if (json.contains("slowest_round_trip_s"))
-        sweep.round_trips = {duration(json.at("slow_round_trip_s")),
-                             duration(json.at("slowest_round_trip_s"))};
-    else if (const Input* trips = find_input(sweep.inputs, Input::Kind::RoundTrips))
-        sweep.round_trips.slowest = longest_event(*trips);
-    sweep.unlisted_total = json.value("unlisted_total", std::uint64_t{0});
-    if (json.contains("unlisted"))
-        for (const Json& one : json.at("unlisted")) sweep.unlisted.push_back(result(one));
+    sweep.searched_for = json.at("searched_for").get<std::vector<std::string>>();
+    sweep.drift = {json.at("drift_ppm").get<std::int64_t>()};
+    sweep.round_trips = {duration(json.at("slow_round_trip_s")),
+                         duration(json.at("slowest_round_trip_s"))};
+    sweep.unlisted_total = json.at("unlisted_total").get<std::uint64_t>();
+    for (const Json& one : json.at("unlisted")) sweep.unlisted.push_back(result(one));
     if (sweep.shards == 1 && sweep.results.empty()) throw Nonsense{"the file has no settings"};
     if (sweep.shards == 0 || sweep.shard >= sweep.shards || sweep.shards > 100'000)
         throw Nonsense{"the number of the part is impossible"};

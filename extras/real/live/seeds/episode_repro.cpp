@@ -13,13 +13,8 @@
 namespace lockstep::adapter {
 namespace {
 
-/// Format 4 has added nothing for this tool.
+/// Formats 2 and 3 only added keys, and format 4 added nothing for this tool.
 constexpr std::uint64_t newest_format = 4;
-
-/// A repro that fits an older format keeps it, and with it the hash of its content.
-std::uint64_t format_of(const EpisodeRepro& repro) {
-    return !repro.options.more_adapters.empty() ? 3 : repro.episode.aims_at_timers ? 2 : 1;
-}
 
 ReproFile file_of(EpisodeRepro& repro) {
     Episode& episode = repro.episode;
@@ -43,7 +38,7 @@ ReproFile file_of(EpisodeRepro& repro) {
 
 std::string EpisodeRepro::text() const {
     EpisodeRepro copy = *this;
-    return file_of(copy).text(format_of(*this));
+    return file_of(copy).text(newest_format);
 }
 
 std::optional<Error> EpisodeRepro::read(const std::string& path) {
@@ -53,7 +48,7 @@ std::optional<Error> EpisodeRepro::read(const std::string& path) {
     if (options.permits < 1 || options.permits > 16) return file.wrong("live.permits", "1 to 16");
     if (episode.clients < 2 || episode.clients > scenario::limits::clients)
         return file.wrong("episode.clients", "2 to 26");
-    edited = file.content_now(format_of(*this)) != file.content;
+    edited = file.content_now() != file.content;
     return std::nullopt;
 }
 

@@ -1,20 +1,14 @@
 #include "extras/real/live/seeds/merge_json.hpp"
 
-#include "extras/real/episodes/shard_reader.hpp"
-
 namespace lockstep::adapter {
 namespace {
-
-/// These shards have no key `format`.
-constexpr std::uint64_t format_of_shards = 1;
 
 void add_seeds(SeedsReport& report, ShardValue json) {
     const ShardValue whole = json["exploration"];
     report.all_seeds = report.seeds = {whole["first_seed"].number(), whole["seeds"].number()};
     report.subject.known = whole["expect"].texts();
     Setup& setup = report.subject.setup;
-    if (whole.has("has_servers") && whole["has_servers"].truth() == false)
-        setup.server = live::server_kind("file");
+    if (whole["has_servers"].truth() == false) setup.server = live::server_kind("file");
     setup.is_wrapper = json.has("wrapper");
     if (!setup.is_wrapper && !json.has("adapter")) report.subject.own.emplace();
     setup.ttl = json["ttl_ns"].span();
@@ -28,7 +22,7 @@ void add_seeds(SeedsReport& report, ShardValue json) {
 
 Result<SeedsReport> merged_report(const std::vector<std::string>& paths, bool is_partial) {
     SeedsReport report;
-    const auto missing = merge_shards(paths, is_partial, format_of_shards, report,
+    const auto missing = merge_shards(paths, is_partial, format_of_seeds, report,
                                       [&](ShardValue json) { add_seeds(report, json); });
     if (!missing) return missing.error();
     if (report.rows.size() < report.seeds.count && !is_partial)

@@ -2,6 +2,7 @@
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "extras/real/episodes/shard_writer.hpp"
+#include "extras/real/live/seeds/merge_json.hpp"
 #include "extras/real/live/seeds/seeds_report.hpp"
 
 #include <algorithm>
@@ -185,6 +186,7 @@ std::string report_json(const SeedsReport& report) {
                      .lease = setup.lease,
                      .server_limit = report.server_limit,
                      .expected = report.subject.known};
+    facts.own.number("format", format_of_seeds.newest);
     if (!report.subject.own)
         facts.own.text(setup.is_wrapper ? "wrapper" : "adapter", printable(report.clients));
     for (const SeedRow& row : report.rows) facts.add_row({}, row, row.grants);

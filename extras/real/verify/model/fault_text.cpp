@@ -1,12 +1,11 @@
 #include "extras/real/verify/model/fault_text.hpp"
 
 #include "core/base/format.hpp"
+#include "core/base/strings.hpp"
 #include "support/text/lengths.hpp"
 
 #include <algorithm>
 #include <charconv>
-#include <iterator>
-#include <sstream>
 
 namespace lockstep::verify {
 namespace {
@@ -21,11 +20,6 @@ std::optional<std::size_t> place_in(const Range& all, const std::string& name, P
     const auto found = std::ranges::find(all, name, of);
     if (found == all.end()) return std::nullopt;
     return static_cast<std::size_t>(found - all.begin());
-}
-
-std::vector<std::string> words_in(const std::string& text) {
-    std::istringstream stream(text);
-    return {std::istream_iterator<std::string>(stream), {}};
 }
 
 /// Returns zero for anything but a positive number.
@@ -43,6 +37,8 @@ bool fits_its_moment(const RequestFault& fault) {
     return fault.is_at_send() ? traits_of(fault.kind).at_send : traits_of(fault.kind).at_receive;
 }
 
+}  // namespace
+
 std::optional<RequestFault> if_possible(const RequestFault& fault) {
     const auto is_length = [](Duration span) {
         return span >= Duration() && span <= longest_fault;
@@ -52,8 +48,6 @@ std::optional<RequestFault> if_possible(const RequestFault& fault) {
                              (!fault.strikes_all || is_outage(fault.kind));
     return is_possible ? std::optional(fault) : std::nullopt;
 }
-
-}  // namespace
 
 std::string text_of(const RequestFault& fault, const std::vector<std::string>& programs) {
     return fmt::format("{} at {} {} of {}{}{}{}", traits_of(fault.kind).own_name,
@@ -89,23 +83,6 @@ std::optional<RequestFault> fault_in(const std::string& text,
     if (!kind || !moment || !program || !lasts || !delay) return std::nullopt;
     return if_possible({static_cast<FaultKind>(*kind), *program, static_cast<Moment>(*moment),
                         count_in(words[3]), *lasts, strikes_all, *delay});
-}
-
-std::optional<RequestFault> fault_in(const sim::Fault& fault,
-                                     const std::vector<std::string>& programs) {
-    // In the order of FaultKind.
-    constexpr std::array kinds{sim::FaultKind::Pause, sim::FaultKind::CrashKill,
-                               sim::FaultKind::Delay, sim::FaultKind::Reset};
-    const auto* const kind = std::ranges::find(kinds, fault.kind);
-    if (kind == kinds.end() || !fault.trigger) return std::nullopt;
-    const sim::Trigger& trigger = *fault.trigger;
-    const auto program = trigger.where ? place_in(programs, trigger.where->name) : std::nullopt;
-    if (trigger.on != sim::Trigger::On::Message || !program ||
-        (trigger.what != "reply" && trigger.what != "request"))
-        return std::nullopt;
-    return if_possible({static_cast<FaultKind>(kind - kinds.begin()), *program,
-                        trigger.what == "reply" ? Moment::Reply : Moment::Request, trigger.nth,
-                        fault.duration});
 }
 
 std::string text_of(const Turn& turn, const std::vector<std::string>& programs) {

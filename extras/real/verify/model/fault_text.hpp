@@ -1,7 +1,6 @@
 #pragma once
 
 #include "extras/real/verify/model/faults.hpp"
-#include "sim/fault.hpp"
 
 #include <optional>
 #include <string>
@@ -17,9 +16,8 @@ std::string text_of(const RequestFault& fault, const std::vector<std::string>& p
 /// Also returns nothing for a fault that cannot strike at its moment.
 std::optional<RequestFault> fault_in(const std::string& text,
                                      const std::vector<std::string>& programs);
-/// A repro of format 3 keeps such a fault as a [[fault]] with a trigger.
-std::optional<RequestFault> fault_in(const sim::Fault& fault,
-                                     const std::vector<std::string>& programs);
+/// Returns nothing for a fault that cannot strike at its moment, or whose times are impossible.
+std::optional<RequestFault> if_possible(const RequestFault& fault);
 
 /// "worker-a 3"
 std::string text_of(const Turn& turn, const std::vector<std::string>& programs);

@@ -1,5 +1,6 @@
 // Writes a Report as JSON and JUnit XML, and merges the JSON of shards.
 #include "core/base/format.hpp"
+#include "extras/real/episodes/migrations.hpp"
 #include "extras/real/episodes/shard_reader.hpp"
 #include "extras/real/episodes/shard_writer.hpp"
 #include "extras/real/verify/results/report.hpp"
@@ -18,12 +19,8 @@ using adapter::truth_json;
 using harness::printable;
 using history::JsonObject;
 
-/// The version of a shard's JSON. Lockstep 0.6.0 wrote no version.
-/// - Format 2 added `format` and `cases`.
-/// - Format 3 added `set_aside` and several other keys.
-/// - Format 4 added `lowered` and `missing_kinds`.
-constexpr std::uint64_t format_of_shards = 4;
-/// Format 2 had the first five.
+constexpr adapter::ShardFormat format_of_shards{5, adapter::migrate_shard_of_verify};
+/// In the order of the file, which may end early.
 constexpr std::array stored_parts{Part::Likeliest,     Part::Groups,        Part::LookAlikes,
                                   Part::FurtherFaults, Part::Interleavings, Part::Infrastructure};
 
@@ -97,9 +94,6 @@ void add_shard(Report& report, ShardValue json) {
     for (std::string& warning : json["warnings"].texts())
         report.warnings.insert(std::move(warning));
     if (report.known_cases == 0) report.doubt = joined(json["inconclusive"].texts(), "; ");
-    const std::uint64_t format = json.has("format") ? json["format"].number() : 1;
-    report.has_reasons = format >= 4;
-    if (format < 3) return;
     add_findings(report.set_aside, json["set_aside"]);
     report.stops_workers = json["stops_workers"].truth() == true;
     for (std::string& kind : json["allowed_kinds"].texts())
@@ -107,10 +101,11 @@ void add_shard(Report& report, ShardValue json) {
     for (std::string& kind : json["listed_kinds"].texts())
         report.listed_kinds.insert(std::move(kind));
     if (report.limits.empty()) report.limits = json["limits"].text();
-    if (format < 4) return;
     for (std::string& limit : json["lowered"].texts())
         if (std::ranges::count(report.lowered, limit) == 0)
             report.lowered.push_back(std::move(limit));
+    report.has_reasons = json.has("missing_kinds");
+    if (!report.has_reasons) return;
     for (const ShardValue one : json["missing_kinds"].elements())
         report.missing_kinds.emplace(one["kind"].text(), one["reason"].text());
 }
@@ -153,7 +148,7 @@ std::string report_json(const Report& report) {
                               .doubts = report.doubts(),
                               .not_tested = report.not_tested()};
     facts.own.number("workers", report.workers)
-        .number("format", format_of_shards)
+        .number("format", format_of_shards.newest)
         .raw("cases", cases_json(report.coverage))
         .number("other_runs", report.other_runs)
         .raw("sampled", array_of(report.sampled(), text_json))

@@ -2,11 +2,11 @@
 #include "extras/real/episodes/repro_file.hpp"
 #include "extras/real/verify/model/fault_text.hpp"
 #include "extras/real/verify/results/application_repro.hpp"
+#include "extras/real/verify/results/migrations.hpp"
 #include "extras/real/verify/run/play.hpp"
 #include "extras/real/verify/run/subject.hpp"
 #include "scenarios/format/scenario_values.hpp"
 
-#include <algorithm>
 #include <charconv>
 #include <utility>
 
@@ -22,39 +22,11 @@ using Texts = std::vector<std::string>;
 /// - Format 6 added planned failovers and vanishing servers. It also added outages that hit all
 ///   programs, or that do not begin at a send.
 constexpr std::uint64_t newest_format = 6;
-constexpr std::uint64_t format_with_infrastructure = 5;
 
 /// The lists of an episode, as its file has them.
 struct Lists {
     Texts starts, faults, order, routes, evidence;
 };
-
-/// A repro that fits an older format keeps it, and with it the hash of its content.
-std::uint64_t format_of(const ApplicationRepro& repro) {
-    const Choices& choices = repro.episode.choices;
-    const Options& options = repro.subject.options;
-    const auto needs_newest = [](const RequestFault& fault) {
-        return fault.strikes_all || fault.delay != Duration() || fault.moment == Moment::Connect ||
-               fault.kind == FaultKind::Vanish || fault.kind == FaultKind::PlannedFailover;
-    };
-    if (std::ranges::any_of(choices.faults, needs_newest) ||
-        std::ranges::count(options.faults, traits_of(FaultKind::Vanish).name) > 0)
-        return newest_format;
-    const auto is_new_word = [](const std::string& word) {
-        const auto* const kind = std::ranges::find(fault_table, word, &FaultTraits::name);
-        return word == "default" || (kind != fault_table.end() &&
-                                     !is_drawn(static_cast<FaultKind>(kind - fault_table.begin())));
-    };
-    if (std::ranges::any_of(choices.faults, is_of_infrastructure, &RequestFault::kind) ||
-        choices.others_follow || choices.overtime != Duration() || repro.episode.is_hasty ||
-        repro.episode.unskipped_from || options.longest_outage || options.clock_error ||
-        options.longest_recovery || std::ranges::any_of(options.faults, is_new_word))
-        return format_with_infrastructure;
-    return choices.spreads || choices.is_serial || !choices.faults.empty() ||
-                   !repro.episode.evidence.empty()
-               ? 4
-               : 3;
-}
 
 Texts programs_in(const ApplicationRepro& repro) {
     const Options& options = repro.subject.options;
@@ -145,18 +117,6 @@ std::optional<Error> read_lists(const Lists& lists, const adapter::ReproFile& fi
     return std::nullopt;
 }
 
-/// Moves the faults at requests of a repro of format 3 to where format 4 has them.
-void migrate_faults(ApplicationRepro& repro) {
-    sim::FaultPlan& tables = repro.episode.faults;
-    std::vector<RequestFault>& faults = repro.episode.choices.faults;
-    for (std::size_t i = tables.size(); i-- > 0;)
-        if (const auto fault = fault_in(tables[i], programs_in(repro))) {
-            faults.insert(faults.begin(), *fault);
-            tables.erase(tables.begin() + static_cast<std::ptrdiff_t>(i));
-            repro.fault_lines.erase(repro.fault_lines.begin() + static_cast<std::ptrdiff_t>(i));
-        }
-}
-
 }  // namespace
 
 bool is_application_repro(const std::string& path) {
@@ -167,9 +127,8 @@ bool is_application_repro(const std::string& path) {
 
 std::string ApplicationRepro::text() const {
     ApplicationRepro copy = *this;
-    if (format_of(*this) < format_with_infrastructure) copy.subject.application.calm.endless = 0;
     Lists lists = lists_of(*this);
-    return file_of(copy, lists).text(format_of(*this));
+    return file_of(copy, lists).text(newest_format);
 }
 
 std::optional<Error> ApplicationRepro::read(const std::string& path) {
@@ -182,8 +141,8 @@ std::optional<Error> ApplicationRepro::read(const std::string& path) {
     if (episode.clients < 1 || episode.clients > most_programs)
         return file.wrong("episode.clients", "1 to 25");
     lists = lists_of(*this);
-    edited = file.content_now(format_of(*this)) != file.content;
-    migrate_faults(*this);
+    edited = file.content_now() != file.content;
+    migrate_faults(*this, programs_in(*this));
     return std::nullopt;
 }
 

@@ -114,8 +114,8 @@ TEST_CASE("seeds: a bad repro gets what, where and what is expected") {
     };
     const Folder folder;
     for (const auto& [from, to, error] : std::vector<Flaw>{
-             {"format = 1", "format = 99\nnew = 1", "a.toml:6: live.format: found 99"},
-             {"format = 1", "", "live.format: this key is missing"},
+             {"format = 4", "format = 99\nnew = 1", "a.toml:6: live.format: found 99"},
+             {"format = 4", "", "live.format: this key is missing"},
              {"ttl =", "tll =", "live.tll: unknown key; did you mean live.ttl?"},
              {"\"1500ms\"", "\"1ms\"", "live.ttl: found \"1ms\"; expected 100ms or more"},
              {"\"1500ms\"", "1500", "live.ttl: found \"1500\""},
