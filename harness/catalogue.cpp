@@ -7,13 +7,11 @@
 #include "harness/meters/marks.hpp"
 #include "harness/missing_setting.hpp"
 #include "harness/mixed_variants.hpp"
-#include "harness/model_defaults.hpp"
 #include "harness/own_worker.hpp"
 #include "harness/services.hpp"
 #include "harness/unused_settings.hpp"
 #include "harness/variants.hpp"
 #include "harness/worker_scenario.hpp"
-#include "scenarios/format/former_releases.hpp"
 #include "scenarios/format/run_length.hpp"
 #include "scenarios/format/scenario_fields.hpp"
 #include "scenarios/format/scenario_toml.hpp"
@@ -284,19 +282,8 @@ void fit_servers(scenario::Scenario& scenario, const std::string& name_or_path,
 /// Only its audit judges the answers of `lockstepd`, so a scenario must say so to go without.
 void audit_lockstepd(scenario::Scenario& scenario, const std::string& name_or_path,
                      const std::vector<std::string>& sets) {
-    const bool file_counts = !scenario::keeps(scenario, scenario::Former::AuditsAlwaysOn);
-    if (is_lockstepd(scenario.service) &&
-        !is_set_by_user("run.audits", file_counts ? name_or_path : "", sets))
+    if (is_lockstepd(scenario.service) && !is_set_by_user("run.audits", name_or_path, sets))
         scenario.run.audits = true;
-}
-
-/// The files of those releases cannot have this key.
-void keep_former_core(scenario::Scenario& scenario) {
-    if (scenario::keeps(scenario, scenario::Former::NoTailOfEntries) &&
-        scenario.raft.tail_entries == scenario::RaftSettings().tail_entries)
-        scenario.raft.tail_entries = 0;
-    if (scenario::keeps(scenario, scenario::Former::CountedNonces))
-        scenario.run.counted_nonces = true;
 }
 
 /// If `name` is a generated upgrade test such as "lockstepd-chaos-mixed", returns the original
@@ -363,7 +350,6 @@ Result<scenario::Scenario> load_scenario(const std::string& name_or_path,
     if (!loaded) return loaded;
     scenario::Scenario& scenario = loaded.value();
     const Duration length_of_file = scenario.run.faults_for;
-    keep_former_core(scenario);
     if (source != name_or_path || switches_to_node(scenario, sets))
         if (auto error = use_variant(scenario, source)) return *std::move(error);
     if (source != name_or_path) scenario.name = name_or_path;
@@ -384,7 +370,6 @@ Result<scenario::Scenario> load_scenario(const std::string& name_or_path,
     }
     const auto is_in_file = [&](std::string_view key) { return is_set_by_user(key, source, {}); };
     if (auto error = adopt_common_keys(scenario, sets, is_in_file)) return *std::move(error);
-    keep_former_defaults(scenario);
     fit_servers(scenario, source, sets);
     audit_lockstepd(scenario, source, sets);
     if (is_lockstepd(scenario.service)) world::name_base(scenario);

@@ -12,7 +12,6 @@
 #include "harness/worker_scenario.hpp"
 #include "properties/facts/property_traits.hpp"
 #include "scenarios/format/choices.hpp"
-#include "scenarios/format/former_releases.hpp"
 #include "scenarios/format/known_systems.hpp"
 #include "scenarios/format/late_writes.hpp"
 #include "scenarios/format/operations.hpp"
@@ -423,8 +422,7 @@ void use_renewal_of_library(scenario::Resolved& resolved, const scenario::Scenar
 /// A swarm draws faults of up to two leases. If a takeover needs longer than that, they could never
 /// harm the lock. So drawn pauses and cuts that outlast the lease also outlast the takeover.
 void outlast_takeover(scenario::Resolved& resolved, const scenario::Scenario& scenario) {
-    const bool is_old_repro = scenario::keeps(scenario, scenario::Former::ShortDrawnFaults);
-    if (!scenario.swarm || resolved.recovery <= resolved.ttl || is_old_repro) return;
+    if (!scenario.swarm || resolved.recovery <= resolved.ttl) return;
     for (std::size_t i = resolved.listed_positions.size(); i < resolved.plan.size(); ++i) {
         sim::Fault& fault = resolved.plan[i];
         // Longer black holes and swizzles would change the plans of this epoch.

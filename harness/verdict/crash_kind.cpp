@@ -109,13 +109,8 @@ std::string stuck_kind(const std::string& end_detail) {
     return state.empty() ? "stuck" : "stuck-" + dashed(state);
 }
 
-bool covers_crash(std::string_view named, std::string_view found) {
-    if (named == "stuck") return found.starts_with(named);  // version 0.3.0 named no state
-    if (named == found || adds_file(named, found) || adds_file(found, named)) return true;
-    const std::string former = "crashed-" + dashed(fatal_words) + "-";
-    // Only kinds with a place have digits, so no exception passes for a signal.
-    return named.starts_with(former) && std::ranges::any_of(found, is_numeral) &&
-           found.starts_with(fmt::format("crashed-{}-in-", named.substr(former.size())));
+bool is_same_crash(std::string_view one, std::string_view other) {
+    return one == other || adds_file(one, other) || adds_file(other, one);
 }
 
 std::string qualified_name(std::string_view signature) {

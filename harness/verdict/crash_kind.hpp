@@ -31,10 +31,9 @@ bool lacks_place(const std::string& end_detail);
 std::string crash_kind(const std::string& end_detail);
 /// The same for a run that got stuck: "stuck", and the state of the servers if it is known.
 std::string stuck_kind(const std::string& end_detail);
-/// True if the kind `named` stands for the crash `found`. Up to version 0.2.0, the kind of a fatal
-/// crash had no function, so it stands for all of them. The source file counts only if both kinds
-/// have one, because builds without debug information do not know it.
-bool covers_crash(std::string_view named, std::string_view found);
+/// True if both kinds name the same crash. The source file counts only if both have one, because
+/// builds without debug information do not know it.
+bool is_same_crash(std::string_view one, std::string_view other);
 
 /// Returns the name in a signature, with its scope: "Log::append" for "void Log<int>::append(int)".
 std::string qualified_name(std::string_view signature);

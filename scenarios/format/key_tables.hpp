@@ -9,9 +9,6 @@ namespace lockstep::scenario {
 /// Returns the keys of plain settings, such as `lease.ttl` and `swarm.kinds`. Leaves out [repro]
 /// and repeated tables such as [[fault]].
 std::vector<std::string> setting_keys();
-/// Returns all keys that a [[fault]] can have, such as `for` and `when.nth`.
-std::vector<std::string> fault_keys();
-std::vector<std::string> operation_keys();
 /// True if the key is a plain setting, or belongs to a table that scenarios have. The rest of the
 /// key may be misspelled.
 bool is_in_known_table(const std::string& key);

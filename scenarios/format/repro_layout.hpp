@@ -12,7 +12,7 @@ namespace lockstep::scenario {
 inline constexpr std::string_view defaults_table = "defaults";
 
 /// Like to_toml(), but what matters comes first: the faults, then the settings that differ from
-/// their defaults. All other settings follow in [defaults]. Versions before 0.3.0 cannot read this.
+/// their defaults. All other settings follow in [defaults].
 std::string to_repro_toml(const Scenario& scenario);
 
 }  // namespace lockstep::scenario

@@ -4,7 +4,6 @@
 #include "core/base/format.hpp"
 #include "scenarios/format/choices.hpp"
 #include "scenarios/format/drawer.hpp"
-#include "scenarios/format/former_releases.hpp"
 #include "scenarios/format/late_writes.hpp"
 #include "scenarios/format/operated_services.hpp"
 #include "scenarios/format/operations.hpp"
@@ -49,7 +48,6 @@ void draw_numbers(const Scenario& s, Drawer& draw, Resolved& r) {
     r.timer_resolution = s.cluster.timer_resolution;
     r.message_cost = s.cluster.message_cost;
     r.age = s.cluster.age;
-    r.counted_nonces = s.run.counted_nonces;
     r.election_min = draw.duration("raft.election_timeout_min", s.raft.election_min);
     r.election_max = draw.duration("raft.election_timeout_max", s.raft.election_max);
     r.heartbeat = s.raft.heartbeat;
@@ -133,10 +131,6 @@ sim::FaultPlan single_faults(sim::Fault fault, std::size_t position, Drawer& dra
 void plan_listed_faults(const Scenario& s, Drawer& draw, Resolved& r) {
     for (std::size_t i = 0; i < s.faults.size(); ++i) {
         sim::FaultPlan faults = single_faults(s.faults[i], i, draw, r);
-        for (sim::Fault& fault : faults)
-            if (fault.kind == sim::FaultKind::DropMessage && fault.peers.empty() &&
-                fault.direction == sim::Direction::Both && keeps(s, Former::DropsOnlyOutgoing))
-                fault.direction = sim::Direction::Out;
         if (choose_strike(s, i, faults, r, draw)) r.chosen_strikes.push_back({i, r.plan.size()});
         r.plan.insert(r.plan.end(), faults.begin(), faults.end());
         r.listed_positions.resize(r.plan.size(), i);

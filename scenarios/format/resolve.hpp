@@ -100,7 +100,6 @@ struct Resolved {
     /// last in `plan`, and are not mapped.
     std::vector<std::size_t> listed_positions{};
     std::uint64_t age = 0;
-    bool counted_nonces = false;  ///< see Former::CountedNonces
 
     /// How long a message may wait at a server behind the messages of all other processes.
     Duration longest_queue() const;

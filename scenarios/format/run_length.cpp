@@ -1,7 +1,6 @@
 #include "scenarios/format/run_length.hpp"
 
 #include "core/base/format.hpp"
-#include "scenarios/format/former_releases.hpp"
 #include "scenarios/format/scenario_fields.hpp"
 #include "scenarios/format/scenario_values.hpp"
 #include "scenarios/format/strikes.hpp"
@@ -167,7 +166,6 @@ Duration longest_delay_after_tick(const Workload& workload) {
 
 Duration time_for_checks(const Scenario& scenario) {
     const Workload& workload = scenario.workload;
-    if (keeps(scenario, Former::NoTimeForChecks)) return {};
     Duration needed;
     // A worker may learn of a loss one lease after the last fault. It rests, and then asks again.
     if (workload.served_within)

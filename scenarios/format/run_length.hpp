@@ -30,8 +30,7 @@ Duration time_for_faults(const Scenario& scenario);
 std::string short_run_warning(const Scenario& scenario);
 
 /// Returns the time after the faults that the workload's served_within, work_within and
-/// must_survive need to fail. Returns zero without these keys, and for a repro up to 0.7.0, which
-/// keeps its length. Ignores [draw].
+/// must_survive need to fail. Returns zero without these keys. Ignores [draw].
 Duration time_for_checks(const Scenario& scenario);
 
 /// Returns how long a holder may work before it writes.

@@ -6,7 +6,6 @@
 #include "sim/fault.hpp"
 
 #include <array>
-#include <concepts>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -31,12 +30,6 @@ struct DurationRange {
 struct CountRange {
     std::uint64_t min = 0;
     std::uint64_t max = 0;
-    /// Sets both ends. Programs of release d62095c assign a number to `snapshot_every`.
-    template <std::integral Number>
-    CountRange& operator=(Number count) {
-        min = max = static_cast<std::uint64_t>(count);
-        return *this;
-    }
     bool operator==(const CountRange&) const = default;
 };
 
@@ -211,8 +204,6 @@ struct RunSettings {
     /// place in the turn of the worker that it hits (scenarios/format/strikes.hpp). Always true in
     /// repros.
     bool exact_times = false;
-    /// The clients of `raft` count their nonces, as in repros up to 0.9.0, and draw none.
-    bool counted_nonces = false;
     bool operator==(const RunSettings&) const = default;
 };
 
@@ -317,6 +308,8 @@ struct Scenario {
     std::vector<std::string> not_required;
     std::optional<ReproNote> repro;
     std::vector<Operation> operations{};
+    /// One sentence for each outdated value in the scenario's file. Not stored in files.
+    std::vector<std::string> warnings{};
 
     bool operator==(const Scenario&) const = default;
 };

@@ -99,7 +99,6 @@ void visit_scenario(S& s, F&& f) {
     if (!std::is_const_v<S> || s.workload.work_within)
         f("workload.work_within", OrOff{s.workload.work_within});
     if (!std::is_const_v<S> || s.run.exact_times) f("run.exact_times", s.run.exact_times);
-    if (!std::is_const_v<S> || s.run.counted_nonces) f("run.counted_nonces", s.run.counted_nonces);
     f("run.faults_for", s.run.faults_for);
     f("run.quiet", OrAuto{s.run.quiet});
     f("run.slack", s.run.slack);
@@ -147,17 +146,9 @@ void visit_repro(S& s, F&& f) {
     f("repro.version", s.version);
 }
 
-/// Keys of earlier versions, and what to write instead.
-constexpr std::array<std::pair<std::string_view, std::string_view>, 1> former_keys{
-    {{"workload.checks_deadline",
-      "this key no longer exists. In place of false, set workload.mistake to \"never-checks\". In "
-      "place of true, leave the key out"}}};
-
 /// Returns an error that suggests the most similar key and lists all keys of the same table. If the
 /// table is unknown, too, the error lists all tables.
 std::optional<std::string> unknown_key(std::string_view key, const std::vector<std::string>& keys) {
-    for (const auto& [former, advice] : former_keys)
-        if (key == former) return std::string(advice);
     const auto table_of = [](std::string_view k) {
         return k.substr(0, std::min(k.find('.'), k.size()));
     };
@@ -247,20 +238,6 @@ bool is_in_known_table(const std::string& key) {
     };
     return std::ranges::count(setting_keys(), table_of(key), table_of) > 0 ||
            std::ranges::count(further_tables, table_of(key)) > 0;
-}
-
-std::vector<std::string> fault_keys() {
-    Setter set{};
-    sim::Fault fault;
-    (void)set_in_fault(fault, set);
-    return set.keys;
-}
-
-std::vector<std::string> operation_keys() {
-    Setter set{};
-    Operation operation;
-    visit_operation(operation, set);
-    return set.keys;
 }
 
 std::vector<Field> operation_fields(const Operation& operation) {

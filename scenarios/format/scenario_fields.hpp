@@ -54,12 +54,10 @@ std::optional<std::string> set_value(Scenario& scenario, std::string_view key,
                                      std::string_view text,
                                      std::optional<Shape> shape = std::nullopt);
 
-/// Applies a setting `KEY=VALUE`, as given to --set, and checks the whole scenario. If there is an
-/// error, the scenario does not change.
-std::optional<Error> apply_set(Scenario& scenario, std::string_view setting);
 /// Returns the message for an error in a scenario to which these settings were applied.
 Error about_sets(const std::vector<std::string>& settings, const Objection& objection);
-/// Applies several settings in their order. Checks the scenario after the last one.
+/// Applies settings `KEY=VALUE`, as given to --set, in their order. Checks the whole scenario after
+/// the last one. If there is an error, the scenario does not change.
 std::optional<Error> apply_sets(Scenario& scenario, const std::vector<std::string>& settings);
 
 /// Returns the expected violations whose condition the scenario meets.

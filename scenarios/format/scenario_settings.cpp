@@ -1,6 +1,8 @@
 // Settings from the command line, and helpers for keys and names.
 #include "core/base/format.hpp"
+#include "core/base/strings.hpp"
 #include "scenarios/format/choices.hpp"
+#include "scenarios/format/migrations.hpp"
 #include "scenarios/format/run_length.hpp"
 #include "scenarios/format/scenario_fields.hpp"
 #include "scenarios/format/scenario_values.hpp"
@@ -54,7 +56,6 @@ std::string nearest(std::string_view name, const std::vector<std::string>& candi
     // "fencing" is short for "resource.fencing".
     for (const std::string& candidate : candidates)
         if (candidate.ends_with("." + std::string(name))) return candidate;
-    const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : int{c}; };
     std::string best;
     std::size_t least = std::max<std::size_t>(2, name.size() / 2) + 1;
     for (const std::string& candidate : candidates) {
@@ -64,7 +65,7 @@ std::string nearest(std::string_view name, const std::vector<std::string>& candi
             std::size_t diagonal = row[0]++;
             for (std::size_t j = 0; j < candidate.size(); ++j) {
                 const std::size_t change =
-                    diagonal + (lower(name[i]) == lower(candidate[j]) ? 0 : 1);
+                    diagonal + (in_lower_case(name[i]) == in_lower_case(candidate[j]) ? 0 : 1);
                 diagonal = row[j + 1];
                 row[j + 1] = std::min({change, row[j] + 1, row[j + 1] + 1});
             }
@@ -130,6 +131,7 @@ std::optional<Error> set_one(Scenario& changed, std::string_view setting) {
                         setting),
             {}};
     const std::string_view key = setting.substr(0, equals);
+    if (is_retired_key(key)) return std::nullopt;
     if (key.starts_with("properties.")) {
         const std::string id(key.substr(11));
         std::erase_if(changed.minimum_share, [&](const auto& share) { return share.first == id; });
@@ -187,10 +189,6 @@ Error about_sets(const std::vector<std::string>& settings, const Objection& obje
         all += (all.empty() ? "--set " : " --set ") + setting;
     }
     return Error{fmt::format("{}: {}: {}", all, objection.key, objection.message), {}};
-}
-
-std::optional<Error> apply_set(Scenario& scenario, std::string_view setting) {
-    return apply_sets(scenario, {std::string(setting)});
 }
 
 std::optional<Error> apply_sets(Scenario& scenario, const std::vector<std::string>& settings) {

@@ -2,8 +2,10 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
+#include "core/base/strings.hpp"
 #include "scenarios/format/fault_aliases.hpp"
 #include "scenarios/format/fault_file.hpp"
+#include "scenarios/format/migrations.hpp"
 #include "scenarios/format/repro_layout.hpp"
 #include "scenarios/format/run_length.hpp"
 #include "scenarios/format/scenario_text.hpp"
@@ -345,6 +347,7 @@ std::optional<Error> fill(Scenario& scenario, Flattener& file,
     std::erase_if(file.entries,
                   [](const Entry& entry) { return entry.field.key.starts_with("claim."); });
     use_defaults(file);
+    scenario.warnings = migrate_keys(file.entries);
     const auto in_order = [](const Entry& a, const Entry& b) {
         if (is_kind(a) != is_kind(b)) return is_kind(a);
         return a.line != b.line ? a.line < b.line : a.field.key < b.field.key;
@@ -556,8 +559,7 @@ std::string story_in(std::string_view text) {
 
 std::string name_of_file(const std::string& file) {
     std::string name;
-    for (char c : std::filesystem::path(file).stem().string()) {
-        if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+    for (const char c : in_lower_case(std::filesystem::path(file).stem().string())) {
         const bool plain = (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9');
         if (plain)
             name += c;

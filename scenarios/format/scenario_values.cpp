@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
+#include "core/base/strings.hpp"
 #include "scenarios/format/fault_aliases.hpp"
 #include "scenarios/format/scenario_fields.hpp"
 #include "scenarios/format/toml_hints.hpp"
@@ -271,13 +272,10 @@ sim::Aim aim_of(std::string_view name) {
 
 std::vector<std::string> split(std::string_view list) {
     std::vector<std::string> parts;
-    while (!list.empty()) {
-        const std::size_t comma = std::min(list.find(','), list.size());
-        std::string_view part = list.substr(0, comma);
+    for (std::string_view part : words_in(list, ",")) {
         while (part.starts_with(' ')) part.remove_prefix(1);
         while (part.ends_with(' ')) part.remove_suffix(1);
         if (!part.empty()) parts.emplace_back(part);
-        list.remove_prefix(std::min(comma + 1, list.size()));
     }
     return parts;
 }

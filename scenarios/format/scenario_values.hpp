@@ -1,6 +1,5 @@
 #pragma once
 
-#include "core/base/joined.hpp"
 #include "scenarios/format/scenario.hpp"
 
 #include <optional>
@@ -54,10 +53,5 @@ std::string text_of(sim::ClockMode v);
 sim::Aim aim_of(std::string_view name);
 
 std::vector<std::string> split(std::string_view list);
-
-/// For programs of release d62095c.
-inline std::string join(const std::vector<std::string>& list) {
-    return joined(list, ",");
-}
 
 }  // namespace lockstep::scenario

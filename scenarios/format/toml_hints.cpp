@@ -1,6 +1,7 @@
 #include "scenarios/format/toml_hints.hpp"
 
 #include "core/base/format.hpp"
+#include "core/base/strings.hpp"
 #include "support/input/words.hpp"
 #include "support/text/utf8.hpp"
 
@@ -68,9 +69,7 @@ bool consists_of(std::string_view text, std::string_view characters) {
 
 /// Returns the value as TOML wants it.
 std::string as_toml_value(std::string_view value) {
-    std::string small(value);
-    for (char& c : small)
-        if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+    const std::string small = in_lower_case(value);
     if (small == "true" || small == "yes") return "true";
     if (small == "false" || small == "no") return "false";
     if (value.find_first_of("\"'[{") == 0) return std::string(value);

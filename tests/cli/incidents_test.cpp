@@ -278,12 +278,6 @@ TEST_CASE("incidents: a run lasts until served_within can fail, or says why not"
     in.write("paused.toml",
              scenario + "[[fault]]\nkind = 'pause'\naim = 'clients'\nat = '190s'\nfor = '1ms'\n");
     in.expect("run paused.toml --set run.quiet=40s", 1, {"violated +LIVE-5"});
-    in.write("old.toml",
-             scenario +
-                 "[repro]\nseed = 1\nbuild = ''\nplan_epoch = 3\nfingerprint = "
-                 "'LIVE-5/wait-too-long'\ndigest = "
-                 "'0000000000000000'\ncontent = '0000000000000000'\nversion = '0.7.0'\n");
-    in.expect("run old.toml", 0, {"710\\.18\\d* s simulated", "Set run.quiet"});
 }
 
 TEST_CASE("incidents: a run that is too short for must_survive says so") {

@@ -82,13 +82,17 @@ TEST_CASE("as-written: files in subfolders that are no scenarios are named, and 
     files.expect("gate all" + small_gate, 2, "all/tool/typo.toml:1: lease.tll");
 }
 
-TEST_CASE("as-written: a swarm that cannot keep to failovers refuses them") {
+TEST_CASE("as-written: a swarm cannot keep to failovers, and says so") {
     const Files files;
-    const std::string advice = "To kill only the leader, write a [[fault]]";
-    for (const char* text : {"swarm.kinds = ['failover']", "swarm.kinds = ['pause', 'failover']",
-                             "draw.swarm.kinds = ['pause', 'failover']"}) {
-        files.add("s.toml", text);
-        files.expect("run s.toml", 2, advice);
+    const std::string advice = "write a [[fault]]";
+    for (const std::string start :
+         {"swarm.kinds = [", "swarm.kinds = ['pause', ", "draw.swarm.kinds = ['pause', "}) {
+        const std::string printed = files.digest(passes + start + "'failover']");
+        const std::string wanted = files.digest(passes + start + "'crash-kill']");
+        CHECK(printed.starts_with("warning  same: "));
+        CHECK(says({0, printed}, "in line 3: \"failover\" is read as \"crash-kill\""));
+        CHECK(printed.ends_with(wanted));
+        CHECK_FALSE(says({0, wanted}, "warning"));
     }
     files.expect("run chaos --set swarm.kinds=failover", 2, advice);
     files.digest("swarm.kinds = ['failover', 'crash-kill', 'gc-pause', 'partition']");

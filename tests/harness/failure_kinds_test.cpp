@@ -7,6 +7,7 @@
 #include "tests/harness/fixtures.hpp"
 #include "tests/support/catch.hpp"
 #include "tools/gate/junit.hpp"
+#include "tools/repro/fingerprint.hpp"
 
 #include <set>
 #include <string>
@@ -30,14 +31,16 @@ TEST_CASE("kinds: a crash is named after its function and file, and not after it
         kind_at("A::run(int)"),    kind_at("a_run"),           kind_at("libraft.so.2+0x1170")};
     CHECK(different.size() == 9);
     // A build without debug information does not know the file.
-    CHECK(harness::covers_crash(kind_at("apply"), kind_at("apply", "log.c")));
-    CHECK(harness::covers_crash(kind_at("apply", "log.c"), kind_at("apply")));
-    CHECK_FALSE(harness::covers_crash(kind_at("apply", "log.c"), kind_at("apply", "vote.c")));
-    CHECK_FALSE(harness::covers_crash(kind_at("apply"), kind_at("apply_all")));
-    CHECK_FALSE(harness::covers_crash("crashed-out", "crashed-out-of-range"));
+    CHECK(harness::is_same_crash(kind_at("apply"), kind_at("apply", "log.c")));
+    CHECK(harness::is_same_crash(kind_at("apply", "log.c"), kind_at("apply")));
+    CHECK_FALSE(harness::is_same_crash(kind_at("apply", "log.c"), kind_at("apply", "vote.c")));
+    CHECK_FALSE(harness::is_same_crash(kind_at("apply"), kind_at("apply_all")));
+    CHECK_FALSE(harness::is_same_crash("crashed-out", "crashed-out-of-range"));
     CHECK(kind_at("") == "crashed-the-process-that-ran-it-ended-with-signal-segmentation-fault");
-    CHECK(harness::covers_crash(kind_at(""), kind_at("apply")));
-    CHECK_FALSE(harness::covers_crash(kind_at("apply"), kind_at("")));
+    const harness::Fingerprint anywhere{std::nullopt, kind_at("")};
+    const harness::Fingerprint in_apply{std::nullopt, kind_at("apply")};
+    CHECK(covers(anywhere, in_apply));
+    CHECK_FALSE(covers(in_apply, anywhere));
 }
 
 TEST_CASE("kinds: g++ and clang give the function of an assert the same name") {

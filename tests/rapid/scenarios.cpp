@@ -4,12 +4,14 @@
 #include "harness/services.hpp"
 #include "scenarios/format/key_tables.hpp"
 #include "scenarios/format/scenario_fields.hpp"
+#include "scenarios/format/scenario_spelling.hpp"
 #include "scenarios/format/scenario_values.hpp"
 #include "tests/rapid/key_values.hpp"
 #include "tools/repro/shrink/simpler.hpp"
 
 #include <algorithm>
 #include <array>
+#include <sstream>
 #include <tuple>
 #include <utility>
 #include <vector>
@@ -18,6 +20,26 @@ namespace lockstep::rapid {
 namespace {
 
 using scenario::Scenario;
+
+/// Returns all keys that the parser knows in a [[fault]], such as `for` and `when.nth`.
+std::vector<std::string> fault_keys() {
+    scenario::spelling::Setter set{};
+    sim::Fault fault;
+    (void)set_in_fault(fault, set);
+    return set.keys;
+}
+
+/// The same for an [[operation]]. The error for an unknown key lists them.
+std::vector<std::string> operation_keys() {
+    Scenario scenario;
+    scenario.operations.emplace_back();
+    const std::string error = set_value(scenario, "operation[1].?", "").value();
+    const std::string opening = "Expected one of ";
+    std::istringstream list(error.substr(error.find(opening)).substr(opening.size()));
+    std::vector<std::string> keys;
+    for (std::string key; std::getline(list >> std::ws, key, ',');) keys.push_back(key);
+    return keys;
+}
 
 /// All that is simpler, as RapidCheck walks through it.
 rc::Shrinkable<Scenario> shrinkable(Scenario scenario) {
@@ -105,7 +127,7 @@ void FileDrawer::redraw(ScenarioFile& file, const std::string& key) {
 }
 
 void FileDrawer::add_fault(ScenarioFile& file, const std::string& table) {
-    static const std::vector<std::string> keys = scenario::fault_keys();
+    static const std::vector<std::string> keys = fault_keys();
     redraw(file, table + "kind");
     sim::Fault fault;
     (void)scenario::parse(without_quotes(file.values[table + "kind"]), fault.kind);
@@ -126,7 +148,7 @@ void FileDrawer::add_fault(ScenarioFile& file, const std::string& table) {
 }
 
 void FileDrawer::add_operation(ScenarioFile& file, const std::string& table) {
-    for (const std::string& key : scenario::operation_keys())
+    for (const std::string& key : operation_keys())
         if (key == "kind" || key == "aim" || key == "at" || luck_.below(8) == 0)
             redraw(file, table + key);
 }
@@ -270,9 +292,8 @@ std::set<std::string> table_entries() {
     };
     const harness::ServiceEntry& raft = *harness::find_service("raft");
     for (const std::string& key : scenario::setting_keys()) add(raft, key, key);
-    for (const std::string& key : scenario::fault_keys())
-        add(raft, "fault[1]." + key, "fault[]." + key);
-    for (const std::string& key : scenario::operation_keys())
+    for (const std::string& key : fault_keys()) add(raft, "fault[1]." + key, "fault[]." + key);
+    for (const std::string& key : operation_keys())
         add(raft, "operation[1]." + key, "operation[]." + key);
     for (const harness::ServiceEntry& service : harness::services())
         for (const world::SettingFace& setting : service.face.settings)

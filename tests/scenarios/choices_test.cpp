@@ -57,7 +57,7 @@ TEST_CASE("scenario: one key's draw does not depend on the others") {
 
 TEST_CASE("scenario: what --set gives is not drawn") {
     Scenario scenario = with_draws("cluster.servers = [\"1\", \"5\"]\ncluster.locks = [\"2\"]\n");
-    REQUIRE_FALSE(apply_set(scenario, "cluster.servers=3"));
+    REQUIRE_FALSE(apply_sets(scenario, {"cluster.servers=3"}));
     for (std::uint64_t seed = 1; seed <= 10; ++seed) {
         CHECK(resolve(scenario, seed).servers.size() == 3);
         CHECK(resolve(scenario, seed).locks.size() == 2);
@@ -81,12 +81,12 @@ TEST_CASE("scenario: each seed draws the times of a fault from their ranges") {
     const auto again = parse_scenario(to_toml(scenario), "again.toml");
     REQUIRE(again);
     CHECK(resolve(again.value(), 7).plan == resolve(scenario, 7).plan);
-    REQUIRE_FALSE(apply_set(scenario, "fault[1].at=3s"));
+    REQUIRE_FALSE(apply_sets(scenario, {"fault[1].at=3s"}));
     CHECK(resolve(scenario, 7).plan.front().start == seconds(3));
-    REQUIRE_FALSE(apply_set(scenario, "fault[1].at=7s..8s"));
+    REQUIRE_FALSE(apply_sets(scenario, {"fault[1].at=7s..8s"}));
     CHECK(resolve(scenario, 7).plan.front().start >= seconds(7));
-    CHECK(apply_set(scenario, "fault[1].at=8s..7s"));
-    CHECK(apply_set(scenario, "fault[1].kind=pause..cut"));
+    CHECK(apply_sets(scenario, {"fault[1].at=8s..7s"}));
+    CHECK(apply_sets(scenario, {"fault[1].kind=pause..cut"}));
     // Only few of the drawn pairs are possible.
     REQUIRE_FALSE(apply_sets(
         scenario, {"run.faults_for=60s", "fault[1].at=0s..50s", "fault[1].for=59900ms"}));

@@ -320,18 +320,18 @@ TEST_CASE("scenario: any key can be set, and a refused setting changes nothing")
     Scenario s =
         load_scenario((root() / "scenarios/catalogue/pause-past-lease.toml").string()).value();
     CHECK(expected_violations(s).empty());
-    REQUIRE(!apply_set(s, "resource.fencing=none"));
+    REQUIRE(!apply_sets(s, {"resource.fencing=none"}));
     CHECK(s.resource.fencing == Fencing::None);
     CHECK(resolve(s, 1).expected_violations == std::vector<std::string>{"FENCE-2"});
-    REQUIRE(!apply_set(s, "fault[1].for=12s"));
+    REQUIRE(!apply_sets(s, {"fault[1].for=12s"}));
     CHECK(s.faults.front().duration == seconds(12));
-    REQUIRE(!apply_set(s, "lease.ttl=2s..5s"));
-    REQUIRE(!apply_set(s, "swarm.kinds=pause,cut"));
+    REQUIRE(!apply_sets(s, {"lease.ttl=2s..5s"}));
+    REQUIRE(!apply_sets(s, {"swarm.kinds=pause,cut"}));
     CHECK(s.swarm->kinds.size() == 2);
     for (const Field& field : fields(s)) {
         INFO(field.key);
         Scenario same = s;
-        CHECK(!apply_set(same, field.key + "=" + field.value));
+        CHECK(!apply_sets(same, {field.key + "=" + field.value}));
         CHECK(same == s);
     }
     const Scenario before = s;
@@ -340,12 +340,12 @@ TEST_CASE("scenario: any key can be set, and a refused setting changes nothing")
           "fault[1].for=0s", "fault[1].chance=5%", "cluster.servers=0", "cluster.servers=-1",
           "run.quiet=1s", "resource.fencing=maybe", "swarm.kinds=", "fault[1].aim=worker-z"}) {
         INFO(bad);
-        CHECK(apply_set(s, bad));
+        CHECK(apply_sets(s, {bad}));
         CHECK(s == before);
     }
     // Only the whole must make sense.
     const std::vector<std::string> cron{"workload.kind=cron", "resource.kind=endpoint"};
-    for (const std::string& half : cron) CHECK(apply_set(s, half));
+    for (const std::string& half : cron) CHECK(apply_sets(s, {half}));
     CHECK(apply_sets(s, {cron.front(), "run.quiet=1s"}));
     CHECK(s == before);
     CHECK(!apply_sets(s, cron));
@@ -363,9 +363,8 @@ TEST_CASE("scenario: a whole number may be a range, of which small ones are draw
     CHECK(small > 40);
     CHECK(small < 160);
     CHECK(parsed("[raft]\nsnapshot_every = 7\n").raft.snapshot_every == CountRange{7, 7});
-    CHECK(
-        apply_set(scenario, "raft.snapshot_every=9..3")->message.find("the smaller value first") !=
-        std::string::npos);
+    CHECK(apply_sets(scenario, {"raft.snapshot_every=9..3"})
+              ->message.find("the smaller value first") != std::string::npos);
 }
 
 TEST_CASE("scenario: bad files are refused with place, finding and what is allowed") {

@@ -163,7 +163,11 @@ Result<std::vector<scenario::Scenario>> load_scenarios(const Selection& selectio
 void warn_of_unused(std::span<const scenario::Scenario> scenarios,
                     const std::vector<std::string>& sets, std::FILE* to) {
     const harness::Paint paint = harness::paint_for(fileno(to));
-    for (const std::string& warning : harness::unused_warnings(scenarios, sets))
+    std::vector<std::string> warnings = harness::unused_warnings(scenarios, sets);
+    for (const scenario::Scenario& scenario : scenarios)
+        for (const std::string& warning : scenario.warnings)
+            warnings.push_back(fmt::format("{}: {}", scenario.name, warning));
+    for (const std::string& warning : warnings)
         fmt::print(to, "{}{}\n", paint(harness::Tone::Warn, "warning  "),
                    harness::wrapped(warning, 9, harness::width_for(fileno(to))));
     std::fflush(to);  // child processes would print it again

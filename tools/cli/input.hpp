@@ -33,7 +33,8 @@ Result<std::vector<scenario::Scenario>> load_scenarios(const Selection& selectio
 /// Loads the scenario and applies --set. If the wrong name or value comes from a settings file, the
 /// error gives its place there.
 Result<scenario::Scenario> load_scenario(const std::string& name, const Selection& selection);
-/// Prints a warning for each setting that has no effect. Call this before any other output.
+/// Prints a warning for each setting that has no effect or is outdated. Call this before any other
+/// output.
 void warn_of_unused(std::span<const scenario::Scenario> scenarios,
                     const std::vector<std::string>& sets, std::FILE* to = stdout);
 /// Returns `names` without duplicates, or all names in the catalogue if `names` is empty.

@@ -1,7 +1,6 @@
 #include "tools/repro/checksum.hpp"
 
 #include "core/base/hash.hpp"
-#include "scenarios/format/former_releases.hpp"
 
 #include <span>
 #include <sstream>
@@ -9,8 +8,11 @@
 
 namespace lockstep::harness {
 
-std::uint64_t repro_checksum(std::string_view text, std::uint64_t seed, std::string_view version) {
-    const bool first_version = scenario::keeps(version, scenario::Former::ChecksumWithoutSeed);
+std::uint64_t repro_checksum(std::string_view text, std::uint64_t seed) {
+    return hash_words(hash_of_values(text, false), seed);
+}
+
+std::uint64_t hash_of_values(std::string_view text, bool with_labels) {
     if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);
     std::string values = "name = \"\"\n";
     std::string table;
@@ -24,11 +26,10 @@ std::uint64_t repro_checksum(std::string_view text, std::uint64_t seed, std::str
         if (line.starts_with('[')) table = line;
         if (table == "[repro]" || (table.empty() && line.starts_with("name"))) continue;
         if (line.starts_with('[')) values += "\n";
-        if (first_version && line == "[[fault]]") values += comment;
+        if (with_labels && line == "[[fault]]") values += comment;
         values += line + "\n";
     }
-    const std::uint64_t hash = hash_bytes(std::as_bytes(std::span(values)));
-    return first_version ? hash : hash_words(hash, seed);
+    return hash_bytes(std::as_bytes(std::span(values)));
 }
 
 }  // namespace lockstep::harness

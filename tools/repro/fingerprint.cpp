@@ -3,7 +3,7 @@
 #include "harness/verdict/crash_kind.hpp"
 #include "harness/verdict/promises.hpp"
 #include "properties/facts/excuses.hpp"
-#include "tools/repro/former_fingerprints.hpp"
+#include "tools/repro/migrations/fingerprints.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -16,14 +16,9 @@ using properties::Verdict;
 /// Replaces the property's code if the run crashed or got stuck. No property has this code.
 constexpr std::string_view bad_end = "end";
 
-std::string kind_today(const Fingerprint& why) {
-    return why.property ? stable_kind(*why.property, why.kind) : why.kind;
-}
-
-/// A kind that was split still covers its parts, because files of earlier releases name it.
 bool covers_kind(const Fingerprint& named, const std::string& found) {
-    const std::string kind = kind_today(named);
-    return kind == found || (kind == "logs-differ" && found == "leader-reuses-index");
+    return (named.property ? named.kind == found : is_same_crash(named.kind, found)) ||
+           was_split_into(named.property, named.kind, found);
 }
 
 bool is_kind(std::string_view text) {
@@ -35,8 +30,6 @@ bool is_kind(std::string_view text) {
 }  // namespace
 
 bool covers(const Fingerprint& named, const Fingerprint& found) {
-    if (!named.property && !found.property)
-        return covers_crash(named.kind, found.kind) && (!named.cause || named.cause == found.cause);
     return named.property == found.property && covers_kind(named, found.kind) &&
            (!named.cause || named.cause == found.cause);
 }
@@ -61,7 +54,7 @@ std::optional<Fingerprint> parse_fingerprint(std::string_view text) {
     }
     Fingerprint fingerprint{properties::property_of(code), std::string(kind), cause};
     if (!is_kind(kind) || (!fingerprint.property && code != bad_end)) return std::nullopt;
-    fingerprint.kind = kind_today(fingerprint);
+    if (fingerprint.property) fingerprint.kind = stable_kind(*fingerprint.property, kind);
     return fingerprint;
 }
 
@@ -103,7 +96,7 @@ std::optional<sim::SimTime> failed_at(const Outcome& outcome, const Fingerprint&
     const bool ended_badly = outcome.end == End::Stuck || outcome.end == End::Crashed;
     if (ended_badly != !why.property) return std::nullopt;
     if (ended_badly) {
-        if (!covers_crash(why.kind, fingerprints(outcome).front().kind)) return std::nullopt;
+        if (!covers_kind(why, fingerprints(outcome).front().kind)) return std::nullopt;
         return sim::SimTime{} + outcome.simulated;
     }
     return violated_at(outcome, why, with_excused);

@@ -7,14 +7,13 @@
 #include "harness/explore/explore_store.hpp"
 #include "harness/explore/isolated.hpp"
 #include "harness/judge.hpp"
-#include "harness/model_defaults.hpp"
 #include "harness/services.hpp"
 #include "harness/verdict/set_options.hpp"
-#include "scenarios/format/former_releases.hpp"
 #include "scenarios/format/repro_layout.hpp"
 #include "scenarios/format/resolve.hpp"
 #include "scenarios/format/scenario_fields.hpp"
 #include "scenarios/format/scenario_toml.hpp"
+#include "scenarios/format/versions.hpp"
 #include "sim/fault_parts.hpp"
 #include "support/input/document.hpp"
 #include "support/text/paths.hpp"
@@ -23,6 +22,7 @@
 #include "support/text/text.hpp"
 #include "tools/repro/cause_finder.hpp"
 #include "tools/repro/checksum.hpp"
+#include "tools/repro/migrations/checksums.hpp"
 #include "tools/repro/nearby_timing.hpp"
 
 #include <algorithm>
@@ -114,13 +114,6 @@ bool was_edited(const Repro& repro) {
            repro.digest_seed.value_or(repro.seed) != repro.seed;
 }
 
-/// Returns the text in the layout of the version that wrote the repro.
-std::string in_layout_of(const std::string& version, const Scenario& scenario) {
-    return scenario::keeps(version, scenario::Former::NoDefaultsTable)
-               ? scenario::to_toml(scenario)
-               : scenario::to_repro_toml(scenario);
-}
-
 /// A story quotes the tested code, which may print anything. A TOML comment must be plain text.
 std::string plain_story(const std::string& story) {
     std::string plain;
@@ -133,11 +126,12 @@ std::string plain_story(const std::string& story) {
 bool is_intact(const Repro& repro, const std::string& path, std::uint64_t checksum) {
     const auto file = data::read_document(path);
     if (!file) return false;
-    if (repro_checksum(file.value(), repro.seed, repro.version) == checksum) return true;
-    // The file may only have been formatted in another way. Read it without former defaults.
+    if (repro_checksum(file.value(), repro.seed) == checksum) return true;
+    // The file may only have been formatted in another way.
     const auto written = scenario::parse_scenario(file.value(), path, {default_service(), nullptr});
-    return written && repro_checksum(in_layout_of(repro.version, written.value()), repro.seed,
-                                     repro.version) == checksum;
+    return written &&
+           (repro_checksum(scenario::to_repro_toml(written.value()), repro.seed) == checksum ||
+            has_former_checksum(file.value(), written.value(), checksum));
 }
 
 /// True if the counts in `outcome.faults` prove that every planned fault started. A network
@@ -183,7 +177,6 @@ std::uint64_t repro_content(const Scenario& scenario) {
 Repro make_repro(const Scenario& pinned, const Outcome& outcome, const Fingerprint& why) {
     Repro repro;
     repro.scenario = pinned;
-    state_newer_defaults(repro.scenario, own_version());
     repro.seed = outcome.seed;
     repro.digest_seed = outcome.seed;
     repro.plan_epoch = scenario::plan_epoch;
@@ -199,9 +192,8 @@ std::string to_toml(const Repro& repro) {
     Scenario scenario = repro.scenario;
     scenario.story = plain_story(scenario.story);
     const std::uint64_t checksum =
-        was_edited(repro)
-            ? repro.content
-            : repro_checksum(in_layout_of(repro.version, scenario), repro.seed, repro.version);
+        was_edited(repro) ? repro.content
+                          : repro_checksum(scenario::to_repro_toml(scenario), repro.seed);
     scenario.repro = scenario::ReproNote{repro.seed,
                                          repro.plan_epoch,
                                          to_string(repro.fingerprint),
@@ -214,7 +206,7 @@ std::string to_toml(const Repro& repro) {
         scenario.repro->original_sets = escape_stray_bytes(joined(repro.original->sets, "\n"));
         scenario.repro->original_seed = repro.original->seed;
     }
-    return in_layout_of(repro.version, scenario);
+    return scenario::to_repro_toml(scenario);
 }
 
 Result<Repro> load_repro(const std::string& name) {

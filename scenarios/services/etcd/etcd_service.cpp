@@ -28,7 +28,7 @@ constexpr world::Choice<Style, 2> style{
 constexpr world::Setting<bool> real_leases{
     "real_leases", true,
     "a leader renews a lease without asking a majority, so a deposed one does, too. A new leader "
-    "adds an election timeout to each lease. Repros up to version 0.9.0 run without this"};
+    "adds an election timeout to each lease"};
 constexpr world::Setting<bool> checks_own_key{
     "checks_own_key", true,
     "after the wait, the client checks that its own key still exists (issues 9921 and 11456)"};

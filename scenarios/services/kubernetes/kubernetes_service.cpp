@@ -141,8 +141,7 @@ private:
         const auto leads = [&] { return holds(lock) != nullptr && lead.session == session; };
         while (leads()) {
             const LocalTime sent = process().now();
-            // Repros of 0.1.0 run without both settings, and their digests have no renewals.
-            if (whole_seconds.in(settings_) || renewal_compares.in(settings_)) report_renewal();
+            report_renewal();
             if (lead.elector.renew(session, gives_up)) {
                 if (leads()) extend(lock, stops_at(sent));
                 return leads();

@@ -19,12 +19,10 @@ inline constexpr world::Setting<bool> renewal_thread{
     "renewal_thread", false, "renewals are still sent while strand 0 is stalled"};
 inline constexpr world::Setting<bool> real_errors{
     "real_errors", true,
-    "the client handles a refused connection, a slow answer and an outage as the real one does. "
-    "Repros up to version 0.7.0 run without this"};
+    "the client handles a refused connection, a slow answer and an outage as the real one does"};
 inline constexpr world::Setting<bool> real_connections{
     "real_connections", true,
-    "the client waits for a silent server, and notices a broken connection, as the real one does. "
-    "Repros up to version 0.8.0 run without this"};
+    "the client waits for a silent server, and notices a broken connection, as the real one does"};
 
 /// True if the client model handles silent servers and broken connections as the real library does.
 /// This requires ordered, TCP-like links.

@@ -89,8 +89,7 @@ std::unique_ptr<sim::Program> RaftService::make_server(sim::Process& process, st
     return std::make_unique<RaftHost>(std::move(servers));
 }
 
-client::Config RaftService::client_config(const sim::Process& process, std::uint32_t slot,
-                                          std::uint32_t group) const {
+client::Config RaftService::client_config(const sim::Process& process, std::uint32_t group) const {
     client::Config config;
     config.self = process.id();
     config.servers = groups_ ? (*groups_)[group].directory.servers : members_;
@@ -101,9 +100,6 @@ client::Config RaftService::client_config(const sim::Process& process, std::uint
     config.margin = settings_.margin;
     config.hold_max = settings_.hold_max;
     config.requests_max = std::max<std::uint64_t>(1, settings_.limits.requests_per_session / 2);
-    if (settings_.counted_nonces)
-        config.first_nonce =
-            (std::uint64_t{process.life()} << 32) + (std::uint64_t{slot} << 24) + 1;
     config.counters_from = scenario::Age(settings_).counters(process.id(), process.life());
     if (settings_.mixed_settings) mix_client_settings(config, own_luck(settings_, process));
     return config;
@@ -114,8 +110,7 @@ std::unique_ptr<world::LockClient> RaftService::make_client(sim::Process& proces
     const auto make = [this, &process, slot](std::uint32_t group) {
         const world::ClientSlot timers{slot.index + group * settings_.sessions};
         auto client = std::make_unique<RaftClient>(process, recorder_, timers,
-                                                   client_config(process, slot.index, group),
-                                                   settings_.audits);
+                                                   client_config(process, group), settings_.audits);
         if (groups_) client->join(groups_->route(group), (*groups_)[group].directory);
         return client;
     };
@@ -129,7 +124,7 @@ std::unique_ptr<sim::Program> RaftService::make_rude_client(sim::Process& proces
     const std::uint32_t group =
         groups_ ? groups_->group_of(LockId(1 + process.id().value % locks)) : 0;
     auto client =
-        std::make_unique<RudeClient>(process, recorder_, client_config(process, 0, group), locks,
+        std::make_unique<RudeClient>(process, recorder_, client_config(process, group), locks,
                                      stopping, settings_.mixed_settings, settings_.audits);
     client->remember_in(guessed_[process.id()]);
     if (groups_)

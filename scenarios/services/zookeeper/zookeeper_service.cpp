@@ -40,8 +40,7 @@ constexpr world::Setting<bool> checks_owner{
 constexpr world::Setting<bool> real_timeouts{
     "real_timeouts", true,
     "the client leaves a server that is silent for two thirds of the session timeout, and allows a "
-    "new connection only the timeout divided by the number of servers. Repros up to version 0.9.0 "
-    "run without this"};
+    "new connection only the timeout divided by the number of servers"};
 
 /// ZooKeeper's client drops its session after this time without an answer (expirationTimeout).
 constexpr systems::Share expiration_timeout{4, 3};

@@ -142,12 +142,4 @@ TEST_CASE("mistakes: an application that gives up a slow write does not stop it"
     CHECK_FALSE(loses_updates(s, Guard::Versions));
 }
 
-TEST_CASE("mistakes: the key of earlier versions says what to write instead") {
-    const auto old = scenario::parse_scenario("[workload]\nchecks_deadline = false\n", "t.toml");
-    REQUIRE_FALSE(old);
-    CHECK(scenario::to_string(old.error()) ==
-          "t.toml:2: workload.checks_deadline: this key no longer exists. In place of false, set "
-          "workload.mistake to \"never-checks\". In place of true, leave the key out");
-}
-
 }  // namespace lockstep::test::mistakes

@@ -1,4 +1,7 @@
-#include "tools/repro/former_fingerprints.hpp"
+#include "tools/repro/migrations/fingerprints.hpp"
+
+#include "core/base/strings.hpp"
+#include "harness/verdict/crash_kind.hpp"
 
 #include <algorithm>
 #include <array>
@@ -16,11 +19,8 @@ constexpr std::size_t most_words = 20;
 bool is_digit(char c) {
     return c >= '0' && c <= '9';
 }
-char lower(char c) {
-    return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-}
 bool is_letter(char c) {
-    return lower(c) >= 'a' && lower(c) <= 'z';
+    return in_lower_case(c) >= 'a' && in_lower_case(c) <= 'z';
 }
 
 /// Returns the sentence without the parts that differ from run to run: text in parentheses, such as
@@ -84,7 +84,7 @@ public:
 private:
     void add(std::string_view word) {
         std::string plain;
-        for (const char c : word) plain += is_letter(c) ? lower(c) : '-';
+        for (const char c : word) plain += is_letter(c) ? in_lower_case(c) : '-';
         // Names have been replaced: "client worker-a" is "client client" now. Keep one of them.
         if (words_.empty() || words_.back() != plain) words_.push_back(std::move(plain));
     }
@@ -94,7 +94,7 @@ private:
     bool after_number_ = false;
 };
 
-/// One line of former_fingerprints.txt.
+/// One line of fingerprints.txt.
 struct FormerKind {
     std::string property;
     std::string kind;
@@ -160,6 +160,18 @@ std::string stable_kind(properties::PropertyId property, std::string_view kind) 
             return former.kind;
     }
     return words;
+}
+
+bool was_split_into(std::optional<properties::PropertyId> property, std::string_view named,
+                    std::string_view found) {
+    if (property) return named == "logs-differ" && found == "leader-reuses-index";
+    // Version 0.3.0 did not name the state of the servers.
+    if (named == "stuck") return found.starts_with(named);
+    // Up to version 0.2.0, the kind of a fatal crash had no function. Only kinds with a function
+    // have digits, so no exception passes for a signal.
+    constexpr std::string_view fatal = "crashed-the-process-that-ran-it-ended-with-";
+    return named.starts_with(fatal) && std::ranges::any_of(found, is_digit) &&
+           found.starts_with("crashed-" + std::string(named.substr(fatal.size())) + "-in-");
 }
 
 }  // namespace lockstep::harness
