@@ -89,7 +89,9 @@ std::vector<std::string> migrate_keys(std::vector<Setting>& keys) {
 
 bool is_retired_key(std::string_view key) {
     // 0.10.0 wrote it into each repro that it accepted from an earlier release.
-    return key == "run.counted_nonces";
+    if (key == "run.counted_nonces") return true;
+    // It made the adversary's members ask for each other's release.
+    return key.ends_with("service_settings.asks_releases");
 }
 
 }  // namespace lockstep::scenario

@@ -278,13 +278,13 @@ TEST_CASE("properties: an excused violation hides none without excuse") {
     Ledger ledger;
     const auto at = [](std::int64_t s) { return Stamp{sim::SimTime{s * 1'000'000'000}, {}, 0}; };
     ledger.broken(at(5), {Assumption::DiskHonest, sim::ProcessKind::Server});
-    ledger.object(Lock1, at(7), [] { return std::string("late"); });
+    ledger.object(Lock1, "kind", at(7), [] { return std::string("late"); });
     const auto report = [&] { return ledger.reports().at(static_cast<std::size_t>(Lock1)); };
     CHECK(report().verdict == Verdict::Excused);
-    ledger.object(Lock1, at(3), [] { return std::string("early, reported later"); });
+    ledger.object(Lock1, "kind", at(3), [] { return std::string("early, reported later"); });
     CHECK(report().verdict == Verdict::Violated);
     CHECK(report().first->evidence == "early, reported later");
-    ledger.object(Lock1, at(2), [] { return std::string("another"); });
+    ledger.object(Lock1, "kind", at(2), [] { return std::string("another"); });
     CHECK(report().first->evidence == "early, reported later");
     CHECK(report().violations == 3);
 }
@@ -298,7 +298,8 @@ TEST_CASE("properties: what was given up is idle, not held, and a violation stan
     CHECK(verdict() == Verdict::Held);
     ledger.forgo(Lin1);
     CHECK(verdict() == Verdict::NotExercised);
-    ledger.object(Lin1, Stamp{sim::SimTime{1}, {}, 1}, [] { return std::string("two holders"); });
+    ledger.object(Lin1, "kind", Stamp{sim::SimTime{1}, {}, 1},
+                  [] { return std::string("two holders"); });
     CHECK(verdict() == Verdict::Violated);
 }
 

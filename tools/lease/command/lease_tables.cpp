@@ -59,6 +59,7 @@ Table::Cell mark_of(const Row& row) {
         case lease::Role::Nearest:
             return {"<- nearest", Tone::Plain};
         case lease::Role::Chosen:
+            break;
     }
     return {fmt::format("<- {}", lease::role_name(*row.role)), Tone::Good};
 }

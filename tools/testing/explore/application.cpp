@@ -151,7 +151,7 @@ void Application::on_line(const Line& line) {
     if (is_silent) return;
     const std::string text = line.text();
     world.fold(hash_bytes(std::as_bytes(std::span(text))));
-    recorder_.note(process_of(line.actor), text);
+    recorder_.note(process_of(line.actor), "{}", text);
 }
 
 void Application::on_objection(const Objection& /*objection*/) {
