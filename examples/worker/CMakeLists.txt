@@ -31,7 +31,8 @@ add_test(NAME explore COMMAND simulated_tests)
 
 # The gate is a test, too. Name your scenario files here.
 if(TARGET lockstep::program AND NOT LOCKSTEP_GIT_URL)
-  add_test(NAME gate COMMAND lockstep::program gate pause-past-lease --seeds 10)
+  add_test(NAME gate COMMAND lockstep::program gate pause-past-lease --seeds 10
+    --out ${PROJECT_BINARY_DIR}/gate WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 endif()
 
 # For real servers. Lockstep has this target if it was built with libcurl and OpenSSL.

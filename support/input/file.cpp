@@ -99,6 +99,7 @@ std::vector<std::string> expand_paths(const std::vector<std::string>& arguments)
 
 Result<std::vector<std::string>> files_below(const std::string& folder, const std::string& ending) {
     namespace fs = std::filesystem;
+    const std::string pattern = "*" + ending;
     std::vector<std::string> files;
     std::set<fs::path> seen;
     for (std::set<fs::path> unread{folder}; !unread.empty();) {
@@ -110,7 +111,7 @@ Result<std::vector<std::string>> files_below(const std::string& folder, const st
             const std::string name = entry->path().filename().string();
             if (std::error_code broken_link; entry->is_directory(broken_link)) {
                 if (!name.starts_with('.')) unread.insert(entry->path());
-            } else if (name.ends_with(ending)) {
+            } else if (::fnmatch(pattern.c_str(), name.c_str(), FNM_CASEFOLD) == 0) {
                 files.push_back(entry->path().string());
             }
         }

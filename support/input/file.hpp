@@ -41,7 +41,7 @@ private:
 std::vector<std::string> expand_paths(const std::vector<std::string>& arguments);
 
 /// Returns the sorted paths of the files in a folder and its subfolders whose names have this
-/// ending. Leaves out hidden subfolders. Follows links, but reads each folder only once.
+/// ending, in any case. Leaves out hidden subfolders. Follows links, but reads each folder once.
 Result<std::vector<std::string>> files_below(const std::string& folder, const std::string& ending);
 
 }  // namespace lockstep::data

@@ -72,7 +72,7 @@ TEST_CASE("counts: the exported events give the figures of a verdict, also after
           fmt::format("no lost grant                    in {} runs; ", seeds),
           fmt::format("cost       {} holder", own["leases_lost"]), std::string("\ngate: passed")})
         CHECK(says(gate, text));
-    for (const char* bookkeeping : {"budget", "minimums", "regressions", "--rates"})
+    for (const char* bookkeeping : {"budget", "minimums", "--rates"})
         CHECK_FALSE(says(gate, bookkeeping));
 
     const json counts = json::parse(folder.read("g.json")).at("counts");

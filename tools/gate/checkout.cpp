@@ -92,6 +92,14 @@ std::optional<fs::path> checkout_of(const fs::path& folder) {
     return std::nullopt;
 }
 
+std::vector<fs::path> paths_up_to_top(const fs::path& name) {
+    std::vector<fs::path> paths{name};
+    if (const auto top = checkout_of("."))
+        for (fs::path folder = fs::canonical("."); folder != *top; folder = folder.parent_path())
+            paths.push_back(".." / paths.back());
+    return paths;
+}
+
 std::string commit_of(const fs::path& folder) {
     if (std::getenv("GIT_DIR") != nullptr) return commit_from_git(folder);
     const auto checkout = checkout_of(folder);

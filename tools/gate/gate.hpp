@@ -188,8 +188,7 @@ struct GateReport {
     std::vector<std::string> reproduce_needs = {};
     std::vector<std::string> unused_settings = {};  ///< a sentence for each that has no effect
     std::string client = {};  ///< see client_text(); empty for several scenarios
-    /// The user has given these options, so even a short report says what came of them.
-    bool has_own_regressions = false;
+    /// The user has given --rates, so even a short report says what came of them.
     bool has_own_rates = false;
     std::vector<UnfiredKind> unfired = {};
     std::uint64_t further_fixed_runs = 0;  ///< planned for such faults, in `corpus`

@@ -222,8 +222,7 @@ std::string gate_result_text(const GateReport& report, const Printing& how) {
     if (how.verbose)
         out += unchecked_text(report, width) + bookkeeping_lines(report, width) +
                stage_lines(report, width);
-    if (const std::string text = regressions_sentence(report);
-        !text.empty() && (how.verbose || report.has_own_regressions))
+    if (const std::string text = regressions_sentence(report); !text.empty())
         out += summary_line("regressions", text, width);
     if (how.verbose || report.has_own_rates) out += minimums_line(report, width);
     const bool has_failed = exit_code(report) == ExitCode::Violated;

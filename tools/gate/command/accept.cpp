@@ -3,6 +3,7 @@
 #include "scenarios/format/scenario_toml.hpp"
 #include "support/posix/whole_file.hpp"
 #include "tools/cli/input.hpp"
+#include "tools/gate/checkout.hpp"
 #include "tools/gate/command/commands.hpp"
 #include "tools/repro/never_passes.hpp"
 #include "tools/repro/repro.hpp"
@@ -51,6 +52,15 @@ std::optional<Error> refuse(const Replay& replay, const std::string& file) {
     return std::nullopt;
 }
 
+/// Returns the nearest folder of regressions. A new one belongs at the top of the checkout, where
+/// each gate finds it.
+fs::path usual_folder() {
+    const auto folders = harness::paths_up_to_top(default_regressions);
+    for (const fs::path& folder : folders)
+        if (std::error_code code; fs::is_directory(folder, code)) return folder;
+    return folders.back();
+}
+
 }  // namespace
 
 ExitCode accept(const AcceptArguments& arguments) {
@@ -63,7 +73,7 @@ ExitCode accept(const AcceptArguments& arguments) {
     if (!is_name(name))
         return bad_input(Error{
             fmt::format("--name: found '{}'; expected letters, digits, dots, - and _", name), {}});
-    const fs::path to = fs::path(arguments.to) / name;
+    const fs::path to = (arguments.to.empty() ? usual_folder() : fs::path(arguments.to)) / name;
     // Accepting a regression again writes it for this release.
     if (fs::exists(to) && !fs::equivalent(to, arguments.file))
         return bad_input({"exists already; choose another --name", to.string()});
@@ -86,7 +96,7 @@ ExitCode accept(const AcceptArguments& arguments) {
     // failing run.
     repro = harness::make_repro(repro.scenario, replay.outcome, repro.fingerprint);
     std::error_code ignored;  // writing the file reports it
-    fs::create_directories(arguments.to, ignored);
+    fs::create_directories(to.parent_path(), ignored);
     if (const auto error = posix::write_whole(to, to_toml(repro))) return bad_input(*error);
     fmt::print("{}: accepted\n", to.string());
     if (replay.result == Replay::Result::FailsAgain && !harness::is_intended(repro))
@@ -94,12 +104,11 @@ ExitCode accept(const AcceptArguments& arguments) {
             "  the repro still fails ({}); tests and gates will fail until the bug is fixed\n",
             to_string(repro.fingerprint));
     else
-        fmt::print("  `{} gate{}` replays it from now on, and demands that it {}\n",
-                   harness::program_name(),
-                   arguments.to == AcceptArguments().to
-                       ? ""
-                       : " --regressions " + harness::shell_word(arguments.to),
-                   harness::is_intended(repro) ? "fails, as its scenario intends" : "holds");
+        fmt::print(
+            "  `{} gate{}` replays it from now on, and demands that it {}\n",
+            harness::program_name(),
+            arguments.to.empty() ? "" : " --regressions " + harness::shell_word(arguments.to),
+            harness::is_intended(repro) ? "fails, as its scenario intends" : "holds");
     return ExitCode::AsExpected;
 }
 

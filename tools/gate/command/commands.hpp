@@ -16,6 +16,8 @@ void add_confirm(CommandLine& line);
 void add_accept(CommandLine& line);
 
 // NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): programs rely on this order
+inline constexpr const char* default_regressions = "scenarios/regressions";
+
 struct GateArguments {
     std::vector<std::string> scenarios;  ///< empty: the whole catalogue
     bool pr = false;
@@ -95,9 +97,9 @@ ExitCode confirm(const ConfirmArguments& arguments);
 
 struct AcceptArguments {
     std::string file;
-    std::string to = "scenarios/regressions";  ///< a folder
-    std::string name;                          ///< name of the new file; empty: the current name
-    std::string story;                         ///< empty: keep the story in the file
+    std::string to;     ///< folder; empty: scenarios/regressions
+    std::string name;   ///< name of the new file; empty: the current name
+    std::string story;  ///< empty: keep the story in the file
 };
 ExitCode accept(const AcceptArguments& arguments);
 

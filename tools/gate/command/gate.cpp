@@ -1,6 +1,7 @@
 #include "tools/gate/gate.hpp"
 
 #include "core/base/format.hpp"
+#include "core/base/joined.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "harness/own_worker.hpp"
@@ -32,6 +33,7 @@
 #include <cstdlib>
 #include <ctime>
 #include <filesystem>
+#include <iterator>
 #include <unistd.h>
 #include <utility>
 
@@ -52,7 +54,6 @@ constexpr std::uint64_t usual_mixed_runs = 2'000;
 constexpr std::uint64_t few_mixed_runs = 200;
 /// A gate that ends sooner needs no lines about its progress.
 constexpr std::chrono::seconds silent_for{5};
-constexpr const char* default_regressions = "scenarios/regressions";
 constexpr const char* default_known = "known.toml";
 
 std::string variable(const char* name) {
@@ -202,6 +203,15 @@ Result<harness::GatePlan> plan_of(const GateArguments& arguments) {
     return plan;
 }
 
+/// Returns the path of an option, or else those of its default that exist, the nearest first.
+std::vector<std::string> given_or_found(const std::string& given, const char* by_default) {
+    if (!given.empty()) return {given};
+    std::vector<std::string> found;
+    for (const fs::path& path : harness::paths_up_to_top(by_default))
+        if (std::error_code code; fs::exists(path, code)) found.push_back(path.string());
+    return found;
+}
+
 /// Everything that is read before the first run starts.
 struct Inputs {
     harness::GatePlan plan;
@@ -227,12 +237,8 @@ Result<Inputs> read_inputs(const GateArguments& arguments) {
     auto rates = rates_of(arguments);
     if (!rates) return rates.error();
     in.rates = std::move(rates).value();
-    std::error_code code;
-    const std::string known_file = arguments.known.empty() && fs::exists(default_known, code)
-                                       ? default_known
-                                       : arguments.known;
-    if (!known_file.empty()) {
-        auto known = harness::load_known(known_file);
+    if (const auto files = given_or_found(arguments.known, default_known); !files.empty()) {
+        auto known = harness::load_known(files.front());
         if (!known) return known.error();
         in.known = std::move(known).value();
     }
@@ -247,19 +253,19 @@ Result<Inputs> read_inputs(const GateArguments& arguments) {
     in.plan.causes_decide = std::ranges::any_of(in.known, [](const harness::KnownFailure& known) {
         return known.fingerprint.cause.has_value();
     });
-    const bool there = fs::is_directory(default_regressions, code);
-    const std::string folder =
-        arguments.regressions.empty() && there ? default_regressions : arguments.regressions;
-    in.regressions_note = folder.empty() ? fmt::format("none: there is no {}", default_regressions)
-                                         : fmt::format("none in {}", folder);
-    if (!folder.empty()) {
+    // A folder of regressions must not hide one that is further up.
+    const auto folders = given_or_found(arguments.regressions, default_regressions);
+    in.regressions_note = folders.empty() ? fmt::format("none: there is no {}", default_regressions)
+                                          : fmt::format("none in {}", joined(folders));
+    for (const std::string& folder : folders) {
         auto files = harness::load_regressions(folder);
         if (!files) return files.error();
-        in.regressions = std::move(files).value();
+        std::ranges::move(files.value(), std::back_inserter(in.regressions));
     }
     const auto shrink_for = parse_wall_time("--shrink-for", arguments.shrink_for);
     if (!shrink_for) return shrink_for.error();
     in.shrink_for = shrink_for.value();
+    std::error_code code;
     if (!arguments.baseline.empty() && (::access(arguments.baseline.c_str(), X_OK) != 0 ||
                                         fs::is_directory(arguments.baseline, code)))
         return Error{"--baseline: expected a program that can be executed", arguments.baseline};
@@ -400,7 +406,6 @@ ExitCode gate(const GateArguments& arguments) {
     if (!ran) return bad_input(ran.error());
     harness::GateReport& report = ran.value();
     report.regressions_note = in.regressions_note;
-    report.has_own_regressions = !arguments.regressions.empty();
     report.has_own_rates = !arguments.rates.empty();
     report.base_from = in.base_from;
     report.unused_settings = harness::unused_warnings(in.plan.scenarios, arguments.sets);
