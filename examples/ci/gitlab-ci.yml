@@ -47,11 +47,12 @@ explore:
   stage: test
   needs: [build]
   rules: [{if: '$CI_PIPELINE_SOURCE == "schedule"'}]
-  parallel: 4  # sets CI_NODE_INDEX and CI_NODE_TOTAL, which `explore` reads
+  parallel: 4  # sets CI_NODE_INDEX and CI_NODE_TOTAL, which `--shard auto` reads
   script:
     - first=$((CI_PIPELINE_IID * SEEDS + 1))  # new each night, and the same in a retry
     # Exit code 1 is a violation. This job accepts it, and the job `merge` fails.
-    - build/release/lockstep explore $SCENARIOS --seeds "$SEEDS" --first-seed "$first" --out results || test $? -eq 1
+    - build/release/lockstep explore $SCENARIOS --seeds "$SEEDS" --first-seed "$first" --shard auto --out results
+      || test $? -eq 1
   artifacts:
     paths: [results]
 

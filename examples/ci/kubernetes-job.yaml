@@ -24,7 +24,7 @@ spec:
           args:
             # Exit code 1 means that a property was violated. That is a result, so the pod must not
             # run again.
-            - lockstep explore --seeds 100000 --jobs 4 --out /results || [ $? -eq 1 ]
+            - lockstep explore --seeds 100000 --jobs 4 --shard auto --out /results || [ $? -eq 1 ]
           env:
             - name: LOCKSTEP_SHARDS
               value: "16"

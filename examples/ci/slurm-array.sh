@@ -5,11 +5,11 @@
 #SBATCH --requeue
 # Explores in the tasks of a job array: sbatch examples/ci/slurm-array.sh [SCENARIO...]
 #
-# SLURM_ARRAY_TASK_ID tells each task which part of the seeds to explore. A task that is requeued
+# With --shard auto, SLURM_ARRAY_TASK_ID chooses each task's part of the seeds. A task that is requeued
 # continues where it stopped. When all tasks are done, run `lockstep merge "$OUT"`.
 OUT=${OUT:-lockstep-results}
 SEEDS=${SEEDS:-100000}
-"${LOCKSTEP:-lockstep}" explore "$@" --seeds "$SEEDS" --jobs "${SLURM_CPUS_PER_TASK:-1}" --out "$OUT"
+"${LOCKSTEP:-lockstep}" explore "$@" --seeds "$SEEDS" --jobs "${SLURM_CPUS_PER_TASK:-1}" --shard auto --out "$OUT"
 code=$?
 # Exit code 1 means that a property was violated. That is a result, so the task has not failed.
 [ "$code" -eq 1 ] && exit 0

@@ -26,8 +26,8 @@ Error refusal(std::string message) {
 Error no_shard(std::string_view where, std::string_view found) {
     return refusal(
         fmt::format("{}: found '{}'; expected i/n with i from 1 to n, as in 2/4, and "
-                    "n at most {}",
-                    where, found, most_shards));
+                    "n at most {}{}",
+                    where, found, most_shards, where == "--shard" ? "; or auto" : ""));
 }
 
 Result<Shard> parse(std::string_view where, std::string_view text) {
@@ -159,10 +159,11 @@ Result<FoundShard> find_shard(const std::string& said,
                               const std::function<const char*(const char*)>& variable) {
     const Environment environment(variable);
     std::optional<std::uint64_t> count;
+    const bool asks_scheduler = said == "auto" || said.starts_with("auto/");
     if (said.starts_with("auto/")) {
         count = number(std::string_view(said).substr(5));
         if (!count || *count == 0 || *count > most_shards) return no_shard("--shard", said);
-    } else if (!said.empty()) {
+    } else if (!said.empty() && !asks_scheduler) {
         const auto shard = parse("--shard", said);
         if (!shard) return shard.error();
         if (shard.value().count == 1) return FoundShard{};
@@ -173,13 +174,18 @@ Result<FoundShard> find_shard(const std::string& said,
         const auto shard = parse("LOCKSTEP_SHARD", environment.text("LOCKSTEP_SHARD"));
         if (!shard) return shard.error();
         result = FoundShard{shard.value(), "LOCKSTEP_SHARD"};
+    } else if (!asks_scheduler) {
+        // Schedulers also number jobs that nobody merges, such as those of a GitLab matrix. But
+        // only a user who wants parts sets LOCKSTEP_SHARDS.
+        if (environment.has("LOCKSTEP_SHARDS") && environment.has("JOB_COMPLETION_INDEX"))
+            result = from_kubernetes(environment, count);
     } else if (environment.has("SLURM_ARRAY_TASK_ID")) {
         result = from_slurm(environment, count);
     } else if (environment.has("JOB_COMPLETION_INDEX")) {
         result = from_kubernetes(environment, count);
     } else if (environment.has("CI_NODE_INDEX")) {
         result = from_gitlab(environment, count);
-    } else if (count && *count > 1) {
+    } else if (count != 1U) {
         return refusal(
             fmt::format("--shard: found '{}', but the environment does not give the number of "
                         "this part; set SLURM_ARRAY_TASK_ID, JOB_COMPLETION_INDEX or "

@@ -38,9 +38,9 @@ struct FoundShard {
     std::optional<Shard> shard;  ///< absent: this process runs all seeds
     std::string source;  ///< the environment variable that gave the shard; empty: the command line
 };
-/// Finds out which shard this process runs. `said` is the value of --shard: "2/4", or "auto/4" if
-/// the environment gives no count, or empty. For "auto/4" and for an empty value, the function
-/// reads the environment with `variable` (usually getenv):
+/// Finds out which shard this process runs. `said` is the value of --shard: "2/4", "auto", "auto/4"
+/// if the environment gives no count, or empty. The function reads the environment with `variable`
+/// (usually getenv). For an empty value, it reads a scheduler only if LOCKSTEP_SHARDS is set:
 ///
 ///     LOCKSTEP_SHARD          "2/4"
 ///     SLURM_ARRAY_TASK_ID     with _COUNT, and _MIN and _STEP

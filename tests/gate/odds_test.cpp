@@ -95,17 +95,22 @@ TEST_CASE("shard: taken from the command line, or from what schedulers set") {
                           {"SLURM_ARRAY_TASK_COUNT", "3"},
                           {"SLURM_ARRAY_TASK_MIN", "10"},
                           {"SLURM_ARRAY_TASK_STEP", "2"}};
-    CHECK(shard_text("", slurm) == "3/3");
+    CHECK(shard_text("auto", slurm) == "3/3");
     CHECK(shard_text("1/2", slurm) == "1/2");
     CHECK(shard_text("1/1", slurm) == "whole");
-    CHECK(shard_text("", {{"SLURM_ARRAY_TASK_ID", "1"}}) == "refused");
-    CHECK(shard_text("", {{"JOB_COMPLETION_INDEX", "0"}}) == "refused");
+    CHECK(shard_text("auto", {{"SLURM_ARRAY_TASK_ID", "1"}}) == "refused");
+    CHECK(shard_text("auto", {{"JOB_COMPLETION_INDEX", "0"}}) == "refused");
     CHECK(shard_text("auto/8", {{"JOB_COMPLETION_INDEX", "0"}}) == "1/8");
     CHECK(shard_text("", {{"JOB_COMPLETION_INDEX", "7"}, {"LOCKSTEP_SHARDS", "8"}}) == "8/8");
     CHECK(shard_text("", {{"JOB_COMPLETION_INDEX", "8"}, {"LOCKSTEP_SHARDS", "8"}}) == "refused");
-    CHECK(shard_text("", {{"CI_NODE_INDEX", "2"}, {"CI_NODE_TOTAL", "5"}}) == "2/5");
+    CHECK(shard_text("auto", {{"CI_NODE_INDEX", "2"}, {"CI_NODE_TOTAL", "5"}}) == "2/5");
     CHECK(shard_text("", {{"LOCKSTEP_SHARD", "3/9"}}) == "3/9");
+    CHECK(shard_text("auto", {{"LOCKSTEP_SHARD", "3/9"}}) == "3/9");
     CHECK(shard_text("auto/8", {}) == "refused");
+    CHECK(shard_text("auto", {}) == "refused");
+    for (const Variables& unasked : {slurm, Variables{{"JOB_COMPLETION_INDEX", "0"}},
+                                     Variables{{"CI_NODE_INDEX", "2"}, {"CI_NODE_TOTAL", "5"}}})
+        CHECK(shard_text("", unasked) == "whole");
 }
 
 TEST_CASE("gate: chances of counts are those of the textbooks") {

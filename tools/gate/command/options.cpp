@@ -78,7 +78,7 @@ void add_explore(CommandLine& line) {
         ->type_name("SPAN")
         ->check(wall_time());
     command
-        ->add_option("--shard", arguments.shard, "Runs only part i of n of the seeds, such as 2/4")
+        ->add_option("--shard", arguments.shard, "Runs only part i of n of the seeds: 2/4, or auto")
         ->type_name("i/n");
     command->add_option("--json", arguments.json, "Writes the results as JSON; - for stdout")
         ->type_name("FILE");
@@ -91,9 +91,9 @@ void add_explore(CommandLine& line) {
     command->footer(
         "Prints a failing seed of each kind, and the command that reproduces it. Then\n"
         "shrinks one failure of each kind and explains it. After Ctrl-C or kill -9,\n"
-        "the same command continues where it stopped. In array jobs of Slurm, Kubernetes\n"
-        "or GitLab, each task runs its part of the seeds, and `lockstep merge` combines\n"
-        "the results.\n"
+        "the same command continues where it stopped. With --shard auto, each task of an\n"
+        "array job of Slurm, Kubernetes or GitLab runs its part of the seeds, and\n"
+        "`lockstep merge` combines the results.\n"
         "\n"
         "Examples:\n"
         "  lockstep explore chaos\n"

@@ -105,7 +105,7 @@ void add_simulation_options(CLI::App& command, LiveArguments& arguments) {
         ->check(wall_time());
     add("--watchdog", exploring.watchdog, "SPAN", "Time limit for a single run (default 10m)")
         ->check(wall_time());
-    add("--shard", exploring.shard, "i/n", "Runs only part i of n of the seeds, such as 2/4");
+    add("--shard", exploring.shard, "i/n", "Runs only part i of n of the seeds: 2/4, or auto");
     flag("--no-shrink", exploring.no_shrink, "Does not shrink failures");
     add("--shrink-for", exploring.shrink_for, "SPAN",
         "Time to shrink each kind of failure (default 2m)")

@@ -88,7 +88,7 @@ void add_search_options(CLI::App* command, VerifyArguments& arguments) {
         ->check(CLI::Range(1, 10));
     add_jobs(command, exploring.jobs);
     command->get_option("--jobs")->group(group);
-    add("--shard", exploring.shard, "i/n", "Runs only part i of n of the cases, such as 2/4");
+    add("--shard", exploring.shard, "i/n", "Runs only part i of n of the cases: 2/4, or auto");
     add("--watchdog", exploring.watchdog, "SPAN", "Time limit for a single run (default 10m)")
         ->check(wall_time());
 }
