@@ -193,6 +193,8 @@ void Restore::begin_new_life(sim::Process& process) {
     renewed_.emplace(process.id(), process.true_now());
     if (!plan_) {
         plan_ = plan(process);
+        for (std::uint32_t group = 0; group < scene_.groups.size(); ++group)
+            members_.emplace_back(scene_.groups[group].known).since = {};
         scene_.recorder.testify(process.id(), {properties::Restored{}});
     }
     sim::Disk& disk = process.disk();
@@ -245,13 +247,12 @@ std::uint64_t Restore::highest_token() const {
     return highest;
 }
 
-std::optional<FirstState> Restore::first_state(const raft::Membership& members,
-                                               std::uint32_t group) const {
+std::optional<FirstState> Restore::first_state(std::uint32_t group) const {
     if (!plan_) return std::nullopt;
     // As in the old cluster, the groups stay apart, so that no two sessions have one number.
     const std::uint64_t apart =
         scene_.groups.first_index(group).value - scene_.groups.first_index(0).value;
-    return FirstState{members, LogIndex(plan_->first.value + apart), plan_->quiet};
+    return FirstState{members_[group], LogIndex(plan_->first.value + apart), plan_->quiet};
 }
 
 Duration longest_restore(const scenario::Resolved& settings) {

@@ -13,6 +13,7 @@
 #include <memory>
 #include <optional>
 #include <string_view>
+#include <vector>
 
 namespace lockstep::services::lockstepd {
 
@@ -23,7 +24,8 @@ struct Scene;
 /// Until the loss, the operator restarts each server with another --lease-max. From half of the
 /// time on, the operator also takes a backup, and raises no limit any more, as the manual demands.
 /// At the loss, all servers stop. They come back as a new cluster with the logs that
-/// `lockstepd restore` makes, while the old holders still rely on their leases.
+/// `lockstepd restore` makes, while the old holders still rely on their leases. The new cluster has
+/// the last members of the old one, because clients and the operator know only these.
 class Restore {
 public:
     explicit Restore(Scene& scene);
@@ -36,8 +38,7 @@ public:
     /// Sets the options of this life of a server.
     void configure(sim::Process& process, node::Config& config);
     /// The first log of a group in the new cluster. std::nullopt before the loss.
-    std::optional<FirstState> first_state(const raft::Membership& members,
-                                          std::uint32_t group) const;
+    std::optional<FirstState> first_state(std::uint32_t group) const;
 
 private:
     class Server;
@@ -59,6 +60,7 @@ private:
     std::map<sim::ProcessId, Duration> limits_;       ///< the latest --lease-max of each server
     std::map<sim::ProcessId, node::Backup> backups_;  ///< the first answer of each server
     std::optional<node::RestorePlan> plan_;
+    std::vector<raft::Membership> members_;  ///< of each group, with which the new cluster begins
     std::map<sim::ProcessId, sim::SimTime> renewed_;  ///< when a server began in the new cluster
 };
 

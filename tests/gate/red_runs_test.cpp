@@ -1,0 +1,20 @@
+// Runs in which correct code once failed.
+#include "tests/gate/verdict_cases.hpp"
+
+#include <string>
+
+namespace lockstep::test::true_verdicts {
+
+TEST_CASE("red-runs: a restored cluster has the members that its clients know") {
+    const Cases cases;
+    cases.expect("run lockstepd-chaos --seed 4 --set service_settings.lost_at=19s", 0, {});
+    cases.write("s.toml", R"(service = "lockstepd"
+        service_settings.lost_at = "15s"
+        run.faults_for = "16s"
+        operation = [{ kind = "replace", aim = "n1", at = "2s" },
+                     { kind = "replace", aim = "n2", at = "4s" },
+                     { kind = "replace", aim = "n3", at = "6s" }])");
+    cases.expect("explore s.toml --seeds 3 --no-shrink", 0, {});
+}
+
+}  // namespace lockstep::test::true_verdicts
