@@ -12,6 +12,7 @@
 #include "harness/observers.hpp"
 #include "harness/own_worker.hpp"
 #include "harness/services.hpp"
+#include "properties/facts/excuses.hpp"
 #include "properties/facts/hindrances.hpp"
 #include "scenarios/format/age.hpp"
 #include "scenarios/format/call_times.hpp"
@@ -503,6 +504,14 @@ const char* way_it_got_stuck(sim::RunEnd end) {
     }
 }
 
+/// True if the run's settings may be too tight for the limit that was missed.
+bool is_in_doubt(const properties::Violation& missed,
+                 const std::vector<properties::Excuse>& excuses) {
+    properties::Report alone{.id = missed.id, .first = missed, .needs = {}};
+    properties::decide({&alone, 1}, excuses);
+    return doubt_about(alone) != nullptr;
+}
+
 }  // namespace
 
 std::vector<MarkCount> Simulation::count_marks() const {
@@ -540,21 +549,30 @@ void Simulation::report(Outcome& outcome, bool may_have_tied) const {
                         world_.now().ns % 1'000'000'000 / 1'000'000);
     }
     const auto* judge = dynamic_cast<const JudgingService*>(service_.get());
+    outcome.reports = properties_->reports();
+    if (node_properties_) node_properties_->report(outcome.reports);
+    add_findings(recorder_, outcome.reports);
+    if (scheduler_ == nullptr) outcome.excuses = excuses_of(settings_, may_have_tied);
     if (unsettled_) {
-        outcome.end = End::Stuck;
-        outcome.end_detail = fmt::format(
+        const std::string missed = fmt::format(
             "{} {} s after all faults had ended",
             operator_works()
                 ? "the operator could not " + label(*operator_->unfinished()) + " within"
                 : "the network had not settled",
             longest_settling().ns / 1'000'000'000);
-        if (judge != nullptr && operator_works())
-            outcome.end_detail += std::string(before_standstill) + judge->tell_standstill();
+        const properties::Violation late{
+            properties::PropertyId::Live4, world_.now(), recorder_.events(), missed, std::nullopt,
+            "operation-not-finished"};
+        // A change of members needs a leader, like all other progress.
+        if (operator_works() && is_in_doubt(late, outcome.excuses)) {
+            add_violation(outcome.reports.at(static_cast<std::size_t>(late.id)), late);
+        } else {
+            outcome.end = End::Stuck;
+            outcome.end_detail = missed;
+            if (judge != nullptr && operator_works())
+                outcome.end_detail += std::string(before_standstill) + judge->tell_standstill();
+        }
     }
-    outcome.reports = properties_->reports();
-    if (node_properties_) node_properties_->report(outcome.reports);
-    add_findings(recorder_, outcome.reports);
-    if (scheduler_ == nullptr) outcome.excuses = excuses_of(settings_, may_have_tied);
     if (judge != nullptr) judge->amend(outcome.reports, outcome.excuses);
     if (scheduler_ != nullptr) {
         scheduler_->report(outcome.reports);
