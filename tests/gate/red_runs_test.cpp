@@ -28,4 +28,15 @@ TEST_CASE("red-runs: an operator without a leader is judged like all other progr
     cases.expect("run s.toml --set run.slack=900ms", 1, {"end/stuck"});
 }
 
+TEST_CASE("red-runs: a busy model ends the session of a dead holder") {
+    const Cases cases;
+    cases.write("s.toml", R"(cluster = { servers = 3, clients = 8, locks = 8 }
+        lease.ttl = "4s"
+        workload = { think = "20ms..60ms", hold = "20ms..60ms", wait_max = "200ms" }
+        run.faults_for = "10s"
+        fault = [{ kind = "crash-kill", aim = "holder", at = "5s", for = "4s" }])");
+    for (const std::string service : {"zookeeper", "chubby", "consumers"})
+        cases.expect("run s.toml --set service=" + service, 0, {});
+}
+
 }  // namespace lockstep::test::true_verdicts

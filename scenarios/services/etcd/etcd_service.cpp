@@ -130,7 +130,6 @@ kv::ConsensusOptions server_options(const scenario::Resolved& settings) {
             .refreshes_in_turn = refreshes_in_turn(settings),
             .unconfirmed_refreshes = is_real,
             .extra_after_election = is_real ? settings.election_min : Duration(),
-            .expires_under_load = is_real,
             .tells_term = has_library(settings),
             .unreliable_watches = has_library(settings) && compacts.in(settings)};
 }

@@ -337,7 +337,8 @@ void ConsensusMember::set_expire_timer() {
         const Duration left = table_.next_expiry() - now();
         at = process_.now() + std::max(left, expired_.empty() ? Duration{} : look_again);
     }
-    expire_at_ = options_.expires_under_load ? std::min(expire_at_, at) : at;
+    // Each request comes here. If it could put the timer off, a busy leader would end nothing.
+    expire_at_ = std::min(expire_at_, at);
     process_.set_timer(ExpireTimer, expire_at_);
 }
 
