@@ -47,7 +47,7 @@ std::uint64_t content_hash(const scenario::Scenario& scenario);
 /// it continues where it stopped, however it was stopped. The directory contains:
 ///
 ///     lock             locked while an exploration uses the directory; contains its process number
-///     results          "lockstep results 8\n", then records
+///     results          "lockstep results 9\n", then records
 ///     results.before   the results of the exploration that used the directory before
 ///     .gitignore       keeps the directory out of repositories
 ///

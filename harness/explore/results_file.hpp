@@ -9,9 +9,9 @@
 /// Reads and writes the file `results` of an exploration. explore_store.hpp describes the format.
 namespace lockstep::harness::results_file {
 
-inline constexpr std::string_view magic = "lockstep results 8\n";
+inline constexpr std::string_view magic = "lockstep results 9\n";
 /// The number in `magic`.
-inline constexpr int current_version = 8;
+inline constexpr int current_version = 9;
 inline constexpr std::size_t record_header = 12;
 
 /// The first byte of each record's body, except for the first record.

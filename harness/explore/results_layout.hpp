@@ -20,8 +20,9 @@ enum class ResultsLayout : std::uint8_t {
     Seventh,  ///< version 7: adds the Effect counters from RunsWithRiskCounts onwards
     Eighth,   ///< version 8: adds the names of excuses, Report::forgone, Violation::gives_way
     ///< and Figures::without_work
+    Ninth,  ///< version 9: adds one violation of each further kind of a property
 };
-inline constexpr ResultsLayout current_layout = ResultsLayout::Eighth;
+inline constexpr ResultsLayout current_layout = ResultsLayout::Ninth;
 
 /// Writes a number for the property that stays the same when PropertyId gets more members.
 void put_property(Writer& out, properties::PropertyId id);

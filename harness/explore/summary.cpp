@@ -1,6 +1,7 @@
 #include "harness/explore/summary.hpp"
 
 #include "harness/effects.hpp"
+#include "harness/verdict/failure_kinds.hpp"
 #include "properties/facts/excuses.hpp"
 
 #include <algorithm>
@@ -50,6 +51,33 @@ std::optional<properties::ExcuseId> get_excuse(Reader& in) {
     return excuse;
 }
 
+void put(Writer& out, const Violation& violation) {
+    put_property(out, violation.id);
+    out.i64(violation.at.ns);
+    out.varint(violation.ordinal);
+    out.text(violation.evidence);
+    out.text(violation.kind);
+    out.boolean(violation.excused_by.has_value());
+    if (violation.excused_by) put(out, *violation.excused_by);
+    put(out, violation.excuse);
+    out.boolean(violation.gives_way);
+}
+
+Violation get_violation(Reader& in, ResultsLayout layout) {
+    Violation violation{};
+    violation.id = get_property(in, layout);
+    violation.at = sim::SimTime{in.i64()};
+    violation.ordinal = in.varint();
+    violation.evidence = in.text();
+    if (layout >= ResultsLayout::Third) violation.kind = in.text();
+    if (in.boolean()) violation.excused_by = get_need(in);
+    if (layout >= ResultsLayout::Eighth) {
+        violation.excuse = get_excuse(in);
+        violation.gives_way = in.boolean();
+    }
+    return violation;
+}
+
 void put(Writer& out, const Report& report) {
     put_property(out, report.id);
     put_enumerator(out, report.verdict);
@@ -62,15 +90,10 @@ void put(Writer& out, const Report& report) {
     put(out, report.not_judged);
     out.boolean(report.first.has_value());
     if (!report.first) return;
-    put_property(out, report.first->id);
-    out.i64(report.first->at.ns);
-    out.varint(report.first->ordinal);
-    out.text(report.first->evidence);
-    out.text(report.first->kind);
-    out.boolean(report.first->excused_by.has_value());
-    if (report.first->excused_by) put(out, *report.first->excused_by);
-    put(out, report.first->excuse);
-    out.boolean(report.first->gives_way);
+    put(out, *report.first);
+    const auto kinds = failing_kinds(report);
+    out.varint(kinds.empty() ? 0 : kinds.size() - 1);
+    for (std::size_t i = 1; i < kinds.size(); ++i) put(out, *kinds[i]);
 }
 
 Report get_report(Reader& in, ResultsLayout layout) {
@@ -86,18 +109,10 @@ Report get_report(Reader& in, ResultsLayout layout) {
         report.not_judged = get_excuse(in);
     }
     if (!in.boolean()) return report;
-    Violation violation{};
-    violation.id = get_property(in, layout);
-    violation.at = sim::SimTime{in.i64()};
-    violation.ordinal = in.varint();
-    violation.evidence = in.text();
-    if (layout >= ResultsLayout::Third) violation.kind = in.text();
-    if (in.boolean()) violation.excused_by = get_need(in);
-    if (layout >= ResultsLayout::Eighth) {
-        violation.excuse = get_excuse(in);
-        violation.gives_way = in.boolean();
-    }
-    report.first = violation;
+    report.first = get_violation(in, layout);
+    if (layout >= ResultsLayout::Ninth)
+        for (auto n = in.count(); n > 0 && !in.failed(); --n)
+            report.others.push_back(get_violation(in, layout));
     return report;
 }
 

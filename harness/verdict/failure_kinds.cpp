@@ -17,16 +17,28 @@ constexpr std::string_view stray_words = "crashed only after other runs: ";
 
 }  // namespace
 
+std::vector<const properties::Violation*> failing_kinds(const properties::Report& report) {
+    if (report.verdict != properties::Verdict::Violated || !report.first) return {};
+    std::vector<const properties::Violation*> kinds{&*report.first};
+    for (const properties::Violation& other : report.others)
+        if (!other.is_excused() &&
+            std::ranges::count(kinds, other.kind, &properties::Violation::kind) == 0)
+            kinds.push_back(&other);
+    return kinds;
+}
+
 std::vector<std::string> kind_names(const Failure& failure) {
     std::vector<std::string> names;
     if (failure.end != End::Finished)
         names.push_back(failure.end == End::Crashed ? "end/" + crash_kind(failure.end_detail)
                                                     : "end/" + stuck_kind(failure.end_detail));
     for (const properties::Report& report : failure.violated) {
-        if (report.first && report.first->gives_way) continue;
-        std::string kind = report.first ? report.first->kind : "";
-        if (kind.empty() && report.first) kind = dashed(report.first->evidence);
-        names.push_back(fmt::format("{}/{}", properties::code_of(report.id), kind));
+        const std::string_view code = properties::code_of(report.id);
+        if (!report.first) names.push_back(fmt::format("{}/", code));
+        for (const properties::Violation* one : failing_kinds(report))
+            if (!one->gives_way)
+                names.push_back(fmt::format("{}/{}", code,
+                                            one->kind.empty() ? dashed(one->evidence) : one->kind));
     }
     return names;
 }

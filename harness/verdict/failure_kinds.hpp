@@ -10,6 +10,9 @@
 /// Tells failures apart without running them again, so that a frequent one cannot hide a rare one.
 namespace lockstep::harness {
 
+/// Returns one violation of each kind that has no excuse, beginning with Report::first.
+std::vector<const properties::Violation*> failing_kinds(const properties::Report& report);
+
 /// Returns what went wrong in the run, as fingerprints without causes: "end/stuck",
 /// "LOCK-1/granted-while-held". A bad end comes first, then the order is that of Failure::violated.
 std::vector<std::string> kind_names(const Failure& failure);

@@ -144,7 +144,18 @@ void Tally::add_failure(Failure failure) {
     auto kind = std::ranges::find(kinds_, names, &FailureKind::names);
     if (kind == kinds_.end()) kind = kinds_.insert(kind, {names, failure.seed, 0, 0});
     ++kind->runs;
-    if (kind->kept == kept_of_each_) return;
+    // The names leave out early warnings. But one of them can be all that is new in a known
+    // failure.
+    const auto is_new_warning = [&](const properties::Report& report) {
+        if (!report.first || !report.first->gives_way) return false;
+        for (const Failure& kept : failures_)
+            for (const properties::Report& other : kept.violated)
+                if (other.id == report.id && other.first && other.first->kind == report.first->kind)
+                    return false;
+        return true;
+    };
+    if (kind->kept >= kept_of_each_ && std::ranges::none_of(failure.violated, is_new_warning))
+        return;
     ++kind->kept;
     failures_.push_back(std::move(failure));
 }

@@ -106,11 +106,12 @@ private:
             one.why = {failure.violated.front().id, "not-again"};
         }
         if (!one.why.property) one.evidence = failure.end_detail;
-        for (const auto& report : failure.violated)
-            if (report.id == one.why.property && report.first) {
-                one.at_ns = report.first->at.ns;
-                one.evidence = report.first->evidence;
-            }
+        Outcome outcome;
+        outcome.reports = failure.violated;
+        if (const properties::Violation* violation = violation_of(outcome, one.why)) {
+            one.at_ns = violation->at.ns;
+            one.evidence = violation->evidence;
+        }
         return one;
     }
 
@@ -157,7 +158,9 @@ std::optional<Reason> reason_of(const std::vector<Fingerprint>& found,
     if (first == found.end()) return Reason{found.front(), {}};
     Reason reason{*first, {}};
     for (const Fingerprint& why : found)
-        if (why != *first && is_new(why) && why.property) reason.also.push_back(*why.property);
+        if (why.property && why.property != first->property && is_new(why) &&
+            std::ranges::count(reason.also, *why.property) == 0)
+            reason.also.push_back(*why.property);
     std::sort(reason.also.begin(), reason.also.end());
     return reason;
 }

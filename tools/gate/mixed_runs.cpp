@@ -184,10 +184,13 @@ private:
     /// Finds out whether the new version, the old one, or only their mix makes this run fail.
     void blame(std::size_t subject, const Outcome& mixed) {
         std::vector<Fingerprint> open = fingerprints(mixed);
+        // A violation gives way only to a failure that blocks.
+        if (std::ranges::all_of(open, [&](const auto& why) { return find_known(intended_, why); }))
+            open = all_fingerprints(mixed);
         // Removes from `open` each failure that also occurred in `control`, a run with only one
         // version. Returns the removed failures.
         const auto take = [&open](const Outcome& control) {
-            const std::vector<Fingerprint> found = fingerprints(control);
+            const std::vector<Fingerprint> found = all_fingerprints(control);
             std::vector<Fingerprint> taken;
             for (const Fingerprint& why : found)
                 if (std::erase(open, why) > 0) taken.push_back(why);
@@ -211,13 +214,13 @@ private:
             with_versions(result_.scenarios[subject], Versions::New);
         // examine() needs many runs to find a failure's cause. Call it only if known.toml needs the
         // cause to decide whether the failure is tolerated.
-        const std::vector<Fingerprint> plain = fingerprints(outcome);
+        const std::vector<Fingerprint> plain = all_fingerprints(outcome);
         std::vector<Fingerprint> found = plain;
         if (plan_.causes_decide)
             found = examine({{&scenario, &tally.failures().front()}}, 1).front();
         const bool fails_with_old =
             only_old && std::ranges::all_of(plain, [&](const Fingerprint& why) {
-                return std::ranges::count(fingerprints(*only_old), why) > 0;
+                return std::ranges::count(all_fingerprints(*only_old), why) > 0;
             });
         add(subject, Versions::New, outcome, found.empty() ? plain : found, known_, fails_with_old);
     }
@@ -313,9 +316,13 @@ void drop_echoes(Outcome& outcome, const std::vector<KnownFailure>& known) {
                                    {difference->at, {}, difference->ordinal + 1}});
         return decide(outcome.reports, outcome.excuses);
     }
-    for (properties::Report& report : outcome.reports)
-        if (report.first && std::pair(report.first->at, report.first->ordinal) > when)
-            report.first->gives_way = true;
+    const auto mark_echo = [&](properties::Violation& one) {
+        if (std::pair(one.at, one.ordinal) > when) one.gives_way = true;
+    };
+    for (properties::Report& report : outcome.reports) {
+        if (report.first) mark_echo(*report.first);
+        std::ranges::for_each(report.others, mark_echo);
+    }
     outcome.end = End::Finished;  // also ignore a crash that followed the divergence
     outcome.end_detail.clear();
 }

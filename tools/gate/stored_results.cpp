@@ -79,6 +79,7 @@ Result<StoredResults> StoredResults::open(const std::string& directory) {
     if (version == 5) results.layout_ = ResultsLayout::Fifth;
     if (version == 6) results.layout_ = ResultsLayout::Sixth;
     if (version == 7) results.layout_ = ResultsLayout::Seventh;
+    if (version == 8) results.layout_ = ResultsLayout::Eighth;
     results.salt_ = hash_bytes(body);
     results.begin_ = at;
     results.subjects_.resize(results.identity_.scenarios.size());

@@ -2,6 +2,7 @@
 
 #include "harness/built_in.hpp"
 #include "harness/services.hpp"
+#include "harness/verdict/failure_kinds.hpp"
 #include "scenarios/format/resolve.hpp"
 #include "sim/fault_traits.hpp"
 #include "tools/repro/as_kind.hpp"
@@ -113,10 +114,13 @@ CauseFinder::Rerun CauseFinder::run(const Scenario& scenario) {
             for (Strike& strike : rerun.strikes)
                 if (strike.fault == ended->fault) strike.until = logged.at;
     }
-    for (const properties::Report& report : rerun.outcome.reports)
-        if (report.first)
-            rerun.suspects[report.id] =
-                suspect_in(scenario, rerun.outcome, fingerprint_of(rerun.outcome, *report.first));
+    for (const properties::Report& report : rerun.outcome.reports) {
+        auto kinds = failing_kinds(report);
+        if (kinds.empty() && report.first) kinds = {&*report.first};
+        for (const properties::Violation* one : kinds)
+            rerun.suspects[{report.id, one->kind}] =
+                suspect_in(scenario, rerun.outcome, fingerprint_of(rerun.outcome, *one));
+    }
     rerun.outcome.log = {};
     stopped_ = stopped_ || rerun.outcome.end == End::OutOfTime;
     return rerun;
@@ -141,7 +145,7 @@ Scenario CauseFinder::with(const std::vector<std::size_t>& strikes) const {
 bool CauseFinder::shows(const Rerun& rerun, const Wanted& wanted) {
     const auto at = failed_at(rerun.outcome, wanted.why, true);
     return at && *at <= wanted.latest && wanted.why.property &&
-           (wanted.suspect.empty() || rerun.suspects.at(*wanted.why.property) == wanted.suspect);
+           (wanted.suspect.empty() || rerun.suspect(wanted.why) == wanted.suspect);
 }
 
 std::size_t CauseFinder::fewest_faults(const Wanted& wanted, std::size_t enough) {
@@ -218,7 +222,7 @@ std::optional<Cause> CauseFinder::cause_of(const Fingerprint& why) {
     const auto before = std::count_if(strikes_.begin(), strikes_.end(),
                                       [&](const Strike& strike) { return strike.at <= *at; });
     Cause cause;
-    const std::string suspect = rerun(strikes_.size()).suspects.at(*why.property);
+    const std::string suspect = rerun(strikes_.size()).suspect(why);
     if (before > 0 && !shows(rerun(0), {why, *at, sim::SimTime::never(), suspect})) {
         const Wanted wanted{why, *at, *at + patience, suspect};
         cause = worst_trouble(wanted, fewest_faults(wanted, static_cast<std::size_t>(before)));

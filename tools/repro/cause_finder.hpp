@@ -50,7 +50,13 @@ private:
         Outcome outcome;  ///< without its log
         std::vector<Strike> strikes;
         std::vector<Lead> leads;
-        std::map<properties::PropertyId, std::string> suspects{};  ///< see suspect_in()
+        /// By the property and the kind of a violation. See suspect_in().
+        std::map<std::pair<properties::PropertyId, std::string>, std::string> suspects{};
+
+        /// The run must have a violation of this property.
+        const std::string& suspect(const Fingerprint& why) const {
+            return suspects.at({*why.property, violation_of(outcome, why)->kind});
+        }
     };
     /// The failure whose cause is searched.
     struct Wanted {

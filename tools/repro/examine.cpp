@@ -22,13 +22,13 @@ std::vector<Fingerprint> without_causes(const Failure& failure) {
     outcome.end = failure.end;
     outcome.end_detail = failure.end_detail;
     outcome.reports = failure.violated;
-    return fingerprints(outcome);
+    return all_fingerprints(outcome);
 }
 
 /// A worker returns the fingerprints as text in the outcome's `end_detail`.
 std::string found_in(const FailedRun& run) {
     const std::uint64_t seed = run.failure->seed;
-    auto found = fingerprints(harness::run(*run.scenario, seed));
+    auto found = all_fingerprints(harness::run(*run.scenario, seed));
     const auto& violated = run.failure->violated;
     std::erase_if(found, [&](const Fingerprint& why) {  // expected violations
         return std::none_of(violated.begin(), violated.end(),

@@ -1,17 +1,18 @@
 #include "tools/repro/fingerprint.hpp"
 
 #include "harness/verdict/crash_kind.hpp"
+#include "harness/verdict/failure_kinds.hpp"
 #include "harness/verdict/promises.hpp"
 #include "properties/facts/excuses.hpp"
 #include "tools/repro/migrations/fingerprints.hpp"
 
 #include <algorithm>
 #include <cstddef>
+#include <tuple>
+#include <utility>
 
 namespace lockstep::harness {
 namespace {
-
-using properties::Verdict;
 
 /// Replaces the property's code if the run crashed or got stuck. No property has this code.
 constexpr std::string_view bad_end = "end";
@@ -25,6 +26,31 @@ bool is_kind(std::string_view text) {
     return !text.empty() && !text.starts_with('-') && !text.ends_with('-') &&
            text.find("--") == text.npos &&
            text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == text.npos;
+}
+
+/// Adds each kind of the violations that do, or do not, give way. The first violations of all
+/// properties come before their other kinds.
+void add_fingerprints(const Outcome& outcome, bool giving_way, std::vector<Fingerprint>& all) {
+    std::vector<std::pair<bool, const properties::Violation*>> violations;
+    for (const auto& report : outcome.reports)
+        for (const properties::Violation* violation : failing_kinds(report))
+            if (violation->gives_way == giving_way)
+                violations.emplace_back(violation != &*report.first, violation);
+    std::ranges::stable_sort(violations, {}, [](const auto& one) {
+        return std::tuple(one.first, one.second->at, one.second->ordinal);
+    });
+    for (const auto& one : violations) all.push_back(fingerprint_of(outcome, *one.second));
+}
+
+/// Returns the violation that stands for this kind in the report, or null.
+const properties::Violation* find_kind(const Outcome& outcome, const properties::Report& report,
+                                       const Fingerprint& why, bool with_excused) {
+    if (report.id != why.property || !report.first) return nullptr;
+    auto candidates = failing_kinds(report);
+    if (with_excused) candidates.push_back(&*report.first);
+    for (const properties::Violation* violation : candidates)
+        if (covers_kind(why, fingerprint_of(outcome, *violation).kind)) return violation;
+    return nullptr;
 }
 
 }  // namespace
@@ -67,14 +93,13 @@ std::vector<Fingerprint> fingerprints(const Outcome& outcome) {
     std::vector<Fingerprint> all;
     if (outcome.end == End::Stuck) all.push_back({std::nullopt, stuck_kind(outcome.end_detail)});
     if (outcome.end == End::Crashed) all.push_back({std::nullopt, crash_kind(outcome.end_detail)});
-    std::vector<const properties::Violation*> violations;
-    for (const auto& report : outcome.reports)
-        if (report.verdict == Verdict::Violated && report.first && !report.first->gives_way)
-            violations.push_back(&*report.first);
-    std::stable_sort(violations.begin(), violations.end(), [](const auto* a, const auto* b) {
-        return a->at != b->at ? a->at < b->at : a->ordinal < b->ordinal;
-    });
-    for (const auto* violation : violations) all.push_back(fingerprint_of(outcome, *violation));
+    add_fingerprints(outcome, false, all);
+    return all;
+}
+
+std::vector<Fingerprint> all_fingerprints(const Outcome& outcome) {
+    std::vector<Fingerprint> all = fingerprints(outcome);
+    add_fingerprints(outcome, true, all);
     return all;
 }
 
@@ -106,16 +131,16 @@ std::optional<sim::SimTime> violated_at(const Outcome& outcome, const Fingerprin
                                         bool with_excused) {
     if (outcome.end == End::OutOfTime) return std::nullopt;
     for (const auto& report : outcome.reports)
-        if (report.id == why.property && report.first &&
-            (report.verdict == Verdict::Violated || with_excused) &&
-            covers_kind(why, fingerprint_of(outcome, *report.first).kind))
-            return report.first->at;
+        if (const auto* violation = find_kind(outcome, report, why, with_excused))
+            return violation->at;
     return std::nullopt;
 }
 
 const properties::Violation* violation_of(const Outcome& outcome, const Fingerprint& why) {
-    for (const auto& report : outcome.reports)
+    for (const auto& report : outcome.reports) {
+        if (const auto* violation = find_kind(outcome, report, why, true)) return violation;
         if (why.property == report.id && report.first) return &*report.first;
+    }
     return nullptr;
 }
 

@@ -39,11 +39,15 @@ std::optional<Fingerprint> parse_fingerprint(std::string_view text);
 
 /// Returns the fingerprint of one violation, without its cause. The outcome needs no log.
 Fingerprint fingerprint_of(const Outcome& outcome, const properties::Violation& violation);
-/// Returns the first violation of the fingerprint's property, or null if there is none.
+/// Returns the first violation of the fingerprint's kind, or else of its property, or else null.
 const properties::Violation* violation_of(const Outcome& outcome, const Fingerprint& why);
-/// Returns the fingerprints of all violations that are not excused, in order of time and without
-/// their causes. If the run crashed or got stuck, the fingerprint of that stands before them.
+/// Returns a fingerprint for each kind of violation that is not excused, without its cause. The
+/// first violation of each property comes first, in order of time. If the run crashed or got stuck,
+/// the fingerprint of that stands before them.
 std::vector<Fingerprint> fingerprints(const Outcome& outcome);
+/// Returns fingerprints(), and then those of the violations that give way to them. A run is a known
+/// failure only if all of these are known.
+std::vector<Fingerprint> all_fingerprints(const Outcome& outcome);
 /// Returns the fingerprints of the violations that only tight settings may explain.
 std::vector<Fingerprint> doubtful_fingerprints(const Outcome& outcome);
 /// Says which limit the first of them has missed, and which settings may be too tight.

@@ -318,7 +318,7 @@ bool is_intended(const Repro& repro) {
 }
 
 std::vector<Fingerprint> failures_in_replay(const Repro& repro, const Outcome& outcome) {
-    std::vector<Fingerprint> all = fingerprints(outcome);
+    std::vector<Fingerprint> all = all_fingerprints(outcome);
     if (outcome.end != End::Crashed && outcome.end != End::Stuck) return all;
     const auto intended = harness::resolve(repro.scenario, repro.seed).expected_violations;
     std::erase_if(all, [&](const Fingerprint& why) {

@@ -101,7 +101,7 @@ struct Replay {
     std::optional<scenario::Scenario> retimed = std::nullopt;
     std::vector<Fingerprint> doubtful = {};  ///< see doubtful_fingerprints()
 };
-/// Returns fingerprints(outcome). After a bad end, leaves out the violations that [[expect]] names,
+/// Returns all_fingerprints(). After a bad end, leaves out the violations that [[expect]] names,
 /// so that a run which crashes never counts as intended.
 std::vector<Fingerprint> failures_in_replay(const Repro& repro, const Outcome& outcome);
 /// Runs a repro again. Ignores violations that [[expect]] names, except those of the property in
