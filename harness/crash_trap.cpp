@@ -2,14 +2,18 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cinttypes>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <fstream>
 #include <link.h>
 #include <new>
 #include <span>
+#include <string>
 #include <string_view>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <ucontext.h>
 #include <unistd.h>
 #include <unwind.h>
@@ -144,6 +148,17 @@ void on_fatal_signal(int signal, siginfo_t* info, void* context) {
     if (sent || signal == SIGTRAP || signal == SIGSYS) ::raise(signal);
 }
 
+/// A container that grows asks for at most twice as much as the process has ever used.
+bool has_plenty_of_memory() {
+    rusage usage{};
+    ::getrusage(RUSAGE_SELF, &usage);
+    const std::size_t plenty =
+        (static_cast<std::size_t>(usage.ru_maxrss) << 10) * 4 + (std::size_t{256} << 20);
+    void* spare =
+        ::mmap(nullptr, plenty, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    return spare != MAP_FAILED && ::munmap(spare, plenty) == 0;
+}
+
 void install_handlers() {
     // A stack that has overflowed has no room for the handler.
     static std::array<std::byte, std::size_t{256} << 10> handler_stack;
@@ -162,10 +177,40 @@ void install_handlers() {
     for (const int signal : fatal_signals)
         ::sigaction(signal, &action, &armed().before[static_cast<std::size_t>(signal)]);
     std::atexit(record_exit);
+    // The exception could pass for a failure of the tested code, or end the process in a
+    // destructor.
+    std::set_new_handler([] {
+        is_lack_of_memory(std::bad_alloc());
+        throw std::bad_alloc();
+    });
     if (__sanitizer_set_death_callback != nullptr) __sanitizer_set_death_callback(record_exit);
 }
 
 }  // namespace
+
+OutOfMemory::OutOfMemory(const char* scenario, std::uint64_t seed) noexcept {
+    std::snprintf(text_.data(), text_.size(), "out of memory in seed %" PRIu64 " of %s", seed,
+                  scenario);
+}
+
+bool is_lack_of_memory(const std::exception& failure) {
+    if (dynamic_cast<const std::bad_alloc*>(&failure) == nullptr) return false;
+    if (dynamic_cast<const OutOfMemory*>(&failure) == nullptr && has_plenty_of_memory())
+        return false;
+    if (CrashRecord* record = open_record()) {
+        record->out_of_memory = true;
+        std::_Exit(EXIT_FAILURE);
+    }
+    return true;
+}
+
+std::uint64_t kills_for_memory() {
+    std::ifstream counters("/proc/vmstat");
+    std::uint64_t count = 0;
+    for (std::string name; counters >> name >> count;)
+        if (name == "oom_kill") return count;
+    return 0;
+}
 
 CodeModule module_at(std::uintptr_t address) {
     struct Search {
@@ -196,6 +241,7 @@ CrashTrap::CrashTrap() {
                           MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (memory == MAP_FAILED) throw std::bad_alloc();
     record_ = new (memory) CrashRecord;
+    record_->earlier_kills = kills_for_memory();
 }
 
 CrashTrap::~CrashTrap() {
@@ -218,10 +264,11 @@ void CrashTrap::forget_run() {
     record_->position = {};
 }
 
-WatchedRun::WatchedRun(const void* scenario, std::uint64_t seed) {
+WatchedRun::WatchedRun(const void* scenario, const char* name, std::uint64_t seed) {
     CrashRecord* record = armed().record;
     if (record == nullptr) return;
     record->scenario = scenario;
+    copy_text(name, record->name);
     record->seed = seed;
     ++record->runs;
     record->running = true;

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <new>
 
 namespace lockstep::harness {
 
@@ -25,6 +26,25 @@ struct CodeModule {
 /// Returns the module of this process that contains the address. Allocates no memory.
 CodeModule module_at(std::uintptr_t address);
 
+/// Lockstep has too little memory. That is no result of the run, so it ends the whole command.
+class OutOfMemory : public std::bad_alloc {
+public:
+    OutOfMemory() = default;
+    OutOfMemory(const char* scenario, std::uint64_t seed) noexcept;
+    const char* what() const noexcept override { return text_.data(); }
+
+private:
+    std::array<char, 192> text_{"out of memory"};
+};
+
+/// True if an allocation has failed, and little memory is left. With much left, the code has asked
+/// for an absurd amount, which is its bug. If this process has armed a trap, it ends instead of
+/// returning true, and its parent throws OutOfMemory.
+bool is_lack_of_memory(const std::exception& failure);
+
+/// Returns how many processes the kernel has killed for lack of memory since it started.
+std::uint64_t kills_for_memory();
+
 /// What a dying process leaves for its parent. It has no pointers into the heap, because the crash
 /// may have damaged the heap.
 struct CrashRecord {
@@ -37,10 +57,14 @@ struct CrashRecord {
 
     // The latest run.
     const void* scenario = nullptr;
+    std::array<char, 128> name{};  ///< of the scenario
     std::uint64_t seed = 0;
     std::uint64_t runs = 0;  ///< runs that the process has begun
     bool running = false;
     RunPosition position;
+
+    bool out_of_memory = false;
+    std::uint64_t earlier_kills = 0;  ///< kills_for_memory(), before the process began
 
     /// False if the process had no chance to write the fields below, as after SIGKILL or _exit().
     bool caught = false;
@@ -79,7 +103,7 @@ private:
 /// Tells the armed trap of this process, if there is one, which run is in progress.
 class WatchedRun {
 public:
-    WatchedRun(const void* scenario, std::uint64_t seed);
+    WatchedRun(const void* scenario, const char* name, std::uint64_t seed);
     ~WatchedRun();
     WatchedRun(const WatchedRun&) = delete;
     WatchedRun& operator=(const WatchedRun&) = delete;

@@ -35,7 +35,7 @@ Outcome build_and_run(const scenario::Scenario& scenario, std::uint64_t seed,
     ExerciseMeter meter(settings, scenario.swarm.has_value(), options.observer);
     RunOptions metered = options;
     metered.observer = &meter;
-    WatchedRun watched(&scenario, seed);
+    WatchedRun watched(&scenario, scenario.name.c_str(), seed);
     std::optional<FigureMeter> figures;  // an observer must outlive the simulation
     DowntimeMeter downtime(settings);
     EffectMeter effects(settings);
@@ -63,6 +63,7 @@ Outcome build_and_run(const scenario::Scenario& scenario, std::uint64_t seed,
     try {
         simulation.run();
     } catch (const std::exception& failure) {
+        if (is_lack_of_memory(failure)) throw OutOfMemory(scenario.name.c_str(), seed);
         // An assertion of Lockstep failed, or the tested service threw an exception. The run ends
         // here.
         outcome.end = End::Crashed;
@@ -98,6 +99,7 @@ Outcome run(const scenario::Scenario& scenario, std::uint64_t seed, const RunOpt
     try {
         return build_and_run(scenario, seed, options);
     } catch (const std::exception& failure) {
+        if (is_lack_of_memory(failure)) throw OutOfMemory(scenario.name.c_str(), seed);
         // The scenario is invalid, or its service could not be built.
         Outcome outcome;
         outcome.seed = seed;

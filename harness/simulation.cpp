@@ -512,6 +512,16 @@ bool is_in_doubt(const properties::Violation& missed,
     return doubt_about(alone) != nullptr;
 }
 
+/// Returns "" if a server has time for all requests at once, and for its heartbeats and renewals.
+std::string about_overload(const scenario::Resolved& settings) {
+    if (settings.longest_queue() <= std::min(settings.heartbeat, settings.renew_every) / 4)
+        return "";
+    return fmt::format(
+        "; the servers may be overloaded, because each message takes {} of a processor. Lower "
+        "cluster.message_cost, or use fewer clients",
+        sim::to_string(settings.message_cost));
+}
+
 }  // namespace
 
 std::vector<MarkCount> Simulation::count_marks() const {
@@ -541,6 +551,7 @@ void Simulation::report(Outcome& outcome, bool may_have_tied) const {
         outcome.is_flooded = end_ == sim::RunEnd::Flooded;
         outcome.end_detail = fmt::format("{} at {}.{:03} s", how, world_.now().ns / 1'000'000'000,
                                          world_.now().ns % 1'000'000'000 / 1'000'000);
+        if (end_ != sim::RunEnd::StuckInInstant) outcome.end_detail += about_overload(settings_);
     }
     if (out_of_time_) {
         outcome.end = End::OutOfTime;
@@ -568,7 +579,7 @@ void Simulation::report(Outcome& outcome, bool may_have_tied) const {
             add_violation(outcome.reports.at(static_cast<std::size_t>(late.id)), late);
         } else {
             outcome.end = End::Stuck;
-            outcome.end_detail = missed;
+            outcome.end_detail = missed + about_overload(settings_);
             if (judge != nullptr && operator_works())
                 outcome.end_detail += std::string(before_standstill) + judge->tell_standstill();
         }

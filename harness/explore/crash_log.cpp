@@ -279,7 +279,7 @@ Outcome with_crash_log(const scenario::Scenario& scenario, const Outcome& crash,
     if (position_known) again.until = sim::SimTime() + crash.simulated;
     Journal journal;
     IsolatedJobs([&](std::size_t) {
-        const WatchedRun watched(&scenario, crash.seed);
+        const WatchedRun watched(&scenario, scenario.name.c_str(), crash.seed);
         JournalledRun(journal, harness::resolve(scenario, crash.seed), again).run();
         return Outcome();
     }).run(0, options.stop);

@@ -2,6 +2,7 @@
 
 #include "harness/explore/crash_place.hpp"
 
+#include <csignal>
 #include <poll.h>
 #include <sys/wait.h>
 #include <utility>
@@ -68,6 +69,13 @@ Outcome fatal_outcome(const std::string& how) {
     outcome.end = End::Crashed;
     outcome.end_detail = fatal_detail(how, {});
     return outcome;
+}
+
+void throw_if_out_of_memory(int status, const CrashRecord& record) {
+    const bool was_killed = WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL;
+    if (!record.out_of_memory && (!was_killed || kills_for_memory() == record.earlier_kills))
+        return;
+    throw record.scenario != nullptr ? OutOfMemory(record.name.data(), record.seed) : OutOfMemory();
 }
 
 Outcome fatal_outcome(int status, const CrashRecord& record) {

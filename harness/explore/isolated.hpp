@@ -45,5 +45,7 @@ std::optional<std::string> text_from_child(const std::function<std::string()>& c
 Outcome fatal_outcome(const std::string& how);
 /// The same with the place and time of the crash. `status` is that of waitpid().
 Outcome fatal_outcome(int status, const CrashRecord& record);
+/// Throws OutOfMemory if the child with this status and record has ended for lack of memory.
+void throw_if_out_of_memory(int status, const CrashRecord& record);
 
 }  // namespace lockstep::harness

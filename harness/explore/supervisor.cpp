@@ -109,6 +109,7 @@ std::optional<SupervisedCrash> Supervisor::fork_and_wait() {
     }
     const CrashRecord& record = trap_->record();
     const int status = wait_for_child(child, mask, record);
+    throw_if_out_of_memory(status, record);
     // Memory that a run has damaged can also end the process after the run.
     if (record.scenario == nullptr || (!record.running && !record.caught)) end_like(status);
     if (passed_signal != 0) ::raise(passed_signal);

@@ -52,6 +52,7 @@ Outcome run_guarded(const RunSeed& run_seed, std::size_t subject, std::uint64_t 
     try {
         return run_seed(subject, seed);
     } catch (const std::exception& e) {
+        if (is_lack_of_memory(e)) std::_Exit(1);
         Outcome crashed;
         crashed.seed = seed;
         crashed.end = End::Crashed;
@@ -209,6 +210,7 @@ std::string Worker::end() {
 
 Outcome Worker::end_crashed() {
     end();
+    throw_if_out_of_memory(status_, trap_->record());
     return fatal_outcome(status_, trap_->record());
 }
 

@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
+#include "harness/crash_trap.hpp"
 #include "harness/explore/worker.hpp"
 #include "harness/services.hpp"
 #include "scenarios/format/scenario_fields.hpp"
@@ -250,6 +251,15 @@ int lockstep::cli::run_program(const Program& program, int argc, char** argv) {
         return static_cast<int>(ExitCode::Undecided);
     } catch (const harness::NoWorker& e) {
         fmt::print(stderr, "{}: {}\n", harness::program_name(), e.what());
+        return static_cast<int>(ExitCode::Undecided);
+    } catch (const std::bad_alloc& e) {
+        const bool is_named = dynamic_cast<const harness::OutOfMemory*>(&e) != nullptr;
+        std::fprintf(
+            stderr,
+            "lockstep: %s, so there is no verdict.\n"
+            "Use fewer --jobs, or a shorter run (--until, or a lower run.faults_for). With "
+            "--html,\n--perfetto, --events, --history or --verbose, a run keeps all its events.\n",
+            is_named ? e.what() : "out of memory");
         return static_cast<int>(ExitCode::Undecided);
     } catch (const std::system_error& e) {  // fmt reports a full disk this way
         fmt::print(stderr, "lockstep: the output could not be written: {}\n", e.what());
