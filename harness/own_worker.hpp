@@ -47,4 +47,8 @@ std::vector<CatalogueFile> scenarios_of_workers();
 bool tests_only_lockstep();
 bool is_worker_mark(const scenario::Scenario& scenario, const std::string& mark);
 
+/// Begins a mark that names requests of a worker which may be harmless, or may break mutual
+/// exclusion. A run with such a mark is inconclusive.
+inline constexpr std::string_view unjudged_mark = "not judged: ";
+
 }  // namespace lockstep::harness

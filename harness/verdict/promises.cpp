@@ -4,6 +4,7 @@
 #include "core/base/joined.hpp"
 #include "harness/effects.hpp"
 #include "harness/meters/marks.hpp"
+#include "harness/own_worker.hpp"
 #include "harness/verdict/exercise.hpp"
 #include "properties/facts/named_promises.hpp"
 #include "support/text/text.hpp"
@@ -150,6 +151,12 @@ std::string held_text(const Tally& tally) {
 std::vector<std::string> held_doubts(const Tally& tally) {
     std::vector<std::string> doubts;
     if (tally.runs() == 0) return doubts;
+    for (const auto& [mark, count] : tally.marks())
+        if (mark.starts_with(unjudged_mark))
+            doubts.push_back(fmt::format(
+                "mutual exclusion was {}. Put a me.check() of the lock before such a request, or "
+                "name it with Test::harmless()",
+                mark));
     for (const PropertyId id : tally.demands().held) {
         const PropertyTally& verdicts = verdicts_on(tally, id);
         if (verdicts.violated > 0 && !tally.demands().expects(id)) continue;

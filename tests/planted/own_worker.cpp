@@ -13,8 +13,14 @@ int main(int argc, char** argv) {
                           .sometimes("goal", [=](const lockstep::State& s) {
                               return s.value("balance") == goal;
                           });
+    const auto reporting = test.workers(1, [](lockstep::Worker& me) {
+        if (!me.locks().acquire("account", std::chrono::seconds(0))) me.call("busy " + me.new_id());
+        me.sleep(std::chrono::seconds(1));
+    });
     if (argc > 1) {
-        if (const char* only = std::getenv("ONLY"))
+        if (const char* name = std::getenv("HARMLESS"))
+            lockstep::add_workload("bank", reporting.harmless(name), lockstep::MutualExclusion());
+        else if (const char* only = std::getenv("ONLY"))
             lockstep::add_workload("bank", test, lockstep::Holds(only));
         else if (std::getenv("TWO_PROMISES") != nullptr)
             lockstep::add_workload("bank", test,

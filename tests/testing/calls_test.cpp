@@ -15,7 +15,7 @@ namespace {
 
 const Bounds few_runs{.turns = 2, .faults = 1, .rounds = 1, .random_runs = 20};
 
-/// The line that a pass suggests.
+/// The line that the report suggests.
 void check_holder(Worker& me, const std::optional<Lock>& lock) {
     me.check("only the holder calls", lock && lock->held());
 }
@@ -98,7 +98,7 @@ bool take_next(Worker& me) {
 
 }  // namespace
 
-TEST_CASE("calls: no name of a call after a failed acquire fails a test") {
+TEST_CASE("calls: no name decides about a call after a failed acquire") {
     using Name = std::function<std::string(Worker&, const std::optional<Lock>&)>;
     const auto time = [](Worker& me) {
         return std::to_string(me.wall_clock().time_since_epoch() / 1ms);
@@ -123,7 +123,7 @@ TEST_CASE("calls: no name of a call after a failed acquire fails a test") {
             const auto audit = [=](Worker& me, const std::optional<Lock>& lock) {
                 me.call(name(me, lock), has_key ? me.name() : "");
             };
-            expect(verdict_on(audit), Held,
+            expect(verdict_on(audit), NotExercised,
                    {"Not judged: calls after a failed acquire", "me.check(", "me.note()"});
             const auto checked = [=](Worker& me, const std::optional<Lock>& lock) {
                 check_holder(me, lock), audit(me, lock);
@@ -132,15 +132,50 @@ TEST_CASE("calls: no name of a call after a failed acquire fails a test") {
         }
 }
 
-TEST_CASE("calls: a pass lists each line that it has not judged, also with explore") {
+TEST_CASE("calls: the report lists each line that is not judged, also with explore") {
     const auto work = [](Worker& me, const std::optional<Lock>& lock) {
         if (lock) return void(me.call("rebuild"));
         me.call("busy");
         me.spawn([&me] { me.call("force"); }).join();
     };
     const char* const list = R"(calls after a failed acquire, such as "busy", "force".)";
-    expect(verdict_on(work), Held, {list});
-    expect(after_acquire(work).explore(8).check(MutualExclusion()), Held, {list});
+    expect(verdict_on(work), NotExercised, {list});
+    expect(after_acquire(work).explore(8).check(MutualExclusion()), NotExercised, {list});
+}
+
+TEST_CASE("calls: a leader that never looks at its lock passes only if its calls are harmless") {
+    const auto leader = [](bool claims) {
+        return Test().workers(2, [claims](Worker& me) {
+            const auto lock = me.locks().acquire("leader");
+            if (!lock || (claims && !claim(me, lock))) return;
+            for (int round = 0; round < 4 && !me.stopping(); ++round) {
+                me.sleep(1s);
+                me.call((round < 2 ? "rebalance " : "report ") + me.new_id());
+            }
+        });
+    };
+    const auto verdict = [](const Test& test, const Promise& promise = MutualExclusion()) {
+        return test.verify(few_runs).check(promise);
+    };
+    for (const Promise& promise : {MutualExclusion() && NoLostUpdate(), Promise(NoViolation())})
+        expect(verdict(leader(true), promise), NotExercised, {"further late calls", ".harmless("});
+    expect(verdict(leader(true), NoLostUpdate()), Held, {});
+    // Both calls come from one line, and each needs its own declaration.
+    expect(verdict(leader(true).harmless("rebalance")), NotExercised, {"\"report "});
+    expect(verdict(leader(true).harmless("report")), NotExercised, {"\"rebalance "});
+    expect(verdict(leader(true).harmless("report").harmless("rebalance")), Held,
+           {"Declared harmless: report, rebalance"});
+    expect(verdict(leader(false).harmless("re")), Violated, {"took effect after"});
+    expect(verdict(leader(true).harmless("")), Invalid, {"expected the beginning"});
+}
+
+TEST_CASE("calls: a write of the holder's key outside of any lock must be harmless") {
+    const Test test = after_acquire([](Worker&, const auto&) {}).workers(1, [](Worker& me) {
+        me.store().overwrite("owner", 2);
+        me.sleep(1s);
+    });
+    expect(test.verify(few_runs).check(MutualExclusion()), NotExercised, {"outside of any lock"});
+    expect(test.harmless("owner").verify(few_runs).check(MutualExclusion()), Held, {});
 }
 
 TEST_CASE("calls: a late call needs a key or a claim") {
@@ -190,7 +225,8 @@ TEST_CASE("calls: a claim counts in its own grant, for the turn and for its task
         const auto own = me.locks().acquire("own " + me.name());
         if (own && me.store().overwrite(me.name(), 1, own->token())) me.call("ping");
     };
-    expect(verdict_on_holders(under_other_lock), Held, {"Not judged", "another lock's token"});
+    expect(verdict_on_holders(under_other_lock), NotExercised,
+           {"Not judged", "another lock's token"});
 }
 
 TEST_CASE("calls: no sleep decides about a leader that ignores its lock, but a check does") {
@@ -208,7 +244,7 @@ TEST_CASE("calls: no sleep decides about a leader that ignores its lock, but a c
             }
         });
     };
-    expect(leader(false, false), Held,
+    expect(leader(false, false), NotExercised,
            {has_keys ? "keys that no other worker sent" : "Not judged: further late calls",
             R"(me.check("only the holder calls", lock && lock->held());)"});
     expect(leader(true, false), Violated, {"only the holder calls"});
@@ -228,7 +264,8 @@ TEST_CASE("calls: a task gets one late call after the release") {
         };
         const Bounds calm{.turns = 2, .faults = 0, .random_runs = 0};
         expect(Test().workers(2, turn).verify(calm).check(MutualExclusion()),
-               calls == 1 ? Held : Violated, {calls == 1 ? "first late call" : "Stop and join"});
+               calls == 1 ? NotExercised : Violated,
+               {calls == 1 ? "first late call" : "Stop and join"});
     }
 }
 
@@ -247,7 +284,7 @@ TEST_CASE("calls: a lock that a task has acquired counts for the turn that joins
         me.call("rebuild");
         me.sleep(2s);
     };
-    expect(Test().workers(2, gives_up).verify(few_runs).check(MutualExclusion()), Held,
+    expect(Test().workers(2, gives_up).verify(few_runs).check(MutualExclusion()), NotExercised,
            {"calls after a failed acquire"});
 }
 
@@ -255,7 +292,7 @@ TEST_CASE("calls: a late call after the release is listed") {
     const auto turn = [](Worker& me) {
         if (claim(me, me.locks().acquire("job"))) me.call("deploy");
     };
-    expect(Test().workers(2, turn).verify(few_runs).check(MutualExclusion()), Held,
+    expect(Test().workers(2, turn).verify(few_runs).check(MutualExclusion()), NotExercised,
            {"after the worker has released its lock"});
 }
 
@@ -269,14 +306,14 @@ TEST_CASE("calls: a check beside a false held() guards no call") {
             me.sleep(2s);
         }
     };
-    expect(verdict_on_holders(deaf), Held, {"Not judged: further late calls"});
+    expect(verdict_on_holders(deaf), NotExercised, {"Not judged: further late calls"});
 }
 
 TEST_CASE("calls: another token, or a change before the grant, is no sure claim") {
     const auto invents_token = [](Worker& me, const auto&) {
         if (me.store().overwrite("status " + me.name(), 1, 999)) me.call("ping");
     };
-    expect(verdict_on_holders(invents_token), Held, {"may be no claim"});
+    expect(verdict_on_holders(invents_token), NotExercised, {"may be no claim"});
     const auto turn = [](Worker& me) {
         const auto enrol = [&me] {
             return bool(me.remote<Tickets>("enrol", [](Tickets& tickets) { tickets.next = 1; }));
@@ -305,13 +342,14 @@ TEST_CASE("calls: a rare call in an endless loop does not lengthen each run") {
     CHECK(*rounds < 100 * 4'000 / 4);
 }
 
-TEST_CASE("calls: a service that no promise reads is listed, and fails no test") {
+TEST_CASE("calls: a service that no promise reads is listed, until it is read or harmless") {
     const auto counts = [](Worker& me, const auto&) {
         me.remote<Tickets>("count turn", [](Tickets& tickets) { ++tickets.next; });
     };
     const Test test = after_acquire(counts);
-    expect(test.verify(few_runs).check(MutualExclusion()), Held,
+    expect(test.verify(few_runs).check(MutualExclusion()), NotExercised,
            {"Not judged: what the remote call \"count turn\" does", "me.check(", "me.note()"});
+    expect(test.harmless("count").verify(few_runs).check(MutualExclusion()), Held, {});
     const auto reads = [](const State& s) { return s.remote<Tickets>().next >= 0; };
     const CheckResult read = test.always("counts", reads).verify(few_runs).check(MutualExclusion());
     expect(read, Held, {});
@@ -338,8 +376,9 @@ TEST_CASE("calls: a worker may do the work of the next lock that is free") {
         for (const std::string shard : {"shard 1", "shard 2"}) {
             const auto lock = me.locks().acquire(shard, 0s);
             if (!lock) continue;
-            if (me.store().overwrite(shard, 1, lock->token()))
-                me.call("compact " + shard + ", " + me.new_id());
+            if (!me.store().overwrite(shard, 1, lock->token()) || !lock->held()) return;
+            check_holder(me, lock);
+            me.call("compact " + shard + ", " + me.new_id());
             return me.sleep(1s);
         }
     };
@@ -349,7 +388,7 @@ TEST_CASE("calls: a worker may do the work of the next lock that is free") {
 TEST_CASE("calls: a request to a class that hides its changes is listed") {
     for (const Test& test :
          {with_claim(take_next), with_claim([](Worker& me) { return peek(me).has_value(); })})
-        expect(test.verify(few_runs).check(MutualExclusion()), Held,
+        expect(test.verify(few_runs).check(MutualExclusion()), NotExercised,
                {"Not judged: late calls after a request that may be no claim"});
 }
 

@@ -252,7 +252,7 @@ inline Test bonus(bool repaired, bool at_the_tenth) {
         me.store().write("bonus-sent", 1, lock->token());
         if (!repaired) owed = !me.call("send bonus", "bonus");
     };
-    return Test().workers(3, turn).at_end("the bonus is sent", [](const State& s) {
+    return Test().workers(3, turn).common_keys().at_end("the bonus is sent", [](const State& s) {
         return s.value("bonus-sent") <= std::ssize(s.effects());
     });
 }

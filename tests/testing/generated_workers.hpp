@@ -95,6 +95,7 @@ inline void take_turn(Worker& me, const Design& design) {
     if (design.look == Look::Stopping) static_cast<void>(me.stopping());
     const auto own =
         design.look == Look::OwnLock ? me.locks().acquire("own " + me.new_id()) : std::nullopt;
+    if (design.look == Look::OwnLock && !own) return;
     const auto key_if_right = [&](const std::string& key) { return design.is_right ? key : ""; };
     switch (design.work) {
         case Work::Deposit:
@@ -139,9 +140,10 @@ inline Test test_of(const Design& design) {
                    ? test.workers(design.neighbours, quick)
                    : test;
     };
-    return add_neighbours(
-        add_neighbours(Test(), true).workers(2, [design](Worker& me) { take_turn(me, design); }),
-        false);
+    const Test declared = Test().harmless(design.prefix + "busy");
+    return add_neighbours(add_neighbours(design.is_right ? declared.common_keys() : declared, true)
+                              .workers(2, [design](Worker& me) { take_turn(me, design); }),
+                          false);
 }
 
 template <class Value, class... Values>

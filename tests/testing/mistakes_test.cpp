@@ -33,7 +33,10 @@ TEST_CASE("mistakes: each fails and its repair passes") {
         INFO(mistake.cause);
         const Runs wrong = Test("chaos").workers(3, mistake.worker(false)).explore(500);
         CHECK(wrong.check(all_three()).kind() == Violated);
-        CHECK_THAT(Test("chaos").workers(3, mistake.worker(true)).explore(few_or_all(3U, 10U)),
+        CHECK_THAT(Test("chaos")
+                       .workers(3, mistake.worker(true))
+                       .harmless("pay order")
+                       .explore(few_or_all(3U, 10U)),
                    all_three() && NoViolation());
     }
 }

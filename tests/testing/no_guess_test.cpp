@@ -146,7 +146,8 @@ TEST_CASE("no guess: keys are private if no other holder sends them, whatever th
     };
     const Bounds few{.turns = 2, .faults = 1, .rounds = 1, .random_runs = 20};
     for (const Test& test : first_or_all(1, {deaf_leader(from_clock), deaf_leader(from_hash)}))
-        expect(verdict(test, MutualExclusion(), few), Held, {"no other worker sent"});
+        expect(verdict(test, MutualExclusion(), few), NotExercised,
+               {"no other worker sent", "common_keys()"});
     const CheckResult declared =
         verdict(deaf_leader(from_hash).common_keys(), MutualExclusion(), few);
     expect(declared, Held, {"Declared: all holders choose the same idempotency keys"});

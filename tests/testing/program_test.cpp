@@ -45,6 +45,16 @@ TEST_CASE("commands: the gate names what held, and what the matcher leaves out")
     CHECK_FALSE(says({0, bank.expect(0, "REPAIRED=1", gate, "PASSED")}, "not tested"));
 }
 
+TEST_CASE("commands: a call that is not judged makes the runs inconclusive") {
+    const Bank bank;
+    for (const char* command :
+         {"gate --corpus 4 --seeds 0 --twice 0", "explore --seeds 4 --no-out"}) {
+        bank.expect(4, "REPAIRED=1 HARMLESS=other", command,
+                    "not judged: calls after a failed acquire");
+        bank.expect(0, "REPAIRED=1 HARMLESS=busy", command, "mutual exclusion");
+    }
+}
+
 TEST_CASE("commands: lease compares leases with the program's worker") {
     const Bank bank;
     const std::string sweep = "lease four-faults --lease 2s,60s --seeds 6";

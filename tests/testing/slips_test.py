@@ -31,9 +31,9 @@ class Slips(unittest.TestCase):
                 self.assertEqual(code, 0, output)
                 self.assertIn("in 3 test cases", output)
 
-    def test_catch2_shows_what_a_pass_has_not_judged(self):
+    def test_catch2_fails_with_what_was_not_judged(self):
         for code, output, _, _ in self.outputs("slips_catch", "not judged"):
-            self.assertEqual(code, 0, output)
+            self.assertNotEqual(code, 0, output)
             self.assertIn("Not judged: further late calls after a claim", output)
             self.assertIn('me.check("only the holder calls", lock && lock->held());', output)
         for _, output, _, _ in self.outputs("slips_catch", "right"):

@@ -15,11 +15,11 @@ const Bounds single_faults{.turns = 2, .faults = 1, .random_runs = 20};
 
 /// Both workers run `work` under the lock "job".
 CheckResult under_job(const std::function<void(Worker&, Lock&)>& work, const Promise& promise,
-                      const Bounds& bounds = single_faults) {
+                      const Bounds& bounds = single_faults, const Test& declared = Test()) {
     const auto turn = [work](Worker& me) {
         if (auto lock = me.locks().acquire("job")) work(me, *lock);
     };
-    return Test().workers(2, turn).verify(bounds).check(promise);
+    return declared.workers(2, turn).verify(bounds).check(promise);
 }
 
 std::optional<Lock> private_lock(Worker& me) {
@@ -102,12 +102,14 @@ TEST_CASE("twins: a claim outlasts a private lock and a look at stopping()") {
         static_cast<void>(me.stopping());
         me.call("mail " + me.new_id());
     };
-    expect(under_job(two_calls, MutualExclusion()), Held, {"the write of next"});
+    expect(under_job(two_calls, MutualExclusion(), single_faults,
+                     Test().harmless("charge").harmless("mail")),
+           Held, {"the write of next"});
     const auto loop = [claim](Worker& me, Lock& job) {
         if (!claim(me, job)) return;
         while (job.held() && !me.stopping()) me.call("charge " + me.new_id());
     };
-    expect(under_job(loop, MutualExclusion()), Held, {"further late calls after a claim"});
+    expect(under_job(loop, MutualExclusion()), NotExercised, {"further late calls after a claim"});
 }
 
 TEST_CASE("twins: a pass names the claim, so that the user sees whether others look at it") {
@@ -194,7 +196,9 @@ TEST_CASE("twins: a loop is a loop, also if each round runs in a task") {
     for (const bool task_sleeps : first_or_all(1, {false, true})) {
         expect(under_job(leader(false, task_sleeps), MutualExclusion()), Violated,
                {"breaks the promise \"leads\""});
-        expect(under_job(leader(true, task_sleeps), MutualExclusion()), Held, {"loops after"});
+        expect(under_job(leader(true, task_sleeps), MutualExclusion(), single_faults,
+                         Test().harmless("start")),
+               Held, {"loops after"});
     }
 }
 
@@ -225,7 +229,7 @@ TEST_CASE("twins: tasks that finish their jobs after the loss are no second lead
     };
     const Bounds many_runs{
         .turns = 1, .faults = 1, .rounds = 1, .random_runs = few_or_all(150, 1'500)};
-    expect(under_job(dispatch, MutualExclusion(), many_runs), Held, {});
+    expect(under_job(dispatch, MutualExclusion(), many_runs, Test().common_keys()), Held, {});
 }
 
 TEST_CASE("twins: a task may finish its claimed work during later grants") {
@@ -240,9 +244,10 @@ TEST_CASE("twins: a task may finish its claimed work during later grants") {
         });
         me.sleep(1s);
     };
-    expect(under_job(ships, MutualExclusion(),
-                     {.turns = 1, .faults = 1, .rounds = 1, .random_runs = 300}),
-           Held, {});
+    expect(
+        under_job(ships, MutualExclusion(),
+                  {.turns = 1, .faults = 1, .rounds = 1, .random_runs = 300}, Test().common_keys()),
+        Held, {});
 }
 
 TEST_CASE("twins: a task knows what its parent had read at the spawn, and no more") {
@@ -356,7 +361,7 @@ TEST_CASE("twins: an endless loop may take a new lock in each round") {
         }
     };
     const Bounds few{.turns = 2, .faults = 0, .rounds = 1, .random_runs = 5};
-    expect(Test().workers(2, turn).verify(few).check(MutualExclusion()), Held, {});
+    expect(Test().workers(2, turn).harmless("ship").verify(few).check(MutualExclusion()), Held, {});
 }
 
 TEST_CASE("twins: observe can be late by more than one change") {
@@ -367,7 +372,7 @@ TEST_CASE("twins: observe can be late by more than one change") {
     expect(under_job(looks, Holds("no earlier one")), Violated, {"earlier state"});
 }
 
-TEST_CASE("twins: a pass names what its judges had to let pass") {
+TEST_CASE("twins: the report names all that was not judged") {
     const auto goes_on = [](Worker& me) {
         const auto lock = me.locks().acquire("job", 0s);
         const std::string id = me.new_id();
@@ -378,7 +383,7 @@ TEST_CASE("twins: a pass names what its judges had to let pass") {
         if (auto own = private_lock(me)) me.store().overwrite("x", 1);
     };
     const Test test = Test().workers(2, goes_on).workers(2, alone);
-    expect(test.verify(single_faults).check(MutualExclusion()), Held,
+    expect(test.verify(single_faults).check(MutualExclusion()), NotExercised,
            {"under different locks", "after a failed acquire", "no other worker sent"});
 }
 

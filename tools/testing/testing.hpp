@@ -94,7 +94,7 @@ inline namespace promises {
 /// The service grants a lock only when it is free, tokens rise, and the store accepts no write of
 /// an earlier holder after a later holder has used the key. No deposed holder makes unprotected
 /// calls. Unless your workers use fencing tokens, no two of them may even believe that they hold
-/// one lock.
+/// one lock. A request that it cannot judge needs a Worker::check, or Test::harmless.
 struct MutualExclusion : Promise {
     MutualExclusion();
 };
@@ -182,9 +182,12 @@ public:
     /// Must be true at some moment of some run.
     Test sometimes(std::string_view name, Condition condition) const;
 
-    /// Declares that each holder would choose the same idempotency key for the same work. This
-    /// changes no verdict. A pass then does not list late calls with keys that nobody else sent.
+    /// Declares that each holder would choose the same idempotency key for the same work.
+    /// MutualExclusion() then accepts late calls with keys that nobody else sent.
     Test common_keys() const;
+    /// Declares that a request does no harm without the lock, if its text or key begins with
+    /// `name`. This only settles what MutualExclusion() cannot judge, and hides no violation.
+    Test harmless(std::string_view name) const;
 
     /// Tries all orders of the workers' calls with all placements of a few faults, and then long
     /// random runs. The lock service does all that its contract allows.

@@ -83,7 +83,7 @@ void CallJudge::judge_repeat(const Request& call, bool took_effect) {
 }
 
 void CallJudge::leave_unjudged(Unjudged what, const Request& call) {
-    if (call.follows_check && what != Unjudged::WithoutLock) return;
+    if (call.follows_check || plan_.is_harmless(call.name)) return;
     evidence_.unjudged_calls[what].try_emplace(call.site, call.name);
 }
 

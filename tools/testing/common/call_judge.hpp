@@ -13,8 +13,8 @@ namespace lockstep::own {
 /// Where a harmless call and a harmful one look the same, the evidence lists it as not judged.
 class CallJudge {
 public:
-    CallJudge(Journal& journal, Evidence& evidence, Memory& memory)
-        : journal_(journal), evidence_(evidence), memory_(memory) {}
+    CallJudge(const Plan& plan, Journal& journal, Evidence& evidence, Memory& memory)
+        : plan_(plan), journal_(journal), evidence_(evidence), memory_(memory) {}
 
     /// Call this for each accepted request, of any kind. The request must stay alive.
     void on_accepted(const Request& request, bool took_effect);
@@ -31,6 +31,7 @@ private:
     void leave_unjudged(Evidence::UnjudgedCalls what, const Request& call);
     Act& act_under(const NamedLock& lock);
 
+    const Plan& plan_;
     Journal& journal_;
     Evidence& evidence_;
     Memory& memory_;

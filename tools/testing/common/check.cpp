@@ -69,6 +69,10 @@ CheckResult held(const Plan& plan, const Evidence& evidence, std::vector<std::st
                  const std::string& how) {
     for (const StatedPromise& stated : plan.promises)
         if (std::ranges::count(names, stated.name) == 0) names.push_back(stated.name);
+    if (std::string open = unjudged_exclusion(plan, evidence, names); !open.empty()) {
+        open.insert(0, "NOT EXERCISED: no run has failed, but mutual exclusion is not shown.\n");
+        return {CheckResult::Kind::NotExercised, [report = std::move(open)] { return report; }};
+    }
     std::string text = "held: " + joined(names) + how;
     std::string limits;
     if (evidence.has(Evidence::EndlessTurn))
@@ -81,9 +85,11 @@ CheckResult held(const Plan& plan, const Evidence& evidence, std::vector<std::st
             harness::printable(joined(evidence.claims)));
     if (judges_exclusion && plan.has_common_keys)
         limits += " Declared: all holders choose the same idempotency keys.";
+    if (judges_exclusion && !plan.harmless.empty())
+        limits += fmt::format(" Declared harmless: {}.", harness::printable(joined(plan.harmless)));
     if (!limits.empty()) text += (how.empty() ? "." : "") + limits;
     text = harness::wrapped(text, 0, report_width);
-    if (const std::string unjudged = unjudged_text(plan, evidence, names); !unjudged.empty()) {
+    if (const std::string unjudged = unjudged_updates(evidence, names); !unjudged.empty()) {
         show_despite_pass(unjudged);
         text += "\n" + unjudged;
     }

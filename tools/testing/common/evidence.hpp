@@ -30,7 +30,7 @@ struct Evidence {
     std::uint32_t facts = 0;
     std::set<std::size_t> promises;             ///< positions in Plan::promises
     std::set<std::string, std::less<>> checks;  ///< the names of Worker::check
-    /// What a judge had to let pass, because only the user knows whether it does harm.
+    /// What a judge could not decide, because only the user knows whether it does harm.
     enum class Unjudged : std::uint8_t {
         WritesWithoutLock,    ///< of a key that others write under a lock
         WritesUnderTwoLocks,  ///< of one key

@@ -13,6 +13,11 @@ bool own::Plan::has(StatedPromise::When when) const {
     return std::ranges::count(promises, when, &StatedPromise::when) > 0;
 }
 
+bool own::Plan::is_harmless(std::string_view request) const {
+    return std::ranges::any_of(harmless,
+                               [&](const std::string& name) { return request.starts_with(name); });
+}
+
 using own::Plan;
 using When = own::StatedPromise::When;
 
@@ -57,6 +62,14 @@ Test Test::with(const Changes& changes) const {
 
 Test Test::common_keys() const {
     return changed([](own::Plan& plan) { plan.has_common_keys = true; });
+}
+
+Test Test::harmless(std::string_view name) const {
+    return changed([&](Plan& plan) {
+        if (name.empty())
+            plan.mistake = "harmless(\"\"): expected the beginning of a request's name";
+        plan.harmless.emplace_back(name);
+    });
 }
 
 Test Test::always(std::string_view name, Condition condition) const {

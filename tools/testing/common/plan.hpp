@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace lockstep::own {
@@ -30,7 +31,9 @@ struct Plan {
     std::vector<StatedPromise> promises{};
     std::string mistake{};  ///< in a call of Test; reported when the test runs
     bool has_common_keys = false;
+    std::vector<std::string> harmless{};  ///< beginnings of the names of requests
 
+    bool is_harmless(std::string_view request) const;
     bool has(StatedPromise::When when) const;
     static const std::shared_ptr<const Plan>& of(const Test& test) { return test.plan_; }
 };

@@ -34,8 +34,8 @@ Run::Run(const Plan& test, const Pace& calm, Setting world, Rules wanted, Eviden
       store(setting.checking),
       promises(plan, store, *this, evidence),
       end(*this),
-      updates_(setting, *this, evidence, memory),
-      calls_(*this, evidence, memory) {}
+      updates_(plan, setting, *this, evidence, memory),
+      calls_(plan, *this, evidence, memory) {}
 
 const NamedLock& Run::lock_named(std::string_view name) {
     if (const auto known = locks.find(name); known != locks.end()) return known->second;
@@ -84,7 +84,8 @@ void Run::count(const Request& request) {
     if (request.kind == Request::Kind::Read || only_looks) return;
     if (request.kind == Request::Kind::Remote) {
         if (request.accepted != true) return;
-        evidence.called_services.try_emplace(*request.service, request.name);
+        if (!plan.is_harmless(request.name))
+            evidence.called_services.try_emplace(*request.service, request.name);
     }
     evidence.add(Evidence::Wrote);
     for (const Hold* hold : request.holds) {

@@ -45,7 +45,8 @@ std::string doubt_about_promises(const Plan& plan, const Evidence& evidence);
 std::string doubt_about(const Plan& plan, const Evidence& evidence, const std::string& name);
 
 CheckResult saying(CheckResult::Kind kind, const std::string& text);
-/// `how` follows the list of what has held. Also shows what was not judged in the test framework.
+/// Returns the result of runs without a failure. It is no pass if mutual exclusion is asked for,
+/// and a request was not judged. `how` follows the list of what has held.
 CheckResult held(const Plan& plan, const Evidence& evidence, std::vector<std::string> names,
                  const std::string& how = "");
 

@@ -21,6 +21,11 @@ std::string quoted_examples(const std::set<std::string>& names) {
     return '"' + joined(names, "\", \"") + '"';
 }
 
+const char* words_for(Evidence::Unjudged writes) {
+    return writes == Evidence::Unjudged::WritesWithoutLock ? "outside of any lock"
+                                                           : "under different locks";
+}
+
 const char* words_for(Evidence::UnjudgedCalls what) {
     using enum Evidence::UnjudgedCalls;
     switch (what) {
@@ -49,9 +54,12 @@ std::string unjudged_calls(const Plan& plan, const Evidence& evidence) {
             if (what != Evidence::UnjudgedCalls::WithOwnKeys ||
                 (!plan.has_common_keys && !evidence.sites_with_common_keys.contains(site)))
                 names.insert(name);
-        if (!names.empty())
-            text += unjudged_entry(
-                fmt::format("{}, such as {}.", words_for(what), quoted_examples(names)));
+        if (names.empty()) continue;
+        text += unjudged_entry(
+            fmt::format("{}, such as {}.{}", words_for(what), quoted_examples(names),
+                        what == Evidence::UnjudgedCalls::WithOwnKeys
+                            ? " If all holders would choose the same keys, add .common_keys()."
+                            : ""));
     }
     if (text.empty()) return "";
     return text +
@@ -81,25 +89,40 @@ std::string unjudged_services(const Evidence& evidence, const std::vector<std::s
 
 }  // namespace
 
-std::string unjudged_text(const Plan& plan, const Evidence& evidence,
-                          const std::vector<std::string>& names) {
-    using enum Evidence::Unjudged;
-    const bool judges_exclusion = (rules_behind(names) & only(Rule::Exclusion)) != 0;
-    const bool judges_updates = (rules_behind(names) & only(Rule::Update)) != 0;
+std::string unjudged_exclusion(const Plan& plan, const Evidence& evidence,
+                               const std::vector<std::string>& names) {
+    if ((rules_behind(names) & only(Rule::Exclusion)) == 0) return "";
     std::string text;
-    for (const auto& [what, key] : evidence.unjudged) {
-        if (what == WritesWithoutLock && judges_exclusion)
-            text += unjudged_entry(fmt::format("writes of {} outside of any lock.", key));
-        if (what == WritesUnderTwoLocks && judges_exclusion)
-            text += unjudged_entry(fmt::format("writes of {} under different locks.", key));
-        if (what == EqualValues && judges_updates)
-            text += unjudged_entry(
-                fmt::format("whether a repeated write of {} has the same value.", key));
-    }
-    if (judges_exclusion) text += unjudged_calls(plan, evidence);
-    if (judges_exclusion || judges_updates) text += unjudged_services(evidence, names);
+    for (const auto& [what, key] : evidence.unjudged)
+        if (what != Evidence::Unjudged::EqualValues)
+            text += unjudged_entry(fmt::format("writes of {} {}.", key, words_for(what)));
+    text += unjudged_calls(plan, evidence) + unjudged_services(evidence, names);
+    if (text.empty()) return "";
+    return text +
+           "If such a request does no harm without the lock, say so after workers():\n"
+           "    .harmless(\"the beginning of its text or key\")";
+}
+
+std::string unjudged_updates(const Evidence& evidence, const std::vector<std::string>& names) {
+    if ((rules_behind(names) & only(Rule::Update)) == 0) return "";
+    std::string text;
+    if (const auto key = evidence.unjudged.find(Evidence::Unjudged::EqualValues);
+        key != evidence.unjudged.end())
+        text = unjudged_entry(
+            fmt::format("whether a repeated write of {} has the same value.", key->second));
+    text += unjudged_services(evidence, names);
     if (!text.empty()) text.pop_back();
     return text;
+}
+
+std::vector<std::string> unjudged_kinds(const Evidence& evidence) {
+    std::vector<std::string> kinds;
+    for (const auto& [what, key] : evidence.unjudged)
+        if (what != Evidence::Unjudged::EqualValues)
+            kinds.push_back(fmt::format("writes {}", words_for(what)));
+    for (const auto& [what, calls] : evidence.unjudged_calls)
+        if (what != Evidence::UnjudgedCalls::WithOwnKeys) kinds.emplace_back(words_for(what));
+    return kinds;
 }
 
 }  // namespace lockstep::own

@@ -143,14 +143,17 @@ void UpdateJudge::judge_outsider(const Request& write, History& history) {
     const auto is_by_another = [&](const Use& use) {
         return use.write != nullptr && use.write->worker != write.worker;
     };
+    const auto leave_unjudged = [&](Evidence::Unjudged what) {
+        if (!plan_.is_harmless(write.name)) evidence_.leave_unjudged(what, write.name);
+    };
     using enum Evidence::Unjudged;
     if (write.holds.empty() && write.former_hold == nullptr &&
         std::ranges::any_of(history.latest, is_by_another))
-        evidence_.leave_unjudged(WritesWithoutLock, write.name);
+        leave_unjudged(WritesWithoutLock);
     if (const Request* last = history.writes.empty() ? nullptr : history.writes.back();
         last != nullptr && last->worker != write.worker && !last->holds.empty() &&
         !write.holds.empty() && common_lock(write, *last) == nullptr)
-        evidence_.leave_unjudged(WritesUnderTwoLocks, write.name);
+        leave_unjudged(WritesUnderTwoLocks);
     if (write.failed_acquire.lock == nullptr || !journal_.would_hear(Rule::Exclusion)) return;
     const Request* guarded = history.under(write.failed_acquire.lock).write;
     if (guarded == nullptr || guarded->worker == write.worker) return;

@@ -28,8 +28,9 @@ struct Memory {
 /// which grant each request was made, also if the request has no token.
 class UpdateJudge {
 public:
-    UpdateJudge(const Setting& setting, Journal& journal, Evidence& evidence, Memory& memory)
-        : setting_(setting), journal_(journal), evidence_(evidence), memory_(memory) {}
+    UpdateJudge(const Plan& plan, const Setting& setting, Journal& journal, Evidence& evidence,
+                Memory& memory)
+        : plan_(plan), setting_(setting), journal_(journal), evidence_(evidence), memory_(memory) {}
 
     /// Call this once for each request, when the store has decided it. The request must stay alive.
     void on_decided(const Request& request, bool took_effect);
@@ -62,6 +63,7 @@ private:
     std::string why_stale(const Hold& hold, const Request& write, const Request& newer) const;
     std::string why_not_refused(const Request& late, const Request& newer) const;
 
+    const Plan& plan_;
     const Setting& setting_;
     Journal& journal_;
     Evidence& evidence_;

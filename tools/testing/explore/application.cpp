@@ -3,6 +3,7 @@
 #include "core/base/format.hpp"
 #include "harness/effects.hpp"
 #include "harness/meters/marks.hpp"
+#include "harness/own_worker.hpp"
 #include "harness/worker_run.hpp"
 #include "properties/facts/excuses.hpp"
 #include "properties/facts/named_promises.hpp"
@@ -13,6 +14,7 @@
 #include "tools/repro/shrink/end_promises.hpp"
 #include "tools/testing/common/search.hpp"
 #include "tools/testing/common/story.hpp"
+#include "tools/testing/common/unjudged.hpp"
 
 #include <algorithm>
 #include <array>
@@ -66,7 +68,7 @@ void name_locks_in(std::string& text, const std::vector<std::string>& names) {
     }
 }
 
-void add_marks(const Run& run, harness::Outcome& outcome) {
+void add_marks(const Run& run, bool judges_exclusion, harness::Outcome& outcome) {
     std::vector<harness::MarkCount>& marks = outcome.marks;
     std::uint64_t all = 0;
     std::uint64_t locked = 0;
@@ -91,6 +93,9 @@ void add_marks(const Run& run, harness::Outcome& outcome) {
         if (std::ranges::count(run.plan.promises, name, &StatedPromise::name) == 0)
             marks.push_back({mark_of_promise(name), 1});
     }
+    if (judges_exclusion)
+        for (const std::string& kind : unjudged_kinds(run.evidence))
+            marks.push_back({std::string(harness::unjudged_mark) + kind, 1});
     for (const std::size_t promise : run.evidence.promises)
         marks.push_back({mark_of_promise(run.plan.promises[promise].name), 1});
 }
@@ -234,7 +239,9 @@ void Application::report(harness::Outcome& outcome) const {
     for (harness::LoggedEvent& logged : outcome.log)
         if (auto* text = std::get_if<harness::MessageLine>(&logged.what))
             name_locks_in(text->text, outcome.lock_names);
-    add_marks(*this, outcome);
+    add_marks(*this,
+              job_->demands.empty() || (rules_behind(job_->demands) & only(Rule::Exclusion)) != 0,
+              outcome);
     report_objections(outcome);
     if (!job_->demands.empty()) leave_out_undemanded(job_->demands, evidence, outcome);
     if (!evidence.has(Evidence::UsedToken))

@@ -236,7 +236,7 @@ CheckResult Exploration::check(std::vector<std::string> names) {
                     true};
     if (const std::string why = doubt(names); !why.empty())
         return saying(NotExercised, "NOT EXERCISED: " + why);
-    return held(plan_, evidence_, names);
+    return held(plan_, seed_was_given_ ? Evidence() : evidence_, names);
 }
 
 /// Returns why the runs prove too little, or "".
