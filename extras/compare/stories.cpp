@@ -5,7 +5,7 @@
 #include "extras/compare/explanations.hpp"
 #include "extras/compare/verdict.hpp"
 #include "harness/services.hpp"
-#include "harness/verdict/verdict.hpp"
+#include "harness/verdict/run_text.hpp"
 #include "support/posix/whole_file.hpp"
 #include "tools/repro/cause_finder.hpp"
 #include "tools/repro/every_fault.hpp"

@@ -3,7 +3,7 @@
 #include "core/base/assert.hpp"
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
-#include "harness/verdict/verdict.hpp"
+#include "harness/verdict/run_text.hpp"
 
 #include <optional>
 #include <string_view>

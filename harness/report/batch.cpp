@@ -11,8 +11,8 @@
 #include "harness/verdict/figure_lines.hpp"
 #include "harness/verdict/promises.hpp"
 #include "harness/verdict/result_lines.hpp"
+#include "harness/verdict/run_text.hpp"
 #include "harness/verdict/untested_checks.hpp"
-#include "harness/verdict/verdict.hpp"
 #include "scenarios/format/resolve.hpp"
 
 #include <algorithm>

@@ -3,8 +3,8 @@
 #include "harness/explore/explore.hpp"
 #include "harness/explore/explore_shard.hpp"
 #include "harness/judge.hpp"
+#include "harness/verdict/run_text.hpp"
 #include "harness/verdict/tally.hpp"
-#include "harness/verdict/verdict.hpp"
 #include "support/text/text.hpp"
 
 #include <concepts>

@@ -1,5 +1,5 @@
 #include "harness/report/batch.hpp"
-#include "harness/verdict/verdict.hpp"
+#include "harness/verdict/run_text.hpp"
 #include "tests/harness/fixtures.hpp"
 #include "tests/support/catch.hpp"
 

@@ -3,7 +3,7 @@
 #include "core/base/format.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/services.hpp"
-#include "harness/verdict/verdict.hpp"
+#include "harness/verdict/run_text.hpp"
 #include "scenarios/format/scenario_toml.hpp"
 #include "support/text/paths.hpp"
 #include "tools/cli/input.hpp"

@@ -7,7 +7,7 @@
 #include "harness/run.hpp"
 #include "harness/services.hpp"
 #include "harness/verdict/result_lines.hpp"
-#include "harness/verdict/verdict.hpp"
+#include "harness/verdict/run_text.hpp"
 #include "support/text/text.hpp"
 
 #include <string>

@@ -6,7 +6,7 @@
 #include "harness/run.hpp"
 #include "harness/services.hpp"
 #include "harness/verdict/failure_kinds.hpp"
-#include "harness/verdict/verdict.hpp"
+#include "harness/verdict/run_text.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/repro/command/commands.hpp"
 

@@ -4,7 +4,7 @@
 #include "harness/explore/isolated.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "harness/services.hpp"
-#include "harness/verdict/verdict.hpp"
+#include "harness/verdict/run_text.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/cli/output.hpp"
 #include "tools/cli/progress.hpp"

@@ -15,7 +15,7 @@
 #include "harness/services.hpp"
 #include "harness/verdict/promises.hpp"
 #include "harness/verdict/result_lines.hpp"
-#include "harness/verdict/verdict.hpp"
+#include "harness/verdict/run_text.hpp"
 #include "scenarios/format/resolve.hpp"
 #include "support/text/program_word.hpp"
 #include "tools/cli/input.hpp"

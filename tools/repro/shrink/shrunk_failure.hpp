@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/base/result.hpp"
-#include "harness/verdict/verdict.hpp"
+#include "harness/verdict/run_text.hpp"
 #include "tools/repro/explain/failure_report.hpp"
 #include "tools/repro/repro.hpp"
 #include "tools/repro/shrink/shrink.hpp"

@@ -1,4 +1,4 @@
-#include "harness/verdict/verdict.hpp"
+#include "harness/verdict/run_text.hpp"
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
