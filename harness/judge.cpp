@@ -14,7 +14,6 @@ namespace lockstep::harness {
 namespace {
 
 using properties::PropertyId;
-using properties::Verdict;
 
 constexpr std::string_view call_applied_twice = "call-applied-twice";
 
@@ -89,7 +88,7 @@ Judgement judge(const Demands& demands, const Outcome& outcome) {
     Judgement judgement;
     judgement.ended_badly = outcome.end != End::Finished;
     for (const auto& report : outcome.reports) {
-        if (report.verdict != Verdict::Violated) continue;
+        if (report.verdict != properties::Verdict::Violated) continue;
         auto& list = demands.expects(report.id) ? judgement.as_intended : judgement.unexpected;
         list.push_back(report.id);
     }

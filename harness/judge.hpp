@@ -2,6 +2,7 @@
 
 #include "core/base/result.hpp"
 #include "harness/run.hpp"
+#include "harness/verdict/verdict.hpp"
 
 #include <optional>
 #include <string>
@@ -57,15 +58,5 @@ bool ran_job_twice(const Outcome& outcome);
 /// "lost update reproduced, as this scenario intends"
 std::string reproduced_text(const std::vector<properties::PropertyId>& violated,
                             const Outcome& outcome);
-
-/// The program's exit codes (docs/command-line.md).
-enum class ExitCode : int {
-    AsExpected = 0,
-    Violated = 1,
-    BadInput = 2,
-    Undecided = 3,  ///< interrupted, or no result for some seeds
-    /// Inconclusive: digests differ, a mark was not reached, a fault never fired, ...
-    Inconclusive = 4,
-};
 
 }  // namespace lockstep::harness

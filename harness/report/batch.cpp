@@ -44,7 +44,7 @@ constexpr std::size_t scenarios_shown = 10;
 /// Returns true if a reader must look at the scenario: it failed, or its result is inconclusive.
 bool stands_out(const Batch& batch, const Tally& tally) {
     // A single shard is never inconclusive: `merge` judges all shards together.
-    return tally.failed() > 0 || (!batch.shard && !tally.doubts().empty());
+    return !(batch.shard ? failures_of(tally) : verdict_of(tally)).has_passed();
 }
 
 /// Returns a line for a property that the scenario violates on purpose: how often it did so.
@@ -271,37 +271,17 @@ std::string failures_text(const Batch& batch, const Printing& how) {
     return out;
 }
 
-/// Counts the kinds of crashes that did not repeat. They make even a single shard inconclusive.
-/// The doubts that one part of an exploration shows by itself. The others need all parts.
-std::vector<std::string> doubts_of_part(const Batch& batch) {
-    std::vector<std::string> all;
-    for (const Tally& tally : batch.tallies) {
-        for (const StrayCrash& crash : tally.stray_crashes())
-            all.push_back(fmt::format("{}: {}", tally.scenario(), stray_crash_text(crash)));
-        for (const DoubtfulKind& kind : tally.doubtful())
-            all.push_back(fmt::format("{}: {}", tally.scenario(), doubt_text(kind, tally)));
-    }
-    return all;
-}
-
-std::string doubt_lines_of_part(const Batch& batch, const Printing& how) {
-    std::string out;
-    for (const std::string& doubt : doubts_of_part(batch))
-        out += how.paint(Tone::Bad, "INCONCLUSIVE  " + doubt) + "\n";
-    return out;
-}
-
-std::string end_line(const Batch& batch, std::size_t doubts, const Printing& how) {
+std::string end_line(const Batch& batch, Status status, const Printing& how) {
     const Exploration& exploration = batch.exploration;
     const auto [runs, failed, steps, simulated] = totals(batch);
     const auto ms = std::max<std::int64_t>(exploration.elapsed.count(), 1);
     std::string how_it_went = how.paint(Tone::Good, "all as expected");
-    if (failed > 0)
+    if (status == Status::Failed)
         how_it_went =
             how.paint(Tone::Bad, fmt::format("{} of {} FAILED", grouped(failed), grouped(runs)));
-    else if (runs == 0 || exploration.interrupted || !exploration.given_up.empty())
+    else if (status == Status::Undecided)
         how_it_went = how.paint(Tone::Warn, "unfinished");
-    else if (doubts > 0)
+    else if (status == Status::Inconclusive)
         how_it_went = how.paint(Tone::Bad, "as expected, but inconclusive (see above)");
     // Count only new runs: stored results of an earlier exploration took no time in this one.
     const std::uint64_t new_runs = runs - std::min(runs, exploration.resumed);
@@ -358,18 +338,8 @@ std::string batch_text(const Batch& batch, const Printing& how, const std::strin
                                      batch.tallies[seed.subject].scenario(), seed.seed)) +
                "\n      reproduce: " + repeat_command(batch.repeats[seed.subject], seed.seed) +
                "\n";
-    if (batch.shard)
-        return out + doubt_lines_of_part(batch, how) +
-               end_line(batch, doubts_of_part(batch).size(), how) +
-               fmt::format(
-                   "part {}: `merge` will check whether marks, faults and expected violations "
-                   "occurred often enough in all parts together\n",
-                   to_string(*batch.shard));
-    std::vector<std::string> doubts;
-    for (const Tally& tally : batch.tallies)
-        for (const auto& doubt : tally.doubts())
-            doubts.push_back(fmt::format("{}: {}", tally.scenario(), doubt));
-    for (const auto& doubt : batch_doubts(batch)) doubts.push_back("all scenarios: " + doubt);
+    const Verdict verdict = verdict_of(batch);
+    const std::vector<std::string> doubts = verdict.texts(Status::Inconclusive);
     const std::size_t shown =
         how.verbose ? doubts.size() : std::min(doubts.size(), scenarios_shown);
     for (std::size_t i = 0; i < shown; ++i)
@@ -377,12 +347,18 @@ std::string batch_text(const Batch& batch, const Printing& how, const std::strin
     if (shown < doubts.size())
         out += fmt::format("              and {} more reasons, which --verbose lists\n",
                            doubts.size() - shown);
+    if (batch.shard)
+        return out + end_line(batch, verdict.status(), how) +
+               fmt::format(
+                   "part {}: `merge` will check whether marks, faults and expected violations "
+                   "occurred often enough in all parts together\n",
+                   to_string(*batch.shard));
     if (!doubts.empty() && std::ranges::any_of(batch.tallies, [](const Tally& tally) {
             return tally.runs() < runs_for_a_share && tally.doubtful().empty();
         }))
         out += fmt::format("              so few runs may miss this by chance: try --seeds {}\n",
                            runs_for_a_share);
-    out += end_line(batch, doubts.size(), how);
+    out += end_line(batch, verdict.status(), how);
     for (const Tally& tally : batch.tallies)
         if (const std::string warning = warning_of(tally); !warning.empty())
             out += how.paint(Tone::Warn, "warning  ") +
@@ -482,17 +458,26 @@ std::vector<std::string> batch_doubts(const Batch& batch) {
     return doubts;
 }
 
-ExitCode exit_code(const Batch& batch) {
-    const Totals sum = totals(batch);
-    if (sum.failed > 0) return ExitCode::Violated;
-    if (sum.runs == 0) return ExitCode::Undecided;
-    if (batch.exploration.interrupted || !batch.exploration.given_up.empty())
-        return ExitCode::Undecided;
-    if (batch.shard)
-        return doubts_of_part(batch).empty() ? ExitCode::AsExpected : ExitCode::Inconclusive;
-    for (const Tally& tally : batch.tallies)
-        if (!tally.doubts().empty()) return ExitCode::Inconclusive;
-    return batch_doubts(batch).empty() ? ExitCode::AsExpected : ExitCode::Inconclusive;
+Verdict verdict_of(const Exploration& exploration) {
+    Verdict verdict;
+    if (exploration.interrupted) verdict.add(Status::Undecided, "interrupted");
+    for (const GivenUp& one : exploration.given_up)
+        verdict.add(Status::Undecided, fmt::format("seed {} had no result", one.seed));
+    return verdict;
+}
+
+Verdict verdict_of(const Batch& batch) {
+    Verdict verdict = verdict_of(batch.exploration);
+    if (totals(batch).runs == 0) verdict.add(Status::Undecided, "no run has finished");
+    for (const Tally& tally : batch.tallies) {
+        const std::string name = tally.scenario() + ": ";
+        if (batch.shard) verdict.merge(failures_of(tally), name);
+        verdict.merge(batch.shard ? doubts_of_runs(tally) : verdict_of(tally), name);
+    }
+    if (!batch.shard)
+        for (const std::string& doubt : batch_doubts(batch))
+            verdict.add(Status::Inconclusive, "all scenarios: " + doubt);
+    return verdict;
 }
 
 }  // namespace lockstep::harness

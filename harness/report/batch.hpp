@@ -5,6 +5,7 @@
 #include "harness/judge.hpp"
 #include "harness/verdict/run_text.hpp"
 #include "harness/verdict/tally.hpp"
+#include "harness/verdict/verdict_of_runs.hpp"
 #include "support/text/text.hpp"
 
 #include <concepts>
@@ -63,18 +64,19 @@ struct Totals {
 Totals totals(const Batch& batch);
 
 /// Returns the reasons why the batch as a whole is inconclusive. The reasons for a single scenario
-/// are in Tally::doubts.
+/// are in the verdict of its tally.
 std::vector<std::string> batch_doubts(const Batch& batch);
 
 /// Returns a warning if the runs of a scenario went as expected but say little about the lock.
-/// Otherwise "". A warning does not make the batch inconclusive; Tally::doubts do that.
+/// Otherwise "". A warning does not make the batch inconclusive.
 std::string warning_of(const Tally& tally);
 /// Skipped ticks follow from the settings, so only whoever chose them is warned of those.
 std::string warning_of(const Tally& tally, bool has_users_settings);
 
-/// Returns the program's exit code for the batch. The most serious result decides: a violation
-/// gives `Violated`, even if the exploration was interrupted.
-ExitCode exit_code(const Batch& batch);
+/// Undecided if a signal or the watchdog has left seeds without a result.
+Verdict verdict_of(const Exploration& exploration);
+/// The texts begin with their scenario's name.
+Verdict verdict_of(const Batch& batch);
 
 /// Describes what the batch covered, then the failures with the commands that reproduce them. If
 /// verbose, adds tables of all scenarios, faults, marks and properties.

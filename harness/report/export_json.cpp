@@ -1,6 +1,7 @@
 #include "harness/report/export_json.hpp"
 
 #include "core/base/format.hpp"
+#include "core/base/joined.hpp"
 #include "harness/effects.hpp"
 #include "harness/report/batch_unchecked.hpp"
 #include "harness/report/counts_json.hpp"
@@ -211,7 +212,7 @@ Json scenario_json(const Tally& tally, const Repeat& repeat) {
     }
     json["properties"] = std::move(all);
     add_answers(json, tally);
-    json["doubts"] = tally.doubts();
+    json["doubts"] = verdict_of(tally).texts(Status::Inconclusive);
     json["not_checked"] = unchecked_demands(tally);
     json["warning"] = warning_of(tally);
     Json failures = Json::array();
@@ -288,7 +289,7 @@ Json field_json(const Names& names, std::string_view field, const T& value) {
 }  // namespace
 
 std::string batch_json(const Batch& batch, const Provenance& provenance) {
-    const ExitCode code = exit_code(batch);
+    const ExitCode code = exit_code(verdict_of(batch));
     const Totals sum = totals(batch);
     Json json{{"lockstep", program_json(provenance)},
               {"verdict", verdict_name(code)},
@@ -370,7 +371,7 @@ std::string outcome_json(const Outcome& outcome, const Demands& demands, const R
     json["takeovers_ns"] = Json::array();
     for (const Duration takeover : outcome.takeovers) json["takeovers_ns"].push_back(takeover.ns);
     add_answers(json, tally);
-    json["doubt"] = why_inconclusive(outcome, demands);
+    json["doubt"] = joined(verdict_of(outcome, demands).texts(Status::Inconclusive), "; ");
     json["warning"] = warning_of(outcome, demands);
     json["again"] = repeat_command(repeat, outcome.seed);
     if (outcome.end == End::Crashed) json["fingerprint"] = "end/" + crash_kind(outcome.end_detail);

@@ -182,44 +182,4 @@ Tally tally_of_run(const Outcome& outcome, const Demands& demands) {
     return tally;
 }
 
-std::string doubt_of_run(const Outcome& outcome, const Demands& demands) {
-    std::string doubt = progress_doubt(exercise_of(outcome), demands);
-    if (!doubt.empty() || outcome.end != End::Finished) return doubt;
-    const Tally tally = tally_of_run(outcome, demands);
-    std::vector<std::string> doubts = held_doubts(tally);
-    for (const DoubtfulKind& kind : tally.doubtful()) doubts.push_back(doubt_text(kind, tally));
-    return joined(doubts, "; ");
-}
-
-ExitCode exit_code_of_run(const Outcome& outcome, const Demands& demands) {
-    const Judgement judgement = judge(demands, outcome);
-    // A violation counts even if the run was stopped early.
-    const bool whole = outcome.end != End::OutOfTime && outcome.end != End::Cut;
-    if (!whole && judgement.unexpected.empty()) {
-        // The scenario may have shown all intended violations before the run was cut off. Nothing
-        // else can be demanded of such a run.
-        const bool shown =
-            !demands.violated.empty() && judgement.as_intended.size() == demands.violated.size();
-        const bool has_doubt = !tally_of_run(outcome, demands).doubtful().empty();
-        return outcome.end == End::Cut && shown && demands.held.empty() && !has_doubt
-                   ? ExitCode::AsExpected
-                   : ExitCode::Undecided;
-    }
-    if (!judgement.as_expected()) return ExitCode::Violated;
-    if (judgement.as_intended.size() < demands.violated.size()) return ExitCode::Inconclusive;
-    return doubt_of_run(outcome, demands).empty() ? ExitCode::AsExpected : ExitCode::Inconclusive;
-}
-
-std::string why_inconclusive(const Outcome& outcome, const Demands& demands) {
-    std::string doubt = doubt_of_run(outcome, demands);
-    if (!doubt.empty() || exit_code_of_run(outcome, demands) != ExitCode::Inconclusive)
-        return doubt;
-    const Judgement judgement = judge(demands, outcome);
-    std::vector<std::string> missing;
-    for (const auto id : demands.violated)
-        if (std::ranges::count(judgement.as_intended, id) == 0)
-            missing.push_back(failure_name(id, outcome));
-    return joined(missing, " and ") + " not reproduced; another --seed may show it";
-}
-
 }  // namespace lockstep::harness

@@ -38,11 +38,5 @@ std::string held_text(const Tally& tally);
 std::vector<std::string> held_doubts(const Tally& tally);
 
 Tally tally_of_run(const Outcome& outcome, const Demands& demands);
-/// Returns why a single run did not exercise what it must, or "".
-std::string doubt_of_run(const Outcome& outcome, const Demands& demands);
-/// Returns the verdict on a single run.
-ExitCode exit_code_of_run(const Outcome& outcome, const Demands& demands);
-/// Returns why a run is inconclusive, or "": it tested too little, or missed an intended failure.
-std::string why_inconclusive(const Outcome& outcome, const Demands& demands);
 
 }  // namespace lockstep::harness

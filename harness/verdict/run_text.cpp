@@ -10,6 +10,7 @@
 #include "harness/verdict/result_lines.hpp"
 #include "harness/verdict/set_options.hpp"
 #include "harness/verdict/untested_checks.hpp"
+#include "harness/verdict/verdict_of_runs.hpp"
 #include "properties/facts/excuses.hpp"
 #include "support/text/paths.hpp"
 #include "support/text/program_word.hpp"
@@ -24,7 +25,6 @@ namespace {
 
 using properties::PropertyId;
 using properties::Report;
-using properties::Verdict;
 
 /// The column in which the text of a line starts, after its label.
 constexpr std::size_t text_column = 13;
@@ -51,7 +51,7 @@ std::string_view label_of(const Report& report) {
 
 std::string violation_text(const Report& report, bool intended, const Printing& how) {
     const auto& property = properties::describe(report.id);
-    const bool excused = report.verdict == Verdict::Excused;
+    const bool excused = report.verdict == properties::Verdict::Excused;
     const bool gives_way = report.first && report.first->gives_way;
     const char* remark = intended    ? ", as this scenario intends"
                          : gives_way ? ", an early warning that adds no fingerprint"
@@ -79,10 +79,12 @@ std::string violation_text(const Report& report, bool intended, const Printing& 
 std::string violations_text(const Outcome& outcome, const Demands& demands, const Printing& how) {
     std::vector<const Report*> all;
     for (const Report& report : outcome.reports)
-        if (report.verdict == Verdict::Violated || report.verdict == Verdict::Excused)
+        if (report.verdict == properties::Verdict::Violated ||
+            report.verdict == properties::Verdict::Excused)
             all.push_back(&report);
     std::ranges::stable_sort(all, {}, [&](const Report* report) {
-        return std::tuple(label_of(*report) == "excused", report->verdict == Verdict::Excused,
+        return std::tuple(label_of(*report) == "excused",
+                          report->verdict == properties::Verdict::Excused,
                           demands.expects(report->id), report->first && report->first->gives_way,
                           report->first ? report->first->at : sim::SimTime::never());
     });
@@ -113,9 +115,9 @@ std::string checked_text(const Outcome& outcome, const Demands& demands, const P
     std::vector<std::string> not_shown;
     for (const Report& report : outcome.reports) {
         checks += report.checks;
-        if (report.verdict == Verdict::NotExercised && !report.not_judged)
+        if (report.verdict == properties::Verdict::NotExercised && !report.not_judged)
             not_exercised.push_back(properties::code_of(report.id));
-        if (demands.expects(report.id) && report.verdict != Verdict::Violated)
+        if (demands.expects(report.id) && report.verdict != properties::Verdict::Violated)
             not_shown.push_back(
                 with_code(failure_name(report.id, outcome), properties::code_of(report.id)));
     }
@@ -173,7 +175,7 @@ std::string not_reached_text(const Outcome& outcome, const Demands& demands, con
             }))
             missing.push_back(required);
     if (missing.empty()) return "";
-    if (!how.verbose && exit_code_of_run(outcome, demands) != ExitCode::Inconclusive) {
+    if (!how.verbose && verdict_of(outcome, demands).status() != Status::Inconclusive) {
         if (!judge(demands, outcome).as_expected()) return "";
         if (missing.size() > marks_named)
             return labelled("missing",
@@ -204,7 +206,9 @@ std::string repeat_command(const Repeat& repeat, std::uint64_t seed) {
 }
 
 std::string warning_of(const Outcome& outcome, const Demands& demands) {
-    const auto violated = [](const Report& report) { return report.verdict == Verdict::Violated; };
+    const auto violated = [](const Report& report) {
+        return report.verdict == properties::Verdict::Violated;
+    };
     for (const MarkCount& mark : outcome.marks)
         if (mark.reached > 0 && mark.mark == "operation-failed")
             return "an operation was refused for good, and changed nothing; check its aim";
@@ -240,7 +244,7 @@ std::string verdict_text(const Outcome& outcome, const Demands& demands, const P
     if (how.verbose && !marks.empty()) out += labelled("reached", joined(marks), how);
     out += not_reached_text(outcome, demands, how);
     const bool violated =
-        std::ranges::count(outcome.reports, Verdict::Violated, &Report::verdict) > 0;
+        std::ranges::count(outcome.reports, properties::Verdict::Violated, &Report::verdict) > 0;
     if (how.verbose || (with_figures && !violated))
         for (const auto& [label, text] : figure_lines(outcome.figures, outcome.downtime))
             out += labelled(label, text, how);

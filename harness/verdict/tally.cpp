@@ -16,7 +16,6 @@
 namespace lockstep::harness {
 
 using properties::PropertyId;
-using properties::Verdict;
 
 namespace {
 
@@ -94,25 +93,25 @@ void Tally::add(const Outcome& outcome) {
         PropertyTally one;
         one.checks = report.checks;
         one.violations = report.violations;
-        const bool is_plain =
-            report.verdict == Verdict::Held || report.verdict == Verdict::Violated;
+        const bool is_plain = report.verdict == properties::Verdict::Held ||
+                              report.verdict == properties::Verdict::Violated;
         one.judged = is_plain && !report.excusable ? 1 : 0;
         one.not_judged = report.not_judged;
         one.shown = shows_promise(outcome, report) ? 1 : 0;
         switch (report.verdict) {
-            case Verdict::Held:
+            case properties::Verdict::Held:
                 one.held = 1;
                 break;
-            case Verdict::Violated:
+            case properties::Verdict::Violated:
                 one.violated = 1;
                 break;
-            case Verdict::Excused:
+            case properties::Verdict::Excused:
                 one.excused = 1;
                 if (!report.first || !report.first->is_excused()) break;
                 one.excused_by[excuse_name(*report.first)] = 1;
                 if (doubt_about(report) != nullptr) add_doubtful(*report.first, outcome.seed);
                 break;
-            case Verdict::NotExercised:
+            case properties::Verdict::NotExercised:
                 one.not_exercised = 1;
                 break;
         }
@@ -185,40 +184,6 @@ std::uint64_t Tally::marks_reached() const {
     return static_cast<std::uint64_t>(
         std::count_if(demands_.required_marks.begin(), demands_.required_marks.end(),
                       [&](const std::string& mark) { return marks_.at(mark).runs > 0; }));
-}
-
-std::vector<std::string> Tally::doubts() const {
-    std::vector<std::string> doubts;
-    if (runs_ == 0) return doubts;
-    for (const StrayCrash& crash : stray_crashes_) doubts.push_back(stray_crash_text(crash));
-    if (auto doubt = progress_doubt(exercise_, demands_); !doubt.empty())
-        doubts.push_back(std::move(doubt));
-    for (const DoubtfulKind& kind : doubtful_) doubts.push_back(doubt_text(kind, *this));
-    for (std::string& doubt : held_doubts(*this)) doubts.push_back(std::move(doubt));
-    for (const auto& mark : demands_.required_marks)
-        if (marks_.at(mark).runs == 0)
-            doubts.push_back(fmt::format("required mark '{}' was never reached", mark));
-    for (const PropertyId id : demands_.violated)
-        if (properties_[index_of(id)].violated == 0)
-            doubts.push_back(fmt::format("no run violated {}, although this scenario intends it",
-                                         properties::code_of(id)));
-    for (const auto& [kind, fault] : faults_)
-        if (fault.planned >= enough_to_see && fault.started == 0)
-            doubts.push_back(
-                fmt::format("fault {} was planned {} times and never fired", kind, fault.planned));
-    for (const auto& [id, share] : demands_.minimum_share) {
-        if (runs_ < runs_for_a_share) break;
-        const PropertyTally& tally = properties_[index_of(id)];
-        const std::uint64_t judged = tally.judged;
-        // Tests judged / runs < share with integers.
-        if (static_cast<unsigned __int128>(judged) * 1'000'000 <
-            static_cast<unsigned __int128>(runs_) * static_cast<std::uint64_t>(share.value))
-            doubts.push_back(
-                fmt::format("{} was exercised in only {} of {} runs; expected at least {}.{:02}%",
-                            properties::code_of(id), judged, runs_, share.value / 10'000,
-                            share.value % 10'000 / 100));
-    }
-    return doubts;
 }
 
 std::string need_text(const properties::Need& need) {

@@ -126,12 +126,6 @@ public:
     /// Keeps the details of all later failures, however many there are.
     void keep_all_failures() { kept_of_each_ = UINT64_MAX; }
 
-    /// Returns the reasons why the runs are inconclusive although they went as expected. Examples:
-    /// a required mark was not reached, an expected violation never came, a planned fault never
-    /// fired, too few runs exercised a property, or a crash did not repeat. Empty if there were no
-    /// runs.
-    std::vector<std::string> doubts() const;
-
     const std::string& scenario() const { return scenario_; }
     const Demands& demands() const { return demands_; }
     std::uint64_t runs() const { return runs_; }

@@ -1,6 +1,7 @@
 // Where the gate spends its time, and which failures of the baseline are the same.
 #include "harness/catalogue.hpp"
 #include "harness/explore/isolated.hpp"
+#include "harness/verdict/verdict_of_runs.hpp"
 #include "scenarios/format/scenario_toml.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/support/effort.hpp"
@@ -60,7 +61,7 @@ TEST_CASE("gate: without time for causes, failures block, or are undecided if th
         harness::GateReport report = ran;
         find_reasons(plan, known, report);
         set_standings(report, known, 1);
-        return exit_code(report);
+        return exit_code(harness::verdict_of(report));
     };
     const harness::Cause delay{harness::Cause::Trouble::Delay};
     CHECK(code_with("copy-refused", delay) == harness::ExitCode::Violated);

@@ -2,6 +2,7 @@
 // tests the gate with real builds of two versions.
 #include "harness/catalogue.hpp"
 #include "harness/services.hpp"
+#include "harness/verdict/verdict_of_runs.hpp"
 #include "scenarios/services/lockstepd/version.hpp"
 #include "scenarios/world/base_calls.hpp"
 #include "scenarios/world/base_events.hpp"
@@ -91,7 +92,7 @@ TEST_CASE("change: adjacent statements that never ran are one annotation, and bl
     CHECK(says(said, "4 statements in core/; 3 never ran: core/a.cpp:11-12, core/a.cpp:20"));
     CHECK(says(said, "not measured: core/a.hpp:3 (a header)"));
     CHECK(says(said, "::warning file=core/a.cpp,line=11,endLine=12,title=never ran::"));
-    CHECK(exit_code(report) == exit_code(harness::GateReport()));
+    CHECK(exit_code(harness::verdict_of(report)) == exit_code(harness::GateReport()));
 
     if (report.change.changed) harness::forget_never_ran(*report.change.changed);
     const program::Answer early{0, gate_text(report, {}) + gate_annotations(report)};
@@ -132,7 +133,8 @@ TEST_CASE("change: an equal core is no second version") {
     const program::Answer said{0, gate_text(report, {})};
     CHECK(says(said, "no second version"));
     CHECK_FALSE(says(said, "both versions"));
-    CHECK(harness::gate_doubts(report) == harness::gate_doubts({}));
+    CHECK(harness::verdict_of(report).texts(harness::Status::Inconclusive) ==
+          harness::verdict_of({}).texts(harness::Status::Inconclusive));
 }
 
 TEST_CASE("change: if mixed runs use up the budget, the advice goes by their speed") {
@@ -255,9 +257,11 @@ TEST_CASE("change: runs with one version, or that the base fails alone, do not m
                                   .upgraded = upgraded};
         report.failures.emplace_back().versions = GateFailure::Versions::Old;
         report.failures.back().runs = failed_with_old;
-        return std::ranges::count_if(harness::gate_doubts(report), [](const std::string& doubt) {
-            return doubt.find("tested an upgrade") != std::string::npos;
-        });
+        return std::ranges::count_if(
+            harness::verdict_of(report).texts(harness::Status::Inconclusive),
+            [](const std::string& doubt) {
+                return doubt.find("tested an upgrade") != std::string::npos;
+            });
     };
     CHECK(doubts(90, 5) == 0);
     CHECK(doubts(10, 0) == 1);

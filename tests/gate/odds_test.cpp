@@ -2,6 +2,7 @@
 
 #include "harness/catalogue.hpp"
 #include "harness/explore/explore_shard.hpp"
+#include "harness/verdict/verdict_of_runs.hpp"
 #include "support/text/html.hpp"
 #include "tests/harness/fixtures.hpp"
 #include "tests/support/catch.hpp"
@@ -222,14 +223,14 @@ TEST_CASE("gate: what blocks, and what passes") {
     };
     using harness::Standing;
     CHECK(standing({}) == Standing::Blocks);
-    CHECK(exit_code(report) == harness::ExitCode::Violated);
+    CHECK(exit_code(harness::verdict_of(report)) == harness::ExitCode::Violated);
     CHECK(standing({{{PropertyId::Lock1, "a"}, "l", "o", 20'260'301, 1}}) == Standing::Known);
-    CHECK(exit_code(report) == harness::ExitCode::AsExpected);
+    CHECK(exit_code(harness::verdict_of(report)) == harness::ExitCode::AsExpected);
     CHECK(standing({{{PropertyId::Lock1, "a"}, "l", "o", 20'260'228, 1}}) == Standing::Expired);
     CHECK(standing({{{PropertyId::Lock1, "b"}, "l", "o", 20'260'301, 1}}) == Standing::Blocks);
     report.failures[0].baseline.verdict = BaselineAnswer::Verdict::FailsToo;
     CHECK(standing({}) == Standing::PreExisting);
-    CHECK(exit_code(report) == harness::ExitCode::AsExpected);
+    CHECK(exit_code(harness::verdict_of(report)) == harness::ExitCode::AsExpected);
     report.failures[0].stage = GateStage::Corpus;
     CHECK(standing({}) == Standing::Blocks);
     report.failures[0].stage = GateStage::Fresh;
@@ -238,7 +239,7 @@ TEST_CASE("gate: what blocks, and what passes") {
     report.failures.clear();
     report.differing = {{}};
     report.all.tallies = {{"one", {}}};
-    CHECK(exit_code(report) == harness::ExitCode::Inconclusive);
+    CHECK(exit_code(harness::verdict_of(report)) == harness::ExitCode::Inconclusive);
 }
 
 TEST_CASE("gate: what a baseline says of the run is compared by property") {

@@ -5,6 +5,7 @@
 #include "harness/effects.hpp"
 #include "harness/report/counts_json.hpp"
 #include "harness/services.hpp"
+#include "harness/verdict/verdict_of_runs.hpp"
 #include "sim/fault_parts.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/harness/fixtures.hpp"
@@ -123,7 +124,7 @@ TEST_CASE("promises: only the gate of the catalogue demands that both are put to
         Gate gate;
         gate.run({}, risks).report.all.whole_catalogue = whole_catalogue;
         add_minimums_of_promises(gate.report);
-        return joined(gate_doubts(gate.report));
+        return joined(harness::verdict_of(gate.report).texts(harness::Status::Inconclusive));
     };
     CHECK(doubts(false, {}).empty());
     CHECK(doubts(true, {Effect::RunsWithLateWrite, Effect::RunsWithGrantAtRisk}).empty());
@@ -241,7 +242,8 @@ TEST_CASE("promises: a gate that runs out of time says once which budget would d
     report.service_times = {{"raft", std::chrono::seconds(30)}};
     for (const char* name : {"the swarms", "adversary-raft", "adversary-node"})
         report.searches.push_back({name, 200, 1'000, std::chrono::seconds(10)});
-    const std::vector<std::string> reasons = too_little(report);
+    const std::vector<std::string> reasons =
+        harness::verdict_of(report).texts(harness::Status::Undecided);
     REQUIRE(reasons.size() == 1);
     CHECK(says({0, reasons[0]}, "600 of 3,000 runs"));
     CHECK_FALSE(first_match(reasons[0], "--budget [2-4]m should be enough").empty());

@@ -1,6 +1,7 @@
 // What a gate tells of failures whose texts come from anywhere.
 #include "harness/catalogue.hpp"
 #include "harness/explore/stop_signals.hpp"
+#include "harness/verdict/verdict_of_runs.hpp"
 #include "tests/harness/fixtures.hpp"
 #include "tests/support/catch.hpp"
 #include "tools/gate/gate_runs.hpp"
@@ -83,7 +84,7 @@ TEST_CASE("gate: what a run violates beside its reason passes and blocks with it
     report.failures[0].standing = harness::Standing::PreExisting;
     const std::string passes = harness::gate_junit(report);
     INFO(passes);
-    CHECK(exit_code(report) != harness::ExitCode::Violated);
+    CHECK(exit_code(harness::verdict_of(report)) != harness::ExitCode::Violated);
     CHECK(holds(passes, "failures=\"0\""));
     CHECK(holds(passes, "pre-existing: reported with LOCK-1/a-b, seed 3"));
 }
@@ -121,7 +122,7 @@ TEST_CASE("gate: after a signal, failures that were not examined do not block") 
     harness::find_reasons(plan, {}, report);
     CHECK(report.failures.empty());
     CHECK(report.not_looked_at == 1);
-    CHECK(exit_code(report) == harness::ExitCode::Undecided);
+    CHECK(exit_code(harness::verdict_of(report)) == harness::ExitCode::Undecided);
 }
 
 TEST_CASE("gate: a violation has its time, a bad end has none") {
@@ -136,7 +137,7 @@ TEST_CASE("gate: a violation has its time, a bad end has none") {
 TEST_CASE("gate: after it stopped at a failure, no list of unchecked demands hides that failure") {
     harness::GateReport report = hostile_report();
     report.minimums.push_back({"one", harness::Feat::Fault, "pause", 5});
-    REQUIRE(exit_code(report) == harness::ExitCode::Violated);
+    REQUIRE(exit_code(harness::verdict_of(report)) == harness::ExitCode::Violated);
     CHECK(holds(harness::gate_text(report, {}), "not checked"));
     report.stopped_at_failure = true;
     CHECK_FALSE(holds(harness::gate_text(report, {}), "not checked"));

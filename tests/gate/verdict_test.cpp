@@ -3,6 +3,7 @@
 #include "harness/catalogue.hpp"
 #include "harness/effects.hpp"
 #include "harness/explore/stop_signals.hpp"
+#include "harness/verdict/verdict_of_runs.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/harness/fixtures.hpp"
 #include "tests/support/effort.hpp"
@@ -187,7 +188,7 @@ TEST_CASE("verdict: a regression that a signal has kept from running has not fai
     harness::GateReport report;
     report.interrupted = true;
     report.regressions = harness::replay_regressions(files.value());
-    CHECK(exit_code(report) == harness::ExitCode::Undecided);
+    CHECK(exit_code(harness::verdict_of(report)) == harness::ExitCode::Undecided);
     CHECK(says({0, gate_text(report, {})}, "none was replayed"));
     for (const std::string& text : {gate_text(report, {}), gate_markdown(report),
                                     gate_annotations(report), gate_junit(report)})

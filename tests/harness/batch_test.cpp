@@ -1,5 +1,6 @@
 #include "harness/report/batch.hpp"
 
+#include "harness/verdict/verdict_of_runs.hpp"
 #include "tests/harness/fixtures.hpp"
 #include "tests/support/catch.hpp"
 
@@ -34,47 +35,50 @@ TEST_CASE("batch: a kind of fault that was planned often and never fired is not 
     const auto silent = batch_of(10, {{"pause", 1, 0, 1}});  // ten times in each scenario
     REQUIRE(harness::batch_doubts(silent).size() == 1);
     CHECK(harness::batch_doubts(silent)[0].find("pause was planned 20 times") != std::string::npos);
-    CHECK(harness::exit_code(silent) == harness::ExitCode::Inconclusive);
+    CHECK(exit_code(verdict_of(silent)) == harness::ExitCode::Inconclusive);
     CHECK(harness::batch_text(silent, {}).find("INCONCLUSIVE  all scenarios: fault pause") !=
           std::string::npos);
     // Too few to say; often enough in one scenario, which says so itself; fired once.
-    CHECK(harness::exit_code(batch_of(9, {{"pause", 1, 0, 1}})) == harness::ExitCode::AsExpected);
+    CHECK(exit_code(verdict_of(batch_of(9, {{"pause", 1, 0, 1}}))) ==
+          harness::ExitCode::AsExpected);
     const auto loud = batch_of(20, {{"pause", 1, 0, 1}});
     CHECK(harness::batch_doubts(loud).empty());
-    CHECK(loud.tallies[0].doubts().size() == 1);
-    CHECK(harness::exit_code(loud) == harness::ExitCode::Inconclusive);
-    CHECK(harness::exit_code(batch_of(10, {{"pause", 2, 1, 1}})) == harness::ExitCode::AsExpected);
+    CHECK(harness::verdict_of(loud.tallies[0]).texts(harness::Status::Inconclusive).size() == 1);
+    CHECK(exit_code(verdict_of(loud)) == harness::ExitCode::Inconclusive);
+    CHECK(exit_code(verdict_of(batch_of(10, {{"pause", 2, 1, 1}}))) ==
+          harness::ExitCode::AsExpected);
 }
 
 TEST_CASE("batch: over the whole catalogue every kind of fault must have fired") {
     auto whole = batch_of(20, every_kind());
     whole.whole_catalogue = true;
-    CHECK(harness::exit_code(whole) == harness::ExitCode::AsExpected);
+    CHECK(exit_code(verdict_of(whole)) == harness::ExitCode::AsExpected);
 
     auto kinds = every_kind();
     const auto pause = std::find_if(kinds.begin(), kinds.end(),
                                     [](const auto& fault) { return fault.kind == "pause"; });
     kinds.erase(pause);
     auto lacking = batch_of(20, kinds);
-    CHECK(harness::exit_code(lacking) == harness::ExitCode::AsExpected);  // a part of the catalogue
+    CHECK(exit_code(verdict_of(lacking)) ==
+          harness::ExitCode::AsExpected);  // a part of the catalogue
     lacking.whole_catalogue = true;
     CHECK(harness::batch_doubts(lacking) ==
           std::vector<std::string>{"no scenario of the catalogue planned fault pause"});
-    CHECK(harness::exit_code(lacking) == harness::ExitCode::Inconclusive);
+    CHECK(exit_code(verdict_of(lacking)) == harness::ExitCode::Inconclusive);
     auto few = batch_of(19, kinds);
     few.whole_catalogue = true;
-    CHECK(harness::exit_code(few) == harness::ExitCode::AsExpected);
+    CHECK(exit_code(verdict_of(few)) == harness::ExitCode::AsExpected);
 }
 
 TEST_CASE("batch: a violation outweighs what was given up, and that outweighs doubts") {
-    CHECK(harness::exit_code(batch_of(0, {})) == harness::ExitCode::Undecided);  // of nothing
+    CHECK(exit_code(verdict_of(batch_of(0, {}))) == harness::ExitCode::Undecided);  // of nothing
     auto batch = batch_of(20, {{"pause", 1, 0, 1}});
     batch.exploration.given_up = {{0, 7}};
-    CHECK(harness::exit_code(batch) == harness::ExitCode::Undecided);
+    CHECK(exit_code(harness::verdict_of(batch)) == harness::ExitCode::Undecided);
     Outcome bad = held_outcome(21);
     violate(bad, PropertyId::Lock1, sim::SimTime{1}, "two holders");
     batch.tallies[0].add(bad);
-    CHECK(harness::exit_code(batch) == harness::ExitCode::Violated);
+    CHECK(exit_code(harness::verdict_of(batch)) == harness::ExitCode::Violated);
 }
 
 TEST_CASE("batch: inconclusive scenarios are counted apart from those that failed") {

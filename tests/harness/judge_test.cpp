@@ -2,6 +2,7 @@
 
 #include "harness/catalogue.hpp"
 #include "harness/verdict/tally.hpp"
+#include "harness/verdict/verdict_of_runs.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/harness/fixtures.hpp"
 #include "tests/support/catch.hpp"
@@ -19,7 +20,7 @@ ExitCode exit_code_of(const std::vector<Tally>& tallies, bool interrupted) {
     harness::Batch batch;
     batch.tallies = tallies;
     batch.exploration.interrupted = interrupted;
-    return harness::exit_code(batch);
+    return exit_code(harness::verdict_of(batch));
 }
 
 }  // namespace
@@ -134,15 +135,17 @@ TEST_CASE("judge: a batch in which a required mark was never reached is in doubt
     Demands demands;
     demands.required_marks = {"stale-write-refused"};
     Tally tally("s", demands);
-    CHECK(tally.doubts().empty());  // nothing ran, nothing is claimed
+    CHECK(harness::verdict_of(tally)
+              .texts(harness::Status::Inconclusive)
+              .empty());  // nothing ran, nothing is claimed
     tally.add(held_outcome(1));
-    CHECK(tally.doubts().size() == 1);
+    CHECK(harness::verdict_of(tally).texts(harness::Status::Inconclusive).size() == 1);
     CHECK(exit_code_of({tally}, false) == ExitCode::Inconclusive);
 
     Outcome reached = held_outcome(2);
     reached.marks = {{"stale-write-refused", 3}};
     tally.add(reached);
-    CHECK(tally.doubts().empty());
+    CHECK(harness::verdict_of(tally).texts(harness::Status::Inconclusive).empty());
     CHECK(tally.marks_reached() == 1);
     CHECK(exit_code_of({tally}, false) == ExitCode::AsExpected);
 }
@@ -152,12 +155,13 @@ TEST_CASE("judge: an expected violation that never comes is in doubt") {
     demands.violated = {PropertyId::Fence2};
     Tally tally("s", demands);
     tally.add(held_outcome(1));
-    REQUIRE(tally.doubts().size() == 1);
-    CHECK(tally.doubts()[0].find("FENCE-2") != std::string::npos);
+    REQUIRE(harness::verdict_of(tally).texts(harness::Status::Inconclusive).size() == 1);
+    CHECK(harness::verdict_of(tally).texts(harness::Status::Inconclusive)[0].find("FENCE-2") !=
+          std::string::npos);
     Outcome outcome = held_outcome(2);
     violate(outcome, PropertyId::Fence2, {}, "");
     tally.add(outcome);
-    CHECK(tally.doubts().empty());
+    CHECK(harness::verdict_of(tally).texts(harness::Status::Inconclusive).empty());
     CHECK(tally.intended_runs() == 1);
 }
 
@@ -166,11 +170,12 @@ TEST_CASE("judge: a fault that is planned often and never fires is in doubt") {
     Outcome outcome = held_outcome(1);
     outcome.faults = {{"pause", 19, 0, 19}, {"cut", 100, 1, 99}};
     tally.add(outcome);
-    CHECK(tally.doubts().empty());
+    CHECK(harness::verdict_of(tally).texts(harness::Status::Inconclusive).empty());
     outcome.faults = {{"pause", 1, 0, 1}};
     tally.add(outcome);
-    REQUIRE(tally.doubts().size() == 1);
-    CHECK(tally.doubts()[0].find("pause") != std::string::npos);
+    REQUIRE(harness::verdict_of(tally).texts(harness::Status::Inconclusive).size() == 1);
+    CHECK(harness::verdict_of(tally).texts(harness::Status::Inconclusive)[0].find("pause") !=
+          std::string::npos);
 }
 
 TEST_CASE("judge: a property that is judged in too few runs is in doubt") {
@@ -181,13 +186,18 @@ TEST_CASE("judge: a property that is judged in too few runs is in doubt") {
     report_of(idle, PropertyId::Live2).verdict = Verdict::NotExercised;
     for (int i = 0; i < 50; ++i) tally.add(idle);
     for (int i = 0; i < 49; ++i) tally.add(held_outcome(2));
-    CHECK(tally.doubts().empty());  // too few runs to say
+    CHECK(harness::verdict_of(tally)
+              .texts(harness::Status::Inconclusive)
+              .empty());  // too few runs to say
     tally.add(held_outcome(3));
-    CHECK(tally.doubts().empty());  // half of them is enough
+    CHECK(harness::verdict_of(tally)
+              .texts(harness::Status::Inconclusive)
+              .empty());  // half of them is enough
     Outcome excusable = held_outcome(4);
     report_of(excusable, PropertyId::Live2).excusable = true;
     tally.add(excusable);
-    CHECK(tally.doubts().size() == 1);  // one that could have been excused does not count
+    CHECK(harness::verdict_of(tally).texts(harness::Status::Inconclusive).size() ==
+          1);  // one that could have been excused does not count
 }
 
 TEST_CASE("judge: a violation outweighs what else may be said of a batch") {

@@ -17,6 +17,7 @@
 #include "harness/report/review.hpp"
 #include "harness/services.hpp"
 #include "harness/verdict/promises.hpp"
+#include "harness/verdict/verdict_of_runs.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/rapid/scenarios.hpp"
 #include "tests/second_judge/recount.hpp"
@@ -314,7 +315,7 @@ private:
             harness::run(scenario, seed, {.keep_log = true, .step_limit = affordable_steps});
         const scenario::Resolved run = harness::resolve(scenario, seed);
         const harness::Demands demands = harness::demands_of(scenario, seed).value();
-        const ExitCode code = harness::exit_code_of_run(outcome, demands);
+        const ExitCode code = exit_code(harness::verdict_of(outcome, demands));
         const second_judge::Findings found = second_opinion(run, outcome);
         const std::string failure = complaint_about_run(scenario, outcome, code);
         const bool is_own = harness::is_own_service(run.service);

@@ -1,6 +1,7 @@
 #include "harness/figures.hpp"
 
 #include "harness/verdict/promises.hpp"
+#include "harness/verdict/verdict_of_runs.hpp"
 #include "tests/harness/fixtures.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/effort.hpp"
@@ -161,15 +162,15 @@ TEST_CASE("figures: one excused violation takes a promise away") {
     demands.held = {id};
     Outcome outcome = test::held_outcome(1);
     Tally tally = tally_of_run(outcome, demands);
-    CHECK(tally.doubts().empty());
+    CHECK(harness::verdict_of(tally).texts(harness::Status::Inconclusive).empty());
     test::report_of(outcome, id).excusable = true;
-    CHECK_FALSE(doubt_of_run(outcome, demands).empty());
+    CHECK(harness::verdict_of(outcome, demands).status() == harness::Status::Inconclusive);
     tally.add(outcome);
     CHECK(held_text(tally).starts_with("no lost grant (GRANT-1, exercised in 1 run)"));
     test::report_of(outcome, id).verdict = properties::Verdict::Excused;
     tally.add(outcome);
     CHECK(held_text(tally).find("GRANT-1") == std::string::npos);
-    CHECK(tally.doubts().size() == 1);
+    CHECK(harness::verdict_of(tally).texts(harness::Status::Inconclusive).size() == 1);
 }
 
 TEST_CASE("figures: an invalid scenario is a crash without figures") {

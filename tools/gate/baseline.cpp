@@ -21,7 +21,7 @@ namespace lockstep::harness {
 namespace {
 
 using Clock = std::chrono::steady_clock;
-using Verdict = BaselineAnswer::Verdict;
+using Answer = BaselineAnswer::Verdict;
 
 /// Stop reading the output of `run --json` after this many bytes.
 constexpr std::size_t longest_answer = std::size_t{16} << 20;
@@ -68,7 +68,7 @@ ProgramOutput output_of(const std::vector<std::string>& words, std::chrono::mill
 namespace {
 
 BaselineAnswer no_answer(std::string why) {
-    return {Verdict::CouldNotTell, std::move(why)};
+    return {Answer::CouldNotTell, std::move(why)};
 }
 
 /// Another assertion, exception, signal or function is another failure. An older baseline tells
@@ -76,7 +76,7 @@ BaselineAnswer no_answer(std::string why) {
 BaselineAnswer compare_bad_end(const Outcome& theirs, const Fingerprint& why) {
     const Fingerprint found = fingerprints(theirs).front();
     const bool same = covers(why, found) || covers(found, why);
-    return {same ? Verdict::FailsToo : Verdict::FailsOtherwise, to_string(found)};
+    return {same ? Answer::FailsToo : Answer::FailsOtherwise, to_string(found)};
 }
 
 std::string text_in(const nlohmann::json& object, const char* key, const char* otherwise = "") {
@@ -103,7 +103,7 @@ BaselineAnswer read_baseline(std::string_view text, const Fingerprint& why,
         bad_end = compare_bad_end(theirs, why);
     }
     std::string others;
-    bool same = bad_end.verdict == Verdict::FailsToo;
+    bool same = bad_end.verdict == Answer::FailsToo;
     std::vector<std::string> violated;
     for (const auto& one : json["properties"]) {
         if (!one.is_object() || text_in(one, "verdict") != "violated") continue;
@@ -111,7 +111,7 @@ BaselineAnswer read_baseline(std::string_view text, const Fingerprint& why,
         violated.push_back(code);
         if (why.property && code == properties::code_of(*why.property)) {
             if (const std::string kind = text_in(one, "kind"); !kind.empty() && kind != why.kind)
-                return {Verdict::FailsOtherwise, fmt::format("{}/{}", code, kind)};
+                return {Answer::FailsOtherwise, fmt::format("{}/{}", code, kind)};
             same = true;
             continue;
         }
@@ -121,13 +121,13 @@ BaselineAnswer read_baseline(std::string_view text, const Fingerprint& why,
         for (const auto id : also)
             if (const std::string code(properties::code_of(id));
                 std::find(violated.begin(), violated.end(), code) == violated.end())
-                return {Verdict::FailsOtherwise, fmt::format("it does not violate {}", code)};
+                return {Answer::FailsOtherwise, fmt::format("it does not violate {}", code)};
         if (!why.property) return bad_end;
-        return {Verdict::FailsToo, std::string(properties::code_of(*why.property))};
+        return {Answer::FailsToo, std::string(properties::code_of(*why.property))};
     }
     if (ended_badly) return bad_end;
-    if (!others.empty()) return {Verdict::FailsOtherwise, others};
-    return {Verdict::Held, ""};
+    if (!others.empty()) return {Answer::FailsOtherwise, others};
+    return {Answer::Held, ""};
 }
 
 BaselineAnswer ask_baseline(const BaselineQuestion& question) {

@@ -3,9 +3,7 @@
 #include "core/base/format.hpp"
 #include "core/base/hash.hpp"
 #include "core/base/joined.hpp"
-#include "harness/verdict/exercise.hpp"
 #include "harness/verdict/failure_kinds.hpp"
-#include "harness/verdict/promises.hpp"
 #include "support/text/text.hpp"
 #include "tools/gate/needed_budget.hpp"
 
@@ -15,8 +13,10 @@
 namespace lockstep::harness {
 namespace {
 
-using Verdict = BaselineAnswer::Verdict;
+using Answer = BaselineAnswer::Verdict;
 using Replayed = GateRegression::Result;
+
+constexpr std::string_view or_accept = ", or accept the fingerprint in known.toml";
 
 std::string about(const KnownFailure& known) {
     return fmt::format("{}, {}, until {}", printable(known.link), printable(known.owner),
@@ -104,6 +104,74 @@ std::string doubt_about_upgrades(const GateReport& report) {
         grouped(telling), grouped(mixed->runs));
 }
 
+std::vector<std::string> too_little(const GateReport& report) {
+    std::vector<std::string> all;
+    if (report.interrupted) all.emplace_back("interrupted before all runs had finished");
+    if (!report.stopped_at_failure && !report.interrupted)
+        if (std::string missing = missing_runs(report); !missing.empty())
+            all.push_back(std::move(missing));
+    for (const Batch* batch : {&report.corpus, &report.fresh})
+        for (const GivenUp& seed : batch->exploration.given_up)
+            all.push_back(
+                fmt::format("{} seed {} had no result within the time limit; reproduce: {}",
+                            batch->tallies[seed.subject].scenario(), seed.seed,
+                            repeat_command(batch->repeats[seed.subject], seed.seed)));
+    for (const GivenUp& seed : report.all.exploration.given_up)
+        if (seed.subject >= report.fresh.tallies.size() && report.change.upgrades)
+            all.push_back(
+                fmt::format("a mixed run had no result within the time limit; reproduce: {}",
+                            repeat_command(report.all.repeats[seed.subject], seed.seed)));
+    for (const GateRegression& regression : report.regressions)
+        if (regression.result == Replayed::TimedOut) {
+            all.push_back(fmt::format("{} had no result within the time limit; reproduce: {}",
+                                      regression.file, regression.again));
+        } else if (regression.result == Replayed::NoLongerExercises) {
+            std::string missed;
+            for (const auto& fault : regression.missed)
+                missed += (missed.empty() ? "" : ", ") + fault;
+            all.push_back(fmt::format(
+                "{} no longer exercises its failure (missing: {}); correct the file, or "
+                "delete it",
+                regression.file, missed.empty() ? "a fault" : missed));
+        }
+    if (report.interrupted) return all;  // more time would not have helped
+    if (report.without_cause > 0)
+        all.push_back(fmt::format(
+            "{} failing runs may be known failures, but their fault classes were not found; "
+            "increase --budget",
+            report.without_cause));
+    if (report.stopped_at_failure && report.sampled > 0 && report.ran_twice == 0)
+        all.emplace_back("no time was left to repeat a sample of the runs; increase --budget");
+    return all;
+}
+
+/// The doubts that only a gate can have.
+std::vector<std::string> own_doubts(const GateReport& report) {
+    std::vector<std::string> all;
+    all.reserve(report.stray_crashes.size());
+    for (const StrayCrash& crash : report.stray_crashes)
+        all.push_back("second runs: " + stray_crash_text(crash));
+    for (const Differing& run : report.differing)
+        all.push_back(fmt::format(
+            "{} seed {} had another result when it ran again: digest {:016x}, then {:016x}",
+            report.all.tallies[run.subject].scenario(), run.seed, run.first, run.second));
+    for (const GateRegression& regression : report.regressions) {
+        if (regression.result == Replayed::Untrustworthy)
+            all.push_back(
+                fmt::format("{}: the program that wrote this file now computes another digest",
+                            regression.file));
+        if (regression.result == Replayed::InDoubt && blocks(regression.standing))
+            all.push_back(fmt::format("{}: {}{}", regression.file, regression.evidence, or_accept));
+    }
+    for (const UnfiredKind& fault : report.unfired)
+        if (fault.has_tried_all) all.push_back(unfired_text(report, fault));
+    if (std::string doubt = doubt_about_upgrades(report); !doubt.empty())
+        all.push_back(std::move(doubt));
+    for (const Minimum& minimum : report.minimums)
+        if (!minimum.met()) all.push_back(missed_text(minimum));
+    return all;
+}
+
 }  // namespace
 
 std::string_view to_string(GateStage stage) {
@@ -158,15 +226,15 @@ bool has_result(const GateRegression& regression) {
 
 std::string baseline_words(const BaselineAnswer& answer) {
     switch (answer.verdict) {
-        case Verdict::NotAsked:
+        case Answer::NotAsked:
             return "";
-        case Verdict::Held:
+        case Answer::Held:
             return "new in this change: the baseline does not fail";
-        case Verdict::FailsToo:
+        case Answer::FailsToo:
             return "pre-existing: the baseline fails, too";
-        case Verdict::FailsOtherwise:
+        case Answer::FailsOtherwise:
             return fmt::format("the baseline fails for another reason: {}", answer.detail);
-        case Verdict::CouldNotTell:
+        case Answer::CouldNotTell:
             return fmt::format("no result from the baseline: {}", answer.detail);
     }
     return "";
@@ -189,7 +257,7 @@ std::string baseline_words(const GateFailure& failure) {
             return "pre-existing: it also fails with only old servers, and the change may be its "
                    "repair";
         case GateFailure::Versions::New:
-            return failure.baseline.verdict == Verdict::FailsToo
+            return failure.baseline.verdict == Answer::FailsToo
                        ? "pre-existing: it fails with only new servers, and with only old ones"
                        : "an ordinary failure: it also fails with only new servers";
     }
@@ -217,7 +285,7 @@ void set_standings(GateReport& report, const std::vector<KnownFailure>& all_know
             failure.versions == GateFailure::Versions::Both ? intended : known;
         const KnownFailure* found = is_of_base ? nullptr : find_known(entries, failure.why);
         const bool may_pass = is_of_base || (report.pr && failure.stage == GateStage::Fresh &&
-                                             failure.baseline.verdict == Verdict::FailsToo);
+                                             failure.baseline.verdict == Answer::FailsToo);
         failure.standing = standing_of(found, today, may_pass);
         if (is_of_base && !failure.shared_files.empty()) failure.standing = Standing::Unclear;
         failure.known = found == nullptr ? "" : about(*found);
@@ -244,88 +312,6 @@ void set_standings(GateReport& report, const std::vector<KnownFailure>& all_know
     }
 }
 
-std::vector<std::string> too_little(const GateReport& report) {
-    std::vector<std::string> all;
-    if (report.interrupted) all.emplace_back("interrupted before all runs had finished");
-    if (!report.stopped_at_failure && !report.interrupted)
-        if (std::string missing = missing_runs(report); !missing.empty())
-            all.push_back(std::move(missing));
-    for (const Batch* batch : {&report.corpus, &report.fresh})
-        for (const GivenUp& seed : batch->exploration.given_up)
-            all.push_back(
-                fmt::format("{} seed {} had no result within the time limit; reproduce: {}",
-                            batch->tallies[seed.subject].scenario(), seed.seed,
-                            repeat_command(batch->repeats[seed.subject], seed.seed)));
-    for (const GivenUp& seed : report.all.exploration.given_up)
-        if (seed.subject >= report.fresh.tallies.size() && report.change.upgrades)
-            all.push_back(
-                fmt::format("a mixed run had no result within the time limit; reproduce: {}",
-                            repeat_command(report.all.repeats[seed.subject], seed.seed)));
-    for (const GateRegression& regression : report.regressions)
-        if (regression.result == Replayed::TimedOut) {
-            all.push_back(fmt::format("{} had no result within the time limit; reproduce: {}",
-                                      regression.file, regression.again));
-        } else if (regression.result == Replayed::NoLongerExercises) {
-            std::string missed;
-            for (const auto& fault : regression.missed)
-                missed += (missed.empty() ? "" : ", ") + fault;
-            all.push_back(fmt::format(
-                "{} no longer exercises its failure (missing: {}); correct the file, or "
-                "delete it",
-                regression.file, missed.empty() ? "a fault" : missed));
-        }
-    if (report.interrupted) return all;  // more time would not have helped
-    if (report.without_cause > 0)
-        all.push_back(fmt::format(
-            "{} failing runs may be known failures, but their fault classes were not found; "
-            "increase --budget",
-            report.without_cause));
-    if (report.stopped_at_failure && report.sampled > 0 && report.ran_twice == 0)
-        all.emplace_back("no time was left to repeat a sample of the runs; increase --budget");
-    return all;
-}
-
-std::vector<std::string> gate_doubts(const GateReport& report) {
-    std::vector<std::string> all;
-    for (const Tally& tally : report.all.tallies)
-        for (const StrayCrash& crash : tally.stray_crashes())
-            all.push_back(tally.scenario() + ": " + stray_crash_text(crash));
-    for (const StrayCrash& crash : report.stray_crashes)
-        all.push_back("second runs: " + stray_crash_text(crash));
-    for (const Differing& run : report.differing)
-        all.push_back(fmt::format(
-            "{} seed {} had another result when it ran again: digest {:016x}, then {:016x}",
-            report.all.tallies[run.subject].scenario(), run.seed, run.first, run.second));
-    for (const GateRegression& regression : report.regressions)
-        if (regression.result == Replayed::Untrustworthy)
-            all.push_back(
-                fmt::format("{}: the program that wrote this file now computes another digest",
-                            regression.file));
-    for (const GateRegression& regression : report.regressions)
-        if (regression.result == Replayed::InDoubt && blocks(regression.standing))
-            all.push_back(fmt::format("{}: {}, or accept the fingerprint in known.toml",
-                                      regression.file, regression.evidence));
-    for (const UnfiredKind& fault : report.unfired)
-        if (fault.has_tried_all) all.push_back(unfired_text(report, fault));
-    if (std::string doubt = doubt_about_upgrades(report); !doubt.empty())
-        all.push_back(std::move(doubt));
-    for (const Minimum& minimum : report.minimums)
-        if (!minimum.met()) all.push_back(missed_text(minimum));
-    for (const Tally& tally : report.all.tallies)
-        if (const auto doubt = progress_doubt(tally.exercise(), tally.demands()); !doubt.empty())
-            all.push_back(tally.scenario() + ": " + doubt);
-    for (const Tally& tally : report.all.tallies)
-        for (const DoubtfulKind& kind : tally.doubtful())
-            if (!report.accepted_doubts.contains(kind.fingerprint))
-                all.push_back(fmt::format("{}: {}, or accept the fingerprint in known.toml",
-                                          tally.scenario(), doubt_text(kind, tally)));
-    for (const Tally& tally : report.all.tallies)
-        for (const std::string& doubt : held_doubts(tally))
-            all.push_back(tally.scenario() + ": " + doubt);
-    for (const auto& doubt : batch_doubts(report.all)) all.push_back("all scenarios: " + doubt);
-    return all;
-}
-
 std::vector<const Minimum*> not_demanded(const GateReport& report) {
     std::vector<const Minimum*> all;
     for (const Minimum& minimum : report.minimums)
@@ -333,16 +319,24 @@ std::vector<const Minimum*> not_demanded(const GateReport& report) {
     return all;
 }
 
-ExitCode exit_code(const GateReport& report) {
-    const bool failure =
-        std::any_of(report.failures.begin(), report.failures.end(),
-                    [](const GateFailure& one) { return blocks(one.standing); }) ||
-        std::any_of(report.regressions.begin(), report.regressions.end(),
-                    [](const GateRegression& one) { return failed(one) && blocks(one.standing); });
-    if (failure) return ExitCode::Violated;
-    if (!report.differing.empty()) return ExitCode::Inconclusive;
-    if (!too_little(report).empty()) return ExitCode::Undecided;
-    return gate_doubts(report).empty() ? ExitCode::AsExpected : ExitCode::Inconclusive;
+Verdict verdict_of(const GateReport& report) {
+    Verdict verdict;
+    // These stand for the failures of the tallies, and have their causes and standings.
+    for (const GateFailure& one : report.failures)
+        verdict.add(blocks(one.standing) ? Status::Failed : Status::Passed, to_string(one.why));
+    for (const GateRegression& one : report.regressions)
+        if (failed(one))
+            verdict.add(blocks(one.standing) ? Status::Failed : Status::Passed, one.file);
+    verdict.add_each(Status::Undecided, too_little(report));
+    for (const Tally& tally : report.all.tallies)
+        verdict.merge(doubts_of_runs(tally, or_accept), tally.scenario() + ": ");
+    for (const auto& [fingerprint, entry] : report.accepted_doubts) verdict.accept(fingerprint);
+    verdict.add_each(Status::Inconclusive, own_doubts(report));
+    for (const Tally& tally : report.all.tallies)
+        verdict.merge(doubts_of_whole(tally), tally.scenario() + ": ");
+    for (const std::string& doubt : batch_doubts(report.all))
+        verdict.add(Status::Inconclusive, "all scenarios: " + doubt);
+    return verdict;
 }
 
 }  // namespace lockstep::harness

@@ -202,15 +202,11 @@ struct GateReport {
     std::size_t own_scenarios() const { return (change.upgrades ? corpus : all).tallies.size(); }
 };
 
-/// Returns the reasons why the gate is undecided, such as an unfinished corpus. Empty if there are
-/// none.
-std::vector<std::string> too_little(const GateReport& report);
-/// Returns the reasons why the gate's results are inconclusive, such as differing digests or missed
-/// minimums. Empty if there are none.
-std::vector<std::string> gate_doubts(const GateReport& report);
+/// Failures that block, runs that are missing, and doubts such as differing digests or missed
+/// minimums.
+Verdict verdict_of(const GateReport& report);
 /// Returns the minimums that are not checked, because the event is too rare in so few runs.
 std::vector<const Minimum*> not_demanded(const GateReport& report);
-ExitCode exit_code(const GateReport& report);
 
 /// Returns the first fresh seed: 48 bits of the XXH3 hash of the text. 48 bits are short enough to
 /// type, and every JSON reader can store them exactly.

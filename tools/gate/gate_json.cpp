@@ -178,7 +178,7 @@ std::string gate_json(const GateReport& report, const Provenance& provenance) {
                {{"version", provenance.version},
                 {"build", provenance.build},
                 {"plan_epoch", scenario::plan_epoch}}},
-              {"exit_code", static_cast<int>(exit_code(report))},
+              {"exit_code", static_cast<int>(exit_code(verdict_of(report)))},
               {"summary", summary_json(report)},
               {"counts", Json::parse(counts_json(report.all.tallies))},
               {"base", report.base},
@@ -210,8 +210,8 @@ std::string gate_json(const GateReport& report, const Provenance& provenance) {
     json["not_checked"] = unchecked_demands(report);
     json["unused_settings"] = report.unused_settings;
     json["warnings"] = gate_warnings(report);
-    json["short"] = too_little(report);
-    json["doubts"] = gate_doubts(report);
+    json["short"] = verdict_of(report).texts(Status::Undecided);
+    json["doubts"] = verdict_of(report).texts(Status::Inconclusive);
     return json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
 }
 

@@ -108,7 +108,7 @@ JunitSuite promises(const GateReport& report, const RunCounts& counts) {
     JunitSuite suite =
         promise_suite(tallies_of(report, counts), repeats, counts.code == TestedCode::Worker);
     if (&counts != &report.run_counts.front()) suite.name += " of " + counts.subject;
-    const ExitCode code = exit_code(report);
+    const ExitCode code = exit_code(verdict_of(report));
     for (JunitCase& one : suite.cases) {
         if (one.result == CaseResult::Failed && is_tolerated(report, counts, one.name))
             one.message += "; the failure is known or pre-existing";
@@ -162,8 +162,10 @@ std::string gate_junit(const GateReport& report) {
         if (has_own_verdict(report, counts))
             place = suites.insert(place, promises(report, counts)) + 1;
     suites.push_back({"gate",
-                      {lines_case("the gate reached a decision", too_little(report), "gave-up"),
-                       lines_case("the result is conclusive", gate_doubts(report), "untrustworthy"),
+                      {lines_case("the gate reached a decision",
+                                  verdict_of(report).texts(Status::Undecided), "gave-up"),
+                       lines_case("the result is conclusive",
+                                  verdict_of(report).texts(Status::Inconclusive), "untrustworthy"),
                        summary_case(report)}});
     return junit_text("lockstep gate", suites);
 }

@@ -124,7 +124,8 @@ std::string gate_markdown(const GateReport& report) {
     const auto replayed = std::ranges::count_if(report.regressions, has_result);
     const auto held = std::ranges::count(report.regressions, GateRegression::Result::Held,
                                          &GateRegression::result);
-    std::string out = fmt::format("## Lockstep gate: {}\n\n", headline(exit_code(report)));
+    std::string out =
+        fmt::format("## Lockstep gate: {}\n\n", headline(exit_code(verdict_of(report))));
     for (const std::string& warning : report.unused_settings)
         out += "**Warning:** " + markdown_escaped(warning) + "\n\n";
     if (const auto verdict = verdict_sentences(report); !verdict.empty())
@@ -150,8 +151,8 @@ std::string gate_markdown(const GateReport& report) {
         out += fmt::format("Services: {}.\n", shares);
     out += failures_table(report) + regressions_table(report) + unchecked_list(report);
     out += list("Warnings", gate_warnings(report));
-    out += list("Undecided", too_little(report));
-    return out + list("Inconclusive", gate_doubts(report));
+    out += list("Undecided", verdict_of(report).texts(Status::Undecided));
+    return out + list("Inconclusive", verdict_of(report).texts(Status::Inconclusive));
 }
 
 std::string gate_annotations(const GateReport& report) {
@@ -187,8 +188,9 @@ std::string gate_annotations(const GateReport& report) {
         out += annotation(false, "a fault never fired", warning);
     for (const std::string& warning : review_warnings(report.all))
         out += annotation(false, "a scenario tests less than it says", warning);
-    for (const auto& line : too_little(report)) out += annotation(true, "undecided", line);
-    const auto doubts = gate_doubts(report);
+    for (const auto& line : verdict_of(report).texts(Status::Undecided))
+        out += annotation(true, "undecided", line);
+    const auto doubts = verdict_of(report).texts(Status::Inconclusive);
     constexpr std::size_t shown = 10;  // GitHub shows at most ten annotations for each step
     for (std::size_t i = 0; i < std::min(doubts.size(), shown); ++i)
         out += annotation(true, "inconclusive", doubts[i]);

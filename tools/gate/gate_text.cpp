@@ -92,7 +92,7 @@ std::string bookkeeping_lines(const GateReport& report, std::size_t width) {
          {ResultLine{"tested",
                      ran == 0 ? "nothing"
                               : report.subject + (report.subject.empty() ? "" : ", in ") + where},
-          {"also held", exit_code(report) == ExitCode::AsExpected ? also_held_text(report) : ""}})
+          {"also held", verdict_of(report).has_passed() ? also_held_text(report) : ""}})
         if (!line.text.empty()) out += summary_line(line.label, line.text, width);
     return out;
 }
@@ -191,7 +191,7 @@ std::string failure_lines(const GateReport& report, const DistinctFailure& disti
 }
 
 std::string verdict_line(const GateReport& report, const Paint& paint) {
-    switch (exit_code(report)) {
+    switch (exit_code(verdict_of(report))) {
         case ExitCode::AsExpected:
             return paint(Tone::Good, "passed");
         case ExitCode::Violated:
@@ -225,7 +225,7 @@ std::string gate_result_text(const GateReport& report, const Printing& how) {
     if (const std::string text = regressions_sentence(report); !text.empty())
         out += summary_line("regressions", text, width);
     if (how.verbose || report.has_own_rates) out += minimums_line(report, width);
-    const bool has_failed = exit_code(report) == ExitCode::Violated;
+    const bool has_failed = verdict_of(report).has_failed();
     // A list of one failure would only repeat the lines above.
     if (const auto list = failure_sentences(report); how.verbose || list.size() > 1)
         for (const std::string& line : list) out += summary_line("failure", line, width);
@@ -234,9 +234,9 @@ std::string gate_result_text(const GateReport& report, const Printing& how) {
             "not examined",
             fmt::format("the fault classes of {} failing runs", grouped(report.not_looked_at)),
             width);
-    for (const auto& what : too_little(report))
+    for (const auto& what : verdict_of(report).texts(Status::Undecided))
         out += wrapped("UNDECIDED  " + what, 0, width, paint, Tone::Warn) + "\n";
-    const auto doubts = gate_doubts(report);
+    const auto doubts = verdict_of(report).texts(Status::Inconclusive);
     for (std::size_t i = 0; i < std::min(doubts.size(), lines_printed); ++i)
         out += wrapped("INCONCLUSIVE  " + doubts[i], 0, width, paint, Tone::Bad) + "\n";
     if (doubts.size() > lines_printed)

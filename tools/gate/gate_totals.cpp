@@ -83,7 +83,7 @@ std::string runs_sentence(const GateReport& report) {
     const StageCount all = all_stages(report);
     const bool is_whole = !report.interrupted && !all.out_of_time && all.runs >= all.planned;
     const std::string why = is_whole ? "" : "; " + why_it_ended(report);
-    if (exit_code(report) == ExitCode::Violated)
+    if (verdict_of(report).has_failed())
         return fmt::format(
             "{}: {} of {} failed{}{}", wall_text(report.elapsed), grouped(all.failed),
             runs_text(all.runs),
@@ -194,7 +194,7 @@ std::vector<std::string> failure_sentences(const GateReport& report) {
     std::vector<std::string> lines;
     const std::vector<DistinctFailure> all = distinct_failures(report);
     // The last line of a failed gate already counts the runs of its only failure.
-    const bool counts = all.size() > 1 || exit_code(report) != ExitCode::Violated;
+    const bool counts = all.size() > 1 || !verdict_of(report).has_failed();
     for (const DistinctFailure& distinct : all) {
         const GateFailure& one = report.failures[distinct.shown];
         const std::size_t others = distinct.scenarios.size() - 1;

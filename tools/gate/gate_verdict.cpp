@@ -136,7 +136,7 @@ std::vector<Tally> tallies_of(const GateReport& report, const RunCounts& counts)
 }
 
 std::string verdict_headline(const GateReport& report) {
-    const ExitCode code = exit_code(report);
+    const ExitCode code = exit_code(verdict_of(report));
     const Totals all = totals(report.all);
     std::string result = code == ExitCode::Undecided ? "UNDECIDED  " : "INCONCLUSIVE  ";
     if (code == ExitCode::AsExpected) result = "PASSED  ";
@@ -155,7 +155,7 @@ std::string verdict_headline(const GateReport& report) {
 }
 
 std::vector<ResultLine> verdict_lines(const GateReport& report) {
-    const ExitCode code = exit_code(report);
+    const ExitCode code = exit_code(verdict_of(report));
     const bool has_passed = code == ExitCode::AsExpected;
     std::vector<ResultLine> lines;
     for (const RunCounts& counts : report.run_counts) {
@@ -185,7 +185,7 @@ std::vector<ResultLine> verdict_lines(const GateReport& report) {
 }
 
 std::vector<std::string> verdict_sentences(const GateReport& report) {
-    if (const ExitCode code = exit_code(report);
+    if (const ExitCode code = exit_code(verdict_of(report));
         code != ExitCode::AsExpected && code != ExitCode::Violated)
         return {};
     std::vector<std::string> all{verdict_headline(report)};

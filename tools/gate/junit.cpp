@@ -200,9 +200,10 @@ std::vector<JunitSuite> junit_suites(const Batch& batch) {
         suite.cases.push_back(endings(batch, i));
         for (const auto& group : groups()) suite.cases.push_back(group_case(batch, i, group));
         if (!batch.shard)
-            suite.cases.push_back(demands_case("marks, faults and expectations",
-                                               batch.tallies[i].doubts(),
-                                               unchecked_demands(batch.tallies[i])));
+            suite.cases.push_back(
+                demands_case("marks, faults and expectations",
+                             verdict_of(batch.tallies[i]).texts(Status::Inconclusive),
+                             unchecked_demands(batch.tallies[i])));
         suites.push_back(std::move(suite));
     }
     return suites;

@@ -32,7 +32,7 @@ void add_minimums_of_promises(GateReport& report) {
     constexpr std::uint64_t one_run_in = 50;
     const auto core = std::ranges::find(report.run_counts, TestedCode::Core, &RunCounts::code);
     if (!report.all.whole_catalogue || core == report.run_counts.end() ||
-        exit_code(report) == ExitCode::Violated || !too_little(report).empty())
+        verdict_of(report).status() >= Status::Undecided)
         return;
     const std::vector<Tally> tallies = tallies_of(report, *core);
     const std::uint64_t runs = effects_of(tallies)[Effect::RunsWithRiskCounts];

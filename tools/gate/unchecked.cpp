@@ -40,7 +40,7 @@ std::vector<std::string> unchecked_demands(const GateReport& report) {
     const auto never_ran = [](const Tally& tally) { return tally.runs() == 0; };
     const bool stopped =
         report.stopped_at_failure || std::ranges::any_of(report.all.tallies, never_ran);
-    if (stopped && exit_code(report) == ExitCode::Violated) return all;
+    if (stopped && verdict_of(report).has_failed()) return all;
     for (const Tally& tally : report.all.tallies) {
         add_unmeasured_shares(report, tally, all);
         if (tally.runs() > 0) continue;  // otherwise it has no minimums

@@ -317,6 +317,20 @@ bool is_intended(const Repro& repro) {
                      properties::code_of(*repro.fingerprint.property)) != expected.end();
 }
 
+Status status_of(Replay::Result result) {
+    using enum Replay::Result;
+    if (result == Held) return Status::Passed;
+    if (result == InDoubt) return Status::Inconclusive;
+    return result == NoLongerExercises ? Status::Undecided : Status::Failed;
+}
+
+Verdict verdict_of(const Replay& replay) {
+    Verdict verdict;
+    verdict.add(status_of(replay.result), "the replay");
+    if (replay.untrustworthy) verdict.add(Status::Inconclusive, "the digest differs");
+    return verdict;
+}
+
 std::vector<Fingerprint> failures_in_replay(const Repro& repro, const Outcome& outcome) {
     std::vector<Fingerprint> all = all_fingerprints(outcome);
     if (outcome.end != End::Crashed && outcome.end != End::Stuck) return all;

@@ -2,6 +2,7 @@
 
 #include "core/base/result.hpp"
 #include "harness/run.hpp"
+#include "harness/verdict/verdict.hpp"
 #include "scenarios/format/scenario.hpp"
 #include "tools/repro/fingerprint.hpp"
 
@@ -101,6 +102,8 @@ struct Replay {
     std::optional<scenario::Scenario> retimed = std::nullopt;
     std::vector<Fingerprint> doubtful = {};  ///< see doubtful_fingerprints()
 };
+Status status_of(Replay::Result result);
+Verdict verdict_of(const Replay& replay);
 /// Returns all_fingerprints(). After a bad end, leaves out the violations that [[expect]] names,
 /// so that a run which crashes never counts as intended.
 std::vector<Fingerprint> failures_in_replay(const Repro& repro, const Outcome& outcome);

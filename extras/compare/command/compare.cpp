@@ -9,6 +9,7 @@
 #include "extras/compare/table_text.hpp"
 #include "extras/compare/verdict.hpp"
 #include "harness/explore/explore_store.hpp"
+#include "harness/report/batch.hpp"
 #include "harness/services.hpp"
 #include "support/text/paths.hpp"
 #include "support/text/text.hpp"
@@ -79,15 +80,13 @@ std::vector<std::string> stories_beside(const CompareArguments& arguments,
     return links;
 }
 
-ExitCode exit_code(const compare::Comparison& comparison) {
-    const harness::Exploration& exploration = comparison.exploration;
-    if (exploration.interrupted || !exploration.given_up.empty()) return ExitCode::Undecided;
-    const bool failed = std::any_of(comparison.trials.begin(), comparison.trials.end(),
-                                    [](const compare::Trial& trial) {
-                                        return trial.cell.failed().runs > 0 ||
-                                               compare::grade_of(trial) == compare::Grade::Unproven;
-                                    });
-    return failed ? ExitCode::Inconclusive : ExitCode::AsExpected;
+/// Harm is a result of a comparison, and no failure. A cell without a result leaves it in doubt.
+harness::Verdict verdict_of(const compare::Comparison& comparison) {
+    harness::Verdict verdict = harness::verdict_of(comparison.exploration);
+    for (const compare::Trial& trial : comparison.trials)
+        if (trial.cell.failed().runs > 0 || compare::grade_of(trial) == compare::Grade::Unproven)
+            verdict.add(harness::Status::Inconclusive, trial.cell.doubt());
+    return verdict;
 }
 
 }  // namespace
@@ -141,7 +140,7 @@ ExitCode compare(const CompareArguments& arguments) {
     if (prints_table)
         fmt::print("{}", comparison.only_queues() ? compare::queues_text(comparison, how)
                                                   : compare::table_text(comparison, how));
-    const ExitCode code = exit_code(comparison);
+    const ExitCode code = exit_code(verdict_of(comparison));
     return !whole && code == ExitCode::AsExpected ? ExitCode::Undecided : code;
 }
 

@@ -36,12 +36,13 @@ ExitCode BatchFiles::write(const harness::Batch& batch, const std::string& build
     if (json_) json_.write(harness::batch_json(batch, {version_number(), build, plan_epoch}));
     if (junit_) junit_.write(harness::batch_junit(batch));
     if (rates_) rates_.write(harness::rates_text(harness::measured_rates(batch)));
-    const ExitCode code = harness::exit_code(batch);
-    const bool whole = close_outputs({&json_, &junit_, &rates_});
+    harness::Verdict verdict = harness::verdict_of(batch);
+    if (!close_outputs({&json_, &junit_, &rates_}))
+        verdict.add(harness::Status::Undecided, "a report was not written");
     if (wants_table)
         fmt::print("{}", harness::batch_text(batch, harness::printing_for(STDOUT_FILENO, verbose),
                                              subject_));
-    return !whole && code == ExitCode::AsExpected ? ExitCode::Undecided : code;
+    return exit_code(verdict);
 }
 
 }  // namespace lockstep::cli

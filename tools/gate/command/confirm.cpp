@@ -16,6 +16,7 @@ namespace {
 
 using harness::End;
 using harness::Outcome;
+using harness::Status;
 
 constexpr double doubt = 0.05;
 
@@ -132,6 +133,24 @@ void print(const harness::Repro& repro, const Confirmed& own, const Confirmed& o
                    harness::grouped(seeds));
 }
 
+/// Each text is a last line for the command.
+harness::Verdict verdict_of(const Confirmed& own, const Confirmed& others) {
+    harness::Verdict verdict;
+    verdict.add(Status::Passed, "PASSED");
+    if (own.again + own.otherwise + others.again + others.otherwise > 0)
+        verdict.add(
+            Status::Failed,
+            "FAILED. `replay` tells why, and `explore` with this file finds the other seeds.");
+    if (own.doubtful + others.doubtful > 0)
+        verdict.add(
+            Status::Inconclusive,
+            "INCONCLUSIVE: a time limit was missed, but the settings may be too tight for it. "
+            "`explore` with this file names them.");
+    if (own.unfinished || others.unfinished || others.runs <= others.missed)
+        verdict.add(Status::Undecided, "UNDECIDED");
+    return verdict;
+}
+
 }  // namespace
 
 ExitCode confirm(const ConfirmArguments& arguments) {
@@ -149,28 +168,15 @@ ExitCode confirm(const ConfirmArguments& arguments) {
     if (!own.unfinished)
         others = run_seeds(repro, 1, arguments.seeds + (among ? 1 : 0), jobs, false);
     print(repro, own, others, arguments);
-    if (own.again + own.otherwise + others.again + others.otherwise > 0) {
-        fmt::print(
-            "FAILED. `replay` tells why, and `explore` with this file finds the other seeds.\n");
-        return ExitCode::Violated;
-    }
-    if (own.doubtful + others.doubtful > 0) {
-        fmt::print(
-            "INCONCLUSIVE: a time limit was missed, but the settings may be too tight for it. "
-            "`explore` with this file names them.\n");
-        return ExitCode::Inconclusive;
-    }
-    if (!arguments.sets.empty())
+    const harness::Verdict verdict = verdict_of(own, others);
+    const Status status = verdict.status();
+    if (!arguments.sets.empty() && (status == Status::Passed || status == Status::Undecided))
         fmt::print("These runs have only the repro's faults. Also try the original scenario{}\n",
                    repro.original
                        ? ": " + harness::original_command(*repro.original, "gate", arguments.sets)
                        : ".");
-    if (own.unfinished || others.unfinished || others.runs <= others.missed) {
-        fmt::print("UNDECIDED\n");
-        return ExitCode::Undecided;
-    }
-    fmt::print("PASSED\n");
-    return ExitCode::AsExpected;
+    fmt::print("{}\n", verdict.texts(status).front());
+    return exit_code(verdict);
 }
 
 }  // namespace lockstep::cli

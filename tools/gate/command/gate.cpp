@@ -434,7 +434,7 @@ ExitCode gate(const GateArguments& arguments) {
     if (!in.regressions.empty() && !report.interrupted && told_seeds)
         fmt::print(stderr, "gate: replaying the regressions ({})\n", in.regressions.size());
     report.regressions = harness::replay_regressions(
-        in.regressions, harness::exit_code(report) != ExitCode::Violated,
+        in.regressions, !harness::verdict_of(report).has_failed(),
         [](const harness::RegressionFile& file) {
             fmt::print(stderr,
                        "gate: the regression {} now runs differently, so other seeds are tried\n",
@@ -445,7 +445,8 @@ ExitCode gate(const GateArguments& arguments) {
     report.minimums = harness::minimums(report.all, in.rates);
     harness::add_minimums_of_promises(report);
     if (report.change.changed &&
-        (report.stopped_at_failure || !harness::too_little(report).empty()))
+        (report.stopped_at_failure ||
+         !harness::verdict_of(report).texts(harness::Status::Undecided).empty()))
         harness::forget_never_ran(*report.change.changed);
     write_repros(arguments, in, begin, report);
     report.elapsed = std::chrono::duration_cast<std::chrono::milliseconds>(

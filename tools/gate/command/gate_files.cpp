@@ -69,9 +69,10 @@ ExitCode GateFiles::write(const harness::GateReport& report) {
     if (json_) json_.write(harness::gate_json(report, {version_number(), harness::build_id()}));
     if (junit_) junit_.write(harness::gate_junit(report));
     if (summary_) summary_.write(markdown);
-    const ExitCode code = harness::exit_code(report);
-    const bool whole = close_outputs({&json_, &junit_, &summary_});
-    return !whole && code == ExitCode::AsExpected ? ExitCode::Undecided : code;
+    harness::Verdict verdict = harness::verdict_of(report);
+    if (!close_outputs({&json_, &junit_, &summary_}))
+        verdict.add(harness::Status::Undecided, "a report was not written");
+    return exit_code(verdict);
 }
 
 }  // namespace lockstep::cli

@@ -168,7 +168,7 @@ ExitCode report_sweep(const LeaseArguments& arguments, const lease::ScenarioSwee
                     .json = [&] { return scenario_json(sweep, version_number()); },
                     .html = [&] { return scenario_page(sweep); },
                     .plots = [&] { return lease::plots_of(scenario_drawings(sweep)); }});
-    return error ? bad_input(*error) : exit_code(sweep);
+    return error ? bad_input(*error) : exit_code(verdict_of(sweep));
 }
 
 }  // namespace

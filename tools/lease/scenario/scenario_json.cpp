@@ -85,7 +85,7 @@ std::string scenario_json(const ScenarioSweep& sweep, const std::string& version
                .raw("lockstep",
                     JsonObject().text("version", version).text("build", harness::build_id()).str())
                .raw("scenario_sweep", "1")
-               .number("exit_code", static_cast<std::int64_t>(exit_code(sweep)))
+               .number("exit_code", static_cast<std::int64_t>(exit_code(verdict_of(sweep))))
                .text("scenario", sweep.scenario.name)
                .raw("tested", json_of(harness::subject_and_client({&sweep.scenario, 1})))
                .number("seeds", sweep.seeds)

@@ -1,6 +1,7 @@
 #include "tools/lease/scenario/scenario_sweep.hpp"
 
 #include "harness/effects.hpp"
+#include "harness/report/batch.hpp"
 #include "harness/verdict/exercise.hpp"
 #include "tools/lease/model/statistics.hpp"
 #include "tools/lease/scenario/fault_shifts.hpp"
@@ -107,19 +108,19 @@ Result<ScenarioSweep> sweep_scenario(
     return sweep;
 }
 
-harness::ExitCode exit_code(const ScenarioSweep& sweep) {
-    using enum harness::ExitCode;
-    if (std::ranges::any_of(sweep.rows,
-                            [](const LeaseRow& row) { return row.failure.has_value(); }))
-        return Violated;
-    if (sweep.exploration.interrupted || !sweep.exploration.given_up.empty()) return Undecided;
+harness::Verdict verdict_of(const ScenarioSweep& sweep) {
+    using harness::Status;
+    harness::Verdict verdict = harness::verdict_of(sweep.exploration);
+    // A sweep is meant to reach leases that do not work, so one that does is enough.
     bool has_worked = false;
     for (const LeaseRow& row : sweep.rows) {
-        if (!row.tally.stray_crashes().empty()) return Inconclusive;
-        has_worked |= row.refusal.empty() && row.tally.doubtful().empty() &&
+        if (row.failure) verdict.add(Status::Failed, row.reproduce);
+        if (!row.tally.stray_crashes().empty()) verdict.merge(doubts_of_runs(row.tally));
+        has_worked |= row.refusal.empty() && doubts_of_runs(row.tally).has_passed() &&
                       progress_doubt(row.tally.exercise(), row.tally.demands()).empty();
     }
-    return has_worked ? AsExpected : Inconclusive;
+    if (!has_worked) verdict.add(Status::Inconclusive, "no lease has worked");
+    return verdict;
 }
 
 }  // namespace lockstep::lease

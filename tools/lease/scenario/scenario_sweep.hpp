@@ -60,6 +60,6 @@ Result<ScenarioSweep> sweep_scenario(
     const scenario::Scenario& scenario, const SweepAxes& axes, std::uint64_t seeds, unsigned jobs,
     const std::function<void(const harness::ExploreProgress&)>& on_progress);
 
-harness::ExitCode exit_code(const ScenarioSweep& sweep);
+harness::Verdict verdict_of(const ScenarioSweep& sweep);
 
 }  // namespace lockstep::lease

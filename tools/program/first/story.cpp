@@ -8,6 +8,7 @@
 #include "harness/services.hpp"
 #include "harness/verdict/result_lines.hpp"
 #include "harness/verdict/run_text.hpp"
+#include "harness/verdict/verdict_of_runs.hpp"
 #include "support/text/text.hpp"
 
 #include <string>
@@ -35,5 +36,5 @@ int main(int argc, char** argv) {
                harness::tell_story(outcome, harness::resolve(scenario.value(), seed).plan, story),
                harness::verdict_text(outcome, demands.value(), printing,
                                      harness::subject_and_client({&scenario.value(), 1})));
-    return harness::judge(demands.value(), outcome).as_expected() ? 0 : 1;
+    return static_cast<int>(exit_code(harness::verdict_of(outcome, demands.value())));
 }

@@ -4,6 +4,7 @@
 #include "harness/judge.hpp"
 #include "harness/services.hpp"
 #include "harness/verdict/tally.hpp"
+#include "harness/verdict/verdict_of_runs.hpp"
 #include "support/text/text.hpp"
 #include "tools/repro/command/contrast_figures.hpp"
 #include "tools/repro/explain/explanation.hpp"
@@ -48,7 +49,7 @@ bool holds_with_seeds_of_a_gate(const scenario::Scenario& scenario,
             return false;
         tally.add(outcome);
     }
-    return tally.doubts().empty();
+    return harness::verdict_of(tally).texts(harness::Status::Inconclusive).empty();
 }
 
 Table::Cell result_cell(const ContrastRun& run, const Outcome& outcome,

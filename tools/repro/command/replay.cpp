@@ -32,6 +32,7 @@ using harness::Fingerprint;
 using harness::Paint;
 using harness::Replay;
 using harness::Repro;
+using harness::Status;
 using harness::Tone;
 
 /// Returns the scenario of the run that gave the result.
@@ -170,7 +171,7 @@ void print_digest(const Repro& repro, const Replay& replay, const Paint& paint) 
 }
 
 /// The settings have ended the failure of the repro. Says what they do to the original scenario.
-ExitCode print_original(const ReplayArguments& arguments, const Repro& repro) {
+Status print_original(const ReplayArguments& arguments, const Repro& repro) {
     using enum harness::OriginalTrial::Result;
     const std::string sets = sets_text(arguments.sets);
     const auto trial = harness::try_original(repro, arguments.sets, harness::StopSignals::caught);
@@ -181,7 +182,7 @@ ExitCode print_original(const ReplayArguments& arguments, const Repro& repro) {
             "  try more seeds: {2} confirm {3} {0}\n",
             sets, harness::printable(trial.text), harness::program_word(harness::program_name()),
             harness::shell_path(arguments.file));
-        return harness::StopSignals::caught() ? ExitCode::Undecided : ExitCode::AsExpected;
+        return harness::StopSignals::caught() ? Status::Undecided : Status::Passed;
     }
     if (trial.result == Fails) {
         fmt::print(
@@ -189,28 +190,27 @@ ExitCode print_original(const ReplayArguments& arguments, const Repro& repro) {
             "  see it: {} --seed {}\n",
             harness::paint_for(STDOUT_FILENO)(Tone::Bad, "STILL FAILS"), sets, trial.text,
             harness::original_command(*repro.original, "run", arguments.sets), trial.seed);
-        return ExitCode::Violated;
+        return Status::Failed;
     }
     fmt::print(
         "  {} prevents it here and in {} run{} of the original scenario; without that, both fail\n"
         "  try more seeds: {}\n",
         sets, trial.runs, trial.runs == 1 ? "" : "s",
         harness::original_command(*repro.original, "explore", arguments.sets));
-    return ExitCode::AsExpected;
+    return Status::Passed;
 }
 
 /// The repro has held with `arguments.sets`. Says whether it fails without them. The result is
 /// undecided if only a run fails that was not tried with them.
-ExitCode print_control(const ReplayArguments& arguments, const Repro& stored,
-                       const Replay& replay) {
+Status print_control(const ReplayArguments& arguments, const Repro& stored, const Replay& replay) {
     const std::string sets = sets_text(arguments.sets);
     harness::RunOptions options;
     options.stop = harness::StopSignals::caught;
     const Replay before = harness::replay_any_seed(stored, options);
-    if (before.outcome.end == harness::End::OutOfTime) return ExitCode::AsExpected;
+    if (before.outcome.end == harness::End::OutOfTime) return Status::Passed;
     if (before.result != Replay::Result::FailsAgain) {
         fmt::print("  it does not occur without {} either\n", sets);
-        return ExitCode::AsExpected;
+        return Status::Passed;
     }
     if (!is_own_run(stored, before) && replay.other_seeds == 0) {
         const bool can_be_kept = harness::why_it_never_passes(stored, before.outcome).empty();
@@ -218,7 +218,7 @@ ExitCode print_control(const ReplayArguments& arguments, const Repro& stored,
             "  this very run does not fail without {} either, but a nearby one does; `{} {}\n",
             sets, harness::program_name(),
             can_be_kept ? "accept` the repro, and try again" : "confirm` tries more seeds");
-        return ExitCode::Undecided;
+        return Status::Undecided;
     }
     return print_original(arguments, stored);
 }
@@ -256,13 +256,12 @@ bool sets_unused_key(const Repro& repro, const std::vector<std::string>& sets) {
     return false;
 }
 
-/// Says what --set achieved. Returns an exit code that counts before that of the repro's run,
-/// unless it is AsExpected.
-ExitCode print_repair(const ReplayArguments& arguments, const Repro& tried, const Replay& replay) {
+/// Says what --set achieved. Returns what the further runs have shown.
+Status print_repair(const ReplayArguments& arguments, const Repro& tried, const Replay& replay) {
     using enum Replay::Result;
     const std::string sets = sets_text(arguments.sets);
     const auto stored = harness::load_repro(arguments.file);
-    if (!stored) return ExitCode::AsExpected;
+    if (!stored) return Status::Passed;
     if (stored.value().scenario == tried.scenario)
         fmt::print("  {} changes nothing: the repro already has these values\n", sets);
     else if (replay.result != Held && sets_unused_key(tried, arguments.sets))
@@ -273,7 +272,7 @@ ExitCode print_repair(const ReplayArguments& arguments, const Repro& tried, cons
         fmt::print("  so this run does not show whether {} is a repair\n", sets);
     else
         return print_control(arguments, stored.value(), replay);
-    return ExitCode::AsExpected;
+    return Status::Passed;
 }
 
 void print_next_step(const ReplayArguments& arguments, const Repro& repro, const Replay& replay) {
@@ -345,8 +344,8 @@ ExitCode replay(const ReplayArguments& arguments) {
     if (replay.outcome.end == harness::End::Crashed)
         print_story(scenario_of(repro, replay), replay.outcome, paint);
     print_result(repro, replay, paint, arguments.verbose);
-    const ExitCode of_repair =
-        arguments.sets.empty() ? ExitCode::AsExpected : print_repair(arguments, repro, replay);
+    harness::Verdict verdict = verdict_of(replay);
+    if (!arguments.sets.empty()) verdict.add(print_repair(arguments, repro, replay), "the repair");
     print_seeds(repro, replay, !arguments.sets.empty());
     if (wants_events && !is_own_run(repro, replay))
         fmt::print("  the events are those of the repro's own seed, {}\n", repro.seed);
@@ -357,12 +356,7 @@ ExitCode replay(const ReplayArguments& arguments) {
         print_next_step(arguments, repro, replay);
     if (const auto compared = compare(arguments, repro, own); !compared)
         return bad_input(compared.error());
-    if (replay.untrustworthy) return ExitCode::Inconclusive;
-    if (of_repair != ExitCode::AsExpected) return of_repair;
-    if (replay.result == Replay::Result::Held) return ExitCode::AsExpected;
-    if (replay.result == Replay::Result::InDoubt) return ExitCode::Inconclusive;
-    return replay.result == Replay::Result::NoLongerExercises ? ExitCode::Undecided
-                                                              : ExitCode::Violated;
+    return exit_code(verdict);
 }
 
 }  // namespace lockstep::cli

@@ -16,6 +16,7 @@
 #include "harness/verdict/promises.hpp"
 #include "harness/verdict/result_lines.hpp"
 #include "harness/verdict/run_text.hpp"
+#include "harness/verdict/verdict_of_runs.hpp"
 #include "scenarios/format/resolve.hpp"
 #include "support/text/program_word.hpp"
 #include "tools/cli/input.hpp"
@@ -50,6 +51,7 @@ namespace {
 
 using harness::End;
 using harness::Outcome;
+using harness::Status;
 using harness::Tone;
 
 constexpr std::size_t claim_columns = 100;
@@ -111,11 +113,15 @@ std::string last_steps_text(const Outcome& outcome, const scenario::Resolved& se
     return text.empty() ? "" : text + "\n";
 }
 
-std::string last_line(ExitCode code, const harness::Demands& demands, const Outcome& outcome,
-                      const std::string& difference, const harness::Printing& how) {
+std::string last_line(const harness::Verdict& verdict, const harness::Demands& demands,
+                      const Outcome& outcome, const std::string& difference,
+                      const harness::Printing& how) {
     const harness::Paint& paint = how.paint;
+    const ExitCode code = exit_code(verdict);
     if (!difference.empty())
-        return fmt::format("{}: {}", paint(Tone::Bad, "NOT DETERMINISTIC"), difference);
+        return paint(Tone::Bad,
+                     verdict.has_failed() ? "FAILED, and NOT DETERMINISTIC" : "NOT DETERMINISTIC") +
+               ": " + difference;
     if (code == ExitCode::Undecided && outcome.end == End::Cut)
         return paint(Tone::Warn, "UNDECIDED: stopped early, without a verdict");
     if (code == ExitCode::Undecided)
@@ -132,7 +138,7 @@ std::string last_line(ExitCode code, const harness::Demands& demands, const Outc
             2, how.width, paint, Tone::Good);
     if (code == ExitCode::Inconclusive)
         return paint(Tone::Bad, "INCONCLUSIVE") + ": " +
-               harness::why_inconclusive(outcome, demands);
+               joined(verdict.texts(Status::Inconclusive), "; ");
     return paint(Tone::Bad, "FAILED");
 }
 
@@ -390,15 +396,16 @@ ExitCode run(const RunArguments& given) {
                                      ? ""
                                      : contrast_text(claim.value(), contrasts.value(),
                                                      arguments.seed, options.stop, how.width);
-    ExitCode code = harness::exit_code_of_run(outcome, demands);
-    std::string difference;
-    if (crash)
-        difference = doubt_about(*crash, options.until);
-    else if (code != ExitCode::Undecided)
-        difference = difference_without_log(scenario, outcome, options.until);
-    if (!difference.empty()) code = ExitCode::Inconclusive;
+    // A crash that a fresh process does not repeat is no failure of this seed.
+    const std::string stray = crash ? doubt_about(*crash, options.until) : "";
+    harness::Verdict verdict =
+        stray.empty() ? harness::verdict_of(outcome, demands) : harness::Verdict();
+    const std::string difference = crash || verdict.status() == Status::Undecided
+                                       ? stray
+                                       : difference_without_log(scenario, outcome, options.until);
+    if (!difference.empty()) verdict.add(Status::Inconclusive, difference);
     const std::string fingerprints =
-        quiet || code != ExitCode::Violated
+        quiet || !verdict.has_failed() || !difference.empty()
             ? ""
             : fingerprint_lines(scenario, outcome, demands, options, why && !crash);
 
@@ -418,11 +425,11 @@ ExitCode run(const RunArguments& given) {
     write_timelines(scenario.name, harness::repeat_command(repeat, arguments.seed), outcome,
                     resolved, why, exports);
     const bool whole = exports.close();
-    if (!whole && code == ExitCode::AsExpected) code = ExitCode::Undecided;
+    if (!whole) verdict.add(Status::Undecided, "a file was not written");
 
     // An interruption also stops the second run. Then nobody knows whether the log changed the run.
     if (harness::StopSignals::caught()) {
-        if (code == ExitCode::AsExpected) code = ExitCode::Undecided;
+        verdict.add(Status::Undecided, "interrupted");
         if (quiet) fmt::print(stderr, "{}: interrupted\n", harness::program_name());
     }
     if (!quiet) {
@@ -440,19 +447,20 @@ ExitCode run(const RunArguments& given) {
             reviewed(scenario, repeat, demands, how, options.stop, outcome);
         // The explanation is a better short story.
         const std::string& events = told.value().story;
-        fmt::print("\n{}{}{}{}  reproduce  {}\n{}  {}\n",
-                   events.empty() || (story.is_short && why) ? "" : events + "\n", cause,
-                   harness::verdict_text(outcome, demands, how,
-                                         harness::subject_and_client({&scenario, 1}), !is_claim),
-                   warnings + pin_lines(outcome, resolved, how.width) + fingerprints,
-                   harness::repeat_command(repeat, arguments.seed),
-                   arguments.html.empty() ? next_step(scenario, outcome, code, repeat) : "",
-                   last_line(code, demands, outcome, difference, how));
+        fmt::print(
+            "\n{}{}{}{}  reproduce  {}\n{}  {}\n",
+            events.empty() || (story.is_short && why) ? "" : events + "\n", cause,
+            harness::verdict_text(outcome, demands, how,
+                                  harness::subject_and_client({&scenario, 1}), !is_claim),
+            warnings + pin_lines(outcome, resolved, how.width) + fingerprints,
+            harness::repeat_command(repeat, arguments.seed),
+            arguments.html.empty() ? next_step(scenario, outcome, exit_code(verdict), repeat) : "",
+            last_line(verdict, demands, outcome, difference, how));
     }
     if (!quiet && whole && !arguments.html.empty())
         fmt::print("  timeline   {}\n", harness::printable(arguments.html));
     fmt::print("{}", contrast);
-    return code;
+    return exit_code(verdict);
 }
 
 }  // namespace lockstep::cli

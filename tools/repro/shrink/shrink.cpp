@@ -24,7 +24,6 @@ namespace lockstep::harness {
 namespace {
 
 using Clock = std::chrono::steady_clock;
-using properties::Verdict;
 
 /// How much later a candidate may fail than the scenario that it was made from.
 constexpr Duration patience = seconds(2);
@@ -98,8 +97,8 @@ bool has_crash_at(const Scenario& scenario, sim::SimTime at) {
 
 std::optional<sim::SimTime> two_holders_at(const Outcome& outcome) {
     for (const properties::Report& report : outcome.reports)
-        if (report.id == properties::PropertyId::Belief1 && report.verdict == Verdict::Violated &&
-            report.first)
+        if (report.id == properties::PropertyId::Belief1 &&
+            report.verdict == properties::Verdict::Violated && report.first)
             return report.first->at;
     return std::nullopt;
 }
@@ -325,7 +324,8 @@ void Shrinker::forget_other_expectations() {
     Scenario fewer = current_;
     std::erase_if(fewer.expect, [&](const scenario::Expectation& expected) {
         return std::none_of(outcome.reports.begin(), outcome.reports.end(), [&](const auto& r) {
-            return properties::code_of(r.id) == expected.violated && r.verdict == Verdict::Violated;
+            return properties::code_of(r.id) == expected.violated &&
+                   r.verdict == properties::Verdict::Violated;
         });
     });
     if (fewer != current_) take_first({{&fewer, seed_}}, true);
@@ -386,7 +386,7 @@ Shrunk Shrinker::shrink(const Scenario& scenario, std::uint64_t seed) {
     Outcome outcome = run(true);
     result.original = current_;
     for (const properties::Report& report : outcome.reports)
-        if (report.verdict == Verdict::Violated && report.first)
+        if (report.verdict == properties::Verdict::Violated && report.first)
             result.original_violations.push_back(*report.first);
     hangs_after_ = elapsed() * most_slower + free_time;
     before_bad_end_ = why_.property && (outcome.end == End::Crashed || outcome.end == End::Stuck);

@@ -7,6 +7,7 @@
 #include "harness/judge.hpp"
 #include "harness/services.hpp"
 #include "harness/verdict/promises.hpp"
+#include "harness/verdict/verdict_of_runs.hpp"
 #include "properties/facts/excuses.hpp"
 #include "scenarios/format/scenario_values.hpp"
 #include "support/text/text.hpp"
@@ -97,7 +98,8 @@ private:
     std::uint64_t runs_ = 0;
     Evidence evidence_;
     std::set<PropertyId> judged_;
-    std::vector<std::pair<PropertyId, std::string>> doubts_;  ///< of settings that are too tight
+    /// Of settings that may be too tight, each with its seed.
+    std::vector<std::tuple<PropertyId, harness::Verdict, std::uint64_t>> doubts_;
     std::set<std::string> marks_;
     bool faults_fired_ = false;
     Risks risks_;
@@ -193,8 +195,9 @@ void Exploration::count(const harness::Outcome& outcome) {
                                               : harness::shows_promise(outcome, report))
             judged_.insert(report.id);
         if (doubt_about(report) != nullptr)
-            doubts_.emplace_back(report.id, fmt::format("seed {}: {}", outcome.seed,
-                                                        harness::doubt_of_run(outcome, {})));
+            doubts_.emplace_back(report.id,
+                                 harness::doubts_of_runs(harness::tally_of_run(outcome, {})),
+                                 outcome.seed);
     }
     for (const harness::MarkCount& mark : outcome.marks)
         if (mark.reached > 0) marks_.insert(mark.mark);
@@ -215,6 +218,7 @@ void Exploration::require_repeat(std::uint64_t seed, std::uint64_t digest) {
 
 CheckResult Exploration::check(std::vector<std::string> names) {
     using enum CheckResult::Kind;
+    using harness::Status;
     for (const auto id : must_hold_) names.emplace_back(properties::code_of(id));
     Failure* failure = find([&](const Failure& one) {
         if (one.is_unfenced_write) return std::ranges::count(names, mutual_exclusion) > 0;
@@ -226,17 +230,20 @@ CheckResult Exploration::check(std::vector<std::string> names) {
         invalid_ = stop_if_asked(scenario_, first_seed_, {});
     }
     if (!invalid_.empty()) return saying(Invalid, "INVALID: " + invalid_);
-    if (failure != nullptr)
+    harness::Verdict verdict;
+    if (failure != nullptr) verdict.add(Status::Failed, to_string(failure->why));
+    for (const auto& [id, of_run, seed] : doubts_)
+        if (is_demanded(names, id, "", evidence_))
+            verdict.merge(of_run, fmt::format("INCONCLUSIVE: seed {}: ", seed));
+    const bool is_in_doubt = verdict.status() == Status::Inconclusive;
+    if (const std::string why = verdict.has_passed() ? doubt(names) : ""; !why.empty())
+        verdict.add(Status::Inconclusive, "NOT EXERCISED: " + why);
+    if (verdict.has_passed()) return held(plan_, seed_was_given_ ? Evidence() : evidence_, names);
+    if (verdict.has_failed())
         return {Violated,
                 [this, alive = shared_from_this(), failure] { return report_of(*failure); }};
-    for (const auto& [id, why] : doubts_)
-        if (is_demanded(names, id, "", evidence_))
-            return {NotExercised,
-                    [text = saying(NotExercised, "INCONCLUSIVE: " + why).text()] { return text; },
-                    true};
-    if (const std::string why = doubt(names); !why.empty())
-        return saying(NotExercised, "NOT EXERCISED: " + why);
-    return held(plan_, seed_was_given_ ? Evidence() : evidence_, names);
+    const CheckResult said = saying(NotExercised, verdict.texts(verdict.status()).front());
+    return {NotExercised, [said] { return said.text(); }, is_in_doubt};
 }
 
 /// Returns why the runs prove too little, or "".
