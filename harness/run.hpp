@@ -47,6 +47,13 @@ struct TriggerCount {
     std::uint64_t met = 0;
 };
 
+/// A fault has broken an assumption of safety.
+struct AssumptionBreak {
+    sim::Assumption assumption = {};
+    std::uint32_t fault = 0;  ///< its position in the run's plan
+    bool is_listed = false;   ///< in the scenario's file, and not drawn by a swarm
+};
+
 /// How a run ended:
 ///
 /// * `Stuck`: the run exceeded a limit, such as the number of steps.
@@ -193,6 +200,8 @@ struct Outcome {
     std::vector<Duration> takeovers = {};
     /// One count for each `[[fault]]` of the scenario, in the order of its file.
     std::vector<FaultCount> written_faults = {};
+    /// The first break of each assumption, for each kind of process.
+    std::vector<AssumptionBreak> breaks = {};
     /// True if the run got stuck because too many messages were in flight. This field is not saved
     /// in results files.
     bool is_flooded = false;

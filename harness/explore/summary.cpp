@@ -242,6 +242,22 @@ void get_effects(Reader& in, Outcome& outcome) {
     outcome.written_faults = get_faults(in);
 }
 
+void put_breaks(Writer& out, const std::vector<AssumptionBreak>& breaks) {
+    out.varint(breaks.size());
+    for (const AssumptionBreak& one : breaks) {
+        put_enumerator(out, one.assumption);
+        out.u32(one.fault);
+        out.boolean(one.is_listed);
+    }
+}
+
+std::vector<AssumptionBreak> get_breaks(Reader& in) {
+    std::vector<AssumptionBreak> breaks;
+    for (auto n = in.count(); n > 0 && !in.failed(); --n)
+        breaks.push_back({in.enumerator<sim::Assumption>(assumptions), in.u32(), in.boolean()});
+    return breaks;
+}
+
 /// A run of an earlier release has not exercised the properties that were added later.
 void add_missing_reports(std::vector<Report>& reports) {
     if (reports.empty()) return;  // the run crashed
@@ -286,6 +302,7 @@ void encode_summary(const Outcome& outcome, Writer& out) {
     put(out, outcome.exercise);
     put(out, outcome.figures);
     put_effects(out, outcome);
+    put_breaks(out, outcome.breaks);
     // At the end and only if there are any, so that explorations store no bytes for them.
     for (const std::int64_t number : outcome.measured) out.i64(number);
 }
@@ -323,6 +340,7 @@ bool decode_summary(std::span<const std::byte> bytes, Outcome& outcome, ResultsL
     if (layout >= ResultsLayout::Third) outcome.exercise = get_exercise(in);
     if (layout >= ResultsLayout::Fifth) outcome.figures = get_figures(in, outcome.seed, layout);
     if (layout >= ResultsLayout::Sixth) get_effects(in, outcome);
+    if (layout >= ResultsLayout::Ninth) outcome.breaks = get_breaks(in);
     while (!in.done() && !in.failed()) outcome.measured.push_back(in.i64());
     return in.done();
 }

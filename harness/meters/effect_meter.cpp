@@ -215,6 +215,7 @@ void EffectMeter::on_rare_event(const world::Stamp& stamp, const events::Event& 
 }
 
 void EffectMeter::on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) {
+    breaks_.on(stamp, event);
     if (const auto* started = std::get_if<sim::FaultStarted>(&event))
         fired_.at(started->fault) = true;
     else if (const auto* missed = std::get_if<sim::FaultMissed>(&event))
@@ -251,6 +252,7 @@ void EffectMeter::count_partitions_once(std::vector<FaultCount>& counts) const {
 void EffectMeter::report(const scenario::Scenario& scenario, Outcome& outcome) const {
     outcome.effects += effects_;
     outcome.takeovers = takeovers_;
+    outcome.breaks = breaks_.breaks();
     count_partitions_once(outcome.faults);
     if (run_reached(outcome, Mark::GrantAtRisk)) outcome.effects.add(Effect::RunsWithGrantAtRisk);
     outcome.effects.add(Effect::LateWritesRefused, late_writes());

@@ -2,6 +2,7 @@
 
 #include "core/base/flat_map.hpp"
 #include "harness/effects.hpp"
+#include "harness/meters/break_meter.hpp"
 #include "harness/meters/leader_changes.hpp"
 #include "scenarios/format/resolve.hpp"
 #include "scenarios/world/recorder.hpp"
@@ -71,6 +72,7 @@ private:
     void count_partitions_once(std::vector<FaultCount>& counts) const;
 
     const scenario::Resolved& settings_;
+    BreakMeter breaks_{settings_};
     const bool has_locks_;  ///< false for the service `none`, which lets everybody in
     FlatMap<std::pair<LockId, SessionId>, Acquire> acquires_;  ///< the open ones of living workers
     FlatMap<LockId, Hold> holds_;

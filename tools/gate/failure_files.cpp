@@ -4,6 +4,7 @@
 #include "core/base/format.hpp"
 #include "harness/explore/determinism.hpp"
 #include "harness/explore/explore.hpp"
+#include "harness/explore/failing_control.hpp"
 #include "harness/explore/isolated.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "harness/services.hpp"
@@ -186,7 +187,9 @@ void write_failure(const scenario::Scenario& scenario, const std::string& name,
     // budget.
     shrinking.budget = options.shrink ? options.shrink_for : std::chrono::milliseconds(1);
     shrinking.stop = options.stop;
-    const FailureToTell original{&scenario, {name, {}}, failure.seed, failure.why};
+    const auto control = failing_control(scenario, failure.seed);
+    const FailureToTell original{
+        control ? &control->scenario : &scenario, {name, {}}, failure.seed, failure.why};
     auto told = shrink_and_explain(original, shrinking);
     told.facts.scenario = name;
     told.facts.fingerprint.clear();  // the gate prints the fingerprint separately
@@ -195,6 +198,7 @@ void write_failure(const scenario::Scenario& scenario, const std::string& name,
         told.facts.story_of =
             fmt::format("of the repro, which is not shrunk (seed {})", told.repro.seed);
     }
+    if (control) told.facts.control = control_text(*control);
     if (!failure.again.empty()) told.facts.again = failure.again;
     const auto kept =
         keep_repro(told.repro, options.directory, repro_name(name, failure.why, failure.seed));

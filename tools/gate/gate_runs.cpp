@@ -2,6 +2,7 @@
 
 #include "core/base/hash.hpp"
 #include "harness/built_in.hpp"
+#include "harness/control_run.hpp"
 #include "harness/explore/determinism.hpp"
 #include "harness/own_worker.hpp"
 #include "harness/services.hpp"
@@ -55,7 +56,7 @@ bool is_own(const std::string& service) {
 /// Puts the microseconds of processor time that the run took into Outcome::measured.
 Outcome timed_run(const scenario::Scenario& scenario, std::uint64_t seed) {
     const std::clock_t before = std::clock();
-    Outcome outcome = run(scenario, seed);
+    Outcome outcome = judged_run(scenario, seed);
     outcome.measured = {std::int64_t{std::clock() - before} * 1'000'000 / CLOCKS_PER_SEC};
     return outcome;
 }

@@ -3,6 +3,7 @@
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/catalogue.hpp"
+#include "harness/explore/failing_control.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "harness/mixed_variants.hpp"
 #include "harness/services.hpp"
@@ -131,7 +132,8 @@ private:
             [&](std::size_t, std::uint64_t place) {
                 const auto [subject, seed] = order[place];
                 VersionMeter meter(harness::resolve(result_.scenarios[subject], seed));
-                Outcome outcome = run(result_.scenarios[subject], seed, {.observer = &meter});
+                Outcome outcome =
+                    judged_run(result_.scenarios[subject], seed, {.observer = &meter});
                 outcome.measured = {meter.course()};
                 return outcome;
             },
@@ -173,7 +175,8 @@ private:
         const scenario::Scenario scenario = with_versions(result_.scenarios[subject], versions);
         std::optional<Outcome> failed;
         explore(
-            explore_plan(seed, 1), [&](std::size_t, std::uint64_t) { return run(scenario, seed); },
+            explore_plan(seed, 1),
+            [&](std::size_t, std::uint64_t) { return judged_run(scenario, seed); },
             [&](std::size_t, const Outcome& outcome) {
                 if (!fingerprints(outcome).empty()) failed = outcome;
             },

@@ -1,5 +1,6 @@
 #include "tools/repro/examine.hpp"
 
+#include "harness/control_run.hpp"
 #include "harness/verdict/failure_kinds.hpp"
 #include "tools/repro/cause_finder.hpp"
 
@@ -28,13 +29,16 @@ std::vector<Fingerprint> without_causes(const Failure& failure) {
 /// A worker returns the fingerprints as text in the outcome's `end_detail`.
 std::string found_in(const FailedRun& run) {
     const std::uint64_t seed = run.failure->seed;
-    auto found = all_fingerprints(harness::run(*run.scenario, seed));
+    const auto run_seed = [seed](const scenario::Scenario& one) { return harness::run(one, seed); };
+    const Outcome own = run_seed(*run.scenario);
+    const auto control = failing_control_of(*run.scenario, own, run_seed);
+    auto found = all_fingerprints(control ? control->outcome : own);
     const auto& violated = run.failure->violated;
     std::erase_if(found, [&](const Fingerprint& why) {  // expected violations
         return std::none_of(violated.begin(), violated.end(),
                             [&](const auto& report) { return why.property == report.id; });
     });
-    add_causes(found, *run.scenario, seed);
+    add_causes(found, control ? control->scenario : *run.scenario, seed);
     std::string text;
     for (const Fingerprint& why : found) text += to_string(why) + "\n";
     return text;

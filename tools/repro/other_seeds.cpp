@@ -154,6 +154,8 @@ void adopt_result(Replay& result, Replay tried) {
     result.found = std::move(tried.found);
     result.missed = std::move(tried.missed);
     result.doubtful = std::move(tried.doubtful);
+    result.retimed = std::move(tried.retimed);
+    result.left_out = std::move(tried.left_out);
 }
 
 }  // namespace
@@ -179,7 +181,7 @@ Replay replay_any_seed(const Repro& repro, const RunOptions& options) {
         if (tried.result == Replay::Result::Held) ++result.others_held;
         if (!says_more(tried.result, result.result, result.others_held)) continue;
         adopt_result(result, neighbours.in_full(*other, tried));
-        result.retimed = retimed ? std::optional(other->scenario) : std::nullopt;
+        if (retimed && !result.retimed) result.retimed = other->scenario;
         if (result.result == Replay::Result::FailsAgain) break;
     }
     return result;

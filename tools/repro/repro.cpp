@@ -3,6 +3,7 @@
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/catalogue.hpp"
+#include "harness/control_run.hpp"
 #include "harness/explore/crash_log.hpp"
 #include "harness/explore/explore_store.hpp"
 #include "harness/explore/isolated.hpp"
@@ -341,6 +342,29 @@ std::vector<Fingerprint> failures_in_replay(const Repro& repro, const Outcome& o
     return all;
 }
 
+namespace {
+
+/// If the run is excused, but fails without the cause of its excuse, that becomes its result.
+bool adopt_failing_control(const Repro& repro, const RunOptions& options, Replay& own) {
+    const auto control = control_of(repro.scenario, own.outcome, [&](const Scenario& scenario) {
+        return run(scenario, repro.seed, {.stop = options.stop});
+    });
+    if (!control) return false;
+    Repro without = repro;
+    without.scenario = control->scenario;
+    Replay tried = replay(without, options);
+    if (tried.outcome.end == End::OutOfTime) own.outcome.end = End::OutOfTime;
+    if (status_of(tried.result) != Status::Failed) return false;
+    own.result = tried.result;
+    own.outcome = std::move(tried.outcome);
+    own.found = std::move(tried.found);
+    own.retimed = control->scenario;
+    own.left_out = control->left_out;
+    return true;
+}
+
+}  // namespace
+
 Replay replay(const Repro& repro, const RunOptions& options) {
     Replay replay;
     replay.outcome = harness::run(repro.scenario, repro.seed, options);
@@ -374,6 +398,7 @@ Replay replay(const Repro& repro, const RunOptions& options) {
         replay.result = Replay::Result::FailsOtherwise;
         return replay;
     }
+    if (adopt_failing_control(repro, options, replay)) return replay;
     if (!replay.doubtful.empty()) {
         replay.result = Replay::Result::InDoubt;
         return replay;

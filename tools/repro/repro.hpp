@@ -98,9 +98,10 @@ struct Replay {
     std::uint64_t others_held = 0;  ///< those of them in which all faults hit and nothing failed
     /// How many runs it has tried with the faults, operations or moves at slightly other times.
     std::uint64_t other_timings = 0;
-    /// The scenario of `outcome`, if the result comes from such a run.
+    /// The scenario of `outcome`, if the result comes from such a run, or from a control run.
     std::optional<scenario::Scenario> retimed = std::nullopt;
     std::vector<Fingerprint> doubtful = {};  ///< see doubtful_fingerprints()
+    std::vector<std::string> left_out = {};  ///< the faults that a control run lacks
 };
 Status status_of(Replay::Result result);
 Verdict verdict_of(const Replay& replay);

@@ -1,6 +1,7 @@
 #include "harness/explore/explore.hpp"
 
 #include "core/base/format.hpp"
+#include "harness/control_run.hpp"
 #include "harness/explore/explore_store.hpp"
 #include "harness/own_worker.hpp"
 #include "harness/report/batch.hpp"
@@ -169,7 +170,7 @@ ExitCode explore(const ExploreArguments& arguments) {
         plan,
         [&](std::size_t subject, std::uint64_t seed) {
             crash_or_hang_for_test(scenarios[subject].name, seed);
-            return harness::run(scenarios[subject], seed);
+            return harness::judged_run(scenarios[subject], seed);
         },
         [&](std::size_t subject, const harness::Outcome& outcome) {
             const auto before = batch.tallies[subject].failed();

@@ -1,6 +1,7 @@
 #include "tools/gate/command/explore_failures.hpp"
 
 #include "core/base/format.hpp"
+#include "harness/explore/failing_control.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "harness/report/kind_list.hpp"
 #include "harness/services.hpp"
@@ -182,10 +183,16 @@ std::string tell(const ExploreArguments& arguments, const harness::Batch& batch,
     const Tally& tally = batch.tallies[kind.subject];
     const bool all_examined =
         kind.failed > 0 && (!kind.why.property || tally.failed() <= examined_of_each(batch));
-    const harness::FailureToTell failure{&scenario, batch.repeats[kind.subject],     kind.seed,
-                                         kind.why,  all_examined ? tally.runs() : 0, kind.failed};
+    const auto control = harness::failing_control(scenario, kind.seed);
+    const harness::FailureToTell failure{control ? &control->scenario : &scenario,
+                                         batch.repeats[kind.subject],
+                                         kind.seed,
+                                         kind.why,
+                                         all_examined ? tally.runs() : 0,
+                                         kind.failed};
     auto told = harness::shrink_and_explain(failure, options);
     progress.finish();
+    if (control) told.facts.control = control_text(*control);
     if (!arguments.no_out) {
         const auto path =
             harness::keep_repro(told.repro, folder_of(arguments),

@@ -3,6 +3,7 @@
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "harness/catalogue.hpp"
+#include "harness/explore/failing_control.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "harness/own_worker.hpp"
 #include "harness/report/review.hpp"
@@ -308,7 +309,9 @@ void ask_baseline(const GateArguments& arguments, const harness::GatePlan& plan,
                                 "no time was left; increase --budget"};
             continue;
         }
-        const auto& scenario = plan.scenarios[failure.subject];
+        const auto control =
+            harness::failing_control(plan.scenarios[failure.subject], failure.seed);
+        const auto& scenario = control ? control->scenario : plan.scenarios[failure.subject];
         harness::BaselineQuestion question;
         question.program = arguments.baseline;
         question.name = plan.repeats[failure.subject].scenario;
@@ -318,6 +321,7 @@ void ask_baseline(const GateArguments& arguments, const harness::GatePlan& plan,
         question.also = failure.also;
         question.patience = within_budget(question.patience, plan, begin);
         say("running the baseline with", question.name, failure);
+        if (control) question.name.clear();  // its own scenario of that name has the excuse
         failure.baseline = harness::ask_baseline(question);
     }
 }

@@ -1,5 +1,6 @@
 #include "tools/lease/scenario/scenario_sweep.hpp"
 
+#include "harness/control_run.hpp"
 #include "harness/effects.hpp"
 #include "harness/report/batch.hpp"
 #include "harness/verdict/exercise.hpp"
@@ -98,7 +99,7 @@ Result<ScenarioSweep> sweep_scenario(
     sweep.exploration = harness::explore(
         plan,
         [&](std::size_t subject, std::uint64_t seed) {
-            return harness::run(run_of(scenario, row_of(subject), seed), seed);
+            return harness::judged_run(run_of(scenario, row_of(subject), seed), seed);
         },
         [&](std::size_t subject, const harness::Outcome& outcome) {
             count_run(row_of(subject), outcome);

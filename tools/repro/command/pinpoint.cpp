@@ -1,6 +1,7 @@
 #include "tools/repro/pinpoint.hpp"
 
 #include "core/base/format.hpp"
+#include "harness/explore/failing_control.hpp"
 #include "harness/explore/isolated.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "harness/services.hpp"
@@ -71,7 +72,7 @@ ExitCode pinpoint(const PinpointArguments& arguments) {
     const auto loaded =
         load_scenario(arguments.scenario, {names, arguments.sets, {}, arguments.sets_from});
     if (!loaded) return bad_input(loaded.error());
-    const scenario::Scenario& scenario = loaded.value();
+    scenario::Scenario scenario = loaded.value();
     const auto property = property_for(arguments, scenario);
     if (!property) return bad_input(property.error());
     const std::uint64_t seed = seed_for(scenario, arguments.seed.value_or(1), arguments.seed_given);
@@ -80,6 +81,8 @@ ExitCode pinpoint(const PinpointArguments& arguments) {
     if (const auto error = html.check()) return bad_input(*error);
     warn_of_unused({&scenario, 1}, arguments.sets, html.is_standard_output() ? stderr : stdout);
     const harness::StopSignals signals;
+    if (auto control = harness::failing_control(scenario, seed))
+        scenario = std::move(control->scenario);
     harness::RunOptions options;
     options.keep_log = true;
     options.keep_messages = true;

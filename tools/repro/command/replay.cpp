@@ -1,6 +1,7 @@
 #include "core/base/format.hpp"
 #include "harness/built_in.hpp"
 #include "harness/explore/crash_log.hpp"
+#include "harness/explore/failing_control.hpp"
 #include "harness/explore/isolated.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "harness/report/export_json.hpp"
@@ -332,7 +333,8 @@ ExitCode replay(const ReplayArguments& arguments) {
     if (replay.outcome.end == harness::End::OutOfTime || own.outcome.end == harness::End::OutOfTime)
         return ExitCode::Undecided;
     if (events) {
-        harness::event_lines(own.outcome, harness::resolve(repro.scenario, repro.seed).plan,
+        harness::event_lines(own.outcome,
+                             harness::resolve(scenario_of(repro, own), repro.seed).plan,
                              [&](std::string_view line) {
                                  events.write(line);
                                  events.write("\n");
@@ -344,6 +346,8 @@ ExitCode replay(const ReplayArguments& arguments) {
     if (replay.outcome.end == harness::End::Crashed)
         print_story(scenario_of(repro, replay), replay.outcome, paint);
     print_result(repro, replay, paint, arguments.verbose);
+    if (!replay.left_out.empty())
+        fmt::print("  {}\n", harness::control_text({{}, {}, replay.left_out}));
     harness::Verdict verdict = verdict_of(replay);
     if (!arguments.sets.empty()) verdict.add(print_repair(arguments, repro, replay), "the repair");
     print_seeds(repro, replay, !arguments.sets.empty());

@@ -6,6 +6,7 @@
 #include "harness/debugger.hpp"
 #include "harness/explore/determinism.hpp"
 #include "harness/explore/explore_store.hpp"
+#include "harness/explore/failing_control.hpp"
 #include "harness/explore/isolated.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "harness/explore/supervisor.hpp"
@@ -322,8 +323,11 @@ ExitCode run(const RunArguments& given) {
     const Selection selection{names, arguments.sets, {}, arguments.sets_from};
     const auto loaded = load_scenario(arguments.scenario, selection);
     if (!loaded) return bad_input(loaded.error());
-    const scenario::Scenario& scenario = loaded.value();
-    arguments.seed = seed_for(scenario, given.seed, given.seed_given);
+    arguments.seed = seed_for(loaded.value(), given.seed, given.seed_given);
+    const auto stop = stop_when(arguments.budget);
+    if (!stop) return bad_input(stop.error());
+    const auto control = harness::failing_control(loaded.value(), arguments.seed, stop.value());
+    const scenario::Scenario& scenario = control ? control->scenario : loaded.value();
     const auto demanded = harness::demands_of(scenario, arguments.seed);
     if (!demanded) return bad_input(demanded.error());
     const harness::Demands& demands = demanded.value();
@@ -340,8 +344,6 @@ ExitCode run(const RunArguments& given) {
             return bad_input({"--break: " + *wrong, {}});
     harness::RunOptions options;
     const harness::StopSignals signals;
-    const auto stop = stop_when(arguments.budget);
-    if (!stop) return bad_input(stop.error());
     options.stop = stop.value();
     const auto until = until_of(arguments.until);
     if (!until) return bad_input(until.error());
@@ -356,11 +358,14 @@ ExitCode run(const RunArguments& given) {
     const bool is_claim = !contrasts.value().empty();
     if (is_claim && how.width == 0) how.width = claim_columns;
 
-    warn_of_unused({&scenario, 1}, arguments.sets, quiet ? stderr : stdout);
+    warn_of_unused({&loaded.value(), 1}, arguments.sets, quiet ? stderr : stdout);
     if (!quiet)
         fmt::print("{}  seed {}{}\n{}", paint(Tone::Strong, scenario.name), arguments.seed,
                    arguments.verbose ? fmt::format(", plan epoch {}", scenario::plan_epoch) : "",
                    paint(Tone::Faint, first_paragraph(scenario.story, is_claim ? how.width : 0)));
+    if (control)
+        fmt::print(quiet ? stderr : stdout, "  note       {}\n",
+                   harness::wrapped(control_text(*control), 13, how.width));
     options.keep_log = true;
     options.keep_messages = arguments.verbose || exports[Export::Html] || exports[Export::Perfetto];
     options.checkpoints = true;
@@ -444,7 +449,7 @@ ExitCode run(const RunArguments& given) {
             last_steps_text(outcome, resolved, crash ? crash->callers : std::vector<std::string>(),
                             paint);
         const std::string warnings =
-            reviewed(scenario, repeat, demands, how, options.stop, outcome);
+            control ? "" : reviewed(scenario, repeat, demands, how, options.stop, outcome);
         // The explanation is a better short story.
         const std::string& events = told.value().story;
         fmt::print(

@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "harness/explore/crash_log.hpp"
+#include "harness/explore/failing_control.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "harness/services.hpp"
 #include "scenarios/format/fault_file.hpp"
@@ -69,8 +70,7 @@ ExitCode shrink(const ShrinkArguments& arguments) {
     const auto loaded = load_scenario(
         arguments.scenario, {{arguments.scenario}, arguments.sets, {}, arguments.sets_from});
     if (!loaded) return bad_input(loaded.error());
-    const scenario::Scenario& scenario = loaded.value();
-    const std::uint64_t seed = seed_for(scenario, arguments.seed, arguments.seed_given);
+    const std::uint64_t seed = seed_for(loaded.value(), arguments.seed, arguments.seed_given);
     const auto property = property_of(arguments.property);
     if (!property) return bad_input(property.error());
     const auto span = time_for(arguments);
@@ -81,7 +81,7 @@ ExitCode shrink(const ShrinkArguments& arguments) {
     auto [directory, name] = place_of(arguments);
     if (const auto error = harness::check_repro_place(directory, name)) return bad_input(*error);
 
-    warn_of_unused({&scenario, 1}, arguments.sets);
+    warn_of_unused({&loaded.value(), 1}, arguments.sets);
     const harness::StopSignals signals;
     harness::RunOptions bare;
     const auto hangs_at = std::chrono::steady_clock::now() + span.value() + first_run_grace;
@@ -89,6 +89,8 @@ ExitCode shrink(const ShrinkArguments& arguments) {
         return harness::StopSignals::caught() ||
                (span.value().count() > 0 && std::chrono::steady_clock::now() > hangs_at);
     };
+    const auto control = harness::failing_control(loaded.value(), seed, bare.stop);
+    const scenario::Scenario& scenario = control ? control->scenario : loaded.value();
     const harness::Outcome outcome = harness::run_with_last_results(scenario, seed, bare);
     if (outcome.end == harness::End::OutOfTime) {
         if (!harness::StopSignals::caught())
@@ -128,6 +130,7 @@ ExitCode shrink(const ShrinkArguments& arguments) {
         *why};
     auto told = harness::shrink_and_explain(failure, options);
     progress.finish();
+    if (control) told.facts.control = control_text(*control);
     if (name.empty()) name = harness::repro_name(scenario.name, *why, seed);
     const auto path = harness::keep_repro(told.repro, directory, name);
     if (path)

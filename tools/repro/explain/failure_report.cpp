@@ -147,7 +147,8 @@ std::string failure_report(const FailureFacts& facts, const Paint& paint, std::s
         headline += fmt::format("  {} of {} run{}", grouped(facts.failed), grouped(facts.runs),
                                 facts.runs == 1 ? "" : "s");
     if (!facts.note.empty()) headline += fmt::format("  ({})", printable(facts.note));
-    std::string out = headline + "\n" + labelled("story", facts.story_of, paint, width);
+    std::string out = headline + "\n" + labelled("note", facts.control, paint, width) +
+                      labelled("story", facts.story_of, paint, width);
     if (facts.ended.empty())
         out += explanation_text(facts.explanation, facts.process_names, paint, width);
     else if (!facts.before_end.story.empty())

@@ -2,8 +2,10 @@
 #include "core/base/format.hpp"
 #include "harness/built_in.hpp"
 #include "harness/catalogue.hpp"
+#include "harness/control_run.hpp"
 #include "harness/debugger.hpp"
 #include "harness/effects.hpp"
+#include "harness/explore/failing_control.hpp"
 #include "harness/judge.hpp"
 #include "harness/services.hpp"
 #include "harness/verdict/promises.hpp"
@@ -155,7 +157,7 @@ void Exploration::run_next() {
     const std::uint64_t seed = first_seed_ + runs_++;
     job_->evidence = {};
     job_->story_of_assertion.clear();
-    const harness::Outcome outcome = harness::run(scenario_, seed);
+    const harness::Outcome outcome = harness::judged_run(scenario_, seed);
     count(outcome);
     const std::size_t known = failures_.size();
     for (const harness::Fingerprint& why : harness::fingerprints(outcome)) {
@@ -210,7 +212,7 @@ void Exploration::count(const harness::Outcome& outcome) {
 }
 
 void Exploration::require_repeat(std::uint64_t seed, std::uint64_t digest) {
-    if (invalid_.empty() && harness::run(scenario_, seed).digest != digest)
+    if (invalid_.empty() && harness::judged_run(scenario_, seed).digest != digest)
         invalid_ = fmt::format("seed {} {}", seed, why_no_repeat());
 }
 
@@ -336,7 +338,14 @@ std::string Exploration::lack_of_time(const Failure& failure) const {
 }
 
 std::string Exploration::tell(const Failure& failure) const {
-    const harness::FailureToTell asked{&scenario_, {}, failure.seed, failure.why};
+    const auto run_seed = [&](const scenario::Scenario& one) {
+        return harness::run(one, failure.seed);
+    };
+    const auto control = harness::may_need_control(scenario_, failure.seed)
+                             ? harness::failing_control_of(scenario_, run_seed(scenario_), run_seed)
+                             : std::nullopt;
+    const harness::FailureToTell asked{
+        control ? &control->scenario : &scenario_, {}, failure.seed, failure.why};
     harness::ShrunkFailure told;
     if (shrinks_) {
         harness::ShrinkOptions options;
@@ -344,11 +353,12 @@ std::string Exploration::tell(const Failure& failure) const {
         options.most_tries = most_shrinking_tries;
         told = harness::shrink_and_explain(asked, options);
     } else {
-        told.shrunk.scenario = scenario_;
+        told.shrunk.scenario = *asked.scenario;
         told.shrunk.seed = told.facts.seed = failure.seed;
         told.facts.scenario = scenario_.name;
         harness::tell_without_repro(asked, told);
     }
+    if (control) told.facts.control = control_text(*control);
     // The line below shows this very story again.
     told.facts.again = told.facts.story_of = told.facts.never_passes = "";
     told.facts.fingerprint.clear();  // only known.toml needs it; C++ tests have no such file

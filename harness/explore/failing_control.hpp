@@ -1,0 +1,21 @@
+#pragma once
+
+#include "harness/control_run.hpp"
+#include "harness/explore/stop_signals.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+
+namespace lockstep::harness {
+
+/// Returns the control that judged_run() takes in place of the seed's own run. Whoever explains or
+/// shrinks the seed's failure must use its scenario. All runs happen in child processes.
+std::optional<ControlRun> failing_control(const scenario::Scenario& scenario, std::uint64_t seed,
+                                          const std::function<bool()>& stop = StopSignals::caught);
+
+/// Says why a report is about the control, and what that lacks.
+std::string control_text(const ControlRun& control);
+
+}  // namespace lockstep::harness
