@@ -9,6 +9,7 @@
 #include "harness/meters/effect_meter.hpp"
 #include "harness/meters/exercise_meter.hpp"
 #include "harness/meters/figure_meter.hpp"
+#include "harness/meters/marks.hpp"
 #include "harness/meters/wait_meter.hpp"
 #include "harness/run_witness.hpp"
 #include "harness/services.hpp"
@@ -77,6 +78,8 @@ Outcome build_and_run(const scenario::Scenario& scenario, std::uint64_t seed,
     if (simulation.is_scheduled()) return outcome;
     meter.stalls().amend(outcome.reports);
     if (outcome.end == End::Finished) outcome.exercise = meter.exercise();
+    if (outcome.exercise.no_work)
+        outcome.marks.at(static_cast<std::size_t>(Mark::NoWorkDone)).reached = 1;
     if (draws_hasty_workers(scenario, settings)) outcome.exercise.idle = {};
     if (outcome.end != End::Crashed) {
         outcome.figures = figures->finish();

@@ -129,6 +129,8 @@ struct Fault {
     std::string message;
     Duration period;          ///< ClockStrobe, CrashLoop: time between jumps or crashes
     std::uint32_t count = 1;  ///< CrashAtSync: number of the sync
+    /// The scenario accepts that it never fires, or changes nothing. No run reads this.
+    bool may_be_harmless = false;
 
     /// Returns one line for people, such as `pause of worker-a for 15s`. Do not reword these texts:
     /// FaultInjector derives random numbers from them, so runs would change.

@@ -1,10 +1,12 @@
 #include "harness/explore/idle_faults.hpp"
 
+#include "core/base/codec.hpp"
 #include "core/base/hash.hpp"
 #include "harness/explore/isolated.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "harness/services.hpp"
 #include "scenarios/world/recorder.hpp"
+#include "sim/fault_traits.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -17,6 +19,13 @@ namespace {
 /// Limits the simulation steps spent on repeating one scenario's runs to find faults without
 /// effect. compare_sample() adds the steps of four average runs to this limit.
 constexpr std::uint64_t steps_to_compare = 5'000'000;
+/// Before a listed fault makes a verdict inconclusive, it gets so many further seeds, or fewer if
+/// they take more than `steps_of_further_seeds`. It gets at least `enough_to_see`.
+constexpr std::uint64_t most_further_seeds = 1'000;
+constexpr std::uint64_t steps_of_further_seeds = 50'000'000;
+constexpr std::uint64_t first_further_seed = 1'000'001;
+/// A fault that has fired in so many runs without an effect needs no further ones.
+constexpr std::uint64_t enough_comparisons = 100;
 /// Wall-clock timeout for repeating runs without a fault. The tested code might hang in such a run.
 constexpr std::chrono::minutes longest_comparison(5);
 
@@ -67,12 +76,27 @@ private:
 struct Suspect {
     IdleFault fault;  ///< here, `fired` is summed over the compared runs, not over all runs
     bool is_cleared = false;
+    bool only_has_to_fire = false;
+
+    bool wants_seeds() const {
+        return fault.is_demanded && !is_cleared && fault.compared_runs < enough_comparisons;
+    }
 };
 
-std::vector<Suspect> suspects_of(const scenario::Scenario& scenario, const Tally& tally) {
+std::vector<Suspect> suspects_of(const scenario::Scenario& scenario, const Tally& tally,
+                                 bool demands_effects) {
     std::vector<Suspect> all;
-    for (std::size_t i = 0; i < tally.written_faults().size(); ++i)
-        if (tally.written_faults()[i].started > 0) all.push_back({{scenario.faults.at(i).kind, i}});
+    for (std::size_t i = 0; i < tally.written_faults().size(); ++i) {
+        const sim::Fault& fault = scenario.faults.at(i);
+        const bool has_fired = tally.written_faults()[i].started > 0;
+        // Correct code times nothing by its wall clock.
+        const bool is_exempt = sim::effect_of(fault.kind) == sim::FaultEffect::WallClock;
+        const bool is_demanded =
+            demands_effects && !fault.may_be_harmless && !(is_exempt && has_fired);
+        if (has_fired || is_demanded)
+            all.push_back({.fault = {.kind = fault.kind, .listed = i, .is_demanded = is_demanded},
+                           .only_has_to_fire = is_exempt && is_demanded});
+    }
     if (!scenario.swarm) return all;
     for (const sim::FaultKind kind : scenario.swarm->kinds)
         if (std::ranges::count(scenario.faults, kind, &sim::Fault::kind) == 0)
@@ -114,7 +138,8 @@ public:
             }
             if (!is_left_out[i]) pinned_.faults.push_back(settings_.plan[i]);
         }
-        if (!has_fired) return 0;
+        suspect.is_cleared = has_fired && suspect.only_has_to_fire;
+        if (!has_fired || suspect.is_cleared) return 0;
         EventTrail trail(&trail_);
         const Outcome control =
             run(pinned_, settings_.seed,
@@ -150,27 +175,62 @@ private:
     std::uint64_t resets_;  ///< in a run without the faults in `is_left_out_`
 };
 
-/// Repeats some runs without each suspect fault. Returns two numbers for each fault:
-/// 1. The number of runs compared, or zero if removing the fault changed a run.
-/// 2. How often the fault fired in the compared runs.
-std::vector<std::int64_t> compare_sample(const scenario::Scenario& scenario, const Tally& tally,
-                                         std::vector<Suspect> suspects) {
+/// Repeats some runs of the tally without each suspect.
+void compare_sample(const scenario::Scenario& scenario, const Tally& tally,
+                    std::vector<Suspect>& suspects) {
     const std::uint64_t allowed = steps_to_compare + tally.steps() / tally.runs() * 4;
     std::uint64_t steps = 0;
+    const auto is_open = [&](const Suspect& suspect) {
+        if (suspect.fault.listed && tally.written_faults()[*suspect.fault.listed].started == 0)
+            return false;
+        return !suspect.is_cleared &&
+               (steps <= allowed ||
+                (suspect.fault.is_demanded && suspect.fault.compared_runs < enough_to_see));
+    };
     for (const auto& [seed, digest] : tally.sample()) {
-        if (steps > allowed || std::ranges::all_of(suspects, &Suspect::is_cleared)) break;
+        if (std::ranges::none_of(suspects, is_open)) break;
         SeedComparison comparison(scenario, seed);
         steps += comparison.original().steps;
         if (comparison.original().digest != digest) continue;
         for (Suspect& suspect : suspects)
-            if (!suspect.is_cleared && steps <= allowed) steps += comparison.compare(suspect);
+            if (is_open(suspect)) steps += comparison.compare(suspect);
     }
-    std::vector<std::int64_t> numbers;
-    for (const auto& [fault, is_cleared] : suspects) {
-        numbers.push_back(is_cleared ? 0 : static_cast<std::int64_t>(fault.compared_runs));
-        numbers.push_back(static_cast<std::int64_t>(fault.fired));
+}
+
+void try_further_seeds(const scenario::Scenario& scenario, std::vector<Suspect>& suspects,
+                       IdleFaults& found) {
+    std::uint64_t steps = 0;
+    while (std::ranges::any_of(suspects, &Suspect::wants_seeds) &&
+           found.further_seeds < most_further_seeds &&
+           (steps <= steps_of_further_seeds || found.further_seeds < enough_to_see)) {
+        const std::uint64_t seed = first_further_seed + found.further_seeds++;
+        SeedComparison comparison(scenario, seed);
+        steps += comparison.original().steps;
+        bool is_telling = false;
+        for (Suspect& suspect : suspects) {
+            if (!suspect.wants_seeds()) continue;
+            steps += comparison.compare(suspect);
+            is_telling = is_telling || suspect.is_cleared;
+        }
+        if (is_telling) found.telling_seeds.push_back(seed);
     }
-    return numbers;
+}
+
+/// Runs in the child, and returns what `read_findings` reads.
+std::string search(const scenario::Scenario& scenario, const Tally& tally,
+                   std::vector<Suspect> suspects) {
+    IdleFaults found;
+    compare_sample(scenario, tally, suspects);
+    try_further_seeds(scenario, suspects, found);
+    Writer out;
+    for (const Suspect& suspect : suspects) {
+        out.boolean(suspect.is_cleared);
+        out.varint(suspect.fault.compared_runs);
+        out.varint(suspect.fault.fired);
+    }
+    out.varint(found.further_seeds);
+    for (const std::uint64_t seed : found.telling_seeds) out.varint(seed);
+    return {reinterpret_cast<const char*>(out.bytes().data()), out.size()};
 }
 
 /// Estimates how often the fault fired in all runs together. The result can exceed the number of
@@ -180,35 +240,40 @@ std::uint64_t fired_in_all_runs(const IdleFault& fault, const Tally& tally) {
     return fault.fired * tally.written_faults()[*fault.listed].started / fault.compared_runs;
 }
 
+IdleFaults read_findings(const std::string& bytes, const std::vector<Suspect>& suspects,
+                         const Tally& tally) {
+    IdleFaults found;
+    Reader in(std::as_bytes(std::span(bytes)));
+    for (const Suspect& suspect : suspects) {
+        IdleFault fault = suspect.fault;
+        const bool is_cleared = in.boolean();
+        fault.compared_runs = in.varint();
+        fault.fired = in.varint();
+        const bool never_fired =
+            fault.is_demanded && tally.written_faults()[*fault.listed].started == 0;
+        if (is_cleared || (fault.compared_runs == 0 && !never_fired)) continue;
+        if (fault.compared_runs > 0) fault.fired = fired_in_all_runs(fault, tally);
+        found.faults.push_back(fault);
+    }
+    found.further_seeds = in.varint();
+    while (in.left() > 0 && !in.failed()) found.telling_seeds.push_back(in.varint());
+    return found;
+}
+
 }  // namespace
 
-std::optional<std::vector<IdleFault>> idle_faults(const scenario::Scenario& scenario,
-                                                  const Tally& tally,
-                                                  const std::function<bool()>& out_of_time) {
-    std::vector<IdleFault> idle;
-    const std::vector<Suspect> suspects = suspects_of(scenario, tally);
-    if (suspects.empty() || tally.sample().empty() || StopSignals::caught()) return idle;
-    if (out_of_time()) return std::nullopt;
-    IsolatedJobs child([&](std::size_t) {
-        Outcome answer;
-        answer.measured = compare_sample(scenario, tally, suspects);
-        return answer;
-    });
+std::optional<IdleFaults> idle_faults(const scenario::Scenario& scenario, const Tally& tally,
+                                      bool demands_effects,
+                                      const std::function<bool()>& out_of_time) {
+    const std::vector<Suspect> suspects = suspects_of(scenario, tally, demands_effects);
+    if (suspects.empty()) return IdleFaults();
     const auto end = std::chrono::steady_clock::now() + longest_comparison;
-    const Outcome answer = child.run(0, [&] {
+    const auto stop = [&] {
         return StopSignals::caught() || out_of_time() || std::chrono::steady_clock::now() > end;
-    });
-    if (answer.end == End::OutOfTime && !StopSignals::caught() && out_of_time())
-        return std::nullopt;
-    for (std::size_t i = 0; i < answer.measured.size() / 2; ++i) {
-        IdleFault fault = suspects.at(i).fault;
-        fault.compared_runs = static_cast<std::uint64_t>(answer.measured[2 * i]);
-        fault.fired = static_cast<std::uint64_t>(answer.measured[2 * i + 1]);
-        if (fault.compared_runs == 0) continue;
-        fault.fired = fired_in_all_runs(fault, tally);
-        idle.push_back(fault);
-    }
-    return idle;
+    };
+    if (stop()) return std::nullopt;
+    const auto bytes = text_from_child([&] { return search(scenario, tally, suspects); }, stop);
+    return bytes ? std::optional(read_findings(*bytes, suspects, tally)) : std::nullopt;
 }
 
 }  // namespace lockstep::harness

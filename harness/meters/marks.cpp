@@ -140,6 +140,8 @@ constexpr std::array<Text, mark_count> texts{{
     {"grant-at-risk",
      "the service still had a grant after a change of the leader, or a restart of the server that "
      "had made it"},
+    {"clock-stopped", "the clock of a paused process stood still"},
+    {"no-work-done", "the run ended, and no worker had finished its work"},
 }};
 
 }  // namespace
@@ -532,6 +534,7 @@ void Marks::on(const world::Stamp&, const sim::LinkWasReset&) {
 
 void Marks::on(const world::Stamp&, const sim::AssumptionBroken& e) {
     if (e.assumption == sim::Assumption::ClockRate) hit(Mark::ClockRateBroken);
+    if (e.assumption == sim::Assumption::ClockRuns) hit(Mark::ClockStopped);
     if (e.assumption == sim::Assumption::DiskHonest) hit(Mark::DiskDishonest);
 }
 

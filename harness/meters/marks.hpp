@@ -118,8 +118,10 @@ enum class Mark : std::uint8_t {
     HttpWatchWoken,
     HealthyHolderLost,
     GrantAtRisk,
+    ClockStopped,
+    NoWorkDone,
 };
-inline constexpr std::size_t mark_count = static_cast<std::size_t>(Mark::GrantAtRisk) + 1;
+inline constexpr std::size_t mark_count = static_cast<std::size_t>(Mark::NoWorkDone) + 1;
 
 /// Returns the mark's name in scenarios and output (`stale-write-refused`), and a one-line
 /// explanation.

@@ -340,6 +340,10 @@ std::string batch_text(const Batch& batch, const Printing& how, const std::strin
                "\n";
     const Verdict verdict = verdict_of(batch);
     const std::vector<std::string> doubts = verdict.texts(Status::Inconclusive);
+    for (const Tally& tally : batch.tallies)
+        for (const std::string& text : tally.review().verdict.texts(Status::Undecided))
+            out += how.paint(Tone::Warn, fmt::format("UNDECIDED  {}: {}", tally.scenario(), text)) +
+                   "\n";
     const std::size_t shown =
         how.verbose ? doubts.size() : std::min(doubts.size(), scenarios_shown);
     for (std::size_t i = 0; i < shown; ++i)
@@ -354,7 +358,8 @@ std::string batch_text(const Batch& batch, const Printing& how, const std::strin
                    "occurred often enough in all parts together\n",
                    to_string(*batch.shard));
     if (!doubts.empty() && std::ranges::any_of(batch.tallies, [](const Tally& tally) {
-            return tally.runs() < runs_for_a_share && tally.doubtful().empty();
+            return tally.runs() < runs_for_a_share && tally.doubtful().empty() &&
+                   tally.review().verdict.has_passed();
         }))
         out += fmt::format("              so few runs may miss this by chance: try --seeds {}\n",
                            runs_for_a_share);
@@ -435,7 +440,8 @@ std::vector<std::string> batch_doubts(const Batch& batch) {
     const auto said_already = [&](const std::string& kind) {
         return std::any_of(batch.tallies.begin(), batch.tallies.end(), [&](const Tally& tally) {
             const auto fault = tally.faults().find(kind);
-            return fault != tally.faults().end() && fault->second.planned >= enough_to_see;
+            return tally.review().judged_kinds.contains(kind) ||
+                   (fault != tally.faults().end() && fault->second.planned >= enough_to_see);
         });
     };
     for (const auto& [kind, fault] : rows)

@@ -302,7 +302,7 @@ std::string batch_json(const Batch& batch, const Provenance& provenance) {
                 {"steps", sum.steps},
                 {"simulated_ns", sum.simulated.ns}}}};
     json["counts"] = Json::parse(counts_json(batch.tallies));
-    json["unfired_faults"] = unfired_warnings(batch);
+    json["unfired_faults"] = unfired_warnings(batch, true);
     json["scenario_warnings"] = review_warnings(batch);
     Json scenarios = Json::array();
     for (std::size_t i = 0; i < batch.tallies.size(); ++i)

@@ -2,9 +2,13 @@
 
 #include "core/base/format.hpp"
 #include "harness/catalogue.hpp"
+#include "harness/control_run.hpp"
 #include "harness/effects.hpp"
 #include "harness/explore/idle_faults.hpp"
+#include "harness/explore/isolated.hpp"
+#include "harness/explore/stop_signals.hpp"
 #include "harness/meters/marks.hpp"
+#include "harness/report/tested_nothing.hpp"
 #include "harness/report/unfired_faults.hpp"
 #include "harness/services.hpp"
 #include "harness/unused_settings.hpp"
@@ -67,28 +71,56 @@ std::string_view why_idle(const scenario::Scenario& scenario, const IdleFault& i
            "last longer";
 }
 
-void add_idle_faults(const scenario::Scenario& scenario, const Tally& tally,
-                     const OutOfTime& out_of_time, Review& review) {
-    const auto found = idle_faults(scenario, tally, [&] { return out_of_time && out_of_time(); });
+constexpr std::string_view or_declare =
+    ". If that is intended, give the fault may_be_harmless = true";
+
+std::string idle_text(const scenario::Scenario& scenario, const Tally& tally,
+                      const IdleFault& idle) {
+    return fmt::format(
+        "{} ({}) touched nothing, and does not count: {} the same events without it. {}",
+        idle.listed ? fmt::format("fault[{}]", *idle.listed + 1) : "swarm.kinds",
+        sim::to_string(idle.kind),
+        idle.compared_runs > 1 ? grouped(idle.compared_runs) + " runs had"
+        : tally.runs() == 1    ? "the run had"
+                               : "one run had",
+        why_idle(scenario, idle));
+}
+
+/// Returns the further seeds that must count as runs.
+std::vector<std::uint64_t> add_idle_faults(const scenario::Scenario& scenario, const Tally& tally,
+                                           bool judges, const OutOfTime& out_of_time,
+                                           Review& review) {
+    const auto found =
+        idle_faults(scenario, tally, judges, [&] { return out_of_time && out_of_time(); });
     if (!found) {
-        review.warnings.emplace_back(
-            "no time was left to check that each fault had an effect; increase --budget");
-        return;
+        const std::string text =
+            out_of_time && out_of_time()
+                ? "no time was left to check that each fault had an effect; increase --budget"
+                : "a run that checks whether each fault had an effect did not finish; try more "
+                  "seeds, which may show why";
+        if (judges && !std::ranges::all_of(scenario.faults, &sim::Fault::may_be_harmless))
+            review.verdict.add(Status::Undecided, text);
+        else if (!StopSignals::caught())
+            review.warnings.push_back(text);
+        return {};
     }
-    for (const IdleFault& idle : *found) {
+    for (const IdleFault& idle : found->faults) {
         const std::string kind(sim::to_string(idle.kind));
         if (const auto all = tally.faults().find(kind); all != tally.faults().end()) {
             std::uint64_t& count = review.without_effect[kind];
             count = std::min(count + idle.fired, all->second.started);
         }
-        review.warnings.push_back(fmt::format(
-            "{} ({}) touched nothing, and does not count: {} the same events without it. {}",
-            idle.listed ? fmt::format("fault[{}]", *idle.listed + 1) : "swarm.kinds", kind,
-            idle.compared_runs > 1 ? grouped(idle.compared_runs) + " runs had"
-            : tally.runs() == 1    ? "the run had"
-                                   : "one run had",
-            why_idle(scenario, idle)));
+        if (idle.is_demanded)
+            review.verdict.add(
+                Status::Inconclusive,
+                (idle.compared_runs == 0
+                     ? unfired_text(*idle.listed, kind, tally.runs() + found->further_seeds)
+                     : idle_text(scenario, tally, idle)) +
+                    std::string(or_declare));
+        else if (!idle.listed || !scenario.faults[*idle.listed].may_be_harmless)
+            review.warnings.push_back(idle_text(scenario, tally, idle));
     }
+    return found->telling_seeds;
 }
 
 /// Explains why no new leader can be elected while the old one is down. Returns "" if one can.
@@ -167,8 +199,7 @@ std::string mistaken_leader(const scenario::Scenario& scenario, const Repeat& re
         mistaken);
 }
 
-/// True if the user chose the faults, in a scenario file or with --set. Only such faults get a "no
-/// effect" warning, because some faults of built-in scenarios are harmless on purpose.
+/// True if the user chose the faults, in a scenario file or with --set.
 bool has_users_faults(const Repeat& repeat) {
     return is_scenario_path(repeat.scenario) ||
            std::ranges::any_of(repeat.sets, [](const std::string& set) {
@@ -176,36 +207,90 @@ bool has_users_faults(const Repeat& repeat) {
            });
 }
 
+/// Returns the review, and the further seeds that must count as runs.
+std::pair<Review, std::vector<std::uint64_t>> review_of(const scenario::Scenario& scenario,
+                                                        const Repeat& repeat, const Tally& tally,
+                                                        bool judges, const OutOfTime& out_of_time) {
+    Review review;
+    std::vector<std::uint64_t> seeds;
+    if (scenario.repro || tally.effects()[Effect::Runs] == 0 || !is_users_scenario(repeat))
+        return {};
+    if (tally.failed() == 0 && tally.intended_runs() == 0)
+        review.warnings.push_back(scenario::short_run_warning(scenario));
+    if (judges || has_users_faults(repeat))
+        seeds = add_idle_faults(scenario, tally, judges, out_of_time, review);
+    if (has_users_faults(repeat)) {
+        review.warnings.push_back(missing_failover(scenario, tally));
+        review.warnings.push_back(mistaken_leader(scenario, repeat, tally));
+    }
+    for (const sim::Fault& fault : scenario.faults)
+        if (judges &&
+            (!scenario.swarm || std::ranges::count(scenario.swarm->kinds, fault.kind) == 0))
+            review.judged_kinds.emplace(sim::to_string(fault.kind));
+    std::erase(review.warnings, "");
+    return {review, seeds};
+}
+
+/// With random faults, a few runs may all have no work by chance.
+void add_doubts_of_tally(const Tally& tally, bool has_users_plan, Review& review) {
+    review.verdict.merge(doubts_of_assumptions(tally));
+    if (has_users_plan || tally.runs() >= enough_to_see)
+        review.verdict.merge(doubts_of_work(tally));
+}
+
 }  // namespace
 
 bool review_takes_time(const scenario::Scenario& scenario, const Repeat& repeat) {
-    return !scenario.repro && has_users_faults(repeat) &&
+    return !scenario.repro && is_users_scenario(repeat) &&
            (scenario.swarm || !scenario.faults.empty());
 }
 
 Review review_runs(const scenario::Scenario& scenario, const Repeat& repeat, const Tally& tally,
                    const OutOfTime& out_of_time) {
-    Review review;
-    if (scenario.repro || tally.effects()[Effect::Runs] == 0 || !is_users_scenario(repeat))
-        return review;
-    if (tally.failed() == 0 && tally.intended_runs() == 0)
-        review.warnings.push_back(scenario::short_run_warning(scenario));
-    if (has_users_faults(repeat)) {
-        add_idle_faults(scenario, tally, out_of_time, review);
-        review.warnings.push_back(missing_failover(scenario, tally));
-        review.warnings.push_back(mistaken_leader(scenario, repeat, tally));
-    }
-    std::erase(review.warnings, "");
-    return review;
+    return review_of(scenario, repeat, tally, false, out_of_time).first;
 }
 
-void review_runs(std::span<const scenario::Scenario> scenarios, Batch& batch,
-                 const OutOfTime& out_of_time) {
+void review_runs(std::span<const scenario::Scenario> scenarios, Batch& batch, bool has_failed,
+                 const OutOfTime& out_of_time, const OnFurtherRun& on_run) {
     const std::size_t count =
         std::min({scenarios.size(), batch.repeats.size(), batch.tallies.size()});
-    for (std::size_t i = 0; i < count; ++i)
-        batch.tallies[i].set_review(
-            review_runs(scenarios[i], batch.repeats[i], batch.tallies[i], out_of_time));
+    for (std::size_t i = 0; i < count; ++i) {
+        const scenario::Scenario& scenario = scenarios[i];
+        Tally& tally = batch.tallies[i];
+        // One --set cannot suit the faults of each scenario in the catalogue.
+        auto [review, seeds] = review_of(scenario, batch.repeats[i], tally,
+                                         !has_failed && !batch.whole_catalogue, out_of_time);
+        for (const std::uint64_t seed : seeds) {
+            Outcome outcome = IsolatedJobs([&](std::size_t) {
+                                  return judged_run(scenario, seed);
+                              }).run(0, StopSignals::caught);
+            outcome.seed = seed;
+            if (outcome.end == End::OutOfTime) {
+                review.verdict.add(Status::Undecided, "interrupted");
+                break;
+            }
+            tally.add(outcome);
+            if (on_run) on_run(i, outcome);
+        }
+        if (!has_failed && !scenario.repro)
+            add_doubts_of_tally(tally, is_users_scenario(batch.repeats[i]) && !scenario.swarm,
+                                review);
+        tally.set_review(std::move(review));
+    }
+}
+
+void review_stored_runs(Batch& batch) {
+    for (std::size_t i = 0; i < std::min(batch.repeats.size(), batch.tallies.size()); ++i) {
+        Review review;
+        add_doubts_of_tally(batch.tallies[i], false, review);
+        if (is_users_scenario(batch.repeats[i]) && !batch.tallies[i].written_faults().empty())
+            review.verdict.add(
+                Status::Undecided,
+                fmt::format("cannot check that each fault had an effect, because {} is missing or "
+                            "has changed; merge where that file is as it was",
+                            printable(batch.repeats[i].scenario)));
+        batch.tallies[i].set_review(std::move(review));
+    }
 }
 
 std::vector<std::string> review_warnings(const Batch& batch) {

@@ -9,7 +9,7 @@
 #include <vector>
 
 /// Checks that a user's scenario tested what its author meant to test. Warns if the runs were too
-/// short, or if a fault had no effect. These warnings never change the exit code.
+/// short, and finds the faults that had no effect.
 namespace lockstep::harness {
 
 /// Returns true once the command's budget is used up. Empty if the command has no budget.
@@ -19,13 +19,21 @@ using OutOfTime = std::function<bool()>;
 bool review_takes_time(const scenario::Scenario& scenario, const Repeat& repeat);
 
 /// Checks whether the runs were long enough and whether each fault had an effect. May repeat some
-/// runs to find out. Returns an empty Review for a repro file or an unchanged built-in scenario.
+/// runs to find out. Only warns, and is empty for a repro file or an unchanged built-in scenario.
 Review review_runs(const scenario::Scenario& scenario, const Repeat& repeat, const Tally& tally,
                    const OutOfTime& out_of_time = {});
 
-/// Reviews each scenario, and stores the review of `scenarios[i]` in `batch.tallies[i]`.
-void review_runs(std::span<const scenario::Scenario> scenarios, Batch& batch,
-                 const OutOfTime& out_of_time = {});
+/// Hears of each run that a review adds to the tally of a subject.
+using OnFurtherRun = std::function<void(std::size_t subject, const Outcome&)>;
+
+/// Reviews all runs of a gate or an exploration, and stores the review of `scenarios[i]` in
+/// `batch.tallies[i]`. Unless `has_failed`, the reviews judge whether the tests took place, and may
+/// add runs for that.
+void review_runs(std::span<const scenario::Scenario> scenarios, Batch& batch, bool has_failed,
+                 const OutOfTime& out_of_time = {}, const OnFurtherRun& on_run = {});
+
+/// The same for results whose scenarios cannot be loaded. Tries no further seeds.
+void review_stored_runs(Batch& batch);
 
 /// Returns the warnings of all reviews. Each warning begins with the name of its scenario.
 std::vector<std::string> review_warnings(const Batch& batch);

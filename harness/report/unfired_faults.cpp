@@ -17,19 +17,24 @@ bool is_users_scenario(const Repeat& repeat) {
     return sets("fault[") || (tests_only_lockstep() && !repeat.sets.empty() && !sets("service="));
 }
 
-std::vector<std::string> unfired_warnings(const Batch& batch) {
+std::string unfired_text(std::size_t listed, std::string_view kind, std::uint64_t runs) {
+    return fmt::format(
+        "fault[{}] ({}) never fired in {}. Check its aim, its time and its `when`. An aim such as "
+        "\"holder\" misses if nobody has that role during the fault",
+        listed + 1, kind, counted(runs, "run"));
+}
+
+std::vector<std::string> unfired_warnings(const Batch& batch, bool with_judged) {
     std::vector<std::string> warnings;
     for (std::size_t i = 0; i < std::min(batch.tallies.size(), batch.repeats.size()); ++i) {
+        const Tally& tally = batch.tallies[i];
         if (!is_users_scenario(batch.repeats[i])) continue;
-        const std::vector<FaultCount>& faults = batch.tallies[i].written_faults();
+        const std::vector<FaultCount>& faults = tally.written_faults();
         for (std::size_t k = 0; k < faults.size(); ++k)
-            if (faults[k].started == 0)
-                warnings.push_back(fmt::format(
-                    "{}: fault[{}] ({}) never fired in {} run{}. Check its aim, its time and its "
-                    "`when`. An aim such as \"holder\" misses if nobody has that role during the "
-                    "fault",
-                    batch.tallies[i].scenario(), k + 1, faults[k].kind, grouped(faults[k].planned),
-                    faults[k].planned == 1 ? "" : "s"));
+            if (faults[k].started == 0 &&
+                (with_judged || !tally.review().judged_kinds.contains(faults[k].kind)))
+                warnings.push_back(tally.scenario() + ": " +
+                                   unfired_text(k, faults[k].kind, faults[k].planned));
     }
     return warnings;
 }

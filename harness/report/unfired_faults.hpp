@@ -12,6 +12,8 @@ namespace lockstep::harness {
 bool is_users_scenario(const Repeat& repeat);
 
 /// Returns a warning for each [[fault]] of the users' scenarios that fired in no run.
-std::vector<std::string> unfired_warnings(const Batch& batch);
+std::vector<std::string> unfired_warnings(const Batch& batch, bool with_judged = false);
+/// `listed` is the position in Scenario::faults.
+std::string unfired_text(std::size_t listed, std::string_view kind, std::uint64_t runs);
 
 }  // namespace lockstep::harness

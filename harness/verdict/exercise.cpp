@@ -10,13 +10,14 @@
 #include <vector>
 
 namespace lockstep::harness {
-namespace {
 
 bool expects_standstill(const Demands& demands) {
     return std::ranges::any_of(demands.violated, [](properties::PropertyId id) {
         return properties::traits_of(id).concern == properties::Concern::Liveness;
     });
 }
+
+namespace {
 
 std::string in_runs(std::uint64_t count, const ExerciseTally& tally) {
     return tally.runs == 1 ? ""

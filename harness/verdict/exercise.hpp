@@ -22,4 +22,7 @@ std::string weakness_text(const ExerciseTally& tally);
 /// Returns "" if there is nothing to say.
 std::string exercise_warning(const ExerciseTally& tally, const Demands& demands, bool violated);
 
+/// True if the scenario intends a violation of liveness.
+bool expects_standstill(const Demands& demands);
+
 }  // namespace lockstep::harness

@@ -59,17 +59,24 @@ void Tally::add(const Outcome& outcome) {
     effects_ += outcome.effects;
     for (const properties::PromiseId id : counted_promises)
         promises_.at(static_cast<std::size_t>(id)).add(id, outcome);
+    constexpr std::size_t sampled_runs = 100;
+    bool is_sampled =
+        sample_.size() < sampled_runs &&
+        std::ranges::any_of(outcome.faults, [](const auto& kind) { return kind.started > 0; });
     for (std::size_t i = 0; i < outcome.written_faults.size(); ++i) {
         const FaultCount& fault = outcome.written_faults[i];
         if (i == written_faults_.size()) written_faults_.push_back({fault.kind});
+        is_sampled |= fault.started > 0 && written_faults_[i].started < sampled_runs;
         written_faults_[i].planned += fault.planned;
         written_faults_[i].started += fault.started;
         written_faults_[i].missed += fault.missed;
     }
-    constexpr std::size_t sampled_runs = 100;
-    if (sample_.size() < sampled_runs && outcome.end == End::Finished &&
-        std::ranges::any_of(outcome.faults, [](const auto& kind) { return kind.started > 0; }))
+    if (is_sampled && outcome.end == End::Finished)
         sample_.emplace_back(outcome.seed, outcome.digest);
+    std::set<sim::Assumption> broken;
+    for (const AssumptionBreak& one : outcome.breaks)
+        if (one.is_listed && broken.insert(one.assumption).second)
+            add_listed_break(one.assumption, outcome);
     steps_ += outcome.steps;
     if (!is_of_adversary(outcome)) simulated_ += outcome.simulated;
     digest_ = fold(digest_, outcome.digest);
@@ -157,6 +164,33 @@ void Tally::add_failure(Failure failure) {
         return;
     ++kind->kept;
     failures_.push_back(std::move(failure));
+}
+
+void Tally::add_listed_break(sim::Assumption assumption, const Outcome& outcome) {
+    using enum properties::PromiseId;
+    BreakTally& tally = listed_breaks_[assumption];
+    const auto is_unjudged = [&](properties::PromiseId id) {
+        const PromiseResult result = result_of(id, outcome);
+        return result == PromiseResult::WouldBeExcused || result == PromiseResult::Excused;
+    };
+    tally.with_one_unjudged +=
+        is_unjudged(ExclusionUnderFencing) || is_unjudged(NoLostGrant) ? 1 : 0;
+    tally.with_both_unjudged +=
+        is_unjudged(ExclusionUnderFencing) && is_unjudged(NoLostGrant) ? 1 : 0;
+    const auto is_excused = [&](PropertyId id) {
+        const auto& first = outcome.reports.at(index_of(id)).first;
+        return first && first->excused_by && first->excused_by->assumption == assumption &&
+               !demands_.expects(id);
+    };
+    for (const properties::PromiseId id : counted_promises) {
+        if (result_of(id, outcome) != PromiseResult::Excused ||
+            std::ranges::none_of(properties::named_promise(id).parts, is_excused))
+            continue;
+        if (tally.with_excused_promise++ > 0) return;
+        tally.first_promise = id;
+        tally.first_seed = outcome.seed;
+        return;
+    }
 }
 
 void Tally::add_stray_crash(const std::string& end_detail) {

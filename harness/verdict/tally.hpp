@@ -7,6 +7,7 @@
 #include <array>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -105,12 +106,25 @@ struct ExerciseTally {
     void add(const Outcome& outcome);
 };
 
+/// The runs in which a listed fault broke one assumption, by what that did to the promises.
+struct BreakTally {
+    std::uint64_t with_excused_promise = 0;  ///< which the scenario does not expect to be violated
+    properties::PromiseId first_promise = {};
+    std::uint64_t first_seed = 0;
+    /// Of the two main promises.
+    std::uint64_t with_one_unjudged = 0;
+    std::uint64_t with_both_unjudged = 0;
+};
+
 /// The result of review_runs(), which checks that a user's scenario tested what it was meant to.
 struct Review {
     std::vector<std::string> warnings;
     /// Maps a kind of fault to the number of times that it fired without any effect. Reports leave
     /// these out of the number of injected faults.
     std::map<std::string, std::uint64_t> without_effect;
+    Verdict verdict = {};
+    /// The kinds of faults that only the scenario's list has, if the review has judged each entry.
+    std::set<std::string> judged_kinds = {};
 };
 
 /// The summed results of one scenario's runs. Add the outcomes in the order of their seeds: then
@@ -166,7 +180,10 @@ public:
         return promises_.at(static_cast<std::size_t>(id));
     }
 
-    /// The (seed, digest) pairs of the first 100 finished runs in which a fault fired.
+    const std::map<sim::Assumption, BreakTally>& listed_breaks() const { return listed_breaks_; }
+
+    /// The (seed, digest) pairs of the first 100 finished runs in which a fault fired, and of the
+    /// first 100 for each listed fault.
     /// idle_faults() repeats these runs to find faults that had no effect.
     const std::vector<std::pair<std::uint64_t, std::uint64_t>>& sample() const { return sample_; }
     const Review& review() const { return review_; }
@@ -174,6 +191,7 @@ public:
 
 private:
     void add_failure(Failure failure);
+    void add_listed_break(sim::Assumption assumption, const Outcome& outcome);
     void add_stray_crash(const std::string& end_detail);
     void add_doubtful(const properties::Violation& violation, std::uint64_t seed);
 
@@ -203,6 +221,7 @@ private:
     std::vector<Harm> harms_;
     std::vector<std::pair<std::uint64_t, std::uint64_t>> sample_;
     Review review_;
+    std::map<sim::Assumption, BreakTally> listed_breaks_;
     std::vector<DoubtfulKind> doubtful_;
 };
 

@@ -63,6 +63,7 @@ Verdict doubts_of_whole(const Tally& tally) {
     if (const auto doubt = progress_doubt(tally.exercise(), tally.demands()); !doubt.empty())
         verdict.add(Status::Inconclusive, doubt);
     verdict.add_each(Status::Inconclusive, held_doubts(tally));
+    verdict.merge(tally.review().verdict);
     return verdict;
 }
 
@@ -80,7 +81,8 @@ Verdict doubts_of_coverage(const Tally& tally) {
             doubts.push_back(fmt::format("no run violated {}, although this scenario intends it",
                                          properties::code_of(id)));
     for (const auto& [kind, fault] : tally.faults())
-        if (fault.planned >= enough_to_see && fault.started == 0)
+        if (fault.planned >= enough_to_see && fault.started == 0 &&
+            !tally.review().judged_kinds.contains(kind))
             doubts.push_back(
                 fmt::format("fault {} was planned {} times and never fired", kind, fault.planned));
     for (const auto& [id, share] : tally.demands().minimum_share) {

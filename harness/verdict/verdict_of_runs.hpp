@@ -17,8 +17,8 @@ Verdict failures_of(const Tally& tally);
 /// repeat, or a time limit that was missed under tight settings. `remedy` ends the texts of the
 /// latter, which have fingerprints.
 Verdict doubts_of_runs(const Tally& tally, std::string_view remedy = "");
-/// What only all runs of a scenario can show: that workers got locks, and that each property which
-/// is expected to hold was put to the test.
+/// What only all runs of a scenario can show: that workers got locks, that each property which is
+/// expected to hold was put to the test, and what the tally's review has found.
 Verdict doubts_of_whole(const Tally& tally);
 /// Whether required marks, intended failures and planned faults came often enough. The gate has
 /// minimums in place of this.

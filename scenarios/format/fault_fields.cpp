@@ -23,6 +23,7 @@ void visit_fault(sim::Fault& fault, F&& f) {
     f("message", fault.message);
     f("period", fault.period);
     f("count", fault.count);
+    f("may_be_harmless", fault.may_be_harmless);
 }
 
 /// Returns the name of the key that sets `amount` in faults of this kind.
@@ -115,6 +116,7 @@ std::vector<Field> fault_fields(const sim::Fault& fault) {
     if (has.strand) add("strand", Shape::Number, spelling::text_of(fault.strand));
     if (has.message || (has.message_optional && !fault.message.empty()))
         add("message", Shape::Text, fault.message);
+    if (fault.may_be_harmless) add("may_be_harmless", Shape::Boolean, "true");
     if (!fault.trigger) return all;
     add(trigger_key(fault.trigger->on), Shape::Text, fault.trigger->what);
     if (fault.trigger->where) add("when.at", Shape::Text, sim::to_string(*fault.trigger->where));
@@ -147,6 +149,7 @@ std::optional<std::string> stray_fault_key(const sim::Fault& fault, std::string_
     if (has.count) allowed.emplace_back("count");
     if (has.strand) allowed.emplace_back("strand");
     if (has.message || has.message_optional) allowed.emplace_back("message");
+    allowed.emplace_back("may_be_harmless");
     const std::string_view base = key.substr(0, key.find('.'));
     if (std::find(allowed.begin(), allowed.end(), base) != allowed.end()) return std::nullopt;
     return fmt::format("found \"{}\", which has no effect on a {}; expected one of {}", base,

@@ -7,12 +7,12 @@
 namespace lockstep::harness {
 namespace {
 
-/// A swarm without a list of kinds also draws those that cannot hit its service.
+/// A swarm without a list of kinds also draws those that cannot hit its service. The review judges
+/// the listed faults.
 bool asks_for(const scenario::Scenario& scenario, const std::string& name) {
-    if (!scenario.swarm) return true;
-    const auto is_it = [&](sim::FaultKind kind) { return sim::to_string(kind) == name; };
-    return std::ranges::any_of(scenario.faults, is_it, &sim::Fault::kind) ||
-           std::ranges::any_of(scenario.swarm->kinds, is_it);
+    return scenario.swarm && std::ranges::any_of(scenario.swarm->kinds, [&](sim::FaultKind kind) {
+               return sim::to_string(kind) == name;
+           });
 }
 
 bool is_missing_from_all(const Batch& batch, const std::string& kind) {
@@ -36,7 +36,7 @@ std::vector<std::string> unfired_kinds(const Batch& batch, std::size_t subject,
     for (const auto& [kind, fault] : batch.tallies[subject].faults()) {
         if (fault.started > 0) continue;
         if ((is_users && fault.planned >= enough_to_see && asks_for(scenario, kind)) ||
-            is_missing_from_all(batch, kind))
+            (is_missing_from_all(batch, kind) && (!is_users || scenario.swarm)))
             kinds.push_back(kind);
     }
     return kinds;

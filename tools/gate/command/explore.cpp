@@ -3,6 +3,7 @@
 #include "core/base/format.hpp"
 #include "harness/control_run.hpp"
 #include "harness/explore/explore_store.hpp"
+#include "harness/explore/stop_signals.hpp"
 #include "harness/own_worker.hpp"
 #include "harness/report/batch.hpp"
 #include "harness/report/explore_about.hpp"
@@ -188,8 +189,9 @@ ExitCode explore(const ExploreArguments& arguments) {
     progress.finish();
     say_trouble(plan.store, arguments, said);
 
+    const harness::StopSignals signals;
     if (!batch.shard && !batch.exploration.interrupted)
-        harness::review_runs(scenarios, batch, [&] {
+        harness::review_runs(scenarios, batch, harness::totals(batch).failed > 0, [&] {
             return budget.count() > 0 && std::chrono::steady_clock::now() >= begin + budget;
         });
     files.value().name_subject(batch, scenarios);

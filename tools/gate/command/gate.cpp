@@ -349,6 +349,20 @@ void write_repros(const GateArguments& arguments, const Inputs& in, GateTime beg
     }
 }
 
+void review(const harness::GatePlan& plan, GateTime begin, harness::GateReport& report) {
+    const bool has_failed = report.stopped_at_failure || plan.has_failed ||
+                            (plan.every_failure_blocks && harness::totals(report.all).failed > 0);
+    harness::review_runs(
+        plan.scenarios, report.all, has_failed, [&] { return out_of_budget(plan, begin); },
+        [&](std::size_t subject, const harness::Outcome& outcome) {
+            harness::Tally& tally = report.corpus.tallies[subject];
+            tally.add(outcome);
+            harness::count_run(report.run_counts, plan.scenarios, subject, tally.demands(),
+                               outcome);
+            ++report.further_fixed_runs;
+        });
+}
+
 /// Tests upgrades by running old and new servers together. Returns std::nullopt if no old version
 /// is linked into this program.
 Result<std::optional<harness::MixedRuns>> run_upgrades(
@@ -414,8 +428,7 @@ ExitCode gate(const GateArguments& arguments) {
     report.base_from = in.base_from;
     report.unused_settings = harness::unused_warnings(in.plan.scenarios, arguments.sets);
     report.reproduce_needs = in.reproduce_needs;
-    harness::review_runs(in.plan.scenarios, report.all,
-                         [&] { return out_of_budget(in.plan, begin); });
+    review(in.plan, begin, report);
     report.interrupted = report.interrupted || harness::StopSignals::caught();
     harness::find_reasons(in.plan, harness::known_of_base(known_still, ""), report, show);
     progress.finish();

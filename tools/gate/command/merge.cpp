@@ -44,7 +44,11 @@ ExitCode merge(const MergeArguments& arguments) {
                    harness::grouped(merged.value().missing),
                    harness::grouped(batch.exploration.total));
     const std::vector<scenario::Scenario> scenarios = scenarios_of(merged.value());
-    harness::review_runs(scenarios, batch);
+    // Missing runs may have what the others lack.
+    const bool is_settled = harness::totals(batch).failed > 0 || merged.value().missing > 0;
+    harness::review_runs(scenarios, batch, is_settled);
+    if (scenarios.empty() && !is_settled && merged.value().identity.build == harness::build_id())
+        harness::review_stored_runs(batch);
     files.value().name_subject(batch, scenarios);
     return files.value().write(batch, merged.value().identity.build, arguments.verbose,
                                merged.value().identity.plan_epoch);
