@@ -254,7 +254,7 @@ void put_breaks(Writer& out, const std::vector<AssumptionBreak>& breaks) {
 std::vector<AssumptionBreak> get_breaks(Reader& in) {
     std::vector<AssumptionBreak> breaks;
     for (auto n = in.count(); n > 0 && !in.failed(); --n)
-        breaks.push_back({in.enumerator<sim::Assumption>(assumptions), in.u32(), in.boolean()});
+        breaks.push_back({in.enumerator<sim::Assumption>(256), in.u32(), in.boolean()});
     return breaks;
 }
 

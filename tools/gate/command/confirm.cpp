@@ -26,6 +26,7 @@ constexpr const char* same_reason = "fails again";
 constexpr const char* other_reason = "fails otherwise";
 constexpr const char* missed_target = "missed";
 constexpr const char* in_doubt = "in doubt";
+constexpr const char* with_excuse = "excused";
 
 struct Confirmed {
     std::uint64_t runs = 0;
@@ -34,6 +35,7 @@ struct Confirmed {
     /// No failure, but a fault missed its target: such a run proves nothing.
     std::uint64_t missed = 0;
     std::uint64_t doubtful = 0;  ///< missed a time limit, under settings that may be too tight
+    std::uint64_t excused = 0;   ///< had the failure, but after an assumption was broken
     bool unfinished = false;
 };
 
@@ -48,6 +50,8 @@ Outcome judged(harness::Repro repro, std::uint64_t seed) {
                          : result == Result::NoLongerExercises ? missed_target
                          : result == Result::InDoubt           ? in_doubt
                                                                : "";
+    if (result == Result::Held && harness::failed_at(outcome, repro.fingerprint, true))
+        outcome.end_detail = with_excuse;
     outcome.end = End::Finished;
     outcome.seed = seed;
     return outcome;
@@ -67,6 +71,8 @@ void count(const harness::Repro& repro, const Outcome& outcome, Confirmed& all) 
         ++all.missed;
     else if (outcome.end_detail == in_doubt)
         ++all.doubtful;
+    else if (outcome.end_detail == with_excuse)
+        ++all.excused;
 }
 
 /// Counts the repro's own seed only if `own` is true.
@@ -97,6 +103,7 @@ std::string own_text(const harness::Repro& repro, const Confirmed& own) {
     if (own.runs == 0) return "gave no result";
     if (own.again > 0) return "fails for this reason";
     if (own.otherwise > 0) return "fails for another reason";
+    if (own.excused > 0) return "has the failure, but with an excuse";
     if (own.doubtful > 0) return "is inconclusive";
     return own.missed > 0 ? "does not fail, but " + why_not_counted(repro) : "does not fail";
 }
@@ -118,9 +125,14 @@ void print(const harness::Repro& repro, const Confirmed& own, const Confirmed& o
     if (others.missed > 0)
         fmt::print("        {} do not fail, but {}: these runs do not count\n",
                    harness::grouped(others.missed), why_not_counted(repro));
+    if (others.excused > 0)
+        fmt::print("        {} have the failure, but with an excuse\n",
+                   harness::grouped(others.excused));
     const std::uint64_t telling = others.runs - others.missed;
     if (others.doubtful > 0)
         fmt::print("        {} are inconclusive\n", harness::grouped(others.doubtful));
+    else if (others.excused > 0)
+        fmt::print("        the failure rate is unknown\n");
     else if (telling > 0)
         fmt::print("        the failure rate is at most {:.3g}%, with 95% confidence\n",
                    harness::rate_at_most(others.again, telling, doubt) * 100);
@@ -146,6 +158,10 @@ harness::Verdict verdict_of(const Confirmed& own, const Confirmed& others) {
             Status::Inconclusive,
             "INCONCLUSIVE: a time limit was missed, but the settings may be too tight for it. "
             "`explore` with this file names them.");
+    if (own.excused + others.excused > 0)
+        verdict.add(Status::Inconclusive,
+                    "INCONCLUSIVE: the failure still occurs, and is only excused. `explore` with "
+                    "this file names the excuse; change the setting or the fault behind it.");
     if (own.unfinished || others.unfinished || others.runs <= others.missed)
         verdict.add(Status::Undecided, "UNDECIDED");
     return verdict;

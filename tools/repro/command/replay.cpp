@@ -340,7 +340,7 @@ ExitCode replay(const ReplayArguments& arguments) {
                                  events.write("\n");
                              });
         if (const std::string why = events.close(); !why.empty()) return bad_input(Error{why, {}});
-        if (events.is_standard_output()) return ExitCode::AsExpected;
+        if (events.is_standard_output()) return exit_code(verdict_of(replay));
     }
     const Paint paint = harness::paint_for(STDOUT_FILENO);
     if (replay.outcome.end == harness::End::Crashed)
