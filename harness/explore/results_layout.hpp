@@ -20,7 +20,9 @@ enum class ResultsLayout : std::uint8_t {
     Seventh,  ///< version 7: adds the Effect counters from RunsWithRiskCounts onwards
     Eighth,   ///< version 8: adds the names of excuses, Report::forgone, Violation::gives_way
     ///< and Figures::without_work
-    Ninth,  ///< version 9: adds one violation of each further kind of a property
+    /// Version 9: adds one violation of each further kind of a property, Outcome::breaks and
+    /// ExplorationAbout::texts.
+    Ninth,
 };
 inline constexpr ResultsLayout current_layout = ResultsLayout::Ninth;
 

@@ -43,6 +43,7 @@ std::vector<std::byte> encode(const ExplorationAbout& about) {
         out.varint(demands.held.size());
         for (const auto id : demands.held) put_property(out, id);
     }
+    put(out, about.texts);
     const auto bytes = out.bytes();
     return {bytes.begin(), bytes.end()};
 }
@@ -76,6 +77,8 @@ std::optional<ExplorationAbout> decode_about(std::span<const std::byte> bytes,
                 demands.held.push_back(get_property(in, layout));
         about.demands.push_back(std::move(demands));
     }
+    if (layout >= ResultsLayout::Ninth) about.texts = get_words(in);
+    about.texts.resize(about.repeats.size());
     if (!in.done() || about.demands.size() != about.repeats.size()) return std::nullopt;
     return about;
 }

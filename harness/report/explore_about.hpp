@@ -16,6 +16,8 @@ struct ExplorationAbout {
     std::vector<Repeat> repeats;
     std::vector<Demands> demands;
     bool whole_catalogue = false;
+    /// Each scenario as it ran, or "" if it is built in. `merge` repeats runs of it.
+    std::vector<std::string> texts = {};
 };
 
 std::vector<std::byte> encode(const ExplorationAbout& about);

@@ -231,10 +231,14 @@ std::pair<Review, std::vector<std::uint64_t>> review_of(const scenario::Scenario
     return {review, seeds};
 }
 
-/// With random faults, a few runs may all have no work by chance.
-void add_doubts_of_tally(const Tally& tally, bool has_users_plan, Review& review) {
+void add_doubts_of_tally(const scenario::Scenario& scenario, const Repeat& repeat,
+                         const Tally& tally, Review& review) {
+    // A built-in scenario declares its intent only for the service that it was written for.
+    const bool is_users = is_users_scenario(repeat);
+    if (scenario.repro || !(is_users || (tests_only_lockstep() && repeat.sets.empty()))) return;
     review.verdict.merge(doubts_of_assumptions(tally));
-    if (has_users_plan || tally.runs() >= enough_to_see)
+    // Among random faults and in the catalogue, a few runs may all have no work by chance.
+    if ((is_users && !scenario.swarm) || tally.runs() >= enough_to_see)
         review.verdict.merge(doubts_of_work(tally));
 }
 
@@ -272,24 +276,8 @@ void review_runs(std::span<const scenario::Scenario> scenarios, Batch& batch, bo
             tally.add(outcome);
             if (on_run) on_run(i, outcome);
         }
-        if (!has_failed && !scenario.repro)
-            add_doubts_of_tally(tally, is_users_scenario(batch.repeats[i]) && !scenario.swarm,
-                                review);
+        if (!has_failed) add_doubts_of_tally(scenario, batch.repeats[i], tally, review);
         tally.set_review(std::move(review));
-    }
-}
-
-void review_stored_runs(Batch& batch) {
-    for (std::size_t i = 0; i < std::min(batch.repeats.size(), batch.tallies.size()); ++i) {
-        Review review;
-        add_doubts_of_tally(batch.tallies[i], false, review);
-        if (is_users_scenario(batch.repeats[i]) && !batch.tallies[i].written_faults().empty())
-            review.verdict.add(
-                Status::Undecided,
-                fmt::format("cannot check that each fault had an effect, because {} is missing or "
-                            "has changed; merge where that file is as it was",
-                            printable(batch.repeats[i].scenario)));
-        batch.tallies[i].set_review(std::move(review));
     }
 }
 

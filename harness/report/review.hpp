@@ -32,9 +32,6 @@ using OnFurtherRun = std::function<void(std::size_t subject, const Outcome&)>;
 void review_runs(std::span<const scenario::Scenario> scenarios, Batch& batch, bool has_failed,
                  const OutOfTime& out_of_time = {}, const OnFurtherRun& on_run = {});
 
-/// The same for results whose scenarios cannot be loaded. Tries no further seeds.
-void review_stored_runs(Batch& batch);
-
 /// Returns the warnings of all reviews. Each warning begins with the name of its scenario.
 std::vector<std::string> review_warnings(const Batch& batch);
 

@@ -175,6 +175,7 @@ Result<Merged> merge(const std::vector<std::string>& directories, const MergeOpt
     Batch& batch = merged.batch;
     batch.whole_catalogue = first.about().whole_catalogue;
     batch.repeats = first.about().repeats;
+    merged.texts = first.about().texts;
     for (std::size_t i = 0; i < batch.repeats.size(); ++i)
         batch.tallies.emplace_back(merged.identity.scenarios[i].first, first.about().demands[i]);
     if (const auto error = add_all(sorted, store, batch)) return *error;

@@ -22,6 +22,7 @@ struct Merged {
     Batch batch;
     ExplorationIdentity identity;  ///< the identity of the whole exploration
     std::uint64_t missing = 0;
+    std::vector<std::string> texts;  ///< see ExplorationAbout
 };
 
 /// Merges the results of one exploration's shards. The merged results are equal to those of a

@@ -1,6 +1,7 @@
 #include "harness/explore/explore.hpp"
 
 #include "core/base/format.hpp"
+#include "harness/catalogue.hpp"
 #include "harness/control_run.hpp"
 #include "harness/explore/explore_store.hpp"
 #include "harness/explore/stop_signals.hpp"
@@ -11,6 +12,7 @@
 #include "harness/run.hpp"
 #include "harness/services.hpp"
 #include "scenarios/format/resolve.hpp"
+#include "scenarios/format/scenario_toml.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/cli/output.hpp"
 #include "tools/cli/progress.hpp"
@@ -96,6 +98,10 @@ Result<ExploreStore::Opened> open_store(const ExploreArguments& arguments,
     harness::ExplorationAbout about;
     about.repeats = batch.repeats;
     for (const auto& tally : batch.tallies) about.demands.push_back(tally.demands());
+    for (std::size_t i = 0; i < scenarios.size(); ++i)
+        about.texts.push_back(harness::is_scenario_path(batch.repeats[i].scenario)
+                                  ? scenario::to_toml(scenarios[i])
+                                  : "");
     about.whole_catalogue = batch.whole_catalogue;
     const std::string directory = directory_of(arguments, batch.shard);
     auto opened = ExploreStore::open(directory, identity_of(arguments, scenarios, batch.shard),

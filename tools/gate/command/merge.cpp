@@ -4,6 +4,7 @@
 #include "harness/catalogue.hpp"
 #include "harness/explore/explore_store.hpp"
 #include "harness/report/review.hpp"
+#include "scenarios/format/scenario_toml.hpp"
 #include "support/text/text.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/gate/command/batch_files.hpp"
@@ -15,7 +16,7 @@ namespace lockstep::cli {
 
 namespace {
 
-/// Stored results only name their scenarios. Returns none if one of them has changed since.
+/// Returns none for the results of another program, whose runs this one cannot repeat.
 std::vector<scenario::Scenario> scenarios_of(const harness::Merged& merged) {
     const auto& hashes = merged.identity.scenarios;
     if (merged.identity.build != harness::build_id() ||
@@ -23,9 +24,10 @@ std::vector<scenario::Scenario> scenarios_of(const harness::Merged& merged) {
         return {};
     std::vector<scenario::Scenario> all;
     for (const harness::Repeat& repeat : merged.batch.repeats) {
-        auto loaded = harness::load_scenario(repeat.scenario, repeat.sets);
-        if (!loaded || harness::content_hash(loaded.value()) != hashes[all.size()].second)
-            return {};
+        const std::string& text = merged.texts[all.size()];
+        auto loaded = text.empty() ? harness::load_scenario(repeat.scenario, repeat.sets)
+                                   : scenario::parse_scenario(text, repeat.scenario);
+        if (!loaded) return {};
         all.push_back(std::move(loaded).value());
     }
     return all;
@@ -47,8 +49,6 @@ ExitCode merge(const MergeArguments& arguments) {
     // Missing runs may have what the others lack.
     const bool is_settled = harness::totals(batch).failed > 0 || merged.value().missing > 0;
     harness::review_runs(scenarios, batch, is_settled);
-    if (scenarios.empty() && !is_settled && merged.value().identity.build == harness::build_id())
-        harness::review_stored_runs(batch);
     files.value().name_subject(batch, scenarios);
     return files.value().write(batch, merged.value().identity.build, arguments.verbose,
                                merged.value().identity.plan_epoch);
