@@ -10,9 +10,11 @@
 #include "core/base/joined.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/checks/run_excuses.hpp"
+#include "harness/control_run.hpp"
 #include "harness/effects.hpp"
 #include "harness/explore/isolated.hpp"
 #include "harness/judge.hpp"
+#include "harness/meters/break_meter.hpp"
 #include "harness/report/export_json.hpp"
 #include "harness/report/review.hpp"
 #include "harness/services.hpp"
@@ -89,6 +91,16 @@ bool has_sound_machines(const Outcome& outcome) {
            outcome.effects[harness::Effect::RunsBeyondDriftBound] == 0;
 }
 
+/// See FileDrawer::add_harmless_break.
+bool has_only_harmless_breaks(const scenario::Resolved& run, const Outcome& outcome) {
+    const auto is_harmless = [](const sim::Fault& fault) {
+        return !harness::assumption_at_risk(fault) ||
+               (fault.start == seconds(1) &&
+                (fault.ppm == 20'000 || fault.duration == milliseconds(1)));
+    };
+    return !outcome.breaks.empty() && std::ranges::all_of(run.plan, is_harmless);
+}
+
 /// True if any violation in this run would be a bug in Lockstep. False if the scenario itself can
 /// cause violations, for example through damaged disks, overloaded servers or tight time limits.
 bool must_pass(const Scenario& scenario, const Outcome& outcome) {
@@ -100,7 +112,7 @@ bool must_pass(const Scenario& scenario, const Outcome& outcome) {
            run.workload.mistake == scenario::Mistake::None && !run.workload.served_within &&
            !run.workload.work_within && !run.workload.must_survive &&
            run.slack >= scenario::RunSettings().slack && !may_be_overloaded(run) &&
-           has_sound_machines(outcome);
+           (has_sound_machines(outcome) || has_only_harmless_breaks(run, outcome));
 }
 
 /// An inconclusive run is no false failure.
@@ -227,6 +239,7 @@ std::string complaint_about_warnings(const Scenario& scenario, const std::string
     tally.add(outcome);
     const auto draws_swarm = [](const auto& choice) { return choice.key.starts_with("swarm."); };
     if (scenario.swarm || std::ranges::any_of(scenario.draws, draws_swarm) ||
+        std::ranges::any_of(scenario.faults, &sim::Fault::may_be_harmless) ||
         tally.sample().empty())
         return "";
     const scenario::Resolved run = harness::resolve(scenario, outcome.seed);
@@ -256,9 +269,10 @@ constexpr std::array counted{
     "of these inconclusive", "of these with harm or a failure that only a bug explains",
     "with two holders",      "with a grant that ended early",
     "with a late write",     "with a wait beyond served_within",
-    "without a grant"};
+    "without a grant",       "of these with a failure despite a broken assumption"};
 constexpr std::size_t of_own_service = 1;
 constexpr std::size_t shows_bug = 3;
+constexpr std::size_t shows_bug_despite_break = 9;
 
 /// The result of loading and running one scenario file.
 struct Trial {
@@ -318,6 +332,13 @@ private:
         const ExitCode code = exit_code(harness::verdict_of(outcome, demands));
         const second_judge::Findings found = second_opinion(run, outcome);
         const std::string failure = complaint_about_run(scenario, outcome, code);
+        const auto control =
+            harness::failing_control_of(scenario, outcome, [&](const Scenario& other) {
+                return harness::run(other, seed, {.step_limit = affordable_steps});
+            });
+        const std::string of_control =
+            control ? complaint_about_run(control->scenario, control->outcome, ExitCode::Violated)
+                    : "";
         const bool is_own = harness::is_own_service(run.service);
         Outcome answer;
         answer.steps = outcome.steps;
@@ -331,12 +352,14 @@ private:
             !found.ended_early.empty(),
             !found.late_write.empty(),
             found.longest_wait > run.workload.served_within.value_or(Duration::max()).ns,
-            found.has_workers && !found.anybody_got_a_lock};
+            found.has_workers && !found.anybody_got_a_lock,
+            !of_control.empty() || (!outcome.breaks.empty() && !failure.empty())};
         const auto report =
             nlohmann::json::parse(harness::outcome_json(outcome, demands, {path, {}}, {}));
         answer.end_detail = complaint_about_pass(found, run, report, code);
         if (has_planted_bug()) return answer;
         if (answer.end_detail.empty()) answer.end_detail = failure;
+        if (answer.end_detail.empty()) answer.end_detail = of_control;
         if (answer.end_detail.empty())
             answer.end_detail = complaint_about_figures(run, outcome, report, code);
         if (answer.end_detail.empty())
@@ -398,6 +421,7 @@ std::set<std::string> check_files(std::uint64_t count) {
     }
     CHECK(whole * 2 > accepted);
     if (has_planted_bug()) CHECK(counts[shows_bug] > 0);
+    CHECK((counts[shows_bug_despite_break] > 0) == has_planted_bug());
     return used;
 }
 

@@ -279,7 +279,21 @@ ScenarioFile FileDrawer::draw_risky() {
                  {std::pair{"kind", kind}, {"aim", aim}, {"at", at}, {"for", "4s..5s"}})
                 file.values[fmt::format("fault[{}].{}", n, key)] = fmt::format("\"{}\"", value);
     }
+    if (luck_.below(3) == 0) add_harmless_break(file);
     return file;
+}
+
+void FileDrawer::add_harmless_break(ScenarioFile& file) {
+    std::size_t n = 1;
+    while (file.values.contains(fmt::format("fault[{}].kind", n))) ++n;
+    const std::array<std::map<std::string, std::string>, 2> faults{
+        {{{"kind", "clock-drift"}, {"for", "1s"}, {"rate", "2%"}},
+         {{"kind", "pause"}, {"for", "1ms"}, {"clock", "frozen"}}}};
+    auto fault = faults.at(luck_.below(faults.size()));
+    fault["aim"] = luck_.below(2) == 0 ? "any-server" : "any-client";
+    fault["at"] = "1s";
+    for (const auto& [key, value] : fault)
+        file.values[fmt::format("fault[{}].{}", n, key)] = fmt::format("\"{}\"", value);
 }
 
 std::set<std::string> table_entries() {

@@ -42,6 +42,8 @@ private:
     void add_fault(ScenarioFile& file, const std::string& table);
     void add_operation(ScenarioFile& file, const std::string& table);
     void add_risky_settings(ScenarioFile& file);
+    /// Adds an early fault that breaks an assumption, and is too weak to do harm.
+    void add_harmless_break(ScenarioFile& file);
     void add_risky_fault(ScenarioFile& file, const std::string& table, std::uint64_t at_ms);
 
     Prng luck_;
