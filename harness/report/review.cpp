@@ -8,6 +8,7 @@
 #include "harness/explore/isolated.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "harness/meters/marks.hpp"
+#include "harness/own_worker.hpp"
 #include "harness/report/tested_nothing.hpp"
 #include "harness/report/unfired_faults.hpp"
 #include "harness/services.hpp"
