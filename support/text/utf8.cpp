@@ -31,7 +31,7 @@ std::size_t first_stray_byte(std::string_view text) {
                 continue;
             }
         }
-        const std::size_t length = utf8_length(text.substr(at));
+        const std::size_t length = (text[at] & 0x80) == 0 ? 1 : utf8_length(text.substr(at));
         if (length == 0) return at;
         at += length;
     }
