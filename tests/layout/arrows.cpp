@@ -145,6 +145,7 @@ const std::vector<Arrows>& arrows() {
          {"serve/daemon", "serve/ctl", "extras/raft_kit", "tools/testing/explore",
           "extras/real/sandbox/calls"}},
         {"tests/bench/worker", {"tests"}},
+        {"tests/bench/lease", {"tests"}},
     };
     return all;
 }
