@@ -38,9 +38,8 @@ const CatalogueFile* bound_scenario(std::string_view name);
 class JudgingService {
 public:
     virtual ~JudgingService() = default;
-    /// Adds its records to `reports`, which has one element for each property, and its excuses.
-    virtual void amend(std::vector<properties::Report>& reports,
-                       std::vector<properties::Excuse>& excuses) const = 0;
+    /// Adds the excuses that only this service knows. Call it at the end of the run.
+    virtual void add_excuses(properties::Ledger& ledger) const = 0;
     /// The operator could not finish. Notes the state of each server, and returns a few words for
     /// the state of the group.
     virtual std::string tell_standstill() const = 0;

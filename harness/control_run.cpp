@@ -78,8 +78,9 @@ std::optional<ControlRun> failing_control_of(const scenario::Scenario& scenario,
 Outcome judged_run(const scenario::Scenario& scenario, std::uint64_t seed,
                    const RunOptions& options) {
     Outcome outcome = run(scenario, seed, options);
-    auto control = failing_control_of(
-        scenario, outcome, [seed](const scenario::Scenario& other) { return run(other, seed); });
+    auto control = failing_control_of(scenario, outcome, [&](const scenario::Scenario& other) {
+        return run(other, seed, {.is_known_difference = options.is_known_difference});
+    });
     if (!control) return outcome;
     // The control numbers its faults differently.
     control->outcome.written_faults = std::move(outcome.written_faults);

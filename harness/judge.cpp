@@ -2,9 +2,13 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
+#include "harness/checks/survival_check.hpp"
 #include "harness/meters/marks.hpp"
+#include "harness/meters/work_gaps.hpp"
 #include "harness/own_worker.hpp"
 #include "harness/services.hpp"
+#include "properties/locks/updates.hpp"
+#include "properties/progress/survival.hpp"
 #include "scenarios/format/scenario_fields.hpp"
 
 #include <algorithm>
@@ -15,8 +19,6 @@ namespace {
 
 using properties::PropertyId;
 
-constexpr std::string_view call_applied_twice = "call-applied-twice";
-
 /// Returns the Violation::kind of the first violation of property `id`. If the run did not violate
 /// the property, returns "". The exception is FENCE-2 with a mailer or an endpoint as the resource,
 /// where the default is "call-applied-twice".
@@ -25,7 +27,7 @@ std::string_view kind_of_failure(PropertyId id, const Outcome& outcome) {
         if (report.id == id && report.first) return report.first->kind;
     const bool has_calls = outcome.traits.resource == scenario::ResourceKind::Mailer ||
                            outcome.traits.resource == scenario::ResourceKind::Endpoint;
-    return id == PropertyId::Fence2 && has_calls ? call_applied_twice : "";
+    return id == PropertyId::Fence2 && has_calls ? kinds::call_applied_twice.name : "";
 }
 
 std::string all_codes() {
@@ -103,10 +105,10 @@ std::string failure_name(PropertyId id) {
 }
 
 std::string failure_name(PropertyId id, std::string_view kind) {
-    if (kind == "healthy-holder-lost") return "a needless loss of the lock";
-    if (kind == "too-long-without-work") return "too long a time without work";
-    if (kind == "holder-stays-idle") return "an idle holder";
-    return kind == call_applied_twice ? "a job that ran twice" : failure_name(id);
+    if (kind == kinds::healthy_holder_lost.name) return "a needless loss of the lock";
+    if (kind == kinds::too_long_without_work.name) return "too long a time without work";
+    if (kind == kinds::holder_stays_idle.name) return "an idle holder";
+    return kind == kinds::call_applied_twice.name ? "a job that ran twice" : failure_name(id);
 }
 
 std::string failure_name(PropertyId id, const Outcome& outcome) {
@@ -114,7 +116,7 @@ std::string failure_name(PropertyId id, const Outcome& outcome) {
 }
 
 bool ran_job_twice(const Outcome& outcome) {
-    return kind_of_failure(PropertyId::Fence2, outcome) == call_applied_twice;
+    return kind_of_failure(PropertyId::Fence2, outcome) == kinds::call_applied_twice.name;
 }
 
 std::string reproduced_text(const std::vector<PropertyId>& violated, const Outcome& outcome) {

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "harness/catalogue.hpp"
-#include "harness/run.hpp"
+#include "harness/outcome.hpp"
 #include "scenarios/format/resolve.hpp"
 #include "scenarios/workloads/workload.hpp"
 
@@ -25,8 +25,12 @@ public:
     virtual bool wants_more_time() { return false; }
     /// After the workers were told to stop, the run calls this until it returns true.
     virtual bool wind_down() = 0;
-    /// Adds checks, violations, excuses, marks and the names of the locks.
-    virtual void report(Outcome& outcome) const = 0;
+    /// True if it has checked the property by itself, and so needs no evidence from the service.
+    virtual bool has_judged(properties::PropertyId id) const = 0;
+    /// Completes its entries in the ledger, and adds its marks and effects.
+    virtual void report(Outcome& outcome) = 0;
+    /// Puts the names of its locks in place of their numbers.
+    virtual void name_locks(Outcome& outcome) const = 0;
 };
 
 struct OwnWorker {

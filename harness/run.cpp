@@ -43,6 +43,8 @@ Outcome build_and_run(const scenario::Scenario& scenario, std::uint64_t seed,
     WaitMeter waits(settings);
     std::optional<SurvivalCheck> survival;
     Simulation simulation(settings, metered);
+    properties::Ledger& ledger = simulation.ledger();
+    meter.stalls().write_to(ledger);
     if (waits.applies()) simulation.observe(waits);
     if (survival.emplace(settings, simulation.service()).applies()) simulation.observe(*survival);
     simulation.observe(effects);
@@ -75,8 +77,10 @@ Outcome build_and_run(const scenario::Scenario& scenario, std::uint64_t seed,
         outcome.downtime = downtime.finish(simulation.simulated_world().now());
     const bool may_have_tied = !downtime.has_kept_first_leaders();
     simulation.report(outcome, may_have_tied);
-    if (simulation.is_scheduled()) return outcome;
-    meter.stalls().amend(outcome.reports);
+    if (simulation.is_scheduled()) {
+        simulation.give_verdicts(outcome);
+        return outcome;
+    }
     if (outcome.end == End::Finished) outcome.exercise = meter.exercise();
     if (outcome.exercise.no_work)
         outcome.marks.at(static_cast<std::size_t>(Mark::NoWorkDone)).reached = 1;
@@ -85,9 +89,9 @@ Outcome build_and_run(const scenario::Scenario& scenario, std::uint64_t seed,
         outcome.figures = figures->finish();
         effects.report(scenario, outcome);
         if (!meter.had_rivals()) outcome.effects.add(Effect::RunsWithoutRival);
-        survival->amend(outcome);
-        waits.report(outcome);
-        figures->work_gaps().amend(outcome);
+        survival->finish(ledger, outcome);
+        waits.report(ledger, outcome);
+        figures->work_gaps().judge(ledger, outcome);
     }
     if (outcome.exercise.no_grant)
         if (const auto obstacle = obstacle_of(settings, may_have_tied))

@@ -4,7 +4,6 @@
 #include "core/base/format.hpp"
 #include "harness/bound_rafts.hpp"
 #include "harness/built_in.hpp"
-#include "harness/checks/findings.hpp"
 #include "harness/checks/group_properties.hpp"
 #include "harness/checks/node_properties.hpp"
 #include "harness/checks/run_excuses.hpp"
@@ -12,6 +11,7 @@
 #include "harness/observers.hpp"
 #include "harness/own_worker.hpp"
 #include "harness/services.hpp"
+#include "properties/facts/decide.hpp"
 #include "properties/facts/excuses.hpp"
 #include "properties/facts/hindrances.hpp"
 #include "scenarios/format/age.hpp"
@@ -30,6 +30,10 @@
 #include <algorithm>
 #include <functional>
 #include <utility>
+
+namespace lockstep::kinds {
+const ViolationKind operation_not_finished{Live4, "operation-not-finished"};
+}  // namespace lockstep::kinds
 
 namespace lockstep::harness {
 namespace {
@@ -172,7 +176,7 @@ Simulation::Simulation(scenario::Resolved settings, const RunOptions& options)
         },
         groups_of(settings_));
     add_probe();
-    properties_ = std::make_unique<GroupProperties>(setup(), settings_);
+    properties_ = std::make_unique<GroupProperties>(setup(), settings_, ledger());
     triggers_ = std::make_unique<Triggers>(*injector_);
     recorder_.add(*service_);
     if (settings_.service != "raft") {
@@ -505,11 +509,12 @@ const char* way_it_got_stuck(sim::RunEnd end) {
 }
 
 /// True if the run's settings may be too tight for the limit that was missed.
-bool is_in_doubt(const properties::Violation& missed,
-                 const std::vector<properties::Excuse>& excuses) {
-    properties::Report alone{.id = missed.id, .first = missed, .needs = {}};
-    properties::decide({&alone, 1}, excuses);
-    return doubt_about(alone) != nullptr;
+bool is_in_doubt(const properties::ViolationKind& missed, const properties::Stamp& stamp,
+                 const properties::Ledger& ledger) {
+    properties::Violation violation{
+        missed.property, stamp.at, stamp.ordinal, "", std::nullopt, std::string(missed.name)};
+    find_excuse(violation, ledger.excuses());
+    return !why_not_judged(missed.property, ledger.excuses()) && leniency(violation) == 1;
 }
 
 /// Returns "" if a server has time for all requests at once, and for its heartbeats and renewals.
@@ -560,10 +565,7 @@ void Simulation::report(Outcome& outcome, bool may_have_tied) const {
                         world_.now().ns % 1'000'000'000 / 1'000'000);
     }
     const auto* judge = dynamic_cast<const JudgingService*>(service_.get());
-    outcome.reports = properties_->reports();
-    if (node_properties_) node_properties_->report(outcome.reports);
-    add_findings(recorder_, outcome.reports);
-    if (scheduler_ == nullptr) outcome.excuses = excuses_of(settings_, may_have_tied);
+    add_excuses(may_have_tied);
     if (unsettled_) {
         const std::string missed = fmt::format(
             "{} {} s after all faults had ended",
@@ -571,12 +573,13 @@ void Simulation::report(Outcome& outcome, bool may_have_tied) const {
                 ? "the operator could not " + label(*operator_->unfinished()) + " within"
                 : "the network had not settled",
             longest_settling().ns / 1'000'000'000);
-        const properties::Violation late{
-            properties::PropertyId::Live4, world_.now(), recorder_.events(), missed, std::nullopt,
-            "operation-not-finished"};
+        const properties::Stamp now{world_.now(), {}, recorder_.events()};
         // A change of members needs a leader, like all other progress.
-        if (operator_works() && is_in_doubt(late, outcome.excuses)) {
-            add_violation(outcome.reports.at(static_cast<std::size_t>(late.id)), late);
+        if (operator_works() && is_in_doubt(kinds::operation_not_finished, now, ledger())) {
+            properties::LedgerPage& page =
+                ledger().open({.assumes_nothing = true, .comes_last = true});
+            page.checked(properties::PropertyId::Live4);
+            page.violated(kinds::operation_not_finished, now, [&] { return missed; });
         } else {
             outcome.end = End::Stuck;
             outcome.end_detail = missed + about_overload(settings_);
@@ -584,9 +587,7 @@ void Simulation::report(Outcome& outcome, bool may_have_tied) const {
                 outcome.end_detail += std::string(before_standstill) + judge->tell_standstill();
         }
     }
-    if (judge != nullptr) judge->amend(outcome.reports, outcome.excuses);
     if (scheduler_ != nullptr) {
-        scheduler_->report(outcome.reports);
         outcome.digest = scheduler_->digest();
         outcome.steps = scheduler_->steps();
     }
@@ -615,17 +616,25 @@ void Simulation::report(Outcome& outcome, bool may_have_tied) const {
     outcome.point_names.assign(scenario::point_names.begin(), scenario::point_names.end());
     outcome.resolved_lines = settings_.drawn;
     if (log_) outcome.log = log_->events;
-    if (application_) {
+    if (application_) application_->report(outcome);
+}
+
+void Simulation::add_excuses(bool may_have_tied) const {
+    if (scheduler_ != nullptr) return;
+    properties_->close();
+    if (node_properties_) node_properties_->close();
+    for (const properties::Excuse& excuse : excuses_of(settings_, may_have_tied))
         // The application judges some properties that do not apply to its service.
-        decide(outcome.reports, outcome.excuses);
-        application_->report(outcome);
-    }
-    give_verdicts(outcome);
+        if (!application_ || !excuse.only || !application_->has_judged(*excuse.only))
+            ledger().excuse(excuse);
+    if (const auto* judge = dynamic_cast<const JudgingService*>(service_.get()))
+        judge->add_excuses(ledger());
 }
 
 void Simulation::give_verdicts(Outcome& outcome) const {
-    decide(outcome.reports, outcome.excuses);
-    mark_early_warnings(settings_.expected_violations, outcome.end == End::Stuck, outcome.reports);
+    outcome.reports = decide(ledger(), {settings_.expected_violations, outcome.end == End::Stuck,
+                                        options_.is_known_difference});
+    if (application_) application_->name_locks(outcome);
 }
 
 }  // namespace lockstep::harness

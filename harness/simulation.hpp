@@ -39,16 +39,18 @@ public:
     /// Runs until the quiet period is over and the workers have stopped. Throws the exceptions of
     /// the service and of the workers. `report` then describes the run up to that point.
     void run();
-    /// Writes the results so far into `outcome`.
+    /// Writes the results so far into `outcome`, except for the reports. Adds the excuses of the
+    /// run to its ledger.
     void report(Outcome& outcome) const;
     /// The same for a caller that knows whether an election may have been tied.
     void report(Outcome& outcome, bool may_have_tied) const;
-    /// Call this after you have added violations to the reports.
+    /// Writes the reports. Call this after `report`, when the ledger is complete.
     void give_verdicts(Outcome& outcome) const;
     /// Returns the records that the log has gained since the last call, and removes them from it.
     std::vector<LoggedEvent> take_log();
     /// Adds an observer behind all others. Call this before `run`.
     void observe(world::Observer& observer) { recorder_.add(observer); }
+    properties::Ledger& ledger() const { return recorder_.ledger(); }
     const sim::World& simulated_world() const { return world_; }
     const world::Service& service() const { return *service_; }
     std::uint64_t events_so_far() const { return recorder_.events(); }
@@ -76,6 +78,7 @@ private:
     bool operator_works() const;
     bool advance(sim::SimTime to);
     properties::Setup setup() const;
+    void add_excuses(bool may_have_tied) const;
     std::vector<MarkCount> count_marks() const;
 
     const scenario::Resolved settings_;

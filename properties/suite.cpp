@@ -35,7 +35,6 @@
 #include "properties/raft/state_machine.hpp"
 #include "properties/raft/storage.hpp"
 
-#include <array>
 #include <tuple>
 #include <type_traits>
 #include <variant>
@@ -48,17 +47,27 @@ constexpr bool is_heard_whole =
 // These two get their events in another way.
 static_assert(is_heard_whole<decltype(Context::members)> && is_heard_whole<HealthyHolders>);
 
+template <class... Checker>
+struct CheckerList {
+    explicit CheckerList(Context& context) : each(for_checker<Checker>(context)...) {}
+    template <class>
+    static Context& for_checker(Context& context) {
+        return context;
+    }
+    std::tuple<Checker...> each;
+};
+
 /// All checkers. Each checker gets the events for which it has an overload of `on`. The order
 /// matters: RaftLog is first, because it updates Context::log_floor. Other checkers use this floor
 /// to forget old entries.
 struct Suite::Checkers {
-    explicit Checkers(const Setup& setup)
-        : context(setup),
-          all(context, context, context, context, context, context, context, context, context,
-              context, context, context, context, context, context, context, context, context,
-              context, context, context, context, context, context, context, context, context,
-              context, context, context),
-          ends(context, std::get<Expiry>(all)) {}
+    Checkers(const Setup& setup, Ledger& its_ledger, const PageTerms& terms)
+        : ledger(its_ledger),
+          context(setup, ledger.open(terms)),
+          all(context),
+          ends(context, std::get<Expiry>(all.each)) {
+        if (setup.may_hide_refusals) context.ledger.excuse({ExcuseId::SlowForwarding});
+    }
 
     template <class E>
     void feed(const Stamp& stamp, const E& event) {
@@ -70,7 +79,7 @@ struct Suite::Checkers {
             if (context.members.can_change()) [[unlikely]]
                 follow_members(stamp, event);
         if constexpr (std::is_same_v<E, events::SessionOpened>) context.sessions.begin(event);
-        std::apply([&](auto&... checker) { (feed_one(checker, stamp, event), ...); }, all);
+        std::apply([&](auto&... checker) { (feed_one(checker, stamp, event), ...); }, all.each);
         feed_one(ends, stamp, event);
         if constexpr (std::is_same_v<E, events::SessionEnded>) context.sessions.end(event);
     }
@@ -90,18 +99,21 @@ struct Suite::Checkers {
         if constexpr (NamesFinish<Checker>) checker.finish(stamp);
     }
 
+    Ledger& ledger;
     Context context;
-    std::tuple<RaftLog, RaftElections, MemberChanges, Storage, StateMachine, LockTable, Retries,
-               Wakes, Expiry, Orphans, Grants, Refusals, Endings, Fencing, Updates, Beliefs, Quorum,
-               SteadyMajority, Availability, LeaderReturns, WaitersServed, Probe, Served, Survival,
-               ServiceTimers, LoneLeaders, Effort, Promptness, SnapshotCosts, Linearizable>
+    CheckerList<RaftLog, RaftElections, MemberChanges, Storage, StateMachine, LockTable, Retries,
+                Wakes, Expiry, Orphans, Grants, Refusals, Endings, Fencing, Updates, Beliefs,
+                Quorum, SteadyMajority, Availability, LeaderReturns, WaitersServed, Probe, Served,
+                Survival, ServiceTimers, LoneLeaders, Effort, Promptness, SnapshotCosts,
+                Linearizable>
         all;
     GrantEnds ends;
     std::uint64_t last_ordinal = 0;
     bool finished = false;
 };
 
-Suite::Suite(const Setup& setup) : checkers_(std::make_unique<Checkers>(setup)) {}
+Suite::Suite(const Setup& setup, Ledger& ledger, const PageTerms& terms)
+    : checkers_(std::make_unique<Checkers>(setup, ledger, terms)) {}
 Suite::~Suite() = default;
 Suite::Suite(Suite&&) noexcept = default;
 Suite& Suite::operator=(Suite&&) noexcept = default;
@@ -112,7 +124,7 @@ void Suite::on(const Stamp& stamp, const events::Event& event) {
 
 void Suite::on(const Stamp& stamp, const sim::WorldEvent& event) {
     if (const auto* broken = std::get_if<sim::AssumptionBroken>(&event))
-        checkers_->context.ledger.broken(stamp, {broken->assumption, broken->kind});
+        checkers_->ledger.broken(stamp, {broken->assumption, broken->kind});
     std::visit([&](const auto& e) { checkers_->feed(stamp, e); }, event);
 }
 
@@ -125,25 +137,20 @@ void Suite::finish(sim::SimTime end) {
                     end.ns);
     const Stamp stamp{end, {}, checkers_->last_ordinal};
     std::apply([&](auto&... checker) { (Checkers::finish_one(checker, stamp), ...); },
-               checkers_->all);
+               checkers_->all.each);
     Checkers::finish_one(checkers_->ends, stamp);
+    close();
     checkers_->finished = true;
 }
 
-std::vector<Report> Suite::reports() const {
-    std::vector<Report> reports = checkers_->context.ledger.reports();
-    std::get<SteadyMajority>(checkers_->all).luck().amend(reports);
-    if (checkers_->context.setup.may_hide_refusals)
-        decide(reports, std::array{Excuse{ExcuseId::SlowForwarding}});
-    return reports;
+void Suite::close() {
+    if (checkers_->finished) return;
+    for (const Excuse& excuse : std::get<SteadyMajority>(checkers_->all.each).luck().excuses())
+        checkers_->context.ledger.excuse(excuse);
 }
 
 const Hindrances& Suite::hindrances() const {
     return checkers_->context.majority.hindrances();
-}
-
-std::uint64_t Suite::violations() const {
-    return checkers_->context.ledger.violations();
 }
 
 }  // namespace lockstep::properties

@@ -3,7 +3,7 @@
 #include "core/base/format.hpp"
 #include "extras/history/read/merged_records.hpp"
 #include "extras/history/tracks.hpp"
-#include "properties/facts/excuses.hpp"
+#include "properties/facts/decide.hpp"
 #include "support/text/text.hpp"
 #include "tools/repro/timeline/timeline.hpp"
 
@@ -111,16 +111,15 @@ harness::Explanation explanation_of(const Tracks::Result& tracks, const Finding&
 }
 
 void add_reports(harness::Outcome& outcome, const HistoryReport& report, const Tracks& tracks) {
-    for (const Finding& finding : report.findings) {
-        if (finding.violations == 0) continue;
-        properties::Report out;
-        out.id = finding.id;
-        out.violations = finding.violations;
-        out.checks = finding.checks;
-        out.first = {finding.id, tracks.at(finding.violation.time), 0, finding.violation.text, {}};
-        outcome.reports.push_back(std::move(out));
-    }
-    decide(outcome.reports);
+    properties::Ledger ledger;
+    properties::LedgerPage& page = ledger.open();
+    // A finding has only its first violation, but the page tells how many there were.
+    for (const Finding& finding : report.findings)
+        for (std::uint64_t i = 0; i < finding.violations; ++i)
+            page.violated(finding.id, "", {tracks.at(finding.violation.time), {}, 0},
+                          [&] { return finding.violation.text; });
+    outcome.reports = decide(ledger);
+    std::erase_if(outcome.reports, [](const properties::Report& one) { return !one.first; });
 }
 
 std::string title_of(const std::vector<std::string>& files) {

@@ -3,6 +3,7 @@
 #include "core/base/format.hpp"
 #include "extras/raft_kit/packet.hpp"
 #include "harness/bound_rafts.hpp"
+#include "properties/raft/referee_kinds.hpp"
 
 #include <cstdint>
 #include <exception>
@@ -186,7 +187,7 @@ void HostedServer::send(ServerId to, std::size_t kind, std::string_view bytes) {
         return run_.recorder.note(process_.id(), "sends {} to nobody", library.messages[kind]);
     if (to > run_.settings.servers.size()) {
         // The evidence leaves out the id. It may be an address, which differs from run to run.
-        witness_.check(properties::PropertyId::Raft9, "message-to-unknown-server", false, [&] {
+        witness_.check(kinds::message_to_unknown_server, false, [&] {
             return fmt::format("sent {} to an id that no server ever had", library.messages[kind]);
         });
         return run_.recorder.note(process_.id(), "sends {} to a server that does not exist",
@@ -210,8 +211,8 @@ void HostedServer::note(std::string_view text) {
 }
 
 void HostedServer::check(std::string_view promise, bool holds, std::string_view evidence) {
-    run_.recorder.checked(world::Judge::Own);
-    if (!holds) run_.recorder.object(world::Judge::Own, process_.id(), promise, evidence);
+    run_.recorder.checked();
+    if (!holds) run_.recorder.violated(promise, process_.id(), evidence);
 }
 
 void HostedServer::shut_down(std::string_view reason) {
@@ -222,7 +223,7 @@ void HostedServer::shut_down(std::string_view reason) {
                            !is_member(*witness_.log().members, config_.self) ||
                            !is_member(*referee.committed().members, config_.self);
     run_.recorder.note(process_.id(), "shuts itself down: {}", reason);
-    witness_.check(properties::PropertyId::Avail1, "server-shut-down", has_cause, [&] {
+    witness_.check(kinds::server_shut_down, has_cause, [&] {
         return fmt::format("shut itself down in term {}, with a log that ends with {}: {}",
                            server_->status().term, to_string(witness_.log()), reason);
     });

@@ -11,7 +11,7 @@ KitService::KitService(const Binding& binding, const scenario::Resolved& setting
                        world::Recorder& recorder)
     : own_(settings, recorder),
       run_{binding, settings, recorder, own_.groups(),
-           Referee(settings, binding.library.members_at_commit),
+           Referee(settings, binding.library.members_at_commit, recorder.ledger()),
            // A library without snapshots applies its whole log again.
            services::FirstApplier(1'000'000)} {}
 
@@ -23,8 +23,7 @@ void KitService::on_world_event(const world::Stamp& stamp, const sim::WorldEvent
     own_.on_world_event(stamp, event);
     if (std::holds_alternative<sim::ProcessStopped>(event)) run_.running.erase(stamp.process.value);
     if (const auto* broken = std::get_if<sim::AssumptionBroken>(&event))
-        run_.referee.assumption_broken({stamp.at, stamp.process, stamp.ordinal},
-                                       {broken->assumption, broken->kind});
+        run_.referee.assumption_broken({broken->assumption, broken->kind});
 }
 
 std::string KitService::tell_standstill() const {
@@ -32,14 +31,12 @@ std::string KitService::tell_standstill() const {
     return name_standstill(run_.running, run_.referee);
 }
 
-void KitService::amend(std::vector<properties::Report>& reports,
-                       std::vector<properties::Excuse>& excuses) const {
+void KitService::add_excuses(properties::Ledger& ledger) const {
     using enum properties::ExcuseId;
-    if (!pre_vote.in(run_.settings)) excuses.push_back({NoPreVotes});
+    if (!pre_vote.in(run_.settings)) ledger.excuse({NoPreVotes});
     // Their bounds need timeouts that fit network and disk. Runs that never heal draw any.
-    if (!run_.settings.recoverable) excuses.push_back({NoHealing});
-    if (!run_.referee.leaders_showed_changes()) excuses.push_back({UnseenChanges});
-    run_.referee.amend(reports);
+    if (!run_.settings.recoverable) ledger.excuse({NoHealing});
+    if (!run_.referee.leaders_showed_changes()) ledger.excuse({UnseenChanges});
 }
 
 }  // namespace lockstep::raft_kit

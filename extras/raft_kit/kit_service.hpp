@@ -34,8 +34,7 @@ public:
     void on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) override;
     bool ignores_kind(std::size_t kind) const override { return own_.ignores_kind(kind); }
 
-    void amend(std::vector<properties::Report>& reports,
-               std::vector<properties::Excuse>& excuses) const override;
+    void add_excuses(properties::Ledger& ledger) const override;
     std::string tell_standstill() const override;
 
 private:

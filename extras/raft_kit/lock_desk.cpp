@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "core/base/hash.hpp"
+#include "properties/raft/referee_kinds.hpp"
 #include "scenarios/services/raft/server_settings.hpp"
 #include "scenarios/world/payloads.hpp"
 
@@ -93,12 +94,12 @@ void LockDesk::apply(Index index, std::string_view bytes) {
     witness_.look(false);
     const std::optional<Command> command = decode_command(bytes);
     const bool is_known = command && index <= witness_.log().index + farthest_apply;
-    witness_.check(PropertyId::Raft5, "unknown-command", is_known, [&] {
+    witness_.check(kinds::unknown_command, is_known, [&] {
         return fmt::format("applied {} bytes as entry {}, which nobody had proposed", bytes.size(),
                            index);
     });
     const bool is_next = index > machine_.applied();
-    witness_.check(PropertyId::Raft5, "applied-twice", is_next, [&] {
+    witness_.check(kinds::applied_twice, is_next, [&] {
         return fmt::format("applied entry {} after entry {}", index, machine_.applied());
     });
     if (!command || !is_known || !is_next) return;
@@ -106,7 +107,7 @@ void LockDesk::apply(Index index, std::string_view bytes) {
     const Index before = machine_.applied();
     const lock::Outcome& outcome = machine_.apply(index, *command, bytes);
     witness_.applied(index, machine_.hash());
-    witness_.check(PropertyId::Raft5, "entry-skipped", skipped <= before, [&] {
+    witness_.check(kinds::entry_skipped, skipped <= before, [&] {
         return fmt::format("applied entry {} without the command in entry {}", index, skipped);
     });
     report(index, outcome);
@@ -133,7 +134,7 @@ void LockDesk::report(Index index, const lock::Outcome& outcome) {
 }
 
 void LockDesk::restore(std::string_view state) {
-    witness_.check(properties::PropertyId::Raft5, "snapshot-damaged", machine_.restore(state), [&] {
+    witness_.check(kinds::snapshot_damaged, machine_.restore(state), [&] {
         return fmt::format("restored a snapshot of {} bytes whose state is damaged", state.size());
     });
 }

@@ -1,12 +1,18 @@
 #include "extras/raft_kit/referee.hpp"
 
 #include "core/base/format.hpp"
-#include "properties/facts/excuses.hpp"
+#include "properties/raft/member_changes.hpp"
+#include "properties/raft/raft_elections.hpp"
+#include "properties/raft/referee_kinds.hpp"
 
 #include <algorithm>
 #include <cstddef>
 #include <iterator>
 #include <tuple>
+
+namespace lockstep::kinds {
+const ViolationKind leader_is_no_member{Raft8, "leader-is-no-member"};
+}  // namespace lockstep::kinds
 
 namespace lockstep::raft_kit {
 namespace {
@@ -30,13 +36,17 @@ const Node& last_change_of_voters(const Node& log) {
 
 }  // namespace
 
-Referee::Referee(const scenario::Resolved& settings, bool members_at_commit)
+Referee::Referee(const scenario::Resolved& settings, bool members_at_commit,
+                 properties::Ledger& ledger)
     : settings_(settings),
       members_at_commit_(members_at_commit),
       tree_(founders_of(settings)),
       servers_(settings.servers.size() + 1, Known{&tree_.empty(), &tree_.empty()}),
       committed_(&tree_.empty()),
-      settled_(&tree_.empty()) {
+      settled_(&tree_.empty()),
+      // The usual checkers of these three know only the design of Lockstep's own Raft.
+      ledger_(ledger.open(
+          {.takes_over = {PropertyId::Raft8, PropertyId::Raft9, PropertyId::Quorum1}})) {
     has_lost_disk(0);
 }
 
@@ -76,13 +86,13 @@ void Referee::elected(const Stamp& stamp, std::uint64_t term) {
     for (ServerId id = 1; id < servers_.size(); ++id)
         if (supports(id, term, leader)) votes.insert(id);
     const Node& log = log_of(leader);
-    check(stamp, PropertyId::Raft8, "leader-is-no-member", was_ever_member(log, leader), [&] {
+    check(stamp, kinds::leader_is_no_member, was_ever_member(log, leader), [&] {
         return fmt::format("became leader of term {}, although no entry of its log has added it",
                            term);
     });
     // Nobody can compete with the only voter, so it need not store a vote.
     const bool has_votes = elects(votes, log) || needs_no_votes(leader);
-    check(stamp, PropertyId::Raft8, "leader-without-votes", has_votes, [&] {
+    check(stamp, kinds::leader_without_votes, has_votes, [&] {
         return fmt::format(
             "became leader of term {} with the stored votes of {}, although its log names the "
             "voters {}",
@@ -95,16 +105,17 @@ void Referee::changed_members(const Stamp& stamp, const Node& change, bool leads
     const Members& before = *change.parent->members;
     const Members& now = *change.members;
     if (!leads || have_same_voters(before, now)) return;
-    const auto demand = [&](const char* kind, bool holds, const std::string& why) {
-        return check(stamp, PropertyId::Raft9, kind, holds, [&] {
+    const auto demand = [&](const properties::ViolationKind& kind, bool holds,
+                            const std::string& why) {
+        return check(stamp, kind, holds, [&] {
             return fmt::format("changed the voters from {} to {} in {}, {}", voters_of(before),
                                voters_of(now), to_string(change), why);
         });
     };
-    demand("voters-jump", quorums_overlap(before, now),
+    demand(kinds::voters_jump, quorums_overlap(before, now),
            "although old and new majorities need not share a server");
     const Node& previous = last_change_of_voters(*change.parent);
-    demand("two-changes-at-once",
+    demand(kinds::two_changes_at_once,
            committed_->contains(previous) || !leaders_.contains(previous.term),
            fmt::format("before the change in {} was committed", to_string(previous)));
     // Once this term has a commit, no change of an earlier term can take effect any more.
@@ -114,7 +125,7 @@ void Referee::changed_members(const Stamp& stamp, const Node& change, bool leads
         if (change.contains(rival) || !log_of(id).contains(*committed_) ||
             rival.term >= change.term)
             continue;
-        demand("change-before-own-commit", quorums_overlap(*rival.members, now),
+        demand(kinds::change_before_own_commit, quorums_overlap(*rival.members, now),
                fmt::format("before it had committed an entry of its own term; {} still counts on "
                            "the voters {} from {}",
                            name(id), voters_of(*rival.members), to_string(rival)));
@@ -134,7 +145,7 @@ void Referee::counts_on(const Stamp& stamp, const Servers& voters, Index commit)
     const Node* change = log.change;
     while (change != nullptr && change->members->voters != voters)
         change = change->previous_change();
-    check(stamp, PropertyId::Raft9, "members-not-in-log", change != nullptr, [&] {
+    check(stamp, kinds::members_not_in_log, change != nullptr, [&] {
         return fmt::format(
             "counts on the voters {}, which its log never names; it ends with {} and the voters {}",
             names(voters), to_string(log), voters_of(*log.members));
@@ -146,7 +157,7 @@ void Referee::commits(const Stamp& stamp, const Node& entry) {
     server.commit = std::max(server.commit, entry.index);
     const bool is_new = entry.index > committed_->index;
     const bool agrees = is_new ? entry.contains(*committed_) : committed_->contains(entry);
-    check(stamp, PropertyId::Raft5, "commits-differ", agrees, [&] {
+    check(stamp, kinds::commits_differ, agrees, [&] {
         const Index first = last_shared(entry, *committed_).index + 1;
         // An invented entry has none before it.
         const Node& own = entry.at(first).index == first ? entry.at(first) : entry;
@@ -171,7 +182,7 @@ void Referee::applies_ahead(const Stamp& stamp, Index index) {
             (entry == nullptr || electable_without(*entry) != 0))
             entry = &server.durable->at(index);
     if (entry != nullptr) return must_survive(stamp, *entry, "applied");
-    check(stamp, PropertyId::Quorum1, "commit-without-quorum", false,
+    check(stamp, kinds::commit_without_quorum, false,
           [&] { return fmt::format("applied entry {}, which is on no disk", index); });
 }
 
@@ -214,14 +225,13 @@ void Referee::must_survive(const Stamp& stamp, const Node& entry, const std::str
         if (servers_[id].durable != nullptr && servers_[id].durable->contains(entry))
             holders.insert(id);
     const bool stored = is_quorum(holders, *log_of(stamp.process.value).members);
-    check(stamp, stored ? PropertyId::Raft4 : PropertyId::Quorum1,
-          stored ? "commit-can-be-lost" : "commit-without-quorum", false, [&] {
-              return fmt::format(
-                  "{} {}, which is on the disk of {}; {} could be elected without it by {}, "
-                  "because its log {}",
-                  deed, to_string(entry), names(holders), name(rival), names(votes),
-                  log->index == 0 ? "is as empty as theirs" : end_of(*log));
-          });
+    check(stamp, stored ? kinds::commit_can_be_lost : kinds::commit_without_quorum, false, [&] {
+        return fmt::format(
+            "{} {}, which is on the disk of {}; {} could be elected without it by {}, "
+            "because its log {}",
+            deed, to_string(entry), names(holders), name(rival), names(votes),
+            log->index == 0 ? "is as empty as theirs" : end_of(*log));
+    });
 }
 
 void Referee::settle() {
@@ -239,21 +249,9 @@ std::pair<Index, std::uint64_t> Referee::state_at(Index index) const {
     return *std::prev(states_.upper_bound(index));
 }
 
-void Referee::assumption_broken(const Stamp& stamp, properties::Need need) {
-    ledger_.broken(stamp, need);
+void Referee::assumption_broken(properties::Need need) {
     if (need == properties::Need{sim::Assumption::DiskHonest, sim::ProcessKind::Server})
         disks_are_honest_ = false;
-}
-
-void Referee::amend(std::vector<properties::Report>& reports) const {
-    for (const properties::Report& own : ledger_.reports()) {
-        properties::Report& report = reports.at(static_cast<std::size_t>(own.id));
-        // The usual checkers of these three know only the design of Lockstep's own Raft.
-        const bool judges_alone = own.id == PropertyId::Raft8 || own.id == PropertyId::Raft9 ||
-                                  own.id == PropertyId::Quorum1;
-        const properties::Report usual = std::exchange(report, own);
-        if (!judges_alone) add_records(report, usual);
-    }
 }
 
 std::string Referee::name(ServerId server) const {

@@ -22,7 +22,7 @@ class Referee {
 public:
     using Stamp = properties::Stamp;
 
-    Referee(const scenario::Resolved& settings, bool members_at_commit);
+    Referee(const scenario::Resolved& settings, bool members_at_commit, properties::Ledger& ledger);
 
     LogTree& tree() { return tree_; }
     const Node& log_of(ServerId server) const { return *servers_[server].log; }
@@ -65,21 +65,19 @@ public:
     /// The last command that any server has applied up to this index, and the state after it.
     std::pair<Index, std::uint64_t> state_at(Index index) const;
 
-    /// Counts a check of the property. If it fails, `evidence()` continues "server n1 ".
+    /// Counts a check of the kind's property. If it fails, `evidence()` continues "server n1 ".
     template <class Evidence>
-    bool check(const Stamp& stamp, properties::PropertyId id, const char* kind, bool holds,
+    bool check(const Stamp& stamp, const properties::ViolationKind& kind, bool holds,
                const Evidence& evidence) {
-        ledger_.checked(id);
+        ledger_.checked(kind.property);
         if (!holds)
-            ledger_.object(id, kind, stamp, [&] {
+            ledger_.violated(kind, stamp, [&] {
                 return "server " + name(stamp.process.value) + " " + evidence();
             });
         return holds;
     }
-    void assumption_broken(const Stamp& stamp, properties::Need need);
+    void assumption_broken(properties::Need need);
     bool disks_are_honest() const { return disks_are_honest_; }
-    /// Joins these records with those of the other checkers.
-    void amend(std::vector<properties::Report>& reports) const;
 
     std::string name(ServerId server) const;
     std::string names(const Servers& servers) const;
@@ -127,7 +125,7 @@ private:
     const Node* committed_;
     const Node* settled_;
     std::map<Index, std::uint64_t> states_{{0, 0}};
-    properties::Ledger ledger_;
+    properties::LedgerPage& ledger_;
     bool sees_sent_votes_ = false;
     bool disks_are_honest_ = true;
     bool leaders_showed_changes_ = true;

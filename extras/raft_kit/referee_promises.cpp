@@ -2,6 +2,7 @@
 // only after a second rare event, such as a power loss in the same millisecond.
 #include "core/base/format.hpp"
 #include "extras/raft_kit/referee.hpp"
+#include "properties/raft/referee_kinds.hpp"
 
 namespace lockstep::raft_kit {
 
@@ -18,11 +19,11 @@ void Referee::is_in_term(ServerId server, std::uint64_t term) {
 
 void Referee::writes_vote(const Stamp& stamp, std::uint64_t term, ServerId candidate) {
     const Known& server = servers_[stamp.process.value];
-    check(stamp, PropertyId::Raft7, "term-lowered", term >= server.term,
+    check(stamp, kinds::term_lowered, term >= server.term,
           [&] { return fmt::format("wrote term {} over its stored term {}", term, server.term); });
     // A candidate that gives up has promised nothing to others.
     if (term != server.term || server.vote == 0 || server.vote == stamp.process.value) return;
-    check(stamp, PropertyId::Raft7, "vote-erased", candidate != 0, [&] {
+    check(stamp, kinds::vote_erased, candidate != 0, [&] {
         return fmt::format(
             "erased its stored vote for {} in term {}; after a power loss now, it could vote again",
             name(server.vote), term);
@@ -44,7 +45,7 @@ void Referee::compare_logs(const Stamp& stamp, std::uint64_t term, ServerId cand
     const auto is_behind = [&](const Node& log) {
         return voter.log->is_newer_than(log) && voter.durable->is_newer_than(log);
     };
-    check(stamp, PropertyId::Raft4, "vote-for-older-log",
+    check(stamp, kinds::vote_for_older_log,
           !is_behind(*offered->second) || !is_behind(log_of(candidate)), [&] {
               return fmt::format("voted in term {} for {}, whose log {}, although its own log {}",
                                  term, name(candidate), end_of(*offered->second),
@@ -76,11 +77,11 @@ void Referee::sends_vote(const Stamp& stamp, std::uint64_t term, ServerId candid
     // The checker of events objects to two stored votes.
     const bool stored_both =
         voter.votes.contains({term, other}) && voter.votes.contains({term, candidate});
-    check(stamp, PropertyId::Raft6, "second-vote-sent", other == 0 || stored_both, [&] {
+    check(stamp, kinds::second_vote_sent, other == 0 || stored_both, [&] {
         return fmt::format("sent its vote of term {} to {}, although it had voted for {}", term,
                            name(candidate), name(other));
     });
-    check(stamp, PropertyId::Raft7, "vote-sent-before-durable",
+    check(stamp, kinds::vote_sent_before_durable,
           voter.term > term || voter.votes.contains({term, candidate}), [&] {
               return fmt::format(
                   "sent its vote of term {} to {}, but a power loss now could leave it in term {} "
@@ -104,12 +105,12 @@ void Referee::acknowledges(const Stamp& stamp, std::uint64_t term, ServerId to, 
         return fmt::format("acknowledged {} to {}, the leader of term {}", to_string(entry),
                            name(to), term);
     };
-    check(stamp, PropertyId::Raft3, "other-entry-acknowledged", !differs, [&] {
+    check(stamp, kinds::other_entry_acknowledged, !differs, [&] {
         return fmt::format("{}, but has another entry there, of term {}", deed(), own.term);
     });
     // No commit depends on the acknowledgement of an entry that is committed already.
     const bool is_safe = is_stored || committed_->contains(entry);
-    check(stamp, PropertyId::Raft7, "acknowledged-before-durable", is_safe || differs, [&] {
+    check(stamp, kinds::acknowledged_before_durable, is_safe || differs, [&] {
         return fmt::format("{}, but a power loss now could leave it with a log that {}", deed(),
                            end_of(*follower.durable));
     });
@@ -123,8 +124,8 @@ void Referee::acknowledges(const Stamp& stamp, std::uint64_t term, ServerId to, 
 void Referee::keeps_acknowledged(const Stamp& stamp, const Node& log) {
     Acknowledgement& last = servers_[stamp.process.value].acknowledged;
     if (last.entry == nullptr || was_led_since(last.term + 1)) return;
-    const bool keeps = check(
-        stamp, PropertyId::Raft7, "acknowledged-entry-removed", log.contains(*last.entry), [&] {
+    const bool keeps =
+        check(stamp, kinds::acknowledged_entry_removed, log.contains(*last.entry), [&] {
             return fmt::format(
                 "removed {}, which it had acknowledged in term {}, although no later term has had "
                 "a leader",

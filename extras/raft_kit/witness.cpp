@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "extras/raft_kit/lock_machine.hpp"
+#include "properties/raft/referee_kinds.hpp"
 
 #include <algorithm>
 
@@ -78,7 +79,7 @@ void Witness::truncated(Index from) {
     const Index kept = std::max(std::max<Index>(from, 1) - 1, snapshot_);
     run_.referee.has_log(self(), before.at(kept));
     emit(events::Truncated{LogIndex(kept + 1)});
-    check(PropertyId::Raft5, "committed-entry-removed", from > std::max(commit_, snapshot_), [&] {
+    check(kinds::committed_entry_removed, from > std::max(commit_, snapshot_), [&] {
         return fmt::format("removed {} from its log, although it had committed up to entry {}",
                            to_string(before.at(from)), std::max(commit_, snapshot_));
     });
@@ -94,7 +95,7 @@ void Witness::snapshot_saved(const Snapshot& snapshot) {
         emit(events::Compacted{LogIndex(snapshot.index)});
         run_.referee.commits(stamp(), entry);
     }
-    check(PropertyId::Raft3, "snapshot-of-unknown-entry", has_it, [&] {
+    check(kinds::snapshot_of_unknown_entry, has_it, [&] {
         return fmt::format("saved a snapshot of entry {} (term {}), which its log does not have",
                            snapshot.index, snapshot.term);
     });
@@ -124,7 +125,7 @@ const Node& Witness::entry_of(const Snapshot& snapshot) {
     LogTree& tree = run_.referee.tree();
     const Node* entry = tree.find(snapshot.index, snapshot.term);
     const bool is_sound = entry != nullptr || run_.referee.may_found(self());
-    check(PropertyId::Raft3, "snapshot-of-unknown-entry", is_sound, [&] {
+    check(kinds::snapshot_of_unknown_entry, is_sound, [&] {
         return fmt::format("has a snapshot of entry {} (term {}), which no log ever had",
                            snapshot.index, snapshot.term);
     });
@@ -134,13 +135,13 @@ const Node& Witness::entry_of(const Snapshot& snapshot) {
 void Witness::check_state(const Snapshot& snapshot) {
     if (snapshot.state.empty()) return;
     const std::optional<Index> applied = LockMachine::applied_in(snapshot.state);
-    check(PropertyId::Raft5, "snapshot-damaged", applied.has_value(), [&] {
+    check(kinds::snapshot_damaged, applied.has_value(), [&] {
         return fmt::format("stored a snapshot of entry {} (term {}) whose state is damaged",
                            snapshot.index, snapshot.term);
     });
     if (!applied) return;
     const Index expected = run_.referee.state_at(snapshot.index).first;
-    check(PropertyId::Raft5, "snapshot-of-other-state", *applied == expected, [&] {
+    check(kinds::snapshot_of_other_state, *applied == expected, [&] {
         return fmt::format(
             "stored a snapshot of entry {} (term {}) with the state after entry {}; the last "
             "command up to there is in entry {}",

@@ -49,8 +49,8 @@ public:
     ServerId self() const { return process_.id().value; }
     void emit(const events::Event& event);
     template <class Evidence>
-    bool check(properties::PropertyId id, const char* kind, bool holds, const Evidence& evidence) {
-        return run_.referee.check(stamp(), id, kind, holds, evidence);
+    bool check(const properties::ViolationKind& kind, bool holds, const Evidence& evidence) {
+        return run_.referee.check(stamp(), kind, holds, evidence);
     }
 
 private:

@@ -1,10 +1,7 @@
 #include "harness/checks/group_properties.hpp"
 
-#include "core/base/format.hpp"
 #include "harness/built_in.hpp"
 #include "harness/services.hpp"
-#include "properties/facts/excuses.hpp"
-#include "properties/facts/property_traits.hpp"
 #include "scenarios/services/lockstepd/hosts.hpp"
 #include "scenarios/services/raft/groups.hpp"
 
@@ -27,12 +24,13 @@ std::unique_ptr<properties::Transfers> transfers_of(const scenario::Resolved& se
 
 }  // namespace
 
-GroupProperties::GroupProperties(const properties::Setup& setup, const scenario::Resolved& settings)
+GroupProperties::GroupProperties(const properties::Setup& setup, const scenario::Resolved& settings,
+                                 properties::Ledger& ledger, properties::PageTerms terms)
     : transfers_(transfers_of(settings)) {
     properties::Setup shared = setup;
     shared.transfers = transfers_.get();
     if (!settings.has_groups()) {
-        suites_.emplace_back(shared);
+        suites_.emplace_back(shared, ledger, terms);
         return;
     }
     const services::Groups groups(settings);
@@ -45,7 +43,8 @@ GroupProperties::GroupProperties(const properties::Setup& setup, const scenario:
         std::erase_if(own.roster, [&](const properties::Setup::Process& process) {
             return process.kind == sim::ProcessKind::Server && !groups.hosts(process.id, group);
         });
-        suites_.emplace_back(own);
+        if (groups.size() > 1) terms.group = group;
+        suites_.emplace_back(own, ledger, terms);
     }
 }
 
@@ -53,28 +52,8 @@ void GroupProperties::finish(sim::SimTime end) {
     for (properties::Suite& suite : suites_) suite.finish(end);
 }
 
-std::vector<properties::Report> GroupProperties::reports() const {
-    if (suites_.size() == 1) return suites_.front().reports();
-    std::vector<properties::Report> all;
-    for (std::uint32_t group = 0; group < suites_.size(); ++group) {
-        std::vector<properties::Report> own = suites_[group].reports();
-        for (properties::Report& report : own) {
-            // Resources are judged with the first group, whichever group has their lock.
-            const bool of_resource =
-                properties::traits_of(report.id).topic == properties::Topic::Resource;
-            const bool of_all_groups = report.id == properties::PropertyId::Cost4;
-            if (!report.first || of_resource || of_all_groups) continue;
-            const auto name_group = [group](properties::Violation& violation) {
-                violation.group = group;
-                violation.evidence = fmt::format("in group {}, {}", group, violation.evidence);
-            };
-            name_group(*report.first);
-            for (properties::Violation& other : report.others) name_group(other);
-        }
-        for (std::size_t i = 0; i < all.size(); ++i) add_records(all[i], own[i]);
-        if (all.empty()) all = std::move(own);
-    }
-    return all;
+void GroupProperties::close() {
+    for (properties::Suite& suite : suites_) suite.close();
 }
 
 }  // namespace lockstep::harness

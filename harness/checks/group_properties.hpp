@@ -14,8 +14,9 @@ namespace lockstep::harness {
 /// Events of resources concern no group, and go to the first.
 class GroupProperties final : public world::Observer {
 public:
-    /// `setup` describes the whole run.
-    GroupProperties(const properties::Setup& setup, const scenario::Resolved& settings);
+    /// `setup` describes the whole run. Each group gets a page of the ledger, on these terms.
+    GroupProperties(const properties::Setup& setup, const scenario::Resolved& settings,
+                    properties::Ledger& ledger, properties::PageTerms terms = {});
 
     void on_event(const world::Stamp& s, const events::Event& event) override {
         if (transfers_) return on_event_with_transfers(s, event);
@@ -29,9 +30,9 @@ public:
         for (properties::Suite& suite : suites_) suite.on({s.at, s.process, s.ordinal}, testimony);
     }
     void finish(sim::SimTime end);
+    /// See Suite::close.
+    void close();
     const properties::Hindrances& hindrances() const { return suites_.front().hindrances(); }
-    /// One report for each property, with the records of all groups.
-    std::vector<properties::Report> reports() const;
 
 private:
     static std::uint32_t group_of(const world::Stamp& s) {

@@ -1,13 +1,10 @@
 #include "harness/checks/node_properties.hpp"
 
 #include "core/base/format.hpp"
-#include "properties/facts/excuses.hpp"
 #include "properties/facts/margins.hpp"
 #include "properties/facts/property_traits.hpp"
 #include "scenarios/services/lockstepd/hosts.hpp"
 #include "sim/process.hpp"
-
-#include <variant>
 
 namespace lockstep::harness {
 namespace {
@@ -15,6 +12,17 @@ namespace {
 properties::Setup with_links_of(const scenario::Resolved& settings, properties::Setup setup) {
     setup.link_heartbeats = services::lockstepd::uses_connections(settings);
     return setup;
+}
+
+/// The terms of a page that judges the properties for which it is the source of evidence.
+properties::PageTerms terms_of(properties::AtNode source) {
+    properties::PageTerms terms;
+    for (const properties::PropertyId id : properties::all_properties()) {
+        const properties::AtNode at_node = properties::traits_of(id).at_node;
+        const bool judges = at_node == source || at_node == properties::AtNode::ServersAndCallers;
+        (judges ? terms.takes_over : terms.leaves_out).add(id);
+    }
+    return terms;
 }
 
 }  // namespace
@@ -29,12 +37,13 @@ std::string_view why_not_for_node(properties::PropertyId id) {
 
 NodeProperties::NodeProperties(const properties::Setup& setup, const scenario::Resolved& settings,
                                const sim::World& world, const world::Recorder& recorder)
-    : of_servers_(with_links_of(settings, setup), settings), world_(world), recorder_(recorder) {}
+    : of_servers_(with_links_of(settings, setup), settings, recorder.ledger(),
+                  terms_of(properties::AtNode::Servers)),
+      of_callers_(recorder.ledger().open(terms_of(properties::AtNode::Callers))),
+      world_(world),
+      recorder_(recorder) {}
 
 void NodeProperties::on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) {
-    if (const auto* broken = std::get_if<sim::AssumptionBroken>(&event))
-        of_callers_.broken({stamp.at, stamp.process, stamp.ordinal},
-                           {broken->assumption, broken->kind});
     const properties::Margins::Pause pause;
     of_servers_.on_world_event(stamp, event);
 }
@@ -50,23 +59,11 @@ void NodeProperties::finish() {
     of_servers_.finish(now());
 }
 
-void NodeProperties::object(properties::PropertyId id, const char* kind, sim::ProcessId client,
-                            const std::string& evidence) {
-    of_callers_.object(id, kind, {now(), client, recorder_.events()}, [&] {
+void NodeProperties::violated(const properties::ViolationKind& kind, sim::ProcessId client,
+                              const std::string& evidence) {
+    of_callers_.violated(kind, {now(), client, recorder_.events()}, [&] {
         return fmt::format("client {} {}", world_.process(client).name(), evidence);
     });
-}
-
-void NodeProperties::report(std::vector<properties::Report>& reports) const {
-    using enum properties::AtNode;
-    const std::vector<properties::Report> servers = of_servers_.reports();
-    const std::vector<properties::Report> callers = of_callers_.reports();
-    for (std::size_t i = 0; i < reports.size(); ++i) {
-        const properties::AtNode source = properties::traits_of(servers[i].id).at_node;
-        if (source == Servers || source == ServersAndCallers) reports[i] = servers[i];
-        if (source == Callers) reports[i] = callers[i];
-        if (source == ServersAndCallers) add_records(reports[i], callers[i]);
-    }
 }
 
 }  // namespace lockstep::harness

@@ -9,7 +9,6 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
-#include <vector>
 
 namespace lockstep::harness {
 
@@ -31,16 +30,15 @@ public:
     void on_server_event(sim::ProcessId server, std::uint32_t group,
                          const events::Event& event) override;
     void checked(properties::PropertyId id) override { of_callers_.checked(id); }
-    void object(properties::PropertyId id, const char* kind, sim::ProcessId client,
-                const std::string& evidence) override;
+    void violated(const properties::ViolationKind& kind, sim::ProcessId client,
+                  const std::string& evidence) override;
 
     void finish();
-    /// Puts in what this class has recorded, for the properties that it judges.
-    void report(std::vector<properties::Report>& reports) const;
+    void close() { of_servers_.close(); }
 
 private:
     GroupProperties of_servers_;
-    properties::Ledger of_callers_;
+    properties::LedgerPage& of_callers_;
     const sim::World& world_;
     const world::Recorder& recorder_;
 };

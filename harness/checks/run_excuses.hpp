@@ -1,6 +1,6 @@
 #pragma once
 
-#include "harness/run.hpp"
+#include "harness/outcome.hpp"
 #include "properties/facts/excuses.hpp"
 #include "scenarios/format/resolve.hpp"
 

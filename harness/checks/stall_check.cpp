@@ -218,37 +218,29 @@ void StallCheck::judge_gap(const world::Stamp& stamp, sim::SimTime from) {
     const Duration allowed = limit_ + withheld + excused_by_holds(stamp.at);
     if (!waits_.empty() && waits_.front().at <= from)
         properties::Margins::note("LIVE-4 work", stamp.at - from - withheld, allowed - withheld);
-    if (stall_ || stamp.at - from <= allowed) return;
+    if (page_->is_violated(properties::PropertyId::Live4) || stamp.at - from <= allowed) return;
     const bool waits = !waits_.empty() && stamp.at - waits_.front().at > allowed;
     if (!waits && attempts_ < attempts_beyond_chance) return;
     using properties::say;
     const Request& shown = waits ? waits_.front() : last_attempt_;
-    properties::Mentions mentions;
-    const properties::Citing citing(mentions);
-    properties::cite(shown.worker);
-    properties::cite(shown.lock);
-    const std::string& worker =
-        settings_.clients.at(shown.worker.value - settings_.servers.size() - 1);
-    const std::string& lock = settings_.locks.at(shown.lock.value - 1);
-    const std::string demand =
-        waits
-            ? fmt::format("client {} had waited for lock {} since {}", worker, lock, say(shown.at))
-            : fmt::format("{} acquires ended in that time, the last one of client {} for lock {}",
-                          attempts_, worker, lock);
-    stall_ = properties::Violation{
-        properties::PropertyId::Live4,
-        stamp.at,
-        stamp.ordinal,
-        fmt::format("no worker got to work from {} to {}, although no fault was active and no "
-                    "leader changed; {}",
-                    say(from), say(stamp.at), demand),
-        std::nullopt,
-        "work-stalls"};
-    stall_->mentions = mentions;
-}
-
-void StallCheck::amend(std::vector<properties::Report>& reports) const {
-    if (stall_) add_violation(reports.at(static_cast<std::size_t>(stall_->id)), *stall_);
+    page_->checked(properties::PropertyId::Live4);
+    page_->violated(kinds::work_stalls, {stamp.at, stamp.process, stamp.ordinal}, [&] {
+        properties::cite(shown.worker);
+        properties::cite(shown.lock);
+        const std::string& worker =
+            settings_.clients.at(shown.worker.value - settings_.servers.size() - 1);
+        const std::string& lock = settings_.locks.at(shown.lock.value - 1);
+        const std::string demand =
+            waits ? fmt::format("client {} had waited for lock {} since {}", worker, lock,
+                                say(shown.at))
+                  : fmt::format(
+                        "{} acquires ended in that time, the last one of client {} for lock {}",
+                        attempts_, worker, lock);
+        return fmt::format(
+            "no worker got to work from {} to {}, although no fault was active and no "
+            "leader changed; {}",
+            say(from), say(stamp.at), demand);
+    });
 }
 
 }  // namespace lockstep::harness

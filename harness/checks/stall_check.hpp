@@ -2,7 +2,7 @@
 
 #include "core/base/flat_map.hpp"
 #include "properties/facts/hindrances.hpp"
-#include "properties/facts/property.hpp"
+#include "properties/facts/ledger.hpp"
 #include "scenarios/format/resolve.hpp"
 #include "scenarios/world/recorder.hpp"
 
@@ -11,6 +11,10 @@
 #include <set>
 #include <utility>
 #include <vector>
+
+namespace lockstep::kinds {
+inline const ViolationKind work_stalls{Live4, "work-stalls"};
+}  // namespace lockstep::kinds
 
 namespace lockstep::harness {
 
@@ -30,10 +34,12 @@ public:
     /// False for other services than Lockstep's own, and for settings that can prevent all work.
     bool applies() const { return applies_; }
 
+    /// Call this before the first event. The check records only its first stall.
+    void write_to(properties::Ledger& ledger) {
+        page_ = &ledger.open({.assumes_nothing = true, .comes_last = true});
+    }
     void on(const world::Stamp& stamp, const events::Event& event);
     void on(const world::Stamp& stamp, const sim::WorldEvent& event);
-    /// Adds the first stall to the report of LIVE-4.
-    void amend(std::vector<properties::Report>& reports) const;
 
 private:
     using Session = std::pair<std::uint32_t, SessionId>;  ///< with its group
@@ -79,7 +85,7 @@ private:
     std::optional<sim::SimTime> since_;  ///< the beginning of the gap; absent unless healthy
     int attempts_ = 0;                   ///< acquires of workers that have ended in this gap
     Request last_attempt_;
-    std::optional<properties::Violation> stall_;
+    properties::LedgerPage* page_ = nullptr;
 };
 
 }  // namespace lockstep::harness

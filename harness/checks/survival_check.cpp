@@ -6,6 +6,7 @@
 #include "harness/services.hpp"
 #include "properties/facts/context.hpp"
 #include "properties/facts/excuses.hpp"
+#include "properties/progress/survival.hpp"
 #include "scenarios/format/run_length.hpp"
 #include "scenarios/world/hindrances_of.hpp"
 #include "sim/fault_traits.hpp"
@@ -78,7 +79,7 @@ void SurvivalCheck::find_dropped(const world::Stamp& stamp) {
         if (!health_.is_healthy(hold.client, looked_)) return true;
         ++losses_;
         object(
-            stamp, hold, "healthy-holder-lost",
+            stamp, hold, kinds::healthy_holder_lost,
             fmt::format(
                 "the service had dropped it by {}, although the client's own process was healthy",
                 properties::say(stamp.at)));
@@ -109,7 +110,7 @@ void SurvivalCheck::judge_idleness(const world::Stamp& stamp, const Hold& hold, 
         return;
     using properties::say;
     object(
-        stamp, hold, "holder-stays-idle",
+        stamp, hold, kinds::holder_stays_idle,
         fmt::format("it did no work from {} to {}, although the service had been healthy since {}",
                     say(hold.worked), say(stamp.at), say(served)));
 }
@@ -199,34 +200,32 @@ void SurvivalCheck::follow_faults(const world::Stamp& stamp, const sim::WorldEve
     faults_.erase(ended->fault);
 }
 
-void SurvivalCheck::object(const world::Stamp& stamp, const Hold& hold, const char* kind,
-                           const std::string& what) {
-    if (violation_) return;
-    violation_ = properties::Violation{
-        properties::PropertyId::Live5,
-        stamp.at,
-        stamp.ordinal,
-        fmt::format("client {} had held lock {} since {}; {}",
-                    settings_.clients.at(hold.client.value - settings_.servers.size() - 1),
-                    settings_.locks.at(hold.lock.value - 1), properties::say(hold.since), what),
-        std::nullopt,
-        kind};
-    const properties::Citing citing(violation_->mentions);
-    properties::cite(hold.client);
-    properties::cite(hold.lock);
+void SurvivalCheck::object(const world::Stamp& stamp, const Hold& hold,
+                           const properties::ViolationKind& kind, const std::string& what) {
+    if (!violation_) violation_ = {&kind, {stamp.at, stamp.process, stamp.ordinal}, hold, what};
 }
 
-void SurvivalCheck::amend(Outcome& outcome) const {
+void SurvivalCheck::finish(properties::Ledger& ledger, Outcome& outcome) const {
     // Both may have counted the same loss.
     std::uint64_t& counted =
         outcome.marks.at(static_cast<std::size_t>(Mark::HealthyHolderLost)).reached;
     counted = std::max(counted, losses_);
-    properties::Report& report =
-        outcome.reports.at(static_cast<std::size_t>(properties::PropertyId::Live5));
-    if (!settings_.workload.must_survive || report.first) return;
-    if (violation_)
-        add_violation(report, *violation_);
-    else if (!find_service(settings_.service)->face.excludes)
+    if (!settings_.workload.must_survive || ledger.is_violated(properties::PropertyId::Live5))
+        return;
+    if (violation_) {
+        properties::LedgerPage& page = ledger.open({.assumes_nothing = true, .comes_last = true});
+        page.checked(properties::PropertyId::Live5);
+        page.violated(*violation_->kind, violation_->stamp, [&] {
+            const Hold& hold = violation_->hold;
+            properties::cite(hold.client);
+            properties::cite(hold.lock);
+            return fmt::format(
+                "client {} had held lock {} since {}; {}",
+                settings_.clients.at(hold.client.value - settings_.servers.size() - 1),
+                settings_.locks.at(hold.lock.value - 1), properties::say(Duration{hold.since.ns}),
+                violation_->what);
+        });
+    } else if (!find_service(settings_.service)->face.excludes)
         outcome.effects.add(Effect::HoldsWithoutLock);
     else if (!opposed_ && outcome.end == End::Finished)
         outcome.effects.add(Effect::HoldsUnopposed);

@@ -1,9 +1,10 @@
 #pragma once
 
 #include "core/base/flat_map.hpp"
-#include "harness/run.hpp"
+#include "harness/outcome.hpp"
 #include "properties/facts/healthy_holders.hpp"
 #include "properties/facts/hindrances.hpp"
+#include "properties/facts/ledger.hpp"
 #include "scenarios/world/service.hpp"
 #include "scenarios/world/service_abilities.hpp"
 
@@ -12,6 +13,10 @@
 #include <string>
 #include <utility>
 #include <vector>
+
+namespace lockstep::kinds {
+inline const ViolationKind holder_stays_idle{Live5, "holder-stays-idle", {.fits_topic = true}};
+}  // namespace lockstep::kinds
 
 namespace lockstep::harness {
 
@@ -33,7 +38,7 @@ public:
     bool ignores_kind(std::size_t kind) const override { return world::is_routine(kind); }
 
     /// Adds the losses and the first violation, or the reason why there could be none.
-    void amend(Outcome& outcome) const;
+    void finish(properties::Ledger& ledger, Outcome& outcome) const;
 
 private:
     struct Hold {
@@ -48,6 +53,13 @@ private:
         bool forgotten = false;  ///< its worker has asked for the same lock again
     };
 
+    struct Loss {
+        const properties::ViolationKind* kind;
+        properties::Stamp stamp;
+        Hold hold;
+        std::string what;
+    };
+
     void judge(const world::Stamp& stamp);
     void find_dropped(const world::Stamp& stamp);
     /// `ends`: the holder now works again, or releases the lock.
@@ -60,7 +72,7 @@ private:
     sim::SimTime served_since(const Hold& hold);
     /// Returns no process if the lock guards no resource.
     sim::ProcessId resource_of(LockId lock) const;
-    void object(const world::Stamp& stamp, const Hold& hold, const char* kind,
+    void object(const world::Stamp& stamp, const Hold& hold, const properties::ViolationKind& kind,
                 const std::string& what);
 
     const scenario::Resolved& settings_;
@@ -73,7 +85,7 @@ private:
     sim::SimTime looked_;  ///< the last call of find_dropped
     std::uint64_t losses_ = 0;
     bool opposed_ = false;  ///< see Effect::HoldsUnopposed
-    std::optional<properties::Violation> violation_;
+    std::optional<Loss> violation_;
 };
 
 }  // namespace lockstep::harness

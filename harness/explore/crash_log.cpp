@@ -153,6 +153,7 @@ public:
     void run() {
         Outcome names;
         simulation_.report(names);
+        simulation_.give_verdicts(names);
         journal_.append(encode_names(names));
         simulation_.run();
     }
@@ -219,6 +220,7 @@ public:
         } else if (events == last_ || events + 1 == last_) {
             Outcome so_far;
             simulation_->report(so_far);
+            simulation_->give_verdicts(so_far);
             encode_summary(so_far, record);
             journal_.append(record);
         }

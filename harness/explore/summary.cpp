@@ -15,7 +15,6 @@ using properties::Report;
 using properties::Violation;
 
 constexpr std::size_t process_kinds = 3;
-constexpr std::size_t verdicts = 4;
 constexpr std::size_t ends = 5;
 constexpr std::size_t weaknesses = static_cast<std::size_t>(Weakness::EarlyOutage) + 1;
 
@@ -80,7 +79,7 @@ Violation get_violation(Reader& in, ResultsLayout layout) {
 
 void put(Writer& out, const Report& report) {
     put_property(out, report.id);
-    put_enumerator(out, report.verdict);
+    put_enumerator<properties::Verdict>(out, report.verdict);
     out.varint(report.violations);
     out.varint(report.checks);
     out.boolean(report.excusable);
@@ -99,7 +98,7 @@ void put(Writer& out, const Report& report) {
 Report get_report(Reader& in, ResultsLayout layout) {
     Report report{};
     report.id = get_property(in, layout);
-    report.verdict = in.enumerator<properties::Verdict>(verdicts);
+    read_stored_verdict(in, report);
     report.violations = in.varint();
     report.checks = in.varint();
     report.excusable = in.boolean();

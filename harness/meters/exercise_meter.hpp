@@ -3,7 +3,7 @@
 #include "core/base/flat_map.hpp"
 #include "harness/checks/stall_check.hpp"
 #include "harness/meters/strength_meter.hpp"
-#include "harness/run.hpp"
+#include "harness/outcome.hpp"
 #include "scenarios/format/resolve.hpp"
 #include "scenarios/world/recorder.hpp"
 
@@ -68,7 +68,7 @@ public:
     /// The run must have finished.
     Exercise exercise() const;
     bool had_rivals() const { return contention_.contended(); }
-    const StallCheck& stalls() const { return stalls_; }
+    StallCheck& stalls() { return stalls_; }
 
     void on_event(const world::Stamp& stamp, const events::Event& event) override;
     void on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) override;

@@ -1,6 +1,6 @@
 #include "harness/meters/marks.hpp"
 
-#include "harness/run.hpp"
+#include "harness/outcome.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/base/flat_map.hpp"
-#include "harness/run.hpp"
+#include "harness/outcome.hpp"
 #include "scenarios/format/resolve.hpp"
 #include "scenarios/world/recorder.hpp"
 

@@ -1,6 +1,7 @@
 #include "harness/meters/wait_meter.hpp"
 
 #include "harness/effects.hpp"
+#include "properties/facts/ledger.hpp"
 #include "properties/facts/testimony.hpp"
 
 #include <algorithm>
@@ -57,10 +58,10 @@ void WaitMeter::measure(sim::SimTime asked, sim::SimTime now) {
         longest_wait_ = std::max(longest_wait_, now - std::max(asked, first_fault_));
 }
 
-void WaitMeter::report(Outcome& outcome) const {
-    const properties::Report& found =
-        outcome.reports.at(static_cast<std::size_t>(properties::PropertyId::Live5));
-    if (!applies() || outcome.end != End::Finished || found.first) return;
+void WaitMeter::report(const properties::Ledger& ledger, Outcome& outcome) const {
+    if (!applies() || outcome.end != End::Finished ||
+        ledger.is_violated(properties::PropertyId::Live5))
+        return;
     // A healthy service answers much sooner, and a dead holder's lease lasts longer.
     const Duration noticeable = std::min({limit_ / 2, settings_.ttl / 4, seconds(1)});
     if (cut_short_)

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/base/flat_map.hpp"
-#include "harness/run.hpp"
+#include "harness/outcome.hpp"
 #include "scenarios/format/resolve.hpp"
 #include "scenarios/world/recorder.hpp"
 
@@ -25,7 +25,7 @@ public:
     bool ignores_kind(std::size_t kind) const override { return world::is_routine(kind); }
 
     /// If no wait could, adds the reason to Outcome::effects.
-    void report(Outcome& outcome) const;
+    void report(const properties::Ledger& ledger, Outcome& outcome) const;
 
 private:
     struct Wait {

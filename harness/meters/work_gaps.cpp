@@ -140,20 +140,14 @@ std::optional<TimeWithoutService> WorkGaps::finish(const world::Stamp& now) {
     return longest_;
 }
 
-properties::Violation WorkGaps::violation_of(const Miss& miss) const {
+std::string WorkGaps::evidence_of(const Miss& miss) const {
     using properties::say;
-    properties::Violation violation{
-        properties::PropertyId::Live5,
-        miss.at,
-        miss.ordinal,
-        fmt::format("no work was done under {} from {} to {}; the scenario allows {} without work, "
-                    "besides the workload's own times",
-                    miss.lock ? "lock " + settings_.locks.at(miss.lock.value - 1) : "any lock",
-                    say(miss.from), say(miss.at), say(limit_)),
-        std::nullopt,
-        "too-long-without-work"};
-    if (miss.lock) violation.mentions.locks.insert(miss.lock);
-    return violation;
+    if (miss.lock) properties::cite(miss.lock);
+    return fmt::format(
+        "no work was done under {} from {} to {}; the scenario allows {} without work, "
+        "besides the workload's own times",
+        miss.lock ? "lock " + settings_.locks.at(miss.lock.value - 1) : "any lock",
+        say(miss.from - sim::SimTime()), say(miss.at - sim::SimTime()), say(limit_));
 }
 
 /// A crash costs a periodic job one tick, and any other fault the ticks during which it lasts.
@@ -170,20 +164,18 @@ bool WorkGaps::has_skipped_ticks(const Outcome& outcome) const {
     return longest_.length > explained + settings_.election_max * 2;
 }
 
-void WorkGaps::amend(Outcome& outcome) const {
+void WorkGaps::judge(properties::Ledger& ledger, Outcome& outcome) const {
     if (gaps_.empty()) return;
     Effects& effects = outcome.effects;
     if (!settings_.workload.work_within) {
         if (has_skipped_ticks(outcome)) effects.add(Effect::RunsWithSkippedTicks);
         return;
     }
-    properties::Report& report =
-        outcome.reports.at(static_cast<std::size_t>(properties::PropertyId::Live5));
+    properties::LedgerPage& page = ledger.open({.assumes_nothing = true});
     if (miss_) {
-        add_violation(report, violation_of(*miss_));
-        if (report.first && miss_->at < report.first->at)
-            std::swap(*report.first, report.others.back());
-        return;
+        page.checked(properties::PropertyId::Live5);
+        return page.violated(kinds::too_long_without_work, {miss_->at, {}, miss_->ordinal},
+                             [&] { return evidence_of(*miss_); });
     }
     if (outcome.end != End::Finished) return;
     const bool waited_for_leader =
@@ -195,7 +187,7 @@ void WorkGaps::amend(Outcome& outcome) const {
     else if (!is_opposed)
         effects.add(Effect::WorkUnopposed);
     else
-        ++report.checks;
+        page.checked(properties::PropertyId::Live5);
 }
 
 }  // namespace lockstep::harness

@@ -1,12 +1,18 @@
 #pragma once
 
-#include "harness/run.hpp"
+#include "harness/outcome.hpp"
+#include "properties/facts/ledger.hpp"
 #include "scenarios/format/resolve.hpp"
 #include "scenarios/world/recorder.hpp"
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <vector>
+
+namespace lockstep::kinds {
+inline const ViolationKind too_long_without_work{Live5, "too-long-without-work"};
+}  // namespace lockstep::kinds
 
 namespace lockstep::harness {
 
@@ -41,7 +47,7 @@ public:
 
     /// Adds the violation of the limit, or else the reason why the run could not have shown one.
     /// The outcome must have its effects already.
-    void amend(Outcome& outcome) const;
+    void judge(properties::Ledger& ledger, Outcome& outcome) const;
 
 private:
     struct Gap {
@@ -70,7 +76,7 @@ private:
     void count(const world::Stamp& now, LockId lock);
     void lengthen(const world::Stamp& now, LockId lock, Duration by);
     void restart(const world::Stamp& now, LockId lock);
-    properties::Violation violation_of(const Miss& miss) const;
+    std::string evidence_of(const Miss& miss) const;
     bool has_skipped_ticks(const Outcome& outcome) const;
 
     const scenario::Resolved& settings_;

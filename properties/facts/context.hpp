@@ -87,7 +87,7 @@ private:
 
 /// State that all checkers share.
 struct Context {
-    explicit Context(const Setup& s) : setup(s), majority(s), members(s) {}
+    Context(const Setup& s, LedgerPage& page) : setup(s), ledger(page), majority(s), members(s) {}
     Context(const Context&) = delete;
     Context& operator=(const Context&) = delete;
 
@@ -126,7 +126,7 @@ struct Context {
     }
 
     const Setup setup;
-    Ledger ledger;
+    LedgerPage& ledger;
     Stalls stalls;
     Sessions sessions;
     Leadership leadership;

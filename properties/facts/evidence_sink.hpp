@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/events/event.hpp"
-#include "properties/facts/property.hpp"
+#include "properties/facts/violation_kind.hpp"
 #include "sim/types.hpp"
 
 #include <cstdint>
@@ -23,8 +23,8 @@ public:
     /// Counts one comparison that could have failed.
     virtual void checked(PropertyId id) = 0;
     /// `evidence` continues a sentence that begins with "client NAME".
-    virtual void object(PropertyId id, const char* kind, sim::ProcessId client,
-                        const std::string& evidence) = 0;
+    virtual void violated(const ViolationKind& kind, sim::ProcessId client,
+                          const std::string& evidence) = 0;
 };
 
 /// A service that has such evidence.

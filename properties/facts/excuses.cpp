@@ -2,13 +2,14 @@
 
 #include "core/base/assert.hpp"
 #include "properties/facts/property_traits.hpp"
+#include "properties/locks/orphans.hpp"
+#include "properties/progress/availability.hpp"
 
 #include <algorithm>
 #include <array>
 #include <cstddef>
 #include <functional>
 #include <tuple>
-#include <utility>
 
 namespace lockstep::properties {
 namespace excuse_table {
@@ -41,7 +42,7 @@ bool needs(PropertyId id, std::string_view /*kind*/) {
 
 /// The one part of LOCK-5 that is a time limit.
 bool is_slow_release(PropertyId id, std::string_view kind) {
-    return id == Lock5 && kind == "release-not-applied";
+    return kinds::release_not_applied.describes(id, kind);
 }
 
 bool waits_for_leader(PropertyId id, std::string_view kind) {
@@ -58,7 +59,8 @@ bool needs_progress(PropertyId id, std::string_view kind) {
 }
 
 bool awaits_refusal(PropertyId id, std::string_view kind) {
-    return id == Avail1 && (kind == "release-unanswered" || kind == "acquire-unanswered");
+    return kinds::release_unanswered.describes(id, kind) ||
+           kinds::acquire_unanswered.describes(id, kind);
 }
 
 /// What clients believe and do, and what resources accept, must be right whatever replicas say.
@@ -147,38 +149,6 @@ bool covers(const Excuse& excuse, const Violation& violation) {
                std::tie(violation.at, violation.ordinal);
 }
 
-/// 0 if the violation fails its run, 1 if it makes the run inconclusive, and 2 if it is excused.
-int leniency(const Violation& violation) {
-    if (!violation.excuse) return violation.excused_by ? 2 : 0;
-    return row_of(*violation.excuse).kind == TightSettings ? 1 : 2;
-}
-
-void find_excuse(Violation& violation, std::span<const Excuse> excuses) {
-    if (violation.excused_by) violation.excuse = excuse_for(violation.excused_by->assumption);
-    for (const Excuse& excuse : excuses) {
-        const int gives = row_of(excuse.id).kind == TightSettings ? 1 : 2;
-        if (gives > leniency(violation) && covers(excuse, violation)) violation.excuse = excuse.id;
-    }
-}
-
-void decide_one(Report& report, std::span<const Excuse> excuses) {
-    for (const Excuse& excuse : excuses) {
-        if (!concerns(excuse, report.id, "") || row_of(excuse.id).kind != DoesNotApply) continue;
-        report = {.id = report.id, .first = {}, .needs = report.needs, .not_judged = excuse.id};
-        return;
-    }
-    report.not_judged.reset();
-    if (report.forgone) report.checks = 0;
-    report.verdict = report.checks > 0 ? Verdict::Held : Verdict::NotExercised;
-    if (!report.first) return;
-    find_excuse(*report.first, excuses);
-    for (Violation& other : report.others) {
-        find_excuse(other, excuses);
-        if (leniency(other) < leniency(*report.first)) std::swap(other, *report.first);
-    }
-    report.verdict = report.first->excuse ? Verdict::Excused : Verdict::Violated;
-}
-
 }  // namespace
 }  // namespace excuse_table
 
@@ -202,39 +172,32 @@ ExcuseId excuse_for(Assumption broken) {
     return row.value_or(ExcuseId());
 }
 
-void decide(std::span<Report> reports, std::span<const Excuse> excuses) {
-    for (Report& report : reports) excuse_table::decide_one(report, excuses);
+std::optional<ExcuseId> why_not_judged(PropertyId id, std::span<const Excuse> excuses) {
+    for (const Excuse& excuse : excuses)
+        if (excuse_table::concerns(excuse, id, "") &&
+            row_of(excuse.id).kind == ExcuseKind::DoesNotApply)
+            return excuse.id;
+    return std::nullopt;
+}
+
+void find_excuse(Violation& violation, std::span<const Excuse> excuses) {
+    if (violation.excused_by) violation.excuse = excuse_for(violation.excused_by->assumption);
+    for (const Excuse& excuse : excuses) {
+        const int gives = row_of(excuse.id).kind == ExcuseKind::TightSettings ? 1 : 2;
+        if (gives > leniency(violation) && excuse_table::covers(excuse, violation))
+            violation.excuse = excuse.id;
+    }
+}
+
+int leniency(const Violation& violation) {
+    if (!violation.excuse) return violation.excused_by ? 2 : 0;
+    return row_of(*violation.excuse).kind == ExcuseKind::TightSettings ? 1 : 2;
 }
 
 const ExcuseRow* doubt_about(const Report& report) {
     if (!report.first || !report.first->excuse) return nullptr;
     const ExcuseRow& row = row_of(*report.first->excuse);
     return row.kind == ExcuseKind::TightSettings ? &row : nullptr;
-}
-
-void add_violation(Report& report, Violation violation) {
-    ++report.checks;
-    ++report.violations;
-    if (report.first)
-        report.others.push_back(std::move(violation));
-    else
-        report.first = std::move(violation);
-}
-
-void add_records(Report& sum, const Report& more) {
-    sum.violations += more.violations;
-    sum.checks += more.checks;
-    sum.forgone = sum.forgone || more.forgone;
-    if (!more.first) return;
-    const auto rank = [](const Violation& one) {
-        return std::tuple(excuse_table::leniency(one), one.at, one.ordinal);
-    };
-    if (sum.first) sum.others.push_back(*more.first);
-    if (!sum.first)
-        sum.first = more.first;
-    else if (rank(*more.first) < rank(*sum.first))
-        std::swap(*sum.first, sum.others.back());
-    sum.others.insert(sum.others.end(), more.others.begin(), more.others.end());
 }
 
 }  // namespace lockstep::properties

@@ -9,7 +9,7 @@
 #include <vector>
 
 /// Checkers only record checks and violations. This table has every reason why a violation may not
-/// fail its run, and decide() is the only function that gives a verdict.
+/// fail its run, and decide() applies it.
 namespace lockstep::properties {
 
 enum class ExcuseId : std::uint8_t {
@@ -65,16 +65,14 @@ const ExcuseRow& row_of(ExcuseId id);
 std::optional<ExcuseId> excuse_called(std::string_view name);
 ExcuseId excuse_for(Assumption broken);
 
-/// Gives each report its verdict, and puts the violation that matters most into Report::first. It
-/// may be called again when there are further violations or excuses.
-void decide(std::span<Report> reports, std::span<const Excuse> excuses = {});
+/// Returns the first of the excuses by which the property does not apply.
+std::optional<ExcuseId> why_not_judged(PropertyId id, std::span<const Excuse> excuses);
+/// Sets Violation::excuse to the most lenient row that covers the violation.
+void find_excuse(Violation& violation, std::span<const Excuse> excuses);
+/// 0 if the violation fails its run, 1 if it makes the run inconclusive, and 2 if it is excused.
+int leniency(const Violation& violation);
 
 /// Returns the row that makes the report's run inconclusive, or null.
 const ExcuseRow* doubt_about(const Report& report);
-
-/// Records a violation behind those that the report has, so that they keep their fingerprint.
-void add_violation(Report& report, Violation violation);
-/// Adds what another checker has recorded for the same property. The earlier violation comes first.
-void add_records(Report& sum, const Report& more);
 
 }  // namespace lockstep::properties

@@ -1,94 +1,76 @@
 #include "properties/facts/ledger.hpp"
 
-#include "properties/facts/excuses.hpp"
+#include "core/base/format.hpp"
+#include "properties/facts/property_traits.hpp"
 
 #include <algorithm>
 #include <tuple>
+#include <utility>
 
 namespace lockstep::properties {
 namespace {
 
-bool no_later(const Stamp& a, const Stamp& b) {
-    return std::tie(a.at, a.ordinal) <= std::tie(b.at, b.ordinal);
+/// Resources are judged with the first group, whichever group has their lock. COST-4 is about all.
+bool is_about_one_group(PropertyId id) {
+    return traits_of(id).topic != Topic::Resource && id != PropertyId::Cost4;
 }
 
 }  // namespace
 
-void Assumptions::broken(const Stamp& stamp, Need need) {
-    const bool known =
-        std::any_of(breaks_.begin(), breaks_.end(), [&](const Break& b) { return b.need == need; });
-    if (!known) breaks_.push_back({need, stamp});
+/// Whether an excuse covers a violation may be known only at the end of the run, so the first
+/// violation is not enough.
+void LedgerPage::record(PropertyId id, std::string_view kind, const KindTraits& traits,
+                        const Stamp& stamp, const std::function<std::string()>& evidence) {
+    constexpr std::ptrdiff_t kept_of_a_kind = 32;
+    constexpr std::ptrdiff_t kept_of_a_property = 1'024;  // a user may give each another name
+    const std::optional<Need> broken =
+        terms.assumes_nothing ? std::nullopt : ledger_.broken_by(stamp, id, traits.despite_disks);
+    if (violations_[index(id)]++ > 0 && broken) return;
+    const auto is_full = [this](std::ptrdiff_t most, const auto& is_alike) {
+        if (std::ranges::count_if(kept_, is_alike) < most) return false;
+        std::find_if(kept_.rbegin(), kept_.rend(), is_alike)->stands_for_more = true;
+        return true;
+    };
+    const auto of_property = [&](const Violation& one) { return one.id == id && !one.excused_by; };
+    const auto of_kind = [&](const Violation& one) { return of_property(one) && one.kind == kind; };
+    if (is_full(kept_of_a_kind, of_kind) || is_full(kept_of_a_property, of_property)) return;
+    Violation violation{id, stamp.at, stamp.ordinal, "", broken, std::string(kind)};
+    violation.is_early_warning = traits.is_early_warning;
+    {
+        const Citing citing(violation.mentions);
+        violation.evidence = evidence();
+    }
+    if (terms.group && is_about_one_group(id)) {
+        violation.group = terms.group;
+        violation.evidence = fmt::format("in group {}, {}", *terms.group, violation.evidence);
+    }
+    kept_.push_back(std::move(violation));
 }
 
-std::optional<Need> Assumptions::broken_by(const Stamp& stamp,
-                                           const std::vector<Need>& needs) const {
-    for (const Break& b : breaks_) {
-        if (!no_later(b.since, stamp)) continue;
-        if (std::find(needs.begin(), needs.end(), b.need) != needs.end()) return b.need;
-    }
+void Ledger::broken(const Stamp& stamp, Need need) {
+    if (std::ranges::count(breaks_, need, &Break::need) == 0) breaks_.push_back({need, stamp});
+}
+
+std::optional<Need> Ledger::broken_by(const Stamp& stamp, PropertyId id, bool despite_disks) const {
+    constexpr Need server_disks{Assumption::DiskHonest, sim::ProcessKind::Server};
+    const Description& property = describe(id);
+    const auto needs = std::span(property.needs).first(property.need_count);
+    for (const auto& [need, since] : breaks_)
+        if (std::tie(since.at, since.ordinal) <= std::tie(stamp.at, stamp.ordinal) &&
+            std::ranges::count(needs, need) > 0 && !(despite_disks && need == server_disks))
+            return need;
     return std::nullopt;
 }
 
-bool Assumptions::any_broken(const std::vector<Need>& needs) const {
-    return std::any_of(breaks_.begin(), breaks_.end(), [&](const Break& b) {
-        return std::find(needs.begin(), needs.end(), b.need) != needs.end();
-    });
+bool Ledger::is_violated(PropertyId id) const {
+    bool found = false;
+    for_each_page(id, [&](const LedgerPage& page) { found = found || page.is_violated(id); });
+    return found;
 }
 
-Ledger::Ledger() {
-    for (const PropertyId id : all_properties()) {
-        const Description& property = describe(id);
-        entries_[index(id)].needs = {property.needs.begin(),
-                                     property.needs.begin() + property.need_count};
-    }
-}
-
-/// Whether an excuse covers a violation may be known only at the end of the run, so the first
-/// violation is not enough.
-void Ledger::record(PropertyId id, const char* kind, const Stamp& stamp,
-                    const std::function<std::string()>& evidence) {
-    constexpr std::ptrdiff_t kept_of_a_kind = 32;
-    Entry& entry = entries_[index(id)];
-    ++violations_;
-    ++entry.violations;
-    const std::optional<Need> broken = assumptions_.broken_by(stamp, entry.needs);
-    if (broken && !entry.kept.empty()) return;
-    const auto is_alike = [&](const Violation& one) { return one.kind == kind && !one.excused_by; };
-    if (std::ranges::count_if(entry.kept, is_alike) == kept_of_a_kind) {
-        std::find_if(entry.kept.rbegin(), entry.kept.rend(), is_alike)->stands_for_more = true;
-        return;
-    }
-    Violation violation{id, stamp.at, stamp.ordinal, "", broken, kind};
-    const Citing citing(violation.mentions);
-    violation.evidence = evidence();
-    entry.kept.push_back(violation);
-}
-
-void Ledger::object_despite_disks(PropertyId id, const char* kind, const Stamp& stamp,
-                                  const std::function<std::string()>& evidence) {
-    std::vector<Need>& needs = entries_[index(id)].needs;
-    const std::vector<Need> usual = needs;
-    std::erase(needs, Need{Assumption::DiskHonest, sim::ProcessKind::Server});
-    object(id, kind, stamp, evidence);
-    needs = usual;
-}
-
-std::vector<Report> Ledger::reports() const {
-    std::vector<Report> all;
-    all.reserve(entries_.size());
-    for (const PropertyId id : all_properties()) {
-        const Entry& entry = entries_[index(id)];
-        Report& report = all.emplace_back();
-        report.id = id;
-        for (const Violation& violation : entry.kept) add_violation(report, violation);
-        report.violations = entry.violations;
-        report.checks = entry.checks;
-        report.needs = entry.needs;
-        report.excusable = assumptions_.any_broken(entry.needs);
-        report.forgone = entry.forgone;
-    }
-    decide(all);
-    return all;
+bool Ledger::is_taken_over(PropertyId id) const {
+    return std::ranges::any_of(
+        pages_, [id](const LedgerPage& page) { return page.terms.takes_over.has(id); });
 }
 
 }  // namespace lockstep::properties

@@ -11,6 +11,10 @@
 #include <string_view>
 #include <vector>
 
+namespace lockstep {
+class Reader;
+}
+
 /// The promises of a lock service, which are checked over the events of a run. A property sees only
 /// events, never the state of a process.
 namespace lockstep::properties {
@@ -151,14 +155,40 @@ struct Violation {
     bool stands_for_more = false;
     /// It only announces or repeats another failure of its run, and so adds no fingerprint.
     bool gives_way = false;
+    /// See KindTraits::is_early_warning. Results do not store it.
+    bool is_early_warning = false;
 
     bool is_excused() const { return excused_by || excuse; }
 };
 
-/// A property's state at some moment of a run, or at its end.
+class Ledger;
+struct Circumstances;
+struct Report;
+
+/// Reads back the verdict that decide() gave in a stored run.
+void read_stored_verdict(Reader& in, Report& report);
+
+/// Everybody can read this verdict. Only decide() and the reader of stored results can set it.
+class GivenVerdict {
+public:
+    GivenVerdict() = default;
+    ~GivenVerdict() = default;
+    operator Verdict() const { return value_; }  // NOLINT(*-explicit-*)
+
+private:
+    friend Report;
+    friend std::vector<Report> decide(const Ledger& ledger, const Circumstances& circumstances);
+    friend void read_stored_verdict(Reader& in, Report& report);
+    GivenVerdict(const GivenVerdict&) = default;
+    GivenVerdict& operator=(const GivenVerdict&) = default;
+
+    Verdict value_ = Verdict::NotExercised;
+};
+
+/// What became of one property in one run.
 struct Report {
     PropertyId id;
-    Verdict verdict = Verdict::NotExercised;
+    GivenVerdict verdict = {};
     std::optional<Violation> first;  ///< the first one without an excuse, or else the first one
     std::uint64_t violations = 0;    ///< number of violations, including the first
     std::uint64_t checks = 0;        ///< how often the property really compared something
@@ -169,6 +199,9 @@ struct Report {
     bool forgone = false;                     ///< the checker could not judge all that the run did
     std::optional<ExcuseId> not_judged = {};  ///< why the property does not apply to the run
     std::vector<Violation> others = {};       ///< results do not store these
+    /// What checkers have recorded although the property does not apply. It counts for nothing.
+    /// Results do not store it.
+    std::vector<Violation> unjudged = {};
 };
 
 /// The spelling in scenarios and output: "held", "disk-honest", "server".

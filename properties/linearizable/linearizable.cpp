@@ -37,8 +37,8 @@ void Linearizable::object(const Stamp& stamp) {
     if (history_.gave_up()) context_.ledger.forgo(PropertyId::Lin1);
     if (!history_.objection()) return;
     objected_ = true;
-    context_.ledger.object(PropertyId::Lin1, history_.objection()->kind, stamp,
-                           [&] { return history_.objection()->evidence; });
+    context_.ledger.violated(*history_.objection()->kind, stamp,
+                             [&] { return history_.objection()->evidence; });
 }
 
 // --- leases ------------------------------------------------------------------------------------

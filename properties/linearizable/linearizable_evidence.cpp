@@ -3,6 +3,21 @@
 
 #include <algorithm>
 
+namespace lockstep::kinds {
+const ViolationKind granted_early{Lin1, "granted-early"};
+const ViolationKind grant_ended_early{Lin1, "grant-ended-early"};
+const ViolationKind session_ended_early{Lin1, "session-ended-early"};
+const ViolationKind circular_order{Lin1, "circular-order"};
+const ViolationKind free_lock_refused{Lin1, "free-lock-refused"};
+const ViolationKind token_granted_twice{Lin1, "token-granted-twice"};
+const ViolationKind lin1_token_not_higher{Lin1, "token-not-higher"};
+const ViolationKind no_token_left{Lin1, "no-token-left"};
+const ViolationKind released_without_grant{Lin1, "released-without-grant"};
+const ViolationKind released_after_next_grant{Lin1, "released-after-next-grant"};
+const ViolationKind released_twice{Lin1, "released-twice"};
+const ViolationKind no_order{Lin1, "no-order"};
+}  // namespace lockstep::kinds
+
 /// Writes the evidence of an objection: which answer does not fit, and the chain of reasons.
 namespace lockstep::properties::lin {
 namespace {
@@ -13,34 +28,34 @@ using Misfit = Schedule::Misfit;
 /// The evidence follows a chain of reasons for at most this many steps.
 constexpr int links = 4;
 
-const char* identifier_of(Misfit::Kind kind) {
+const ViolationKind& identifier_of(Misfit::Kind kind) {
     switch (kind) {
         case Misfit::Kind::Start:
-            return "granted-early";
+            return kinds::granted_early;
         case Misfit::Kind::End:
-            return "grant-ended-early";
+            return kinds::grant_ended_early;
         case Misfit::Kind::Session:
-            return "session-ended-early";
+            return kinds::session_ended_early;
         case Misfit::Kind::Circle:
-            return "circular-order";
+            return kinds::circular_order;
         case Misfit::Kind::Refusal:
-            return "free-lock-refused";
+            return kinds::free_lock_refused;
         case Misfit::Kind::SameToken:
-            return "token-granted-twice";
+            return kinds::token_granted_twice;
         case Misfit::Kind::LowToken:
-            return "token-not-higher";
+            return kinds::lin1_token_not_higher;
         case Misfit::Kind::NoRoom:
-            return "no-token-left";
+            return kinds::no_token_left;
         case Misfit::Kind::NeverGranted:
-            return "released-without-grant";
+            return kinds::released_without_grant;
         case Misfit::Kind::GoneSince:
-            return "released-after-next-grant";
+            return kinds::released_after_next_grant;
         case Misfit::Kind::ReleasedTwice:
-            return "released-twice";
+            return kinds::released_twice;
         case Misfit::Kind::None:
             break;
     }
-    return "no-order";
+    return kinds::no_order;
 }
 
 }  // namespace
@@ -280,7 +295,7 @@ void History::Judge::object(const Schedule& schedule) {
         text = fmt::format("{}: {}", reasons.name(lock), text);
     }
     objection = Objection{sim::SimTime{now}, lock, std::move(text), std::move(reasons.places),
-                          identifier_of(misfit.kind)};
+                          &identifier_of(misfit.kind)};
 }
 
 }  // namespace lockstep::properties::lin

@@ -2,6 +2,7 @@
 
 #include "core/base/strong.hpp"
 #include "core/base/time.hpp"
+#include "properties/facts/violation_kind.hpp"
 #include "sim/types.hpp"
 
 #include <cstdint>
@@ -45,7 +46,7 @@ struct Objection {
     /// The places in the source that the evidence refers to (see `History::place`), in the order of
     /// the text.
     std::vector<std::uint64_t> places;
-    const char* kind = "";  ///< see Violation::kind
+    const ViolationKind* kind = nullptr;
 };
 
 /// A history of calls and answers. Report everything in the order in which it happened: `now` never

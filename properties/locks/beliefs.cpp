@@ -1,5 +1,13 @@
 #include "properties/locks/beliefs.hpp"
 
+namespace lockstep::kinds {
+const ViolationKind two_sessions_believe{Belief1, "two-sessions-believe", {.fits_topic = true}};
+const ViolationKind two_clients_believe{Belief1, "two-clients-believe", {.fits_topic = true}};
+const ViolationKind acts_after_deadline{Act1, "acts-after-deadline", {.fits_topic = true}};
+const ViolationKind deadline_revived{Act1, "deadline-revived"};
+const ViolationKind loss_told_late{Act1, "loss-told-late"};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 void Beliefs::on(const Stamp& stamp, const events::GrantTold& e) {
@@ -28,9 +36,9 @@ void Beliefs::begin(const Stamp& stamp, const Belief& belief) {
 }
 
 void Beliefs::overlap(const Stamp& stamp, const Belief& older, const Belief& newer) {
-    context_.ledger.object(
-        PropertyId::Belief1,
-        older.client == newer.client ? "two-sessions-believe" : "two-clients-believe", stamp, [&] {
+    context_.ledger.violated(
+        older.client == newer.client ? kinds::two_sessions_believe : kinds::two_clients_believe,
+        stamp, [&] {
             return fmt::format(
                 "client {} was told at {} that it holds lock {}{}, while "
                 "{} {} believed so since {}{}",
@@ -42,7 +50,7 @@ void Beliefs::overlap(const Stamp& stamp, const Belief& older, const Belief& new
 }
 
 void Beliefs::acted_late(const Stamp& stamp, const events::MayActAsked& e) {
-    context_.ledger.object(PropertyId::Act1, "acts-after-deadline", stamp, [&] {
+    context_.ledger.violated(kinds::acts_after_deadline, stamp, [&] {
         return fmt::format(
             "client {} told its application that it still holds lock {}, although its deadline had "
             "passed; by its own clock, it was {}, and the deadline was {}{}",
@@ -58,7 +66,7 @@ void Beliefs::revived(const Stamp& stamp, const events::DeadlineMoved& e) {
     if (context_.setup.suspends_holds)
         std::erase(clients_[stamp.process].passed, e.session);
     else
-        context_.ledger.object(PropertyId::Act1, "deadline-revived", stamp, [&] {
+        context_.ledger.violated(kinds::deadline_revived, stamp, [&] {
             return fmt::format(
                 "client {} extended the deadline of its session {} although this deadline had "
                 "already "
@@ -149,7 +157,7 @@ void Beliefs::news_in_time(const Stamp& stamp, const Belief& belief) {
     if (context_.setup.suspends_holds) return;  // the deadline was no loss
     context_.ledger.checked(PropertyId::Act1);
     if (stamp.at <= belief.news_due) return;
-    context_.ledger.object(PropertyId::Act1, "loss-told-late", stamp, [&] {
+    context_.ledger.violated(kinds::loss_told_late, stamp, [&] {
         return fmt::format(
             "the deadline of client {} for lock {}{} passed at {}; the client had not "
             "told its application by {}",

@@ -7,7 +7,7 @@ void Endings::heard(const Stamp& stamp, SessionId session) {
     if (!session || !context_.sessions.latest()) return;
     context_.ledger.checked(PropertyId::Keep1);
     if (context_.sessions.over(session)) return;
-    context_.ledger.object(PropertyId::Keep1, "false-session-end", stamp, [&] {
+    context_.ledger.violated(kinds::false_session_end, stamp, [&] {
         return fmt::format("client {} was told that its session {} is over; {}",
                            context_.name(stamp.process), cite(session),
                            context_.sessions.open(session)

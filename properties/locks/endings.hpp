@@ -4,6 +4,10 @@
 #include "core/events/lock_events.hpp"
 #include "properties/facts/context.hpp"
 
+namespace lockstep::kinds {
+inline const ViolationKind false_session_end{Keep1, "false-session-end"};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 /// KEEP-1 OverIsOver: a client may learn that its session is over only after a server has applied

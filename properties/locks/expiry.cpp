@@ -2,6 +2,12 @@
 
 #include <algorithm>
 
+namespace lockstep::kinds {
+const ViolationKind expiry_not_proposed{Lock3, "expiry-not-proposed", {.fits_topic = true}};
+const ViolationKind wrong_deadline{Time6, "wrong-deadline", {.fits_topic = true}};
+const ViolationKind renewal_late{Time5, "renewal-late", {.fits_topic = true}};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 void Expiry::on(const Stamp& stamp, const events::OpenSent& e) {
@@ -109,7 +115,7 @@ void Expiry::on(const Stamp& stamp, const events::SessionEnded& e) {
 
 void Expiry::unproposed(const Stamp& stamp, const events::SessionEnded& e, NodeId client) {
     context_.ledger.checked(PropertyId::Lock3);
-    context_.ledger.object(PropertyId::Lock3, "expiry-not-proposed", stamp, [&] {
+    context_.ledger.violated(kinds::expiry_not_proposed, stamp, [&] {
         return fmt::format(
             "session {} of client {} expired at index {}, although no leader of term {} had "
             "proposed to end it",
@@ -128,7 +134,7 @@ void Expiry::not_early(const Stamp& stamp, const events::SessionEnded& e, const 
         const sim::SimTime last =
             std::max(session.anchor.value_or(*proposal.anchor), session.reopened);
         if (stamp.at - last >= least) return;
-        return context_.ledger.object(PropertyId::Lock3, "answer-did-not-renew", stamp, [&] {
+        return context_.ledger.violated(kinds::answer_did_not_renew, stamp, [&] {
             return fmt::format(
                 "session {} of client {} expired at index {}, only {} after the client sent a "
                 "request that was answered with a full lease; server {} proposed the expiry at {}",
@@ -136,7 +142,7 @@ void Expiry::not_early(const Stamp& stamp, const events::SessionEnded& e, const 
                 context_.name(proposal.leader), say(proposal.at));
         });
     }
-    context_.ledger.object(PropertyId::Lock3, "expired-early", stamp, [&] {
+    context_.ledger.violated(kinds::expired_early, stamp, [&] {
         return fmt::format(
             "session {} of client {} expired at index {}: server {} proposed that "
             "{} after the sending of its last answered renewal, {} too early",
@@ -155,7 +161,7 @@ void Expiry::on(const Stamp& stamp, const events::LeaseInherited& e) {
     const sim::SimTime promised = later(*session->anchor, bound);
     const sim::SimTime ends = later(stamp.at, stretch(e.remaining, context_.setup.drift_bound));
     if (ends >= promised) return;
-    context_.ledger.object(PropertyId::Lock3, "new-leader-cuts-lease", stamp, [&] {
+    context_.ledger.violated(kinds::new_leader_cuts_lease, stamp, [&] {
         return fmt::format(
             "server {}, the new leader, plans to end the lease of client {} (session {}) by {}; "
             "the last answered renewal, sent at {}, extended this lease until {}",
@@ -207,7 +213,7 @@ void Expiry::on(const Stamp& stamp, const sim::DeadlinePassed& e) {
     const sim::SimTime first = session->rests_on_earliest + promised * 3 / 4;
     const sim::SimTime last = session->rests_on_latest + stretch(promised, setup.drift_bound);
     if (first <= stamp.at && stamp.at <= later(last, prompt)) return;
-    context_.ledger.object(PropertyId::Time6, "wrong-deadline", stamp, [&] {
+    context_.ledger.violated(kinds::wrong_deadline, stamp, [&] {
         return fmt::format(
             "client {} considered its session {} expired at {}; this should happen {} after it "
             "sent its last answered renewal, which was at {}",
@@ -226,7 +232,7 @@ void Expiry::asked_in_time(const Stamp& stamp, const Session& session, SessionId
         std::max(std::min(setup.renew_every, session.ttl * 2 / 3), setup.retry_every * 4);
     const sim::SimTime from = std::max(*session.asked, context_.stalls.resumed(session.client));
     if (stamp.at <= later(from, stretch(every, setup.drift_bound) + setup.timer_delay())) return;
-    context_.ledger.object(PropertyId::Time5, "renewal-late", stamp, [&] {
+    context_.ledger.violated(kinds::renewal_late, stamp, [&] {
         return fmt::format(
             "client {} did not renew its session {} from {} to {}; it should renew every {}",
             context_.name(session.client), cite(id), say(*session.asked), say(stamp.at),

@@ -9,6 +9,12 @@
 #include <utility>
 #include <vector>
 
+namespace lockstep::kinds {
+inline const ViolationKind answer_did_not_renew{Lock3, "answer-did-not-renew"};
+inline const ViolationKind expired_early{Lock3, "expired-early", {.fits_topic = true}};
+inline const ViolationKind new_leader_cuts_lease{Lock3, "new-leader-cuts-lease"};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 /// LOCK-3 NoEarlyExpiry: no session expires too early.

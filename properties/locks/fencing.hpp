@@ -3,6 +3,11 @@
 #include "core/events/resource_events.hpp"
 #include "properties/facts/context.hpp"
 
+namespace lockstep::kinds {
+inline const ViolationKind token_forgotten{Fence1, "token-forgotten"};
+inline const ViolationKind token_not_durable{Fence1, "token-not-durable"};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 /// FENCE-1 NoStaleWrite: no resource accepts a request that is older than one that it accepted
@@ -18,10 +23,11 @@ public:
     void on(const Stamp&, const events::WriteRepeated&);
     void on(const Stamp&, const events::ReadAccepted&);
     void on(const Stamp& stamp, const events::MarkRecovered& e) {
-        remembers(stamp, "token-forgotten", "restarted", e.token, e.n);
+        remembers(stamp, kinds::token_forgotten, "restarted", e.token, e.n);
     }
     void on(const Stamp& stamp, const events::WouldRemember& e) {
-        remembers(stamp, "token-not-durable", "would restart, if it lost power now,", e.token, e.n);
+        remembers(stamp, kinds::token_not_durable, "would restart, if it lost power now,", e.token,
+                  e.n);
     }
 
 private:
@@ -38,9 +44,9 @@ private:
         return context_.setup.fencing == FencingMode::Fenced ||
                context_.setup.fencing == FencingMode::WriteOnly;
     }
-    void remembers(const Stamp&, const char* kind, const char* what, FencingToken token,
+    void remembers(const Stamp&, const ViolationKind& kind, const char* what, FencingToken token,
                    std::uint64_t n);
-    void stale(const Stamp&, const char* kind, const char* what, FencingToken token,
+    void stale(const Stamp&, const ViolationKind& kind, const char* what, FencingToken token,
                std::uint64_t n, const Mark&);
 
     Context& context_;

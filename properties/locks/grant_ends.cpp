@@ -1,6 +1,13 @@
 #include "properties/locks/grant_ends.hpp"
 
+#include "properties/locks/expiry.hpp"
+
 #include <algorithm>
+
+namespace lockstep::kinds {
+const ViolationKind hold_cut_short{Lock3, "hold-cut-short"};
+const ViolationKind ended_unasked{Grant1, "ended-unasked"};
+}  // namespace lockstep::kinds
 
 namespace lockstep::properties {
 
@@ -165,7 +172,7 @@ void GrantEnds::judge(const Stamp& now, SessionId session, const Hold& hold, con
     if (end.how == How::HoldLimit) {
         const Duration held = end.stamp.at - hold.granted;
         if (setup.hold_max.ns > 0 && held >= shrink(setup.hold_max, setup.drift_bound)) return;
-        return context_.ledger.object(PropertyId::Lock3, "hold-cut-short", now, [&] {
+        return context_.ledger.violated(kinds::hold_cut_short, now, [&] {
             return fmt::format("{} was ended after {}, before lease.hold_max was over",
                                grant_text(session, hold), say(held));
         });
@@ -174,7 +181,7 @@ void GrantEnds::judge(const Stamp& now, SessionId session, const Hold& hold, con
     if (end.how == How::Release && hold.is_lost) return;
     if (!has_sessions()) return judge_lease(now, session, hold, end);
     if (end.how == How::Expiry) return;
-    context_.ledger.object(PropertyId::Grant1, "ended-unasked", now, [&] {
+    context_.ledger.violated(kinds::ended_unasked, now, [&] {
         return fmt::format("{} ended at {}, although its holder had not given it up",
                            grant_text(session, hold), say(end.stamp.at));
     });
@@ -190,8 +197,9 @@ void GrantEnds::judge_lease(const Stamp& now, SessionId session, const Hold& hol
     const Duration passed = end.stamp.at - hold.lease_since.value_or(earliest);
     if (passed >= least) return context_.ledger.forgo(PropertyId::Lock3);
     context_.ledger.checked(PropertyId::Lock3);
-    const char* kind = end.how == How::Expiry ? "expired-early" : "ended-early";
-    context_.ledger.object(PropertyId::Lock3, kind, now, [&] {
+    const ViolationKind& kind =
+        end.how == How::Expiry ? kinds::expired_early : kinds::lock3_ended_early;
+    context_.ledger.violated(kind, now, [&] {
         const std::string why = !end.reason.empty()       ? "because " + end.reason
                                 : end.how == How::Expiry  ? "as an expiry"
                                 : end.how == How::Restore ? "in a restore"

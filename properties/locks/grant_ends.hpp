@@ -10,6 +10,10 @@
 #include <string>
 #include <utility>
 
+namespace lockstep::kinds {
+inline const ViolationKind lock3_ended_early{Lock3, "ended-early", {.fits_topic = true}};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 /// Judges each end of a grant that its holder learns of. The holder must have given the grant up,

@@ -2,6 +2,11 @@
 
 #include <algorithm>
 
+namespace lockstep::kinds {
+const ViolationKind grant_lost{Grant1, "grant-lost", {.fits_topic = true}};
+const ViolationKind grant_never_applied{Grant1, "grant-never-applied", {.fits_topic = true}};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 Grants::Grant* Grants::Lock::find(FencingToken token) {
@@ -69,7 +74,7 @@ void Grants::on(const Stamp& stamp, const events::GrantTold& e) {
 }
 
 void Grants::overtaken(const Stamp& stamp, LockId lock, const Grant& grant) {
-    context_.ledger.object(PropertyId::Grant1, "grant-lost", stamp, [&] {
+    context_.ledger.violated(kinds::grant_lost, stamp, [&] {
         return fmt::format(
             "client {} was told that it holds lock {}{}, and the lock was granted "
             "again{} before the first grant had ended",
@@ -79,7 +84,7 @@ void Grants::overtaken(const Stamp& stamp, LockId lock, const Grant& grant) {
 }
 
 void Grants::no_such_grant(const Stamp& stamp, const events::GrantTold& e) {
-    context_.ledger.object(PropertyId::Grant1, "grant-never-applied", stamp, [&] {
+    context_.ledger.violated(kinds::grant_never_applied, stamp, [&] {
         return fmt::format(
             "client {} was told that its session {} holds lock {}{} for request {}; no "
             "server had applied such a grant",

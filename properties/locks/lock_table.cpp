@@ -2,6 +2,12 @@
 
 #include <algorithm>
 
+namespace lockstep::kinds {
+const ViolationKind granted_while_held{Lock1, "granted-while-held", {.fits_topic = true}};
+const ViolationKind granted_in_lock_delay{Lock1, "granted-in-lock-delay"};
+const ViolationKind lock2_token_not_higher{Lock2, "token-not-higher", {.fits_topic = true}};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 void LockTable::on(const Stamp& stamp, const events::Granted& e) {
@@ -65,9 +71,8 @@ void LockTable::on(const Stamp&, const Restored&) {
 void LockTable::free_is_granted(const Stamp& stamp, const events::Granted& e, const Lock& lock) {
     context_.ledger.checked(PropertyId::Lock1);
     if (!lock.holder.session && !lock.delayed) return;
-    context_.ledger.object(
-        PropertyId::Lock1, lock.holder.session ? "granted-while-held" : "granted-in-lock-delay",
-        stamp, [&] {
+    context_.ledger.violated(
+        lock.holder.session ? kinds::granted_while_held : kinds::granted_in_lock_delay, stamp, [&] {
             if (!lock.holder.session)
                 return fmt::format(
                     "lock {} was granted to {} with token {} before its lock delay had ended",
@@ -82,7 +87,7 @@ void LockTable::free_is_granted(const Stamp& stamp, const events::Granted& e, co
 void LockTable::token_grows(const Stamp& stamp, const events::Granted& e, const Lock& lock) {
     context_.ledger.checked(PropertyId::Lock2);
     if (e.token > lock.last_token) return;
-    context_.ledger.object(PropertyId::Lock2, "token-not-higher", stamp, [&] {
+    context_.ledger.violated(kinds::lock2_token_not_higher, stamp, [&] {
         return fmt::format(
             "lock {} was granted to {} with token {}, after token {} had already been granted",
             context_.name(e.lock), context_.whose(e.session), e.token.value, lock.last_token.value);
@@ -98,7 +103,7 @@ void LockTable::first_in_queue(const Stamp& stamp, const events::Granted& e, Loc
         lock.queue.erase(lock.queue.begin());
         return;
     }
-    context_.ledger.object(PropertyId::Lock4, "queue-jumped", stamp, [&] {
+    context_.ledger.violated(kinds::queue_jumped, stamp, [&] {
         return fmt::format(
             "lock {} was granted to {} for its request {}, ahead of {}, whose "
             "request {} was first in the queue",

@@ -5,6 +5,10 @@
 
 #include <vector>
 
+namespace lockstep::kinds {
+inline const ViolationKind queue_jumped{Lock4, "queue-jumped"};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 struct Restored;

@@ -2,6 +2,14 @@
 
 #include <algorithm>
 
+namespace lockstep::kinds {
+const ViolationKind dead_waiters_queued{Lock5, "dead-waiters-queued"};
+const ViolationKind granted_to_ended_session{Lock5, "granted-to-ended-session"};
+const ViolationKind granted_after_cancel{Lock5, "granted-after-cancel"};
+const ViolationKind release_refused{Lock5, "release-refused"};
+const ViolationKind dead_holder_keeps_lock{Live3, "dead-holder-keeps-lock", {.fits_topic = true}};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 // Applied requests, grants and ends
@@ -12,7 +20,7 @@ void Orphans::on(const Stamp& stamp, const events::Queued& e) {
     if (std::find(lock.queue.begin(), lock.queue.end(), request) != lock.queue.end()) return;
     if (lock.somebody_left) context_.ledger.checked(PropertyId::Lock5);
     if (lock.somebody_left && e.position > lock.queue.size()) {
-        context_.ledger.object(PropertyId::Lock5, "dead-waiters-queued", stamp, [&] {
+        context_.ledger.violated(kinds::dead_waiters_queued, stamp, [&] {
             return fmt::format(
                 "{} was queued for lock {} behind {} others, of whom only {} still waited",
                 context_.whose(e.session), context_.name(e.lock), e.position, lock.queue.size());
@@ -52,16 +60,16 @@ void Orphans::kept_nobody(const Stamp& stamp, const events::Granted& e, Lock& lo
     if (lock.somebody_left || over || undone) context_.ledger.checked(PropertyId::Lock5);
     lock.somebody_left = false;
     if (over)
-        kept_in_queue(stamp, e.lock, request, "granted-to-ended-session",
+        kept_in_queue(stamp, e.lock, request, kinds::granted_to_ended_session,
                       "although this session had ended");
     if (undone)
-        kept_in_queue(stamp, e.lock, request, "granted-after-cancel",
+        kept_in_queue(stamp, e.lock, request, kinds::granted_after_cancel,
                       "although this request had been cancelled");
 }
 
 void Orphans::kept_in_queue(const Stamp& stamp, LockId lock, const Request& request,
-                            const char* kind, std::string_view why) {
-    context_.ledger.object(PropertyId::Lock5, kind, stamp, [&] {
+                            const ViolationKind& kind, std::string_view why) {
+    context_.ledger.violated(kind, stamp, [&] {
         return fmt::format("lock {} was granted to {} for its request {}, {}", context_.name(lock),
                            context_.whose(request.session), cite(request.seq), why);
     });
@@ -90,7 +98,7 @@ void Orphans::on(const Stamp& stamp, const events::LimitMet& e) {
     if (e.operation != events::Operation::Release || e.limit != events::Limit::RequestsPerSession)
         return;
     context_.ledger.checked(PropertyId::Lock5);
-    context_.ledger.object(PropertyId::Lock5, "release-refused", stamp, [&] {
+    context_.ledger.violated(kinds::release_refused, stamp, [&] {
         return fmt::format(
             "client {} cannot release a lock: the service refused the release because the session "
             "has too many open requests",
@@ -200,15 +208,14 @@ void Orphans::given_up_in_time(const Stamp& stamp, LockId id, const Lock& lock, 
     if (!over && stamp.at <= due) return;  // the run ended before the deadline
     context_.ledger.checked(PropertyId::Lock5);
     if (stamp.at <= due) return;
-    context_.ledger.object(
-        PropertyId::Lock5, "release-not-applied", {due, lock.client, stamp.ordinal}, [&] {
-            return fmt::format(
-                "client {} gave up lock {}{} at {}; the service had "
-                "not ended this grant by "
-                "{}",
-                context_.name(lock.client), context_.name(id), context_.in_brackets(lock.token),
-                say(*lock.leaving.gave_up), say(due));
-        });
+    context_.ledger.violated(kinds::release_not_applied, {due, lock.client, stamp.ordinal}, [&] {
+        return fmt::format(
+            "client {} gave up lock {}{} at {}; the service had "
+            "not ended this grant by "
+            "{}",
+            context_.name(lock.client), context_.name(id), context_.in_brackets(lock.token),
+            say(*lock.leaving.gave_up), say(due));
+    });
 }
 
 /// `at` is when the lock finally became free, or SimTime::never() if it did not.
@@ -227,15 +234,14 @@ void Orphans::freed_in_time(const Stamp& stamp, sim::SimTime at, LockId id, Lock
     if (!free && stamp.at <= due) return;  // the run ended before the deadline
     context_.ledger.checked(PropertyId::Live3);
     if (free && at <= due) return;
-    context_.ledger.object(PropertyId::Live3, "dead-holder-keeps-lock",
-                           {due, lock.client, stamp.ordinal}, [&] {
-                               return fmt::format(
-                                   "client {}, which held lock {}{}, died at {}; the lock "
-                                   "had not become free by "
-                                   "{}",
-                                   context_.name(lock.client), context_.name(id),
-                                   context_.in_brackets(lock.token), say(*died), say(due));
-                           });
+    context_.ledger.violated(kinds::dead_holder_keeps_lock, {due, lock.client, stamp.ordinal}, [&] {
+        return fmt::format(
+            "client {}, which held lock {}{}, died at {}; the lock "
+            "had not become free by "
+            "{}",
+            context_.name(lock.client), context_.name(id), context_.in_brackets(lock.token),
+            say(*died), say(due));
+    });
 }
 
 void Orphans::finish(const Stamp& stamp) {

@@ -9,6 +9,10 @@
 #include <utility>
 #include <vector>
 
+namespace lockstep::kinds {
+inline const ViolationKind release_not_applied{Lock5, "release-not-applied", {.fits_topic = true}};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 /// LOCK-5 NoOrphan: a queue keeps no request that has left it, and a grant ends soon after its
@@ -76,7 +80,7 @@ private:
     void left(const Stamp&, SessionId session);
     void kept_nobody(const Stamp&, const events::Granted&, Lock&);
     bool cancelled(const Request&) const;
-    void kept_in_queue(const Stamp&, LockId, const Request&, const char* kind,
+    void kept_in_queue(const Stamp&, LockId, const Request&, const ViolationKind& kind,
                        std::string_view why);
     /// The holder's grant ends now. Checks whether this happened in time.
     void ended(const Stamp&, LockId, Lock&);

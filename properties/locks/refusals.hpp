@@ -5,6 +5,11 @@
 
 #include <vector>
 
+namespace lockstep::kinds {
+inline const ViolationKind false_already_held{Grant2, "false-already-held"};
+inline const ViolationKind false_already_waiting{Grant2, "false-already-waiting"};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 /// GRANT-2 TruthfulRefusal: if a client is refused a lock because it already holds the lock or
@@ -80,8 +85,8 @@ private:
         });
     }
     void object(const Stamp& stamp, const events::AcquireReturned& e, bool held) {
-        context_.ledger.object(
-            PropertyId::Grant2, held ? "false-already-held" : "false-already-waiting", stamp, [&] {
+        context_.ledger.violated(
+            held ? kinds::false_already_held : kinds::false_already_waiting, stamp, [&] {
                 return fmt::format(
                     "client {} was refused lock {} because its session {} already {}; in fact, the "
                     "session neither held the lock nor had another request for it",

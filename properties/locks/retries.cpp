@@ -4,6 +4,12 @@
 
 #include <algorithm>
 
+namespace lockstep::kinds {
+const ViolationKind answer_after_session_end{Lock6, "answer-after-session-end"};
+const ViolationKind answer_to_stranger{Lock6, "answer-to-stranger"};
+const ViolationKind false_session_over{Lock6, "false-session-over"};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 using events::AnswerStatus;
@@ -70,7 +76,7 @@ void Retries::effect(const Stamp& stamp, LockId lock, SessionId session, Request
     if (before == 0) return;
     context_.ledger.checked(PropertyId::Lock6);
     if ((before & excluded) == 0) return;
-    context_.ledger.object(PropertyId::Lock6, "request-applied-twice", stamp, [&] {
+    context_.ledger.violated(kinds::request_applied_twice, stamp, [&] {
         std::uint8_t earlier = 1;
         while ((before & excluded & earlier) == 0) earlier = static_cast<std::uint8_t>(earlier * 2);
         return fmt::format("request {} of {} for lock {} was {} after it had been {}", cite(seq),
@@ -143,7 +149,7 @@ void Retries::answered_after_end(const Stamp& stamp, const events::Answered& e) 
     if (over && e.operation == events::Operation::Close && e.applied == ended->index) return;
     context_.ledger.checked(PropertyId::Lock6);
     if (over == by_then) return;
-    context_.ledger.object(PropertyId::Lock6, "answer-after-session-end", stamp, [&] {
+    context_.ledger.violated(kinds::answer_after_session_end, stamp, [&] {
         return fmt::format(
             "server {}, which had applied index {}, answered request {} of session {} with {}; the "
             "session ended at index {}",
@@ -156,7 +162,7 @@ void Retries::answered_after_end(const Stamp& stamp, const events::Answered& e) 
 void Retries::answered_stranger(const Stamp& stamp, const events::Answered& e) {
     context_.ledger.checked(PropertyId::Lock6);
     if (e.status == AnswerStatus::SessionOver) return;
-    context_.ledger.object(PropertyId::Lock6, "answer-to-stranger", stamp, [&] {
+    context_.ledger.violated(kinds::answer_to_stranger, stamp, [&] {
         return fmt::format(
             "server {} answered request {} of client {} with {}, although the session belongs to "
             "{}",
@@ -170,7 +176,7 @@ void Retries::over_too_early(const Stamp& stamp, const events::Answered& e) {
     // judges what clients learn about sessions that they opened.
     if (e.applied.value < e.session.value) return;
     context_.ledger.checked(PropertyId::Lock6);
-    context_.ledger.object(PropertyId::Lock6, "false-session-over", stamp, [&] {
+    context_.ledger.violated(kinds::false_session_over, stamp, [&] {
         return fmt::format(
             "server {} answered request {} of {} with session-over; no server had applied the end "
             "of this session",
@@ -215,7 +221,7 @@ void Retries::compare(const Stamp& stamp, const events::Answered& e, Request& re
 
 void Retries::differs(const Stamp& stamp, const events::Answered& e, const Request& request,
                       Stage stage) {
-    context_.ledger.object(PropertyId::Lock6, "answers-disagree", stamp, [&] {
+    context_.ledger.violated(kinds::answers_disagree, stamp, [&] {
         std::string earlier;
         for (std::uint8_t s = 0; s < stages; ++s) {
             const Span& span = request.answered[s];

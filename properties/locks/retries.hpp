@@ -7,6 +7,11 @@
 #include <cstdint>
 #include <vector>
 
+namespace lockstep::kinds {
+inline const ViolationKind request_applied_twice{Lock6, "request-applied-twice"};
+inline const ViolationKind answers_disagree{Lock6, "answers-disagree"};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 /// LOCK-6 RetriesAreIdempotent: a request, which is a pair (session, seq), takes effect at most

@@ -1,5 +1,18 @@
 #include "properties/locks/updates.hpp"
 
+namespace lockstep::kinds {
+const ViolationKind update_not_durable{Fence2, "update-not-durable"};
+const ViolationKind copy_refused{Fence2, "copy-refused"};
+const ViolationKind accepted_update_missing{Fence2, "accepted-update-missing"};
+const ViolationKind false_repeat{Fence2, "false-repeat"};
+const ViolationKind repeat_answered_differently{Fence2, "repeat-answered-differently"};
+const ViolationKind accepted_call_missing{Fence2, "accepted-call-missing"};
+const ViolationKind lost_update{Fence2, "lost-update", {.fits_topic = true}};
+const ViolationKind version_went_back{Fence2, "version-went-back"};
+const ViolationKind update_applied_twice{Fence2, "update-applied-twice"};
+const ViolationKind refused_then_accepted{Fence2, "refused-then-accepted"};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 namespace {
 
@@ -28,7 +41,7 @@ void Updates::on(const Stamp& stamp, const events::WriteRecovered& e) {
 void Updates::on(const Stamp& stamp, const events::WouldRemember& e) {
     const History& history = histories_[stamp.process];
     if (e.version >= history.version) return;
-    context_.ledger.object(PropertyId::Fence2, "update-not-durable", stamp, [&] {
+    context_.ledger.violated(kinds::update_not_durable, stamp, [&] {
         return fmt::format(
             "resource {} would lose {} if it lost power now; it would go back from version {} to "
             "version {}",
@@ -40,7 +53,7 @@ void Updates::on(const Stamp& stamp, const events::WriteRejected& e) {
     // A resource may refuse a write that it accepted before, if it has seen a newer token since.
     const History& history = histories_[stamp.process];
     if (history.begun && history.last_op == e.op && e.held_token <= e.token) {
-        context_.ledger.object(PropertyId::Fence2, "copy-refused", stamp, [&] {
+        context_.ledger.violated(kinds::copy_refused, stamp, [&] {
             return fmt::format(
                 "resource {} refused a copy of {}, although it had accepted this update as version "
                 "{}",
@@ -57,7 +70,7 @@ void Updates::on(const Stamp& stamp, const events::WriteTold& e) {
     if (!operation) return;
     context_.ledger.checked(PropertyId::Fence2);
     if (operation->accepted > 0) return;
-    context_.ledger.object(PropertyId::Fence2, "accepted-update-missing", stamp, [&] {
+    context_.ledger.violated(kinds::accepted_update_missing, stamp, [&] {
         return fmt::format(
             "{} was reported as accepted by resource {}, although it is not in the history of the "
             "resource",
@@ -70,7 +83,7 @@ void Updates::on(const Stamp& stamp, const events::CallAccepted& e) {
     if (e.first) return took_effect(stamp, e.key, e.op);
     const Call* call = find(stamp.process, e.key);
     if (!call || call->effects > 0) return;
-    context_.ledger.object(PropertyId::Fence2, "false-repeat", stamp, [&] {
+    context_.ledger.violated(kinds::false_repeat, stamp, [&] {
         return fmt::format(
             "endpoint {} answered {} as a repeated call, although no call with its key, {}, is in "
             "the history",
@@ -92,7 +105,7 @@ void Updates::on(const Stamp& stamp, const events::CallTold& e) {
     context_.ledger.checked(PropertyId::Fence2);
     if (!call->told) call->told = e.value;
     if (*call->told != e.value) {
-        context_.ledger.object(PropertyId::Fence2, "repeat-answered-differently", stamp, [&] {
+        context_.ledger.violated(kinds::repeat_answered_differently, stamp, [&] {
             return fmt::format(
                 "endpoint {} returned value {} to {}, although another call with the same key, {}, "
                 "got value {}",
@@ -100,7 +113,7 @@ void Updates::on(const Stamp& stamp, const events::CallTold& e) {
         });
     }
     if (call->effects > 0) return;
-    context_.ledger.object(PropertyId::Fence2, "accepted-call-missing", stamp, [&] {
+    context_.ledger.violated(kinds::accepted_call_missing, stamp, [&] {
         return fmt::format(
             "{} was reported as accepted by endpoint {}, although no call with its key, {}, is in "
             "the history",
@@ -122,7 +135,7 @@ void Updates::took_effect(const Stamp& stamp, std::uint64_t key, std::uint64_t o
     Call* call = find(stamp.process, key);
     if (!call) return;
     if (call->effects++ > 0) {
-        context_.ledger.object(PropertyId::Fence2, "call-applied-twice", stamp, [&] {
+        context_.ledger.violated(kinds::call_applied_twice, stamp, [&] {
             return fmt::format(
                 "{} took effect at endpoint {} with the key {}, although {} had already taken "
                 "effect with this key",
@@ -153,7 +166,7 @@ std::string Updates::whose(std::uint64_t op) const {
 void Updates::on_what_it_read(const Stamp& stamp, const events::WriteAccepted& e,
                               const History& history) {
     if (e.read_version != e.prior_version) {
-        context_.ledger.object(PropertyId::Fence2, "lost-update", stamp, [&] {
+        context_.ledger.violated(kinds::lost_update, stamp, [&] {
             return fmt::format("{} read version {} of {}, but its write replaced version {}{}",
                                context_.name(client_of(e.op)), e.read_version,
                                context_.name(stamp.process), e.prior_version,
@@ -163,7 +176,7 @@ void Updates::on_what_it_read(const Stamp& stamp, const events::WriteAccepted& e
                                    : "");
         });
     } else if (history.begun && e.prior_version != history.version) {
-        context_.ledger.object(PropertyId::Fence2, "version-went-back", stamp, [&] {
+        context_.ledger.violated(kinds::version_went_back, stamp, [&] {
             return fmt::format(
                 "{} found version {} at resource {}, although {} had already made version {}; this "
                 "earlier update is lost",
@@ -178,12 +191,12 @@ void Updates::once(const Stamp& stamp, const events::WriteAccepted& e) {
     if (!operation) return;
     ++operation->accepted;
     if (operation->accepted > 1) {
-        context_.ledger.object(PropertyId::Fence2, "update-applied-twice", stamp, [&] {
+        context_.ledger.violated(kinds::update_applied_twice, stamp, [&] {
             return fmt::format("{} took effect twice at resource {}, the second time as version {}",
                                whose(e.op), context_.name(stamp.process), e.version);
         });
     } else if (operation->refused_first) {
-        context_.ledger.object(PropertyId::Fence2, "refused-then-accepted", stamp, [&] {
+        context_.ledger.violated(kinds::refused_then_accepted, stamp, [&] {
             return fmt::format("resource {} first refused {} and later accepted a copy of it",
                                context_.name(stamp.process), whose(e.op));
         });

@@ -6,6 +6,10 @@
 #include <optional>
 #include <vector>
 
+namespace lockstep::kinds {
+inline const ViolationKind call_applied_twice{Fence2, "call-applied-twice", {.fits_topic = true}};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 /// FENCE-2 NoLostUpdate: checks each resource's history of updates, whether or not the resource

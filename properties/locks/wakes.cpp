@@ -2,6 +2,11 @@
 
 #include <algorithm>
 
+namespace lockstep::kinds {
+const ViolationKind waiter_not_woken{Wake1, "waiter-not-woken"};
+const ViolationKind wrong_waiter_woken{Wake1, "wrong-waiter-woken"};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 void Wakes::on(const Stamp& stamp, const events::Granted& e) {
@@ -88,7 +93,7 @@ void Wakes::missed(const Stamp& stamp) {
         lock.owed = false;
         if (lock.queue.empty()) continue;
         const Request first = lock.queue.front();
-        context_.ledger.object(PropertyId::Wake1, "waiter-not-woken", stamp, [&] {
+        context_.ledger.violated(kinds::waiter_not_woken, stamp, [&] {
             return fmt::format(
                 "lock {} became free at index {} and this entry granted it to nobody, although {} "
                 "was waiting for it with its request {}",
@@ -104,7 +109,7 @@ void Wakes::on(const Stamp& stamp, const events::Answered& e) {
     if (e.token != lock.woken_token) return;
     context_.ledger.checked(PropertyId::Wake1);
     if (lock.woken == Request{e.session, e.seq}) return;
-    context_.ledger.object(PropertyId::Wake1, "wrong-waiter-woken", stamp, [&] {
+    context_.ledger.violated(kinds::wrong_waiter_woken, stamp, [&] {
         return fmt::format(
             "server {} told {} that its request {} was granted lock {} with token {}, although "
             "this grant belongs to {}",

@@ -1,7 +1,14 @@
 #include "properties/progress/availability.hpp"
 
 #include <algorithm>
+#include <array>
 #include <utility>
+
+namespace lockstep::kinds {
+const ViolationKind open_unanswered{Avail1, "open-unanswered", {.fits_topic = true}};
+const ViolationKind renewal_unanswered{Avail1, "renewal-unanswered", {.fits_topic = true}};
+const ViolationKind cancel_unanswered{Avail1, "cancel-unanswered", {.fits_topic = true}};
+}  // namespace lockstep::kinds
 
 namespace lockstep::properties {
 namespace {
@@ -9,8 +16,9 @@ namespace {
 constexpr std::string_view actions[] = {"open a session", "renew its session", "release a lock",
                                         "acquire a lock without waiting", "cancel an acquire"};
 /// The kind of violation for each of these actions.
-constexpr const char* unanswered[] = {"open-unanswered", "renewal-unanswered", "release-unanswered",
-                                      "acquire-unanswered", "cancel-unanswered"};
+constexpr std::array unanswered{&kinds::open_unanswered, &kinds::renewal_unanswered,
+                                &kinds::release_unanswered, &kinds::acquire_unanswered,
+                                &kinds::cancel_unanswered};
 
 /// A client counts its nonces up, and those of other clients and lives are far away.
 constexpr bool follows(Nonce nonce, std::uint64_t earlier) {
@@ -268,10 +276,10 @@ void Availability::dropped(const Stamp& stamp, sim::ProcessId id, Which&& which)
 /// If disks have lost committed entries, the servers that still have them rightly follow nobody,
 /// and old requests can reach a new session with the same number.
 bool Availability::has_lost_entries() const {
-    const Ledger& ledger = context_.ledger;
+    const LedgerPage& ledger = context_.ledger;
     return !servers_sound_ &&
-           (ledger.objected(PropertyId::Raft3) || ledger.objected(PropertyId::Raft4) ||
-            ledger.objected(PropertyId::Raft5));
+           (ledger.is_violated(PropertyId::Raft3) || ledger.is_violated(PropertyId::Raft4) ||
+            ledger.is_violated(PropertyId::Raft5));
 }
 
 std::optional<Availability::Owed> Availability::owed_to(sim::ProcessId client) {
@@ -344,17 +352,16 @@ void Availability::late(const Stamp& stamp, sim::ProcessId client, Operation& op
                         sim::SimTime steady, sim::SimTime due) {
     operation.late = true;
     context_.ledger.checked(PropertyId::Avail1);
-    context_.ledger.object(PropertyId::Avail1, unanswered[static_cast<std::size_t>(operation.kind)],
-                           {due, client, stamp.ordinal}, [&] {
-                               return fmt::format(
-                                   "client {} tried to {} at {}, but had no final answer by {}, "
-                                   "although it could reach a "
-                                   "majority of servers that had been up and steady since {}{}",
-                                   context_.name(client),
-                                   actions[static_cast<std::size_t>(operation.kind)],
-                                   say(operation.called), say(due), say(steady),
-                                   doubt_about_slack(context_.setup, due - operation.called));
-                           });
+    context_.ledger.violated(
+        *unanswered[static_cast<std::size_t>(operation.kind)], {due, client, stamp.ordinal}, [&] {
+            return fmt::format(
+                "client {} tried to {} at {}, but had no final answer by {}, "
+                "although it could reach a "
+                "majority of servers that had been up and steady since {}{}",
+                context_.name(client), actions[static_cast<std::size_t>(operation.kind)],
+                say(operation.called), say(due), say(steady),
+                doubt_about_slack(context_.setup, due - operation.called));
+        });
 }
 
 void Availability::finish(const Stamp& stamp) {

@@ -9,6 +9,11 @@
 #include <optional>
 #include <vector>
 
+namespace lockstep::kinds {
+inline const ViolationKind release_unanswered{Avail1, "release-unanswered", {.fits_topic = true}};
+inline const ViolationKind acquire_unanswered{Avail1, "acquire-unanswered", {.fits_topic = true}};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 /// AVAIL-1 MajorityServes: a steady majority serves its clients in time.

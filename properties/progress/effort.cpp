@@ -3,6 +3,15 @@
 #include <algorithm>
 #include <utility>
 
+namespace lockstep::kinds {
+const ViolationKind snapshot_resent{Cost1, "snapshot-resent", {.fits_topic = true}};
+const ViolationKind snapshot_late{Cost2, "snapshot-late", {.fits_topic = true}};
+const ViolationKind snapshot_early{Cost2, "snapshot-early", {.fits_topic = true}};
+const ViolationKind idle_messages{Cost4, "idle-messages", {.fits_topic = true}};
+const ViolationKind retries_without_pause{Cost5, "retries-without-pause", {.fits_topic = true}};
+const ViolationKind idle_entries{Cost3, "idle-entries", {.fits_topic = true}};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 namespace {
 
@@ -59,7 +68,7 @@ void Effort::on(const Stamp& stamp, const events::SnapshotSent& e) {
                        last.sent != context_.stalls.resumed(stamp.process);
     const Duration patience = shrink(setup.election_timeout_min, setup.drift_bound) / 3;
     if (again && stamp.at - last.sent < patience) {
-        context_.ledger.object(PropertyId::Cost1, "snapshot-resent", stamp, [&] {
+        context_.ledger.violated(kinds::snapshot_resent, stamp, [&] {
             return fmt::format(
                 "server {} sent server {} the snapshot of index {} again after {}; it should first "
                 "wait for an answer, for at least a third of the shortest election timeout, {}",
@@ -89,13 +98,12 @@ void Effort::log_was_short(const Stamp& stamp, const Server& server) {
     const sim::SimTime due = later(server.long_since, context_.setup.timer_delay() + to_write);
     if (stamp.at <= due || server.paused) return;
     context_.ledger.checked(PropertyId::Cost2);
-    context_.ledger.object(
-        PropertyId::Cost2, "snapshot-late", {due, stamp.process, stamp.ordinal}, [&] {
-            return fmt::format(
-                "the log of server {} has had more than {} entries since {}, and no snapshot has "
-                "replaced them by {}",
-                context_.name(stamp.process), 2 * longest_log_, say(server.long_since), say(due));
-        });
+    context_.ledger.violated(kinds::snapshot_late, {due, stamp.process, stamp.ordinal}, [&] {
+        return fmt::format(
+            "the log of server {} has had more than {} entries since {}, and no snapshot has "
+            "replaced them by {}",
+            context_.name(stamp.process), 2 * longest_log_, say(server.long_since), say(due));
+    });
 }
 
 void Effort::on(const Stamp& stamp, const events::Compacted& e) {
@@ -107,7 +115,7 @@ void Effort::on(const Stamp& stamp, const events::Compacted& e) {
     constexpr std::size_t habit = 32;
     server.early = 2 * replaced < context_.setup.snapshot_every ? server.early + 1 : 0;
     if (server.early >= habit) {
-        context_.ledger.object(PropertyId::Cost2, "snapshot-early", stamp, [&] {
+        context_.ledger.violated(kinds::snapshot_early, stamp, [&] {
             return fmt::format(
                 "server {} replaced its log by a snapshot after {} entries; it should do so every "
                 "{} entries, but was early {} times in a row",
@@ -211,7 +219,7 @@ void Effort::on(const Stamp& stamp, const sim::MessagesCounted& e) {
     const std::uint64_t links = setup.link_heartbeats ? servers_ * (servers_ - 1) : 0;
     const std::uint64_t allowed = all.messages + heartbeats * links * 2;
     if (sent <= allowed) return;
-    context_.ledger.object(PropertyId::Cost4, "idle-messages", stamp, [&] {
+    context_.ledger.violated(kinds::idle_messages, stamp, [&] {
         return fmt::format(
             "{} messages were sent within {} while no client requested a lock; heartbeats and "
             "renewals need at most {}",
@@ -226,7 +234,7 @@ void Effort::attempt(const Stamp& stamp, std::uint64_t session) {
     context_.ledger.checked(PropertyId::Cost5);
     if (stamp.at - attempts.since >= burst) attempts = {stamp.at, 0};
     if (++attempts.count <= most_attempts(context_.setup, servers_)) return;
-    context_.ledger.object(PropertyId::Cost5, "retries-without-pause", stamp, [&] {
+    context_.ledger.violated(kinds::retries_without_pause, stamp, [&] {
         return fmt::format(
             "client {} tried {} times within {} to open or renew the same session; it should "
             "pause between attempts",
@@ -248,7 +256,7 @@ void Effort::finish(const Stamp& stamp) {
         with_copies(openings_repeated_ + (checkpoints_ ? renewals_unanswered_ : 0),
                     context_.setup.duplicate_requests);
     if (idle_entries_ <= 20 + entries_ / 10 + repeated + of_copies + changes_) return;
-    context_.ledger.object(PropertyId::Cost3, "idle-entries", stamp, [&] {
+    context_.ledger.violated(kinds::idle_entries, stamp, [&] {
         return fmt::format(
             "{} of {} entries that leaders wrote into the log changed nothing and answered no "
             "request",

@@ -114,8 +114,4 @@ std::vector<Excuse> ElectionLuck::excuses() const {
     return all;
 }
 
-void ElectionLuck::amend(std::vector<Report>& reports) const {
-    decide(reports, excuses());
-}
-
 }  // namespace lockstep::properties

@@ -39,8 +39,6 @@ public:
     /// Other time limits allow for an election of ordinary length. Returns the spans in which an
     /// unlucky one may have broken them.
     std::vector<Excuse> excuses() const;
-    /// Applies these excuses to the reports.
-    void amend(std::vector<Report>& reports) const;
 
 private:
     /// The probability of a vacancy counts in parts of `certain`.

@@ -2,6 +2,14 @@
 
 #include <algorithm>
 
+namespace lockstep::kinds {
+const ViolationKind leader_silent{Live1, "leader-silent", {.fits_topic = true}};
+const ViolationKind queued_without_wait{Time4, "queued-without-wait"};
+const ViolationKind grant_not_told{Live2, "grant-not-told", {.fits_topic = true}};
+const ViolationKind wait_never_ends{Live2, "wait-never-ends", {.fits_topic = true}};
+const ViolationKind waiters_told_late{Wake2, "waiters-told-late"};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 // LIVE-1
@@ -55,15 +63,14 @@ void LeaderReturns::leads(const Stamp& stamp) {
     waiting_ = false;
     context_.ledger.checked(PropertyId::Live1);
     if (stamp.at <= due()) return;
-    context_.ledger.object(PropertyId::Live1, "no-leader", {due(), stamp.process, stamp.ordinal},
-                           [&] {
-                               return fmt::format(
-                                   "no server led within {} after all faults were over (by {}); "
-                                   "the next leader was {}, "
-                                   "at {}",
-                                   say(context_.setup.live1_bound()), say(due()),
-                                   context_.name(stamp.process), say(stamp.at));
-                           });
+    context_.ledger.violated(kinds::no_leader, {due(), stamp.process, stamp.ordinal}, [&] {
+        return fmt::format(
+            "no server led within {} after all faults were over (by {}); "
+            "the next leader was {}, "
+            "at {}",
+            say(context_.setup.live1_bound()), say(due()), context_.name(stamp.process),
+            say(stamp.at));
+    });
 }
 
 void LeaderReturns::finish(const Stamp& stamp) {
@@ -73,13 +80,12 @@ void LeaderReturns::finish(const Stamp& stamp) {
     const bool answer_due =
         context_.majority.hindrances().after(asked_, context_.setup.live1_bound()) <= stamp.at;
     if (leader_ && !answer_due) return;
-    context_.ledger.object(PropertyId::Live1, leader_ ? "leader-silent" : "no-leader",
-                           {due(), {}, stamp.ordinal}, [&] {
-                               return fmt::format(
-                                   "no {} within {} after all faults were over (by {}) or later",
-                                   leader_ ? "leader answered or committed anything" : "server led",
-                                   say(context_.setup.live1_bound()), say(due()));
-                           });
+    context_.ledger.violated(
+        leader_ ? kinds::leader_silent : kinds::no_leader, {due(), {}, stamp.ordinal}, [&] {
+            return fmt::format("no {} within {} after all faults were over (by {}) or later",
+                               leader_ ? "leader answered or committed anything" : "server led",
+                               say(context_.setup.live1_bound()), say(due()));
+        });
 }
 
 // LIVE-2 and TIME-4
@@ -101,7 +107,7 @@ void WaitersServed::on(const Stamp& stamp, const events::Queued& e) {
     wait->queued = true;
     if (wait->wait_max.ns > 0) return;
     context_.ledger.checked(PropertyId::Time4);
-    context_.ledger.object(PropertyId::Time4, "queued-without-wait", stamp, [&] {
+    context_.ledger.violated(kinds::queued_without_wait, stamp, [&] {
         return fmt::format(
             "client {} asked for lock {} without waiting, and the service put the request into the "
             "queue",
@@ -182,7 +188,7 @@ void WaitersServed::on(const Stamp& stamp, const events::DeadlineMoved& e) {
             !std::exchange(wait.listed, true))
             continue;
         context_.ledger.checked(PropertyId::Live2);
-        context_.ledger.object(PropertyId::Live2, "grant-not-told", stamp, [&] {
+        context_.ledger.violated(kinds::grant_not_told, stamp, [&] {
             return fmt::format(
                 "client {} was granted lock {} at {} and had not learned of this grant by {}, "
                 "although it had renewed its session since",
@@ -235,12 +241,11 @@ void WaitersServed::told(const Stamp& stamp, Wait& wait) {
     context_.ledger.checked(PropertyId::Live2);
     const sim::SimTime due = telling_due(stamp, wait);
     if (stamp.at <= due) return;
-    context_.ledger.object(
-        PropertyId::Live2, "grant-not-told", {due, wait.client, stamp.ordinal}, [&] {
-            return fmt::format(
-                "client {} was granted lock {} at {} and had not learned of this grant by {}",
-                context_.name(wait.client), context_.name(wait.lock), say(*wait.granted), say(due));
-        });
+    context_.ledger.violated(kinds::grant_not_told, {due, wait.client, stamp.ordinal}, [&] {
+        return fmt::format(
+            "client {} was granted lock {} at {} and had not learned of this grant by {}",
+            context_.name(wait.client), context_.name(wait.lock), say(*wait.granted), say(due));
+    });
 }
 
 void WaitersServed::returned(const Stamp& stamp, Wait& wait) {
@@ -249,15 +254,14 @@ void WaitersServed::returned(const Stamp& stamp, Wait& wait) {
     if (due == sim::SimTime::never()) return;
     context_.ledger.checked(PropertyId::Live2);
     if (stamp.at <= due) return;
-    context_.ledger.object(PropertyId::Live2, "wait-never-ends", {due, wait.client, stamp.ordinal},
-                           [&] {
-                               return fmt::format(
-                                   "client {} asked for lock {} at {}, with a maximum wait of {}; "
-                                   "the wait had not ended "
-                                   "by {}",
-                                   context_.name(wait.client), context_.name(wait.lock),
-                                   say(wait.called), say(wait.wait_max), say(due));
-                           });
+    context_.ledger.violated(kinds::wait_never_ends, {due, wait.client, stamp.ordinal}, [&] {
+        return fmt::format(
+            "client {} asked for lock {} at {}, with a maximum wait of {}; "
+            "the wait had not ended "
+            "by {}",
+            context_.name(wait.client), context_.name(wait.lock), say(wait.called),
+            say(wait.wait_max), say(due));
+    });
 }
 
 /// The client's own clock times the wait, whatever the service does. One case may end the wait
@@ -275,7 +279,7 @@ void WaitersServed::lasted(const Stamp& stamp, const Wait& wait, events::Acquire
         stamp.at - from - setup.timer_delay() > stretch(wait.wait_max, setup.drift_bound);
     if (timed_out || too_late) context_.ledger.checked(PropertyId::Time4);
     if (!too_soon && !too_late) return;
-    context_.ledger.object(PropertyId::Time4, "wrong-wait", stamp, [&] {
+    context_.ledger.violated(kinds::wrong_wait, stamp, [&] {
         return fmt::format(
             "client {} asked for lock {} at {}, with a maximum wait of {}; the wait ended after {}",
             context_.name(wait.client), context_.name(wait.lock), say(wait.called),
@@ -316,7 +320,7 @@ void WaitersServed::finish(const Stamp& stamp) {
         context_.ledger.checked(PropertyId::Wake2);
     // Message delays have long tails, so a few notices may be late.
     if (late_notices_ <= 2 + notices_ / 5) return;
-    context_.ledger.object(PropertyId::Wake2, "waiters-told-late", last_late_, [&] {
+    context_.ledger.violated(kinds::waiters_told_late, last_late_, [&] {
         return fmt::format(
             "{} of {} waiters learned late that they had been granted a lock, although nothing "
             "disturbed them or the leader",

@@ -9,6 +9,11 @@
 #include <optional>
 #include <utility>
 
+namespace lockstep::kinds {
+inline const ViolationKind no_leader{Live1, "no-leader", {.fits_topic = true}};
+inline const ViolationKind wrong_wait{Time4, "wrong-wait", {.fits_topic = true}};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 /// LIVE-1 LeaderReturns: after healing, there is a leader within the bound. This may be a new

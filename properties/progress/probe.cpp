@@ -2,6 +2,10 @@
 
 #include <algorithm>
 
+namespace lockstep::kinds {
+const ViolationKind lock_never_granted{Live4, "lock-never-granted", {.fits_topic = true}};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 /// The client may ask again with another session. Its first request counts.
@@ -39,7 +43,7 @@ void Probe::finish(const Stamp& stamp) {
     if (!answered_ && stamp.at >= hindrances.after(opens_since_, patience)) {
         context_.ledger.checked(PropertyId::Live4);
         const Stamp violated{hindrances.after(opens_since_, patience), setup.probe, stamp.ordinal};
-        context_.ledger.object(PropertyId::Live4, "lock-never-granted", violated, [&] {
+        context_.ledger.violated(kinds::lock_never_granted, violated, [&] {
             return fmt::format(
                 "the fresh client {} asked for a session at {} and had none when the run ended at "
                 "{}, so it could ask for no lock",
@@ -59,7 +63,7 @@ void Probe::finish(const Stamp& stamp) {
         if (!undisturbed && stamp.at < due) return;
         context_.ledger.checked(PropertyId::Live4);
         const Stamp violated{std::min(due, stamp.at), setup.probe, stamp.ordinal};
-        context_.ledger.object(PropertyId::Live4, "lock-never-granted", violated, [&] {
+        context_.ledger.violated(kinds::lock_never_granted, violated, [&] {
             return fmt::format(
                 "the fresh client {} asked for lock {} at {} and had not been granted it when the "
                 "run ended at {}",

@@ -82,7 +82,7 @@ void Promptness::on(const Stamp& stamp, const events::AcquireReturned& e) {
     if (!calm(stamp.process, recently)) return;
     context_.ledger.checked(PropertyId::Grant2);
     if (session->last_call >= recently) return;
-    context_.ledger.object(PropertyId::Grant2, "false-limit", stamp, [&] {
+    context_.ledger.violated(kinds::false_limit, stamp, [&] {
         return fmt::format(
             "{} was refused lock {} for too many open requests, although it sent its last request "
             "at {} and the service is healthy",
@@ -114,7 +114,7 @@ void Promptness::on(const Stamp& stamp, const events::LimitMet& e) {
         return;
     context_.ledger.checked(PropertyId::Avail1);
     if (session->received_in == leadership.term()) return;
-    context_.ledger.object(PropertyId::Avail1, "renewal-refused", stamp, [&] {
+    context_.ledger.violated(kinds::renewal_refused, stamp, [&] {
         return fmt::format(
             "server {} refused to renew the lease of {} because of other requests; this session "
             "had no other renewal open",
@@ -127,7 +127,7 @@ void Promptness::finish(const Stamp&) {
         if (tally.all > 0) context_.ledger.checked(PropertyId::Avail1);
         // A late copy of an old message can send a client to another server.
         if (tally.late <= 5 + tally.all / 5) continue;
-        context_.ledger.object(PropertyId::Avail1, "usually-late", tally.last_late, [&] {
+        context_.ledger.violated(kinds::usually_late, tally.last_late, [&] {
             return fmt::format(
                 "{} of {} {} took longer than the {} that network and disks need, although nothing "
                 "was disturbed",

@@ -7,6 +7,12 @@
 
 #include <array>
 
+namespace lockstep::kinds {
+inline const ViolationKind false_limit{Grant2, "false-limit"};
+inline const ViolationKind renewal_refused{Avail1, "renewal-refused"};
+inline const ViolationKind usually_late{Avail1, "usually-late"};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 /// The parts of AVAIL-1 and GRANT-2 that allow no slack:

@@ -4,6 +4,10 @@
 
 #include <algorithm>
 
+namespace lockstep::kinds {
+const ViolationKind wait_too_long{Live5, "wait-too-long", {.fits_topic = true}};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 void Served::on(const Stamp& stamp, const Waiting& e) {
@@ -41,16 +45,15 @@ void Served::judge(const Stamp& stamp, const Wait& wait) {
     const sim::SimTime due =
         later(resumed > wait.called ? resumed : wait.called + wait.rested, allowed);
     if (stamp.at <= due) return;
-    context_.ledger.object(PropertyId::Live5, "wait-too-long", {due, wait.client, stamp.ordinal},
-                           [&] {
-                               return fmt::format(
-                                   "client {} asked for {} at {} and was still waiting at {}; "
-                                   "the scenario allows a "
-                                   "wait of {}",
-                                   context_.name(wait.client),
-                                   wait.lock ? "lock " + context_.name(wait.lock) : "a session",
-                                   say(wait.called), say(due), say(allowed));
-                           });
+    context_.ledger.violated(kinds::wait_too_long, {due, wait.client, stamp.ordinal}, [&] {
+        return fmt::format(
+            "client {} asked for {} at {} and was still waiting at {}; "
+            "the scenario allows a "
+            "wait of {}",
+            context_.name(wait.client),
+            wait.lock ? "lock " + context_.name(wait.lock) : "a session", say(wait.called),
+            say(due), say(allowed));
+    });
 }
 
 }  // namespace lockstep::properties

@@ -2,6 +2,16 @@
 
 #include <algorithm>
 
+namespace lockstep::kinds {
+const ViolationKind time3_ended_early{Time3, "ended-early", {.fits_topic = true}};
+const ViolationKind time2_ended_early{Time2, "ended-early", {.fits_topic = true}};
+const ViolationKind checkpoint_early{Time7, "checkpoint-early", {.fits_topic = true}};
+const ViolationKind checkpoint_late{Time7, "checkpoint-late", {.fits_topic = true}};
+const ViolationKind time1_ended_late{Time1, "ended-late", {.fits_topic = true}};
+const ViolationKind time2_ended_late{Time2, "ended-late", {.fits_topic = true}};
+const ViolationKind time3_ended_late{Time3, "ended-late", {.fits_topic = true}};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 /// A leader may end a timer one heartbeat late, because it may check its timers only when it sends
@@ -101,7 +111,7 @@ void ServiceTimers::on(const Stamp& stamp, const events::HoldEnded& e) {
         context_.ledger.checked(PropertyId::Time3);
         const Duration lasted = stamp.at - lock.timer.begun;
         if (lasted < shrink(context_.setup.hold_max, context_.setup.drift_bound))
-            context_.ledger.object(PropertyId::Time3, "ended-early", stamp, [&] {
+            context_.ledger.violated(kinds::time3_ended_early, stamp, [&] {
                 return fmt::format(
                     "the service ended the hold of lock {} by {} (token {}) after {}; it should "
                     "end a hold after {}",
@@ -123,7 +133,7 @@ void ServiceTimers::delay_over(const Stamp& stamp, LockId id, const Lock& lock) 
     context_.ledger.checked(PropertyId::Time2);
     const Duration lasted = stamp.at - lock.timer.begun;
     if (lasted >= shrink(context_.setup.lock_delay, context_.setup.drift_bound)) return;
-    context_.ledger.object(PropertyId::Time2, "ended-early", stamp, [&] {
+    context_.ledger.violated(kinds::time2_ended_early, stamp, [&] {
         return fmt::format(
             "lock {} became free {} after its holder, session {}, expired; the lock delay is {}",
             context_.name(id), say(lasted), cite(lock.holder), say(context_.setup.lock_delay));
@@ -143,7 +153,7 @@ void ServiceTimers::on(const Stamp& stamp, const events::LeasesCheckpointed& e) 
         context_.ledger.checked(PropertyId::Time7);
         const Duration passed = at - checkpoint_at_;
         if (passed < shrink(every, context_.setup.drift_bound) / 2)
-            context_.ledger.object(PropertyId::Time7, "checkpoint-early", stamp, [&] {
+            context_.ledger.violated(kinds::checkpoint_early, stamp, [&] {
                 return fmt::format(
                     "server {} wrote a checkpoint of the leases {} after the previous checkpoint; "
                     "it should write one every {}",
@@ -171,8 +181,8 @@ void ServiceTimers::checkpointed_meanwhile(const Stamp& stamp, const Lease& leas
     if (proposed <= due) return;
     // A session is left out of checkpoints while its renewal is in the log but not applied.
     if (stuck_from_ <= due && due <= stuck_to_) return;
-    context_.ledger.object(
-        PropertyId::Time7, "checkpoint-late", {due, leadership.leader(), stamp.ordinal}, [&] {
+    context_.ledger.violated(
+        kinds::checkpoint_late, {due, leadership.leader(), stamp.ordinal}, [&] {
             return fmt::format(
                 "server {} wrote no checkpoint of the leases from {} to {}; it should write one "
                 "every "
@@ -189,16 +199,16 @@ void ServiceTimers::look_for_late_ones(const Stamp& stamp, sim::SimTime appended
     earliest_due_ = sim::SimTime::never();
     for (auto& [id, lease] : leases_) {
         if (lease.inherited_in != leadership.term()) lease.timer.span = lease.ttl;
-        look_at(stamp, PropertyId::Time1, lease.timer, appended, [&, session = id] {
+        look_at(stamp, kinds::time1_ended_late, lease.timer, appended, [&, session = id] {
             return fmt::format("the lease of {}", context_.whose(session));
         });
     }
     locks_.for_each_item([&](LockId id, Lock& lock) {
         if (lock.state == Lock::State::Delayed)
-            look_at(stamp, PropertyId::Time2, lock.timer, appended,
+            look_at(stamp, kinds::time2_ended_late, lock.timer, appended,
                     [&] { return fmt::format("the delay of lock {}", context_.name(id)); });
         if (lock.state == Lock::State::Held && context_.setup.hold_max.ns > 0)
-            look_at(stamp, PropertyId::Time3, lock.timer, appended, [&] {
+            look_at(stamp, kinds::time3_ended_late, lock.timer, appended, [&] {
                 return fmt::format("the hold of lock {} by {} (token {})", context_.name(id),
                                    context_.whose(lock.holder), lock.token.value);
             });
@@ -208,8 +218,8 @@ void ServiceTimers::look_for_late_ones(const Stamp& stamp, sim::SimTime appended
 /// Reports a violation if the timer ended too late. A new leader restarts every timer. A leader
 /// that was paused may do so, too.
 template <class What>
-void ServiceTimers::look_at(const Stamp& stamp, PropertyId id, Timer& timer, sim::SimTime appended,
-                            What&& what) {
+void ServiceTimers::look_at(const Stamp& stamp, const ViolationKind& late, Timer& timer,
+                            sim::SimTime appended, What&& what) {
     if (timer.late) return;
     const Leadership& leadership = context_.leadership;
     const sim::SimTime from = std::max(timer.begun, leadership.timing_since());
@@ -219,8 +229,8 @@ void ServiceTimers::look_at(const Stamp& stamp, PropertyId id, Timer& timer, sim
         return;
     }
     timer.late = true;
-    context_.ledger.checked(id);
-    context_.ledger.object(id, "ended-late", {due, leadership.leader(), stamp.ordinal}, [&] {
+    context_.ledger.checked(late.property);
+    context_.ledger.violated(late, {due, leadership.leader(), stamp.ordinal}, [&] {
         return fmt::format(
             "{} should last {} from {} on; server {}, which had timed it since {}, had not ended "
             "it by {}",

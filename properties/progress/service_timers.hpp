@@ -68,7 +68,8 @@ private:
     void freed(LockId, SessionId, FencingToken);
     void look_for_late_ones(const Stamp&, sim::SimTime appended);
     template <class What>
-    void look_at(const Stamp&, PropertyId, Timer&, sim::SimTime appended, What&& what);
+    void look_at(const Stamp&, const ViolationKind& late, Timer&, sim::SimTime appended,
+                 What&& what);
     void checkpointed_meanwhile(const Stamp&, const Lease&, sim::SimTime proposed);
     void delay_over(const Stamp&, LockId, const Lock&);
 

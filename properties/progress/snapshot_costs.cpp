@@ -11,7 +11,7 @@ void SnapshotCosts::on(const Stamp& stamp, const events::SnapshotSent& e) {
     const Hindrances& hindrances = context_.majority.hindrances();
     if (peer.down && hindrances.works_since(stamp.process, e.peer) <= *peer.down &&
         ++peer.sent_while_down > last_answers)
-        context_.ledger.object(PropertyId::Cost1, "snapshots-to-dead-server", stamp, [&] {
+        context_.ledger.violated(kinds::snapshots_to_dead_server, stamp, [&] {
             return fmt::format("server {} was sent {} snapshots while it was down",
                                context_.name(e.peer), peer.sent_while_down);
         });
@@ -27,7 +27,7 @@ void SnapshotCosts::on(const Stamp& stamp, const events::SnapshotSent& e) {
     if (sound_ && peer.durable && healthy &&
         !hindrances.hiccuped_since(stamp.at - setup.live1_bound()) &&
         stamp.at > later(steady, setup.live1_bound()) && behind + 1'000 < setup.tail_entries)
-        context_.ledger.object(PropertyId::Cost1, "snapshot-to-healthy-server", stamp, [&] {
+        context_.ledger.violated(kinds::snapshot_to_healthy_server, stamp, [&] {
             return fmt::format(
                 "server {} sent server {} a snapshot for {} missing entries, although nothing had "
                 "disturbed the servers since {}",
@@ -47,7 +47,7 @@ void SnapshotCosts::on(const Stamp& stamp, const events::WouldRecover& e) {
     Server& server = servers_[stamp.process];
     if (e.last_index >= server.unwritten) server.unwritten = {};
     if (!server.unwritten || !sound_ || ++server.writes_since <= 6) return;
-    context_.ledger.object(PropertyId::Cost2, "rewrites-queue-up", stamp, [&] {
+    context_.ledger.violated(kinds::rewrites_queue_up, stamp, [&] {
         return fmt::format(
             "server {} has written its log {} times since its snapshot of index {}, but its disk "
             "has only reached index {}",

@@ -5,6 +5,12 @@
 
 #include <optional>
 
+namespace lockstep::kinds {
+inline const ViolationKind snapshots_to_dead_server{Cost1, "snapshots-to-dead-server"};
+inline const ViolationKind snapshot_to_healthy_server{Cost1, "snapshot-to-healthy-server"};
+inline const ViolationKind rewrites_queue_up{Cost2, "rewrites-queue-up"};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 /// Parts of COST-1 and COST-2: no snapshots go to a server that is dead or keeps up, and snapshots

@@ -5,6 +5,15 @@
 #include <algorithm>
 #include <utility>
 
+namespace lockstep::kinds {
+const ViolationKind healthy_leader_replaced{
+    Avail2, "healthy-leader-replaced", {.fits_topic = true}};
+const ViolationKind elections_too_long{Avail3, "elections-too-long", {.fits_topic = true}};
+const ViolationKind follower_not_repaired{
+    Avail4, "follower-not-repaired", {.fits_topic = true, .despite_disks = true}};
+const ViolationKind follower_lags{Avail4, "follower-lags", {.fits_topic = true}};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 namespace {
 
@@ -110,7 +119,7 @@ void SteadyMajority::office_ends(const Stamp& stamp, Office office) {
         return;
     context_.ledger.checked(PropertyId::Avail2);
     if (!lost) return;
-    context_.ledger.object(PropertyId::Avail2, "healthy-leader-replaced", stamp, [&] {
+    context_.ledger.violated(kinds::healthy_leader_replaced, stamp, [&] {
         return fmt::format(
             "server {}, leader of term {}, was replaced or stepped down at {}, although it and a "
             "majority of servers had been up, connected and steady since {}",
@@ -196,8 +205,8 @@ void SteadyMajority::vacancy_ends(const Stamp& stamp, bool elected) {
             text += fmt::format("; {} rounds failed, too many for random timeouts", rounds);
         return text;
     };
-    context_.ledger.object(PropertyId::Avail3, "elections-too-long",
-                           {later(since, left + forgiven), {}, stamp.ordinal}, evidence);
+    context_.ledger.violated(kinds::elections_too_long,
+                             {later(since, left + forgiven), {}, stamp.ordinal}, evidence);
     elections_ = 0;
     spent_ = {};
 }
@@ -298,12 +307,9 @@ void SteadyMajority::judge_follower(const Stamp& stamp, sim::ProcessId server) {
     const bool repairable =
         forgot_in_[server] == term_ &&
         std::ranges::none_of(std::array{Raft1, Raft3, Raft4, Raft5},
-                             [&](PropertyId id) { return context_.ledger.objected(id); });
-    if (repairable)
-        context_.ledger.object_despite_disks(Avail4, "follower-not-repaired",
-                                             {due, server, stamp.ordinal}, evidence);
-    else
-        context_.ledger.object(Avail4, "follower-lags", {due, server, stamp.ordinal}, evidence);
+                             [&](PropertyId id) { return context_.ledger.is_violated(id); });
+    context_.ledger.violated(repairable ? kinds::follower_not_repaired : kinds::follower_lags,
+                             {due, server, stamp.ordinal}, evidence);
 }
 
 }  // namespace lockstep::properties

@@ -3,6 +3,10 @@
 #include "properties/facts/context.hpp"
 #include "properties/facts/healthy_holders.hpp"
 
+namespace lockstep::kinds {
+inline const ViolationKind healthy_holder_lost{Live5, "healthy-holder-lost", {.fits_topic = true}};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 /// The part of LIVE-5 that workload.must_survive asks for: a healthy holder keeps its lock,
@@ -34,7 +38,7 @@ private:
     template <class E>
     void judge(const Stamp& stamp, const E& event) {
         for (const HealthyHolders::Hold& hold : holders_.lost(stamp, event))
-            context_.ledger.object(PropertyId::Live5, "healthy-holder-lost", stamp, [&] {
+            context_.ledger.violated(kinds::healthy_holder_lost, stamp, [&] {
                 return fmt::format(
                     "client {} lost lock {} at {}, although its own process was healthy; it had "
                     "held the lock since {}",

@@ -2,6 +2,11 @@
 
 #include <algorithm>
 
+namespace lockstep::kinds {
+const ViolationKind leads_without_majority{Time8, "leads-without-majority", {.fits_topic = true}};
+const ViolationKind leads_without_disk{Time8, "leads-without-disk", {.fits_topic = true}};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 void LoneLeaders::on(const Stamp& stamp, const events::BecameLeader& e) {
@@ -93,14 +98,14 @@ void LoneLeaders::finish(const Stamp& stamp) {
 /// It may also look at its contacts only once in an election timeout. Therefore it gets three to
 /// stop leading. A disk may be slow for a while, so a leader with a hanging disk gets five.
 void LoneLeaders::stopped_in_time(const Stamp& stamp, const Leader& leader) {
-    stopped_within(stamp, leader, leader.alone_since, 1, 3, "leads-without-majority",
+    stopped_within(stamp, leader, leader.alone_since, 1, 3, kinds::leads_without_majority,
                    "no majority had been able to answer it");
-    stopped_within(stamp, leader, leader.stuck_since, 2, 5, "leads-without-disk",
+    stopped_within(stamp, leader, leader.stuck_since, 2, 5, kinds::leads_without_disk,
                    "its disk had stored nothing");
 }
 
 void LoneLeaders::stopped_within(const Stamp& stamp, const Leader& leader, sim::SimTime since,
-                                 int judged_after, int timeouts, const char* kind,
+                                 int judged_after, int timeouts, const ViolationKind& kind,
                                  std::string_view why) {
     if (since == sim::SimTime::never()) return;
     const Setup& setup = context_.setup;
@@ -110,7 +115,7 @@ void LoneLeaders::stopped_within(const Stamp& stamp, const Leader& leader, sim::
     const sim::SimTime due =
         context_.due("TIME-8 leader stops", since, timeout * timeouts, stamp.at);
     if (stamp.at <= due) return;
-    context_.ledger.object(PropertyId::Time8, kind, {due, leader.process, stamp.ordinal}, [&] {
+    context_.ledger.violated(kind, {due, leader.process, stamp.ordinal}, [&] {
         return fmt::format(
             "server {} still led term {} at {}, although {} since {}; it should stop within {} "
             "election timeouts of at most {}",

@@ -43,7 +43,7 @@ private:
     /// is over.
     void stopped_in_time(const Stamp&, const Leader&);
     void stopped_within(const Stamp&, const Leader&, sim::SimTime since, int judged_after,
-                        int timeouts, const char* kind, std::string_view why);
+                        int timeouts, const ViolationKind& kind, std::string_view why);
 
     Context& context_;
     std::vector<Leader> leaders_;  ///< servers that believe that they lead; usually one

@@ -3,6 +3,11 @@
 #include <algorithm>
 #include <bit>
 
+namespace lockstep::kinds {
+const ViolationKind removed_server_returns{Raft9, "removed-server-returns"};
+const ViolationKind change_without_majority{Raft9, "change-without-majority"};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 std::string MemberChanges::names(events::ServerSet servers) const {
@@ -36,7 +41,7 @@ void MemberChanges::follows_log(const Stamp& stamp) {
     context_.ledger.checked(PropertyId::Raft9);
     const Members::View& used = servers_[stamp.process].counts_on;
     if (used.voters == in_log->voters && used.learners == in_log->learners) return;
-    context_.ledger.object(PropertyId::Raft9, "members-not-in-log", stamp, [&] {
+    context_.ledger.violated(kinds::members_not_in_log, stamp, [&] {
         return fmt::format(
             "server {} counts on the voters {} (learners: {}), but its log says that the voters "
             "are {} (learners: {})",
@@ -48,8 +53,8 @@ void MemberChanges::follows_log(const Stamp& stamp) {
 void MemberChanges::judge_change(const Stamp& stamp, const Members::View& before,
                                  const Members::View& now) {
     context_.ledger.checked(PropertyId::Raft9);
-    const auto object = [&](const char* kind, const char* why) {
-        context_.ledger.object(PropertyId::Raft9, kind, stamp, [&] {
+    const auto object = [&](const ViolationKind& kind, const char* why) {
+        context_.ledger.violated(kind, stamp, [&] {
             return fmt::format(
                 "server {} changed the voters from {} to {} (learners: {}) at index {}, {}",
                 context_.name(stamp.process), names(before.voters), names(now.voters),
@@ -59,17 +64,17 @@ void MemberChanges::judge_change(const Stamp& stamp, const Members::View& before
     const LogIndex committed = servers_[stamp.process].committed;
     const std::uint64_t new_voters = now.voters.value & ~before.voters.value;
     if (!committed)
-        object("change-before-own-commit", "before it had committed an entry of its own term");
+        object(kinds::change_before_own_commit, "before it had committed an entry of its own term");
     else if (committed < before.index)
-        object("two-changes-at-once", "before the previous change was committed");
+        object(kinds::two_changes_at_once, "before the previous change was committed");
     else if (std::popcount(now.voters.value ^ before.voters.value) > 1 ||
              (new_voters & ~before.learners.value) != 0)
-        object("voters-jump", "although only one voter may leave, or one learner be promoted");
+        object(kinds::voters_jump, "although only one voter may leave, or one learner be promoted");
     else if (((now.voters.value | now.learners.value) &
               context_.members.removed_by(committed).value) != 0)
-        object("removed-server-returns", "although one of them had been removed before");
+        object(kinds::removed_server_returns, "although one of them had been removed before");
     else if (leaves_no_majority(stamp, now.voters))
-        object("change-without-majority", "although no majority of them was running");
+        object(kinds::change_without_majority, "although no majority of them was running");
 }
 
 bool MemberChanges::leaves_no_majority(const Stamp& stamp, events::ServerSet voters) {

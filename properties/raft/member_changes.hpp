@@ -4,6 +4,13 @@
 
 #include <string>
 
+namespace lockstep::kinds {
+inline const ViolationKind members_not_in_log{Raft9, "members-not-in-log"};
+inline const ViolationKind change_before_own_commit{Raft9, "change-before-own-commit"};
+inline const ViolationKind two_changes_at_once{Raft9, "two-changes-at-once"};
+inline const ViolationKind voters_jump{Raft9, "voters-jump"};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 /// RAFT-9 SafeMembership (Ongaro's thesis, §4.1 and §4.2). Any two majorities that can decide must

@@ -4,6 +4,13 @@
 
 #include <algorithm>
 
+namespace lockstep::kinds {
+const ViolationKind answer_without_quorum{Quorum1, "answer-without-quorum", {.fits_topic = true}};
+const ViolationKind renewed_by_deposed_leader{
+    Quorum1, "renewed-by-deposed-leader", {.fits_topic = true}};
+const ViolationKind answer_without_leading{Quorum1, "answer-without-leading"};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 Quorum::Quorum(Context& context) : context_(context) {
@@ -89,7 +96,7 @@ void Quorum::on(const Stamp& stamp, const events::Answered& e) {
             ? context_.members.could_commit(backers, e.applied, server.leads)
             : backing >= members_.size() / 2 + 1)
         return;
-    context_.ledger.object(PropertyId::Quorum1, "answer-without-quorum", stamp, [&] {
+    context_.ledger.violated(kinds::answer_without_quorum, stamp, [&] {
         return fmt::format(
             "server {}, leader of term {}, answered request {} of {} ({}) after applying index {}; "
             "only {} of {} servers had stored an entry of this term at that index or later",
@@ -121,7 +128,7 @@ void Quorum::on(const Stamp& stamp, const events::RenewalAnswered& e) {
     receipts.erase(receipt);
     context_.ledger.checked(PropertyId::Quorum1);
     if (!received.replaced_by) return;
-    context_.ledger.object(PropertyId::Quorum1, "renewed-by-deposed-leader", stamp, [&] {
+    context_.ledger.violated(kinds::renewed_by_deposed_leader, stamp, [&] {
         return fmt::format(
             "server {} renewed {} as leader of term {}, though a leader of term {} had been "
             "elected at {}, before it received that renewal",
@@ -132,7 +139,7 @@ void Quorum::on(const Stamp& stamp, const events::RenewalAnswered& e) {
 
 void Quorum::answers_without_leading(const Stamp& stamp, std::string_view what) {
     context_.ledger.checked(PropertyId::Quorum1);
-    context_.ledger.object(PropertyId::Quorum1, "answer-without-leading", stamp, [&] {
+    context_.ledger.violated(kinds::answer_without_leading, stamp, [&] {
         return fmt::format("server {} answered a request ({}) although it was not a leader",
                            context_.name(stamp.process), what);
     });

@@ -2,6 +2,11 @@
 
 #include <algorithm>
 
+namespace lockstep::kinds {
+const ViolationKind two_leaders{Raft1, "two-leaders", {.fits_topic = true}};
+const ViolationKind two_votes{Raft6, "two-votes", {.fits_topic = true}};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 RaftElections::RaftElections(Context& context) : context_(context) {
@@ -19,7 +24,7 @@ void RaftElections::on(const Stamp& stamp, const events::BecameLeader& e) {
         return;
     }
     if (*other == stamp.process) return;
-    context_.ledger.object(PropertyId::Raft1, "two-leaders", stamp, [&] {
+    context_.ledger.violated(kinds::two_leaders, stamp, [&] {
         return fmt::format("server {} and server {} both became leader of term {}",
                            context_.name(*other), context_.name(stamp.process), e.term.value);
     });
@@ -40,7 +45,7 @@ void RaftElections::by_majority(const Stamp& stamp, Term term) {
         return candidate != nullptr && *candidate == stamp.process;
     });
     if (static_cast<std::size_t>(votes) * 2 > voters.size()) return;
-    context_.ledger.object(PropertyId::Raft8, "leader-without-votes", stamp, [&] {
+    context_.ledger.violated(kinds::leader_without_votes, stamp, [&] {
         return fmt::format(
             "server {} became leader of term {} when only {} of {} servers had stored a vote for "
             "it",
@@ -59,7 +64,7 @@ void RaftElections::voted(const Stamp& stamp, Term term, NodeId candidate) {
         return;
     }
     if (*other == candidate) return;
-    context_.ledger.object(PropertyId::Raft6, "two-votes", stamp, [&] {
+    context_.ledger.violated(kinds::two_votes, stamp, [&] {
         return fmt::format("server {} voted for both {} and {} in term {}",
                            context_.name(stamp.process), context_.name(*other),
                            context_.name(candidate), term.value);

@@ -3,6 +3,11 @@
 #include "core/events/raft_events.hpp"
 #include "properties/facts/context.hpp"
 
+namespace lockstep::kinds {
+inline const ViolationKind leader_without_votes{
+    Raft8, "leader-without-votes", {.fits_topic = true}};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 /// RAFT-1 ElectionSafety, RAFT-6 OneVotePerTerm and RAFT-8 ElectedByMajority (Raft, section 5.2).

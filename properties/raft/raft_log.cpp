@@ -2,6 +2,19 @@
 
 #include <algorithm>
 
+namespace lockstep::kinds {
+const ViolationKind leader_overwrote_log{Raft2, "leader-overwrote-log", {.fits_topic = true}};
+const ViolationKind leader_truncated_log{Raft2, "leader-truncated-log", {.fits_topic = true}};
+const ViolationKind leader_installed_snapshot{
+    Raft2, "leader-installed-snapshot", {.fits_topic = true}};
+const ViolationKind leader_reuses_index{Raft3, "leader-reuses-index", {.fits_topic = true}};
+const ViolationKind logs_differ{Raft3, "logs-differ", {.fits_topic = true}};
+const ViolationKind leader_lacks_commit{Raft4, "leader-lacks-commit", {.fits_topic = true}};
+const ViolationKind leader_has_other_entry{Raft4, "leader-has-other-entry", {.fits_topic = true}};
+const ViolationKind commit_missing_at_later_leader{
+    Raft4, "commit-missing-at-later-leader", {.fits_topic = true}};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 // ShadowLog
@@ -145,7 +158,7 @@ void RaftLog::on(const Stamp& stamp, const events::Appended& e) {
         if (e.term > s.leads)
             s.leads = Term();
         else
-            only_appends(stamp, s, e.index, "leader-overwrote-log", "overwrote");
+            only_appends(stamp, s, e.index, kinds::leader_overwrote_log, "overwrote");
     }
     if (e.index <= s.log.last()) changed_from(stamp.process, e.index);
     s.log.append(e);
@@ -155,7 +168,7 @@ void RaftLog::on(const Stamp& stamp, const events::Appended& e) {
 void RaftLog::on(const Stamp& stamp, const events::Truncated& e) {
     if (!e.from) return;
     Server& s = server(stamp.process);
-    if (s.leads) only_appends(stamp, s, e.from, "leader-truncated-log", "truncated");
+    if (s.leads) only_appends(stamp, s, e.from, kinds::leader_truncated_log, "truncated");
     changed_from(stamp.process, e.from);
     s.log.truncate(e.from);
 }
@@ -174,7 +187,8 @@ void RaftLog::on(const Stamp& stamp, const events::Compacted& e) {
 void RaftLog::on(const Stamp& stamp, const events::SnapshotInstalled& e) {
     Server& s = server(stamp.process);
     if (s.leads)
-        only_appends(stamp, s, e.index, "leader-installed-snapshot", "installed a snapshot over");
+        only_appends(stamp, s, e.index, kinds::leader_installed_snapshot,
+                     "installed a snapshot over");
     matches(stamp, e.index, e.term, e.prefix_hash);
     // Entries after the snapshot stay only if the server already had the last entry of the
     // snapshot.
@@ -188,9 +202,9 @@ void RaftLog::on(const Stamp& stamp, const events::SnapshotInstalled& e) {
     move_floor();
 }
 
-void RaftLog::rewrote(const Stamp& stamp, const Server& s, LogIndex from, const char* kind,
+void RaftLog::rewrote(const Stamp& stamp, const Server& s, LogIndex from, const ViolationKind& kind,
                       const char* did) {
-    context_.ledger.object(PropertyId::Raft2, kind, stamp, [&] {
+    context_.ledger.violated(kind, stamp, [&] {
         return fmt::format(
             "server {} {} its log from index {} on while it led term {} (its log "
             "ended at {})",
@@ -202,20 +216,19 @@ void RaftLog::differs(const Stamp& stamp, LogIndex index, const KnownEntries::Kn
                       std::uint64_t hash) {
     const bool is_own = known.first == stamp.process;
     const bool reuses = is_own && server(stamp.process).leads == known.term;
-    context_.ledger.object(
-        PropertyId::Raft3, reuses ? "leader-reuses-index" : "logs-differ", stamp, [&] {
-            if (is_own)
-                return fmt::format(
-                    "server {} has had two different logs up to index {}, both with an entry of "
-                    "term {} there (hashes {:016x} and {:016x})",
-                    context_.name(stamp.process), cite(index), known.term.value, known.hash, hash);
+    context_.ledger.violated(reuses ? kinds::leader_reuses_index : kinds::logs_differ, stamp, [&] {
+        if (is_own)
             return fmt::format(
-                "the logs of server {} and server {} differ before or at index {}, although both "
-                "have "
-                "an entry of term {} there (hashes {:016x} and {:016x})",
-                context_.name(known.first), context_.name(stamp.process), cite(index),
-                known.term.value, known.hash, hash);
-        });
+                "server {} has had two different logs up to index {}, both with an entry of "
+                "term {} there (hashes {:016x} and {:016x})",
+                context_.name(stamp.process), cite(index), known.term.value, known.hash, hash);
+        return fmt::format(
+            "the logs of server {} and server {} differ before or at index {}, although both "
+            "have "
+            "an entry of term {} there (hashes {:016x} and {:016x})",
+            context_.name(known.first), context_.name(stamp.process), cite(index), known.term.value,
+            known.hash, hash);
+    });
 }
 
 void RaftLog::has_commit(const Stamp& stamp, const Server& s, const events::BecameLeader& e,
@@ -226,8 +239,8 @@ void RaftLog::has_commit(const Stamp& stamp, const Server& s, const events::Beca
     if (!lacks && !hash) return;  // its snapshot covers the commit; RAFT-5 compares the states
     context_.ledger.checked(PropertyId::Raft4);
     if (!lacks && *hash == commit.hash) return;
-    context_.ledger.object(
-        PropertyId::Raft4, lacks ? "leader-lacks-commit" : "leader-has-other-entry", stamp, [&] {
+    context_.ledger.violated(
+        lacks ? kinds::leader_lacks_commit : kinds::leader_has_other_entry, stamp, [&] {
             return fmt::format(
                 "server {} became leader of term {} {} index {}, which server {} had "
                 "committed in term {}",
@@ -248,7 +261,7 @@ void RaftLog::is_in_higher_leaders(const Stamp& stamp, const events::CommitAdvan
         if (!lacks && !hash) continue;
         context_.ledger.checked(PropertyId::Raft4);
         if (!lacks && *hash == e.prefix_hash) continue;
-        context_.ledger.object(PropertyId::Raft4, "commit-missing-at-later-leader", stamp, [&] {
+        context_.ledger.violated(kinds::commit_missing_at_later_leader, stamp, [&] {
             return fmt::format(
                 "server {} committed index {} in term {}, although the log of server {}, the "
                 "leader of term {}, does not have this entry",

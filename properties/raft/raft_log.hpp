@@ -120,13 +120,14 @@ private:
     }
     /// A leader changed its log from this index on. RAFT-2 allows that only after the end of the
     /// log.
-    void only_appends(const Stamp& stamp, const Server& s, LogIndex from, const char* kind,
+    void only_appends(const Stamp& stamp, const Server& s, LogIndex from, const ViolationKind& kind,
                       const char* did) {
         context_.ledger.checked(PropertyId::Raft2);
         if (from <= s.log.last()) [[unlikely]]
             rewrote(stamp, s, from, kind, did);
     }
-    void rewrote(const Stamp&, const Server&, LogIndex from, const char* kind, const char* did);
+    void rewrote(const Stamp&, const Server&, LogIndex from, const ViolationKind& kind,
+                 const char* did);
     /// RAFT-3: up to this index, the log is equal to every other log that has this entry.
     void matches(const Stamp& stamp, LogIndex index, Term term, std::uint64_t hash) {
         const KnownEntries::Known* known = entries_.meet(index, {term, hash, stamp.process});

@@ -1,5 +1,9 @@
 #include "properties/raft/state_machine.hpp"
 
+namespace lockstep::kinds {
+const ViolationKind states_differ{Raft5, "states-differ", {.fits_topic = true}};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 void StateMachine::compare(const Stamp& stamp, LogIndex index, std::uint64_t hash) {
@@ -17,7 +21,7 @@ void StateMachine::compare(const Stamp& stamp, LogIndex index, std::uint64_t has
     context_.ledger.checked(PropertyId::Raft5);
     if (state.hash == hash) [[likely]]
         return;
-    context_.ledger.object(PropertyId::Raft5, "states-differ", stamp, [&] {
+    context_.ledger.violated(kinds::states_differ, stamp, [&] {
         return fmt::format(
             "server {} and server {} have different states after index {} (hashes {:016x} and "
             "{:016x})",

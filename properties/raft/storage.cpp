@@ -1,5 +1,15 @@
 #include "properties/raft/storage.hpp"
 
+namespace lockstep::kinds {
+const ViolationKind refused_log_used{Raft7, "refused-log-used", {.despite_disks = true}};
+const ViolationKind log_would_be_damaged{Raft7, "log-would-be-damaged", {.fits_topic = true}};
+const ViolationKind vote_lost{Raft7, "vote-lost", {.fits_topic = true}};
+const ViolationKind vote_not_durable{Raft7, "vote-not-durable", {.fits_topic = true}};
+const ViolationKind term_lost{Raft7, "term-lost", {.fits_topic = true}};
+const ViolationKind term_not_durable{Raft7, "term-not-durable", {.fits_topic = true}};
+const ViolationKind log_damaged{Raft7, "log-damaged", {.fits_topic = true}};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 void Storage::on(const Stamp& stamp, const events::VoteCast& e) {
@@ -28,7 +38,7 @@ void Storage::on(const Stamp& stamp, const events::SnapshotInstalled& e) {
 
 void Storage::on(const Stamp& stamp, const events::Recovered& e) {
     if (refused_[stamp.process].made)
-        context_.ledger.object_despite_disks(PropertyId::Raft7, "refused-log-used", stamp, [&] {
+        context_.ledger.violated(kinds::refused_log_used, stamp, [&] {
             return fmt::format(
                 "server {} found its log file damaged, and starts all the same; it may "
                 "have forgotten votes and entries",
@@ -44,7 +54,7 @@ void Storage::on(const Stamp& stamp, const events::WouldRecover& e) {
     const Promised& p = promised_[stamp.process];
     compare(stamp, p, e, false);
     if (!e.refused) return;
-    context_.ledger.object(PropertyId::Raft7, "log-would-be-damaged", stamp, [&] {
+    context_.ledger.violated(kinds::log_would_be_damaged, stamp, [&] {
         return fmt::format(
             "server {} would refuse to restart if it lost power now: it would find its log file "
             "damaged",
@@ -63,8 +73,8 @@ void Storage::compare(const Stamp& stamp, const Promised& p, const events::Would
         found.last_index == p.index ? found.last_term != p.term : found.last_term < p.term;
     const bool lost_entries = found.last_index < p.index || (p.term && other_entry);
     if (found.term == p.vote && p.candidate && found.vote != p.candidate) {
-        context_.ledger.object(
-            PropertyId::Raft7, restarted ? "vote-lost" : "vote-not-durable", stamp, [&] {
+        context_.ledger.violated(
+            restarted ? kinds::vote_lost : kinds::vote_not_durable, stamp, [&] {
                 return fmt::format(
                     "server {} {} in term {} with {}, although it had reported a durable vote for "
                     "{} "
@@ -74,29 +84,29 @@ void Storage::compare(const Stamp& stamp, const Promised& p, const events::Would
                     context_.name(p.candidate));
             });
     } else if (found.term < p.vote) {
-        context_.ledger.object(
-            PropertyId::Raft7, restarted ? "term-lost" : "term-not-durable", stamp, [&] {
+        context_.ledger.violated(
+            restarted ? kinds::term_lost : kinds::term_not_durable, stamp, [&] {
                 return fmt::format(
                     "server {} {} in term {}, although it had reported a durable vote in term {}",
                     context_.name(stamp.process), starts, found.term.value, p.vote.value);
             });
     } else if (lost_entries) {
-        context_.ledger.object(PropertyId::Raft7,
-                               restarted ? "entries-lost" : "entries-not-durable", stamp, [&] {
-                                   return fmt::format(
-                                       "server {} {} with a log that ends at index {} (term {}), "
-                                       "although it had reported "
-                                       "its log as durable up to index {} (term {})",
-                                       context_.name(stamp.process), starts, cite(found.last_index),
-                                       found.last_term.value, cite(p.index), p.term.value);
-                               });
+        context_.ledger.violated(
+            restarted ? kinds::entries_lost : kinds::entries_not_durable, stamp, [&] {
+                return fmt::format(
+                    "server {} {} with a log that ends at index {} (term {}), "
+                    "although it had reported "
+                    "its log as durable up to index {} (term {})",
+                    context_.name(stamp.process), starts, cite(found.last_index),
+                    found.last_term.value, cite(p.index), p.term.value);
+            });
     }
 }
 
 void Storage::on(const Stamp& stamp, const events::StorageRefused& e) {
     refused_[stamp.process].made = true;
     context_.ledger.checked(PropertyId::Raft7);
-    context_.ledger.object(PropertyId::Raft7, "log-damaged", stamp, [&] {
+    context_.ledger.violated(kinds::log_damaged, stamp, [&] {
         return fmt::format("server {} refuses to start: it finds its log file damaged at byte {}",
                            context_.name(stamp.process), e.offset);
     });
@@ -106,7 +116,7 @@ void Storage::on(const Stamp& stamp, const events::TornTailCut& e) {
     const Promised& p = promised_[stamp.process];
     if (e.offset > 0 || (!p.vote && !p.index)) return;
     context_.ledger.checked(PropertyId::Raft7);
-    context_.ledger.object_despite_disks(PropertyId::Raft7, "damaged-log-discarded", stamp, [&] {
+    context_.ledger.violated(kinds::damaged_log_discarded, stamp, [&] {
         return fmt::format(
             "server {} could read nothing of its log file, discarded it, and starts as if "
             "it had never voted; it should refuse the file",

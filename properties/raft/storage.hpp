@@ -5,6 +5,13 @@
 
 #include <string_view>
 
+namespace lockstep::kinds {
+inline const ViolationKind entries_lost{Raft7, "entries-lost", {.fits_topic = true}};
+inline const ViolationKind entries_not_durable{Raft7, "entries-not-durable", {.fits_topic = true}};
+inline const ViolationKind damaged_log_discarded{
+    Raft7, "damaged-log-discarded", {.despite_disks = true}};
+}  // namespace lockstep::kinds
+
 namespace lockstep::properties {
 
 /// RAFT-7 Durability: when a server starts again, it still has everything that it reported as

@@ -6,6 +6,20 @@
 #include <algorithm>
 #include <variant>
 
+namespace lockstep::kinds {
+const ViolationKind deadline_within_lease{
+    Audit1,
+    "deadline-within-lease",
+    {.looks_like = "a client that counts its lease from too late a sending, or leaves out its "
+                   "drift or margin",
+     .is_early_warning = true}};
+const ViolationKind deadline_within_hold{
+    Audit1,
+    "deadline-within-hold",
+    {.looks_like = "a client that counts the limit on holds from too late, or not at all",
+     .is_early_warning = true}};
+}  // namespace lockstep::kinds
+
 namespace lockstep::audit {
 
 void DeadlineAudit::before(const client::Client& client, const wire::Reply& reply) {
@@ -37,7 +51,7 @@ void DeadlineAudit::after(const client::Client& client, const client::Effects& e
         holds_.clear();
         return;
     }
-    LOCKSTEP_DEMAND("deadline-within-lease", is_safe(client.deadline(), lease_start_, ttl_),
+    LOCKSTEP_DEMAND(kinds::deadline_within_lease, is_safe(client.deadline(), lease_start_, ttl_),
                     "it sets the deadline of session {} to {} after it sent its last answered "
                     "request; a lease of {}, less drift and margin, does not last so long",
                     session_.value, span_in_seconds(client.deadline() - lease_start_),
@@ -80,7 +94,7 @@ LocalTime DeadlineAudit::first_sent(const Sending& answered) const {
 void DeadlineAudit::check_holds(const client::Client& client) {
     holds_.erase_if([&](const auto& item) { return !client.holds(item.first, item.second.token); });
     for (const auto& [lock, hold] : holds_)
-        LOCKSTEP_DEMAND("deadline-within-hold",
+        LOCKSTEP_DEMAND(kinds::deadline_within_hold,
                         is_safe(client.hold_deadline(lock, hold.token), hold.start, hold_max_),
                         "it plans to rely on token {} for longer than the limit of {} on holds "
                         "allows",

@@ -10,7 +10,7 @@ void demand(const server::Effects& effects) {
     const auto is_it = [](const events::Event& event) {
         return std::holds_alternative<Event>(event);
     };
-    LOCKSTEP_DEMAND("events-tell-all", std::ranges::any_of(effects.events, is_it),
+    LOCKSTEP_DEMAND(kinds::events_tell_all, std::ranges::any_of(effects.events, is_it),
                     "it does not report the event {}",
                     events::kind_name(events::Event(Event{}).index()));
 }
@@ -28,7 +28,7 @@ EventAudit::State EventAudit::real_state() const {
 
 void EventAudit::after(const server::Effects& effects) {
     for (const events::Event& event : effects.events) take(event);
-    LOCKSTEP_DEMAND("events-tell-all", reported_ == real_state(),
+    LOCKSTEP_DEMAND(kinds::events_tell_all, reported_ == real_state(),
                     "its role or log has changed without an event, after entry {}",
                     reported_.last.value);
     const LogIndex durable = server_.replica().durable_index();

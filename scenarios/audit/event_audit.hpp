@@ -1,6 +1,12 @@
 #pragma once
 
 #include "core/server/server.hpp"
+#include "properties/facts/violation_kind.hpp"
+
+namespace lockstep::kinds {
+inline const ViolationKind events_tell_all{
+    Audit1, "events-tell-all", {.looks_like = "a change of state that is made without its event"}};
+}  // namespace lockstep::kinds
 
 namespace lockstep::audit {
 

@@ -4,6 +4,19 @@
 
 #include <algorithm>
 
+namespace lockstep::kinds {
+const ViolationKind damaged_log_is_refused{
+    Audit1,
+    "damaged-log-is-refused",
+    {.looks_like = "a recovery that takes damage to synced data for a torn write, or overlooks it",
+     .is_early_warning = true}};
+const ViolationKind refused_log_is_unchanged{
+    Audit1,
+    "refused-log-is-unchanged",
+    {.looks_like = "a recovery that writes to a log file before it has accepted it",
+     .is_early_warning = true}};
+}  // namespace lockstep::kinds
+
 namespace lockstep::audit {
 namespace {
 
@@ -49,20 +62,20 @@ void LogAudit::check_start(std::size_t kept) const {
         was_written = true;
         for (const Witness& witness : version.witnesses)
             LOCKSTEP_DEMAND(
-                "damaged-log-is-refused",
+                kinds::damaged_log_is_refused,
                 witness.synced <= kept ||
                     !share_part(found, version.bytes, witness.offset, witness.size),
                 "it discards its log from byte {} on, and starts; but the intact record at byte {} "
                 "was written after {} bytes had been synced, so no crash explains the damage",
                 kept, witness.offset, witness.synced);
     }
-    LOCKSTEP_DEMAND("damaged-log-is-refused", was_written,
+    LOCKSTEP_DEMAND(kinds::damaged_log_is_refused, was_written,
                     "it starts with {} bytes of its log, which are not the bytes that it wrote",
                     kept);
 }
 
 void LogAudit::check_refusal(Bytes found, Bytes left) {
-    LOCKSTEP_DEMAND("refused-log-is-unchanged", std::ranges::equal(left, found),
+    LOCKSTEP_DEMAND(kinds::refused_log_is_unchanged, std::ranges::equal(left, found),
                     "it refuses its log file, but changes the file, so its next start may not "
                     "notice the damage");
 }

@@ -51,7 +51,7 @@ void NameAudit::applied(lock::Command command, Term term, const lock::Table& pla
                       named_.holder(number) == plain.holder(meant) &&
                       named_.delayed(number) == plain.delayed(meant) &&
                       named_.waiters(number) == plain.waiters(meant);
-    LOCKSTEP_DEMAND("names-never-share-a-lock", same,
+    LOCKSTEP_DEMAND(kinds::names_never_share_a_lock, same,
                     "entry {} would have another effect with colliding lock numbers: {}",
                     index.value, lock::to_string(command));
 }
@@ -61,7 +61,7 @@ void NameAudit::restore() {
     named_.encode(out);
     auto restored = lock::Table::decode(out.bytes());
     LOCKSTEP_DEMAND(
-        "snapshot-restores-table", restored && restored->state_hash() == named_.state_hash(),
+        kinds::snapshot_restores_table, restored && restored->state_hash() == named_.state_hash(),
         "a snapshot after entry {} would not restore locks with names", named_.applied().value);
     named_ = *std::move(restored);
 }

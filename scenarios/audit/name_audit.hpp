@@ -1,6 +1,21 @@
 #pragma once
 
 #include "core/lock/table.hpp"
+#include "properties/facts/harms.hpp"
+#include "properties/facts/violation_kind.hpp"
+
+namespace lockstep::kinds {
+inline const ViolationKind names_never_share_a_lock{
+    Audit1,
+    "names-never-share-a-lock",
+    {.looks_like = "a lock table that mixes up the names of locks and their numbers",
+     .harm = harms::wrong_table}};
+inline const ViolationKind snapshot_restores_table{
+    Audit1,
+    "snapshot-restores-table",
+    {.looks_like = "a part of the lock table that its snapshot does not write or read back",
+     .harm = harms::disagree}};
+}  // namespace lockstep::kinds
 
 namespace lockstep::audit {
 

@@ -2,6 +2,7 @@
 
 #include "core/base/assert.hpp"
 #include "core/base/format.hpp"
+#include "properties/facts/violation_kind.hpp"
 
 #include <string>
 
@@ -13,21 +14,20 @@ namespace lockstep::audit {
 /// Ends one call of an audit. world::audited() turns it into a violation, and the run goes on.
 class Objection : public AssertionFailed {
 public:
-    /// `promise` must be a literal. Users store it as a part of fingerprints, so it never changes.
-    Objection(const char* promise, const std::string& evidence)
-        : AssertionFailed(evidence), promise_(promise) {}
+    Objection(const properties::ViolationKind& kind, const std::string& evidence)
+        : AssertionFailed(evidence), kind_(&kind) {}
 
-    const char* promise() const { return promise_; }
+    const properties::ViolationKind& kind() const { return *kind_; }
 
 private:
-    const char* promise_;
+    const properties::ViolationKind* kind_;
 };
 
 }  // namespace lockstep::audit
 
 /// Objects unless `condition` holds. The other arguments are evaluated only for an objection.
-#define LOCKSTEP_DEMAND(promise, condition, ...)                                     \
-    do {                                                                             \
-        if (!(condition)) [[unlikely]]                                               \
-            throw ::lockstep::audit::Objection(promise, ::fmt::format(__VA_ARGS__)); \
+#define LOCKSTEP_DEMAND(kind, condition, ...)                                     \
+    do {                                                                          \
+        if (!(condition)) [[unlikely]]                                            \
+            throw ::lockstep::audit::Objection(kind, ::fmt::format(__VA_ARGS__)); \
     } while (false)

@@ -8,6 +8,13 @@
 #include <utility>
 #include <variant>
 
+namespace lockstep::kinds {
+const ViolationKind old_reply_changes_nothing{
+    Audit1,
+    "old-reply-changes-nothing",
+    {.looks_like = "a client that takes an old reply for a new one", .is_early_warning = true}};
+}  // namespace lockstep::kinds
+
 namespace lockstep::audit {
 namespace {
 
@@ -64,7 +71,7 @@ void OldReplyAudit::after(const client::Client& client, const client::Effects& e
             copy.step(client::Receive(old), now, again);
             std::erase_if(again.events, std::not_fn(is_more_than_sending));
             LOCKSTEP_DEMAND(
-                "old-reply-changes-nothing", again.events.empty() && again.notices.empty(),
+                kinds::old_reply_changes_nothing, again.events.empty() && again.notices.empty(),
                 "if an earlier reply of n{} came again now ({}), it would report {}",
                 old.from.value, wire::to_string(old.reply),
                 again.events.empty() ? "a notice" : events::kind_name(again.events[0].index()));

@@ -1,10 +1,22 @@
 #pragma once
 
 #include "core/raft/replica.hpp"
+#include "properties/facts/violation_kind.hpp"
 
 #include <cstdint>
 #include <optional>
 #include <set>
+
+namespace lockstep::kinds {
+inline const ViolationKind disk_and_memory_agree{
+    Audit1,
+    "disk-and-memory-agree",
+    {.looks_like = "a state that is not stored, or not read back, as it is in memory"}};
+inline const ViolationKind round_needs_majority{
+    Audit1,
+    "round-needs-majority",
+    {.looks_like = "a leader that answers without hearing from a majority after the request"}};
+}  // namespace lockstep::kinds
 
 namespace lockstep::audit {
 

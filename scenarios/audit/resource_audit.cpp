@@ -1,7 +1,9 @@
 #include "scenarios/audit/resource_audit.hpp"
 
 #include "core/wire/codec.hpp"
+#include "scenarios/audit/event_audit.hpp"
 #include "scenarios/audit/objection.hpp"
+#include "scenarios/audit/replica_audit.hpp"
 
 #include <algorithm>
 #include <bit>
@@ -74,15 +76,16 @@ void ResourceAudit::step(resource::Machine& machine, const resource::Input& inpu
         durable_ = std::get<resource::Persisted>(input).id;
     }
     resource::step(machine, resource::Input(input), effects);
-    LOCKSTEP_DEMAND("disk-and-memory-agree", machine.index() == static_cast<std::size_t>(kind_),
+    LOCKSTEP_DEMAND(kinds::disk_and_memory_agree,
+                    machine.index() == static_cast<std::size_t>(kind_),
                     "the resource was recovered as kind {}", machine.index());
-    LOCKSTEP_DEMAND("disk-and-memory-agree", !changes || !effects.persist.empty(),
+    LOCKSTEP_DEMAND(kinds::disk_and_memory_agree, !changes || !effects.persist.empty(),
                     "the resource does not store a change");
     for (const resource::Persist& persist : effects.persist) {
         resource::encode(persist.entry, file_);
         written_ = persist.id;
     }
-    LOCKSTEP_DEMAND("resource-follows-model", record_of(machine) == expected,
+    LOCKSTEP_DEMAND(kinds::resource_follows_model, record_of(machine) == expected,
                     "the resource should have value {} in version {}, under token {}",
                     expected.value, expected.version, expected.token.value);
     for (const resource::Reply& reply : effects.replies) {
@@ -92,16 +95,17 @@ void ResourceAudit::step(resource::Machine& machine, const resource::Input& inpu
         const bool names_effect =
             !effective || (called != nullptr && called->first == (called->op == effective->op) &&
                            called->value == effective->value);
-        LOCKSTEP_DEMAND("resource-follows-model", is_accepted(reply) == accepted && names_effect,
+        LOCKSTEP_DEMAND(kinds::resource_follows_model,
+                        is_accepted(reply) == accepted && names_effect,
                         "the resource decides wrongly: {}", wire::to_string(reply.reply));
         verdicts_.pop_front();
     }
     LOCKSTEP_DEMAND(
-        "events-tell-all",
+        kinds::events_tell_all,
         std::ssize(effects.events) >= std::ranges::count_if(effects.replies, is_accepted),
         "the resource reports only {} of its decisions", effects.events.size());
     unanswered_ -= std::ssize(effects.replies);
-    LOCKSTEP_DEMAND("one-answer-for-each-request",
+    LOCKSTEP_DEMAND(kinds::one_answer_for_each_request,
                     durable_ < written_ ? unanswered_ >= 0 : unanswered_ == 0,
                     "the resource owes {} answers while {} writes are not durable", unanswered_,
                     written_ - durable_);
@@ -127,12 +131,12 @@ void ResourceAudit::check_strays(resource::Machine copy) const {
             resource::step(copy, resource::Request{old_.from, stray}, effects);
         resource::step(copy, resource::Persisted{written_}, effects);
     }
-    LOCKSTEP_DEMAND("resource-follows-model",
+    LOCKSTEP_DEMAND(kinds::resource_follows_model,
                     !effects.replies.empty() && !is_accepted(effects.replies.back()),
                     "the resource would accept: {}", wire::to_string(strays.back()));
-    LOCKSTEP_DEMAND("resource-follows-model", effects.persist.empty(),
+    LOCKSTEP_DEMAND(kinds::resource_follows_model, effects.persist.empty(),
                     "a late copy would take effect again: {}", wire::to_string(old_.request));
-    LOCKSTEP_DEMAND("one-answer-for-each-request",
+    LOCKSTEP_DEMAND(kinds::one_answer_for_each_request,
                     std::ssize(effects.replies) == unanswered_ + 2 * std::ssize(strays),
                     "after {} writes, a stray request would not get one answer", written_);
 }
@@ -144,14 +148,14 @@ void ResourceAudit::check_file(const resource::Machine& machine) {
     std::vector damaged(file_.bytes().begin(), file_.bytes().end());
     const std::size_t at = written_ * 13 % damaged.size();
     damaged[at] ^= std::byte{1};
-    LOCKSTEP_DEMAND("disk-and-memory-agree",
+    LOCKSTEP_DEMAND(kinds::disk_and_memory_agree,
                     resource::recover(kind_, fencing_, damaged).valid_bytes <= at,
                     "recovery would overlook damage at byte {}", at);
     Writer restored;
     resource::encode_file(recovered.machine, restored);
     file_.clear();
     resource::encode_file(machine, file_);
-    LOCKSTEP_DEMAND("disk-and-memory-agree",
+    LOCKSTEP_DEMAND(kinds::disk_and_memory_agree,
                     whole && std::ranges::equal(file_.bytes(), restored.bytes()),
                     "after {} writes, a restart would change the resource", written_);
 }

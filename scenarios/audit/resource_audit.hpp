@@ -2,9 +2,21 @@
 
 #include "core/base/prng.hpp"
 #include "core/resource/machine.hpp"
+#include "properties/facts/violation_kind.hpp"
 
 #include <deque>
 #include <optional>
+
+namespace lockstep::kinds {
+inline const ViolationKind resource_follows_model{
+    Audit1,
+    "resource-follows-model",
+    {.looks_like = "a resource that checks or remembers tokens and calls wrongly"}};
+inline const ViolationKind one_answer_for_each_request{
+    Audit1,
+    "one-answer-for-each-request",
+    {.looks_like = "a request that is dropped or answered twice"}};
+}  // namespace lockstep::kinds
 
 namespace lockstep::audit {
 

@@ -2,11 +2,20 @@
 
 #include "core/wire/codec.hpp"
 #include "scenarios/audit/objection.hpp"
+#include "scenarios/audit/resource_audit.hpp"
 #include "scenarios/audit/table_audit.hpp"
 
 #include <algorithm>
 #include <variant>
 #include <vector>
+
+namespace lockstep::kinds {
+const ViolationKind audit1_renewal_tells_truth{
+    Audit1,
+    "renewal-tells-truth",
+    {.looks_like = "an answer to a renewal that does not follow from the lock table"}};
+const ViolationKind timers_fit_table{Audit1, "timers-fit-table"};
+}  // namespace lockstep::kinds
 
 namespace lockstep::audit {
 
@@ -77,7 +86,7 @@ void ServerAudit::check_reply(const server::Reply& reply) {
         if (copies != asked_.end()) copies->second.waits_since = LocalTime::never();
         return;
     }
-    LOCKSTEP_DEMAND("one-answer-for-each-request", copies != asked_.end(),
+    LOCKSTEP_DEMAND(kinds::one_answer_for_each_request, copies != asked_.end(),
                     "no request waits for its reply: {}", wire::to_string(reply.reply));
     copies->second.waits_since = LocalTime::never();
     if (--copies->second.open == 0) asked_.erase(copies);
@@ -95,8 +104,8 @@ void ServerAudit::check_renewal(NodeId to, const wire::KeepAliveReply& reply) co
     const auto waits_indeed = [&](RequestSeq seq) { return std::ranges::count(waits, seq) > 0; };
     const bool truthful = live && std::ranges::is_permutation(reply.grants, grants) &&
                           std::ranges::all_of(reply.waits, waits_indeed);
-    LOCKSTEP_DEMAND("renewal-tells-truth", truthful, "its table contradicts its reply: {}",
-                    wire::to_string(wire::Reply(reply)));
+    LOCKSTEP_DEMAND(kinds::audit1_renewal_tells_truth, truthful,
+                    "its table contradicts its reply: {}", wire::to_string(wire::Reply(reply)));
 }
 
 /// A request may wait for a commit, a confirmation or a transfer. Without any of these, the server
@@ -114,7 +123,8 @@ void ServerAudit::check_all_answered(LocalTime now) {
             (key.operation == Operation::Open && !expiring_.empty()) ||
             (key.operation == Operation::KeepAlive && expiring_.contains(key.session)))
             return true;
-        LOCKSTEP_DEMAND("one-answer-for-each-request", now - since <= config_.raft.election_max,
+        LOCKSTEP_DEMAND(kinds::one_answer_for_each_request,
+                        now - since <= config_.raft.election_max,
                         "it has no work left, but has not answered: {}", to_string(key));
         return false;
     });
@@ -125,7 +135,7 @@ void ServerAudit::check_memory() const {
     try {
         server_.check_invariants();
     } catch (const AssertionFailed& failed) {
-        throw Objection("timers-fit-table", failed.what());
+        throw Objection(kinds::timers_fit_table, failed.what());
     }
 }
 

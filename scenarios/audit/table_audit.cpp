@@ -1,7 +1,18 @@
 #include "scenarios/audit/table_audit.hpp"
 
 #include "core/wire/codec.hpp"
+#include "properties/facts/harms.hpp"
+#include "scenarios/audit/name_audit.hpp"
 #include "scenarios/audit/objection.hpp"
+
+namespace lockstep::kinds {
+const ViolationKind table_follows_model{
+    Audit1,
+    "table-follows-model",
+    {.looks_like = "a lock table that applies a command, or restores a snapshot, differently "
+                   "than the reference model",
+     .harm = harms::wrong_table}};
+}  // namespace lockstep::kinds
 
 namespace lockstep::audit {
 namespace {
@@ -18,7 +29,7 @@ void compare_session(const lock::Table& table, const LockModel& model, SessionId
                 std::erase(grants, wire::HeldGrant{hold.lock, hold.by.seq, hold.token}) == 1;
     for (const LockModel::Wait& wait : model.waits)
         if (wait.by.session == id) complete &= std::erase(waits, wait.by.seq) == 1;
-    LOCKSTEP_DEMAND("table-follows-model", complete && grants.empty() && waits.empty(),
+    LOCKSTEP_DEMAND(kinds::table_follows_model, complete && grants.empty() && waits.empty(),
                     "after entry {}, session {} has other grants or waits than in the model",
                     table.applied().value, id.value);
 }
@@ -29,7 +40,7 @@ void compare_lock(const lock::Table& table, const LockModel& model, LockId id) {
     const bool same = table.holder(id) == (hold == nullptr ? SessionId() : hold->by.session) &&
                       table.delayed(id) == (model.delay_of(id) != nullptr) &&
                       table.waiters(id) == static_cast<std::size_t>(waiters);
-    LOCKSTEP_DEMAND("table-follows-model", same,
+    LOCKSTEP_DEMAND(kinds::table_follows_model, same,
                     "after entry {}, lock {} has another holder, delay or queue than in the model",
                     table.applied().value, id.value);
 }
@@ -39,7 +50,8 @@ void check_name(const lock::Table& table, const Blob& name, LockId id) {
     if (name.empty()) return;
     const std::string text(reinterpret_cast<const char*>(name.bytes().data()), name.size());
     const bool in_use = table.holder(id) || table.delayed(id);
-    LOCKSTEP_DEMAND("names-never-share-a-lock", table.number_of(text) == (in_use ? id : LockId()),
+    LOCKSTEP_DEMAND(kinds::names_never_share_a_lock,
+                    table.number_of(text) == (in_use ? id : LockId()),
                     "the table gives lock {} the number {}", text, table.number_of(text).value);
 }
 
@@ -48,14 +60,14 @@ void check_name(const lock::Table& table, const Blob& name, LockId id) {
 void compare_states(const lock::Table& table, const LockModel& model) {
     std::size_t live = 0;
     for (const LockModel::Session& session : model.sessions) {
-        LOCKSTEP_DEMAND("table-follows-model", table.live(session.id) == session.live,
+        LOCKSTEP_DEMAND(kinds::table_follows_model, table.live(session.id) == session.live,
                         "session {} should be {}", session.id.value,
                         session.live ? "live" : "over");
         live += session.live ? 1 : 0;
         compare_session(table, model, session.id);
     }
     table.for_each_session([&](SessionId id, Duration, const std::optional<Duration>& left) {
-        LOCKSTEP_DEMAND("table-follows-model", left == model.checkpoint_of(id),
+        LOCKSTEP_DEMAND(kinds::table_follows_model, left == model.checkpoint_of(id),
                         "session {} has another checkpoint than in the model", id.value);
     });
     std::size_t locks = 0;
@@ -64,7 +76,7 @@ void compare_states(const lock::Table& table, const LockModel& model) {
         compare_lock(table, model, hold.lock);
     });
     const std::size_t taken = model.holds.size() + model.delays.size();
-    LOCKSTEP_DEMAND("table-follows-model", table.session_count() == live && locks == taken,
+    LOCKSTEP_DEMAND(kinds::table_follows_model, table.session_count() == live && locks == taken,
                     "the table keeps {} sessions and {} locks; expected {} and {}",
                     table.session_count(), locks, live, taken);
 }
@@ -75,14 +87,15 @@ void compare_answers(const lock::Command& command, const lock::Outcome& out,
     const bool same = answer.status == told.status && answer.token == told.token &&
                       answer.other_seq == told.other &&
                       (answer.operation != Operation::Open || answer.session == told.session);
-    LOCKSTEP_DEMAND("table-follows-model", same, "'{}' gets '{}'; the model says {}, token {}",
+    LOCKSTEP_DEMAND(kinds::table_follows_model, same, "'{}' gets '{}'; the model says {}, token {}",
                     lock::to_string(command), wire::to_string(wire::Reply(answer)),
                     events::to_string(told.status), told.token.value);
     const auto tells = [](const lock::Notice& notice, const LockModel::Hold& hold) {
         return notice.session == hold.by.session &&
                notice.grant == wire::HeldGrant{hold.lock, hold.by.seq, hold.token};
     };
-    LOCKSTEP_DEMAND("table-follows-model", std::ranges::equal(out.notices, model.granted, tells),
+    LOCKSTEP_DEMAND(kinds::table_follows_model,
+                    std::ranges::equal(out.notices, model.granted, tells),
                     "'{}' tells other waiters than the model", lock::to_string(command));
 }
 
@@ -90,7 +103,7 @@ Writer restore_table(lock::Table& table, const lock::Limits& limits) {
     Writer snapshot;
     table.encode(snapshot);
     auto restored = lock::Table::decode(snapshot.bytes(), limits);
-    LOCKSTEP_DEMAND("snapshot-restores-table",
+    LOCKSTEP_DEMAND(kinds::snapshot_restores_table,
                     restored && restored->state_hash() == table.state_hash(),
                     "a snapshot after entry {} would not restore the table", table.applied().value);
     table = *std::move(restored);
@@ -109,7 +122,7 @@ void TableAudit::applied(const raft::Entry& entry, std::uint64_t before, std::ui
     } else {
         apply_command(entry);
     }
-    LOCKSTEP_DEMAND("table-follows-model", after == table_.state_hash(),
+    LOCKSTEP_DEMAND(kinds::table_follows_model, after == table_.state_hash(),
                     "entry {} changes two equal tables differently", entry.index.value);
     // The second table doubles the work, and the first entries have enough collisions.
     if (++entries_ == 128) names_.reset();
@@ -122,14 +135,15 @@ void TableAudit::applied(const raft::Entry& entry, std::uint64_t before, std::ui
 void TableAudit::apply_command(const raft::Entry& entry) {
     lock::Command command;
     const bool intact = lock::decode(entry.command.bytes(), command);
-    LOCKSTEP_DEMAND("table-follows-model", intact, "entry {} cannot be read", entry.index.value);
+    LOCKSTEP_DEMAND(kinds::table_follows_model, intact, "entry {} cannot be read",
+                    entry.index.value);
     table_.apply(command, entry.index, entry.term, outcome_);
     compare_answers(command, outcome_, model_.apply(command, entry.index, entry.term), model_);
     std::visit(
         [&](const auto& c) {
             if constexpr (requires { c.name; }) check_name(table_, c.name, c.lock);
             if constexpr (requires { c.mark; })
-                LOCKSTEP_DEMAND("table-follows-model", outcome_.answer.lock,
+                LOCKSTEP_DEMAND(kinds::table_follows_model, outcome_.answer.lock,
                                 "the answer to '{}' names no lock", lock::to_string(command));
         },
         command);

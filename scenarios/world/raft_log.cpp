@@ -138,7 +138,7 @@ void RaftLog::Adapter::open(std::optional<raft::Stored> first) {
     const std::vector<std::byte> file = read(log.name());
     const std::vector<std::byte> tail = read(log.tail_name());
     log.open(std::move(first));
-    always_audited(*recorder, Judge::Audits, process_.id(), [&] {
+    always_audited(*recorder, properties::PropertyId::Audit1, process_.id(), [&] {
         if (kept_) return audit->check_start(*kept_);
         audit::LogAudit::check_refusal(file, read(log.name()));
         audit::LogAudit::check_refusal(tail, read(log.tail_name()));

@@ -1,7 +1,7 @@
 #include "scenarios/world/recorder.hpp"
 
 #include "core/base/assert.hpp"
-#include "scenarios/world/early_warnings.hpp"
+#include "properties/facts/ledger.hpp"
 #include "scenarios/world/fingerprint_words.hpp"
 
 #include <algorithm>
@@ -47,6 +47,10 @@ bool is_replication(std::size_t kind) {
 bool is_routine(std::size_t kind) {
     return is_replication(kind) || kind == events::Event(events::PointReached{}).index();
 }
+
+Recorder::Recorder() : ledger_(std::make_unique<properties::Ledger>()), page_(ledger_->open()) {}
+
+Recorder::~Recorder() = default;
 
 void Recorder::add(Observer& observer) {
     observers_.push_back(&observer);
@@ -111,34 +115,49 @@ void Recorder::on_disk(sim::SimTime, sim::ProcessId process, std::uint32_t opera
     for (Observer* observer : observers_) observer->on_disk(process, operation);
 }
 
-/// These audits hold a reader against a writer of another version. Either may be the wrong one.
-static bool is_between_versions(std::string_view promise) {
-    return promise == "call-is-understood" || promise == "answer-is-understood" ||
-           promise == "greeting-is-understood";
+void Recorder::checked() {
+    page_.checked(properties::PropertyId::Own1);
 }
 
-void Recorder::object(Judge judge, sim::ProcessId process, std::string_view promise,
-                      std::string_view evidence) {
-    LOCKSTEP_ASSERT(world_ != nullptr, "process {} objected before Recorder::attach was called",
-                    process.value);
-    Findings& found = findings_[static_cast<std::size_t>(judge)];
-    if (has_early_warning(*this, judge)) found.violations = 0;
-    if (found.violations++ > 0) return;
-    if (process.value > world_->processes()) process = {};
-    found.stamp = {world_->now(), process, ordinal_};
-    found.promise = fingerprint_words(promise, true);
-    if (found.promise.empty()) found.promise = "unnamed";
+void Recorder::violated(std::string_view promise, sim::ProcessId process,
+                        std::string_view evidence) {
+    constexpr auto id = properties::PropertyId::Own1;
+    process = known(process);
+    std::string kind = fingerprint_words(promise, true);
+    if (kind.empty()) kind = "unnamed";
+    const bool is_noted = !page_.is_violated(id);
+    page_.violated(id, kind, {world_->now(), process, ordinal_},
+                   [&] { return tell_breach(process, !process, kind, evidence, is_noted); });
+}
+
+void Recorder::violated(const properties::ViolationKind& kind, sim::ProcessId process,
+                        std::string_view evidence) {
+    process = known(process);
+    if (!kind.is_early_warning) audits_ended_[static_cast<std::size_t>(kind.property)] = true;
     // An audit looks inside one process, and a server answers for what it says over HTTP. All other
     // checks depend on what others did.
     const bool is_culprit =
-        !process || (judge == Judge::Audits && !is_between_versions(promise)) ||
-        (judge == Judge::Http && world_->process(process).kind() == sim::ProcessKind::Server);
+        !process || (kind.property == properties::PropertyId::Http1
+                         ? world_->process(process).kind() == sim::ProcessKind::Server
+                         : !kind.is_between_versions);
+    page_.violated(kind, {world_->now(), process, ordinal_},
+                   [&] { return tell_breach(process, is_culprit, kind.name, evidence, true); });
+}
+
+sim::ProcessId Recorder::known(sim::ProcessId process) const {
+    LOCKSTEP_ASSERT(world_ != nullptr, "process {} objected before Recorder::attach was called",
+                    process.value);
+    return process.value > world_->processes() ? sim::ProcessId() : process;
+}
+
+std::string Recorder::tell_breach(sim::ProcessId process, bool is_culprit, std::string_view promise,
+                                  std::string_view evidence, bool is_noted) {
     const std::string text = fmt::format(
-        "{} {}: {}", is_culprit ? "breaks the promise" : "notices a breach of the promise",
-        found.promise, evidence);
-    found.evidence =
-        fmt::format("{} {}", process ? world_->process(process).name() : "the service", text);
-    note_as(is_culprit ? NoteKind::Breach : NoteKind::Objection, process, "{}", text);
+        "{} {}: {}", is_culprit ? "breaks the promise" : "notices a breach of the promise", promise,
+        evidence);
+    if (is_noted) note_as(is_culprit ? NoteKind::Breach : NoteKind::Objection, process, "{}", text);
+    if (process) properties::cite(process);
+    return fmt::format("{} {}", process ? world_->process(process).name() : "the service", text);
 }
 
 void Recorder::keep_note(NoteKind kind, sim::ProcessId process, const std::string& text) {

@@ -2,20 +2,25 @@
 
 #include "core/base/format.hpp"
 #include "core/events/event.hpp"
+#include "properties/facts/property.hpp"
 #include "scenarios/world/note_kind.hpp"
 #include "sim/world.hpp"
 
 #include <array>
 #include <concepts>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 namespace lockstep::properties {
+class Ledger;
+class LedgerPage;
 struct Testimony;
-}
+struct ViolationKind;
+}  // namespace lockstep::properties
 
 namespace lockstep::world {
 
@@ -63,28 +68,13 @@ bool is_replication(std::size_t kind);
 /// True for the kinds of replication and for PointReached. They change no lock and no leader.
 bool is_routine(std::size_t kind);
 
-/// Who checks a promise that events cannot show. Each judge is one property.
-enum class Judge : std::uint8_t {
-    Audits,  ///< of Lockstep's own core
-    Http,    ///< the audit of the answers of `lockstepd`
-    Own,     ///< the tested service itself (Reporter::check)
-};
-
-/// What one judge has found in a run.
-struct Findings {
-    std::uint64_t checks = 0;
-    std::uint64_t violations = 0;
-    // The first violation.
-    Stamp stamp;  ///< has the ordinal of the last event before it
-    std::string promise;
-    std::string evidence;  ///< begins with the name of the process, and ends with its note
-};
-
 /// The single stream of events of a run. Stamps each event with simulated time and process, adds
 /// the event to the digest as 64-bit words, and passes it to the observers. Stores no events.
+/// Also owns the ledger of the run, because each part of a run has the recorder.
 class Recorder final : public sim::Listener {
 public:
-    Recorder() = default;
+    Recorder();
+    ~Recorder() override;
     Recorder(const Recorder&) = delete;
     Recorder& operator=(const Recorder&) = delete;
 
@@ -116,14 +106,20 @@ public:
     }
     bool keeps_notes() const { return keeps_notes_; }
 
-    /// Counts one check. Like notes, checks and objections do not change the run.
-    void checked(Judge judge) { ++findings_[static_cast<std::size_t>(judge)].checks; }
-    /// Reports that the process breaks a promise. Its name becomes a part of the fingerprint, in
-    /// lower case and with dashes for all other signs than letters and digits.
-    void object(Judge judge, sim::ProcessId process, std::string_view promise,
-                std::string_view evidence);
-    const Findings& findings(Judge judge) const {
-        return findings_[static_cast<std::size_t>(judge)];
+    properties::Ledger& ledger() const { return *ledger_; }
+    /// The page of the audits and of the tested service. Like notes, its entries change no run.
+    properties::LedgerPage& page() const { return page_; }
+    /// Counts a check of a promise of the tested service (OWN-1).
+    void checked();
+    /// Records that the process breaks such a promise. Its name becomes a part of the fingerprint,
+    /// in lower case and with dashes for all other signs than letters and digits.
+    void violated(std::string_view promise, sim::ProcessId process, std::string_view evidence);
+    /// Records the objection of an audit.
+    void violated(const properties::ViolationKind& kind, sim::ProcessId process,
+                  std::string_view evidence);
+    /// False once an audit of this property has found more than an early warning.
+    bool audits(properties::PropertyId id) const {
+        return !audits_ended_[static_cast<std::size_t>(id)];
     }
 
     void on_world_event(sim::SimTime at, sim::ProcessId process,
@@ -141,6 +137,11 @@ private:
 
     Stamp stamp(sim::SimTime at, sim::ProcessId process) { return {at, process, ++ordinal_}; }
     void count(sim::SimTime now);
+    /// Returns no process for a number that the world does not know.
+    sim::ProcessId known(sim::ProcessId process) const;
+    /// Returns the evidence of a breach. It begins with the process's name, and ends with the note.
+    std::string tell_breach(sim::ProcessId process, bool is_culprit, std::string_view promise,
+                            std::string_view evidence, bool is_noted);
     void keep_note(NoteKind kind, sim::ProcessId process, const std::string& text);
 
     sim::World* world_ = nullptr;
@@ -150,7 +151,9 @@ private:
     std::uint64_t before_ = 0;  ///< events before the current instant
     bool keeps_notes_ = false;
     std::array<std::vector<Observer*>, events::event_kinds> by_kind_;
-    std::array<Findings, 3> findings_;  ///< by Judge
+    const std::unique_ptr<properties::Ledger> ledger_;
+    properties::LedgerPage& page_;
+    std::array<bool, properties::property_count> audits_ended_{};
 };
 
 }  // namespace lockstep::world

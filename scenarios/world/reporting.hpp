@@ -52,10 +52,10 @@ public:
     template <class... Args>
     bool check(sim::ProcessId process, std::string_view promise, bool holds,
                fmt::format_string<Args...> evidence, Args&&... args) {
-        recorder_.checked(Judge::Own);
+        recorder_.checked();
         if (!holds)
-            recorder_.object(Judge::Own, process, promise,
-                             fmt::format(evidence, std::forward<Args>(args)...));
+            recorder_.violated(promise, process,
+                               fmt::format(evidence, std::forward<Args>(args)...));
         return holds;
     }
 

@@ -49,8 +49,8 @@ void ResourceProgram::on_message(sim::Process&, sim::Envelope& message) {
 }
 
 void ResourceProgram::step(resource::Input&& input) {
-    if (audit_ && !has_final_objection(recorder_, Judge::Audits))
-        audited(recorder_, Judge::Audits, process_.id(),
+    if (audit_ && recorder_.audits(properties::PropertyId::Audit1))
+        audited(recorder_, properties::PropertyId::Audit1, process_.id(),
                 [&] { audit_->step(*machine_, input, effects_); });
     else
         resource::step(*machine_, std::move(input), effects_);

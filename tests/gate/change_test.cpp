@@ -3,6 +3,7 @@
 #include "harness/catalogue.hpp"
 #include "harness/services.hpp"
 #include "harness/verdict/verdict_of_runs.hpp"
+#include "properties/facts/decide.hpp"
 #include "scenarios/services/lockstepd/version.hpp"
 #include "scenarios/world/base_calls.hpp"
 #include "scenarios/world/base_events.hpp"
@@ -217,33 +218,36 @@ TEST_CASE("change: an intended difference excuses only the mixed runs with its b
 TEST_CASE("change: an intended difference does not excuse two holders or a crash after it") {
     using enum properties::PropertyId;
     using Ids = std::vector<properties::PropertyId>;
-    harness::Outcome run;
+    properties::Ledger ledger;
     // Make up five violations at times 1 to 5. The second, RAFT-5, means that the replicas differ.
     for (const auto& [id, moment] :
          {std::pair(Raft1, 1), {Raft5, 2}, {Lock1, 3}, {Belief1, 4}, {Act1, 5}})
-        run.reports.push_back({id,
-                               properties::Verdict::Violated,
-                               properties::Violation{id, sim::SimTime{moment}, 0, "", {}, "kind"},
-                               1,
-                               1,
-                               {}});
-    run.end = harness::End::Crashed;
+        ledger.open().violated(id, "kind", {sim::SimTime{moment}, {}, 0}, [] { return ""; });
+    const auto crashed_run = [&](const std::vector<harness::KnownFailure>& known) {
+        harness::Outcome run;
+        run.reports =
+            decide(ledger, {.is_known_difference = [&](const auto&) { return !known.empty(); }});
+        run.end = harness::End::Crashed;
+        harness::drop_echoes(run, known);
+        return run;
+    };
     const auto left = [](const harness::Outcome& outcome) {
         Ids ids;
         for (const harness::Fingerprint& why : harness::fingerprints(outcome))
             if (why.property) ids.push_back(*why.property);
-        CHECK(std::ranges::all_of(outcome.reports,
-                                  [](const auto& one) { return one.first.has_value(); }));
+        CHECK(std::ranges::count_if(outcome.reports,
+                                    [](const auto& one) { return one.first.has_value(); }) == 5);
         return ids;
     };
-    harness::Outcome unknown = run;
-    harness::drop_echoes(unknown, {});
+    const harness::Outcome unknown = crashed_run({});
     CHECK((left(unknown) == Ids{Raft1, Raft5}));
     CHECK((unknown.end == harness::End::Finished));
 
-    harness::drop_echoes(run, {{.fingerprint = {Raft5, "kind"}, .link = "", .owner = ""}});
+    const harness::Outcome run =
+        crashed_run({{.fingerprint = {Raft5, "kind"}, .link = "", .owner = ""}});
     CHECK((left(run) == Ids{Raft1, Raft5, Belief1, Act1}));
-    CHECK((run.reports.at(2).verdict == properties::Verdict::Excused));
+    CHECK(
+        (run.reports.at(static_cast<std::size_t>(Lock1)).verdict == properties::Verdict::Excused));
     CHECK((run.end == harness::End::Crashed));
 }
 

@@ -1,5 +1,6 @@
 // A known failure hides no other failure of the same run.
 #include "harness/explore/summary.hpp"
+#include "properties/facts/decide.hpp"
 #include "tests/gate/verdict_cases.hpp"
 #include "tools/gate/gate_runs.hpp"
 #include "tools/repro/examine.hpp"
@@ -36,9 +37,9 @@ TEST_CASE("known: each kind of violation of a property needs its own entry") {
 TEST_CASE("known: a late run shows an early warning and a second kind beside a known failure") {
     using enum properties::PropertyId;
     const auto violated = [](properties::PropertyId id, const char* kind) {
-        return properties::Report{
-            id, properties::Verdict::Violated, properties::Violation{id, {}, 0, "", {}, kind}, 1, 1,
-            {}};
+        properties::Ledger ledger;
+        ledger.open().violated(id, kind, {}, [] { return ""; });
+        return decide(ledger).at(static_cast<std::size_t>(id));
     };
     harness::Outcome outcome;
     outcome.end = harness::End::Stuck;  // so it is not run again

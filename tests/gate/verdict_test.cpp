@@ -58,7 +58,7 @@ TEST_CASE("verdict: a promise counts only the runs that could have broken it") {
     Outcome lying_disk = with_rivals();
     violate(lying_disk, PropertyId::Grant1, {}, "lost");
     Report& grants = report_of(lying_disk, PropertyId::Grant1);
-    grants.verdict = Verdict::Excused;
+    set_verdict(grants, Verdict::Excused);
     grants.needs = {{sim::Assumption::DiskHonest, sim::ProcessKind::Server}};
     report_of(lying_disk, PropertyId::Lock2).excusable = true;
     lying_disk.effects.add(harness::Effect::RunsWithDamagedDisk);

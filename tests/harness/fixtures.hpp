@@ -4,6 +4,7 @@
 #include "harness/run.hpp"
 #include "harness/verdict/tally.hpp"
 #include "tests/support/places.hpp"
+#include "tests/support/stored_verdict.hpp"
 
 #include <algorithm>
 #include <cstdlib>
@@ -31,7 +32,7 @@ inline Outcome held_outcome(std::uint64_t seed) {
     for (const PropertyId id : properties::all_properties()) {
         Report report{};
         report.id = id;
-        report.verdict = Verdict::Held;
+        set_verdict(report, Verdict::Held);
         report.checks = 10;
         outcome.reports.push_back(report);
     }
@@ -44,7 +45,7 @@ inline Report& report_of(Outcome& outcome, PropertyId id) {
 
 inline void violate(Outcome& outcome, PropertyId id, sim::SimTime at, std::string evidence) {
     Report& report = report_of(outcome, id);
-    report.verdict = Verdict::Violated;
+    set_verdict(report, Verdict::Violated);
     report.violations = 1;
     properties::Violation violation{};
     violation.id = id;
@@ -71,7 +72,7 @@ inline harness::Batch mixed_batch() {
         if (seed == 1) {
             violate(outcome, PropertyId::Belief1, sim::SimTime{1}, "both");
             Report& report = report_of(outcome, PropertyId::Belief1);
-            report.verdict = Verdict::Excused;
+            set_verdict(report, Verdict::Excused);
             report.excusable = true;
             report.first->excused_by = {sim::Assumption::ClockRate, sim::ProcessKind::Server};
         }
@@ -85,7 +86,7 @@ inline harness::Batch mixed_batch() {
         batch.tallies[0].add(outcome);
         Outcome other = held_outcome(seed);
         violate(other, PropertyId::Fence2, sim::SimTime{1}, "lost");
-        report_of(other, PropertyId::Live1).verdict = Verdict::NotExercised;
+        set_verdict(report_of(other, PropertyId::Live1), Verdict::NotExercised);
         batch.tallies[1].add(other);
     }
     batch.exploration.done = batch.exploration.total = 6;

@@ -27,8 +27,8 @@ ExitCode exit_code_of(const std::vector<Tally>& tallies, bool interrupted) {
 
 TEST_CASE("judge: held, idle and excused are as expected") {
     Outcome outcome = held_outcome(1);
-    report_of(outcome, PropertyId::Live1).verdict = Verdict::NotExercised;
-    report_of(outcome, PropertyId::Belief1).verdict = Verdict::Excused;
+    set_verdict(report_of(outcome, PropertyId::Live1), Verdict::NotExercised);
+    set_verdict(report_of(outcome, PropertyId::Belief1), Verdict::Excused);
     CHECK(harness::judge({}, outcome).as_expected());
 }
 
@@ -183,7 +183,7 @@ TEST_CASE("judge: a property that is judged in too few runs is in doubt") {
     demands.minimum_share = {{PropertyId::Live2, Ppm{500'000}}};
     Tally tally("s", demands);
     Outcome idle = held_outcome(1);
-    report_of(idle, PropertyId::Live2).verdict = Verdict::NotExercised;
+    set_verdict(report_of(idle, PropertyId::Live2), Verdict::NotExercised);
     for (int i = 0; i < 50; ++i) tally.add(idle);
     for (int i = 0; i < 49; ++i) tally.add(held_outcome(2));
     CHECK(harness::verdict_of(tally)

@@ -32,9 +32,9 @@ TEST_CASE("printed: the verdict of one run") {
     violate(outcome, PropertyId::Fence2, sim::SimTime{20'903'000'000},
             "worker-a's write overwrote worker-b's");
     report_of(outcome, PropertyId::Fence2).violations = 3;
-    report_of(outcome, PropertyId::Live2).verdict = Verdict::NotExercised;
+    set_verdict(report_of(outcome, PropertyId::Live2), Verdict::NotExercised);
     violate(outcome, PropertyId::Belief1, sim::SimTime{9'000'000'000}, "both believe");
-    report_of(outcome, PropertyId::Belief1).verdict = Verdict::Excused;
+    set_verdict(report_of(outcome, PropertyId::Belief1), Verdict::Excused);
     report_of(outcome, PropertyId::Belief1).first->excused_by =
         properties::Need{sim::Assumption::ClockRate, sim::ProcessKind::Client};
     harness::Demands demands;

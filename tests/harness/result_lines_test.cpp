@@ -31,7 +31,7 @@ Outcome violating(PropertyId id) {
 Outcome excusing(PropertyId id) {
     Outcome outcome = violating(id);
     Report& report = report_of(outcome, id);
-    report.verdict = Verdict::Excused;
+    set_verdict(report, Verdict::Excused);
     report.excusable = true;
     if (report.first) report.first->excused_by = {sim::Assumption::ClockRate, {}};
     return outcome;
@@ -65,7 +65,7 @@ TEST_CASE("results: one violation takes mutual exclusion off the list, in any sc
 TEST_CASE("results: mutual exclusion needs rivals, and fencing needs a store that checks") {
     CHECK_FALSE(names({tally_of({held_outcome(1)})}, "exclusion"));
     Outcome unfenced = contended();
-    report_of(unfenced, Fence1).verdict = Verdict::NotExercised;
+    set_verdict(report_of(unfenced, Fence1), Verdict::NotExercised);
     report_of(unfenced, Fence1).checks = 0;
     CHECK_FALSE(names({tally_of({unfenced})}, fenced));
     CHECK(names({tally_of({unfenced})}, "never two holders"));

@@ -13,7 +13,7 @@ Outcome full_outcome() {
     violate(outcome, PropertyId::Belief1, sim::SimTime{5'000}, "both believe");
     Report& report = report_of(outcome, PropertyId::Belief1);
     const properties::Need need{sim::Assumption::ClockRate, sim::ProcessKind::Client};
-    report.verdict = Verdict::Excused;
+    set_verdict(report, Verdict::Excused);
     report.first->excused_by = need;
     report.first->ordinal = 42;
     report.needs = {need, {sim::Assumption::DiskHonest, sim::ProcessKind::Server}};

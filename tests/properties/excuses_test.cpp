@@ -1,6 +1,6 @@
 #include "properties/facts/excuses.hpp"
 
-#include "properties/facts/ledger.hpp"
+#include "properties/facts/decide.hpp"
 #include "properties/facts/named_promises.hpp"
 #include "properties/facts/property_traits.hpp"
 #include "tests/support/catch.hpp"
@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <array>
 #include <initializer_list>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -29,12 +30,14 @@ struct Case {
 
 /// Records a violation in each of these seconds, and decides.
 Report decided(const Case& one, const std::vector<std::int64_t>& seconds,
-               std::initializer_list<Excuse> excuses, Ledger ledger = {}) {
+               std::initializer_list<Excuse> excuses, std::optional<Need> broken_in_tenth = {}) {
+    Ledger ledger;
+    if (broken_in_tenth) ledger.broken(second(10), *broken_in_tenth);
+    LedgerPage& page = ledger.open();
     for (const std::int64_t at : seconds)
-        ledger.object(one.id, one.kind, second(at), [at] { return std::to_string(at); });
-    std::vector<Report> reports = ledger.reports();
-    decide(reports, std::vector(excuses));
-    return reports.at(static_cast<std::size_t>(one.id));
+        page.violated(one.id, one.kind, second(at), [at] { return std::to_string(at); });
+    for (const Excuse& excuse : excuses) ledger.excuse(excuse);
+    return decide(ledger).at(static_cast<std::size_t>(one.id));
 }
 
 std::string evidence_of(const Report& report) {
@@ -83,13 +86,11 @@ TEST_CASE("excuses: a broken assumption covers what needs it, from then on") {
                                      std::pair(Need{Assumption::ClockRate, Server}, Lock3),
                                      std::pair(Need{Assumption::ClockRuns, Client}, Belief1),
                                      std::pair(Need{Assumption::MajorityLives, Server}, Live1));
-    Ledger ledger;
-    ledger.broken(second(10), need);
-    const Report inside = decided({id}, {10}, {}, ledger);
+    const Report inside = decided({id}, {10}, {}, need);
     CHECK(inside.verdict == Verdict::Excused);
     CHECK((inside.first.value_or(Violation()).excuse == excuse_for(need.assumption)));
-    CHECK(decided({id}, {10, 9}, {}, ledger).verdict == Verdict::Violated);
-    CHECK(decided({Act1}, {11}, {}, ledger).verdict == Verdict::Violated);
+    CHECK(decided({id}, {10, 9}, {}, need).verdict == Verdict::Violated);
+    CHECK(decided({Act1}, {11}, {}, need).verdict == Verdict::Violated);
 }
 
 TEST_CASE("excuses: a violation between two spans fails, however many came before it") {

@@ -276,29 +276,31 @@ TEST_CASE("properties: an assumption excuses those that need it, once it was bro
 
 TEST_CASE("properties: an excused violation hides none without excuse") {
     Ledger ledger;
+    LedgerPage& page = ledger.open();
     const auto at = [](std::int64_t s) { return Stamp{sim::SimTime{s * 1'000'000'000}, {}, 0}; };
     ledger.broken(at(5), {Assumption::DiskHonest, sim::ProcessKind::Server});
-    ledger.object(Lock1, "kind", at(7), [] { return std::string("late"); });
-    const auto report = [&] { return ledger.reports().at(static_cast<std::size_t>(Lock1)); };
+    page.violated(Lock1, "any", at(7), [] { return std::string("late"); });
+    const auto report = [&] { return decide(ledger).at(static_cast<std::size_t>(Lock1)); };
     CHECK(report().verdict == Verdict::Excused);
-    ledger.object(Lock1, "kind", at(3), [] { return std::string("early, reported later"); });
+    page.violated(Lock1, "any", at(3), [] { return std::string("early, reported later"); });
     CHECK(report().verdict == Verdict::Violated);
     CHECK(report().first->evidence == "early, reported later");
-    ledger.object(Lock1, "kind", at(2), [] { return std::string("another"); });
+    page.violated(Lock1, "any", at(2), [] { return std::string("another"); });
     CHECK(report().first->evidence == "early, reported later");
     CHECK(report().violations == 3);
 }
 
 TEST_CASE("properties: what was given up is idle, not held, and a violation stands") {
     Ledger ledger;
-    const auto verdict = [&] {
-        return ledger.reports().at(static_cast<std::size_t>(Lin1)).verdict;
+    LedgerPage& page = ledger.open();
+    const auto verdict = [&]() -> Verdict {
+        return decide(ledger).at(static_cast<std::size_t>(Lin1)).verdict;
     };
-    ledger.checked(Lin1);
+    page.checked(Lin1);
     CHECK(verdict() == Verdict::Held);
-    ledger.forgo(Lin1);
+    page.forgo(Lin1);
     CHECK(verdict() == Verdict::NotExercised);
-    ledger.object(Lin1, "kind", Stamp{sim::SimTime{1}, {}, 1},
+    page.violated(Lin1, "any", Stamp{sim::SimTime{1}, {}, 1},
                   [] { return std::string("two holders"); });
     CHECK(verdict() == Verdict::Violated);
 }

@@ -1,9 +1,11 @@
 #pragma once
 
+#include "properties/facts/decide.hpp"
 #include "properties/suite.hpp"
 #include "tests/support/as_event.hpp"
 
 #include <concepts>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -34,7 +36,7 @@ inline Setup cast() {
 ///     story.end(PropertyId::Raft1).verdict
 class Story {
 public:
-    explicit Story(Setup setup = cast()) : suite_(setup) {}
+    explicit Story(Setup setup = cast()) : suite_(setup, *ledger_) {}
 
     /// Simulated time since the start; never goes back.
     Story& at(Duration since_start) {
@@ -62,12 +64,17 @@ public:
     /// The run ends now.
     std::vector<Report> end() {
         suite_.finish(now_);
-        return suite_.reports();
+        return decide(*ledger_);
     }
     Report end(PropertyId id) { return end().at(static_cast<std::size_t>(id)); }
-    std::uint64_t violations() const { return suite_.violations(); }
+    std::uint64_t violations() const {
+        std::uint64_t sum = 0;
+        for (const Report& report : decide(*ledger_)) sum += report.violations;
+        return sum;
+    }
 
 private:
+    std::unique_ptr<Ledger> ledger_ = std::make_unique<Ledger>();
     Suite suite_;
     sim::SimTime now_;
     std::uint64_t ordinal_ = 0;

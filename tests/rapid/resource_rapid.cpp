@@ -26,7 +26,7 @@ void check_memory(const resource::Endpoint& endpoint, std::set<std::uint64_t>& k
         const auto newer = keys.lower_bound(key + resource::Endpoint::kept);
         return newer != keys.end() && resource::series_of(*newer) == resource::series_of(key);
     });
-    LOCKSTEP_DEMAND("resource-follows-model", std::ranges::equal(remembered, keys),
+    LOCKSTEP_DEMAND(kinds::resource_follows_model, std::ranges::equal(remembered, keys),
                     "an endpoint would remember {} of {} calls", remembered.size(), keys.size());
 }
 

@@ -1,26 +1,24 @@
 // The report of a failure that the adversary has found. The key `explained by` in tests/mutants
 // checks the facts that its judges add, because only a bug in the core makes them speak.
-#include "tests/cli/program.hpp"
+#include "properties/facts/violation_kind.hpp"
 #include "tests/repro/explain_logs.hpp"
 #include "tests/support/catch.hpp"
-#include "tools/repro/explain/adversary_kinds.hpp"
 #include "tools/repro/explain/failure_report.hpp"
 #include "tools/repro/explain/tell_moves.hpp"
+#include "tools/repro/fingerprint.hpp"
 #include "tools/repro/shrink/shrunk_failure.hpp"
 
 #include <algorithm>
-#include <cctype>
-#include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 
 namespace lockstep::test::explain::adversary_report {
 namespace {
 
 using properties::PropertyId;
+using properties::ViolationKind;
 using world::NoteKind;
 
 /// A holder is renewed once, and keeps its lock while much else happens.
@@ -64,53 +62,31 @@ bool has_step(const harness::Explanation& why, const std::string& words) {
         why.story, [&](const auto& step) { return step.text.find(words) != std::string::npos; });
 }
 
-std::string text_of_file(const std::filesystem::path& path) {
-    std::ifstream in(path);
-    return {std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()};
-}
-
-/// Returns the kinds in the text of an argument, which may choose between two.
-std::set<std::string> kinds_in(const std::string& argument) {
-    std::set<std::string> kinds;
-    for (const auto& literal : every_match(argument, R"re("([a-z-]+)")re"))
-        kinds.insert(literal[1]);
-    return kinds;
-}
-
-/// Returns the code of each property and each kind that the adversary's sources can report.
-std::set<std::pair<std::string, std::string>> reported_kinds() {
-    const std::filesystem::path scenarios = std::filesystem::path(places::source_dir) / "scenarios";
-    const std::string check(
-        R"((?:PROMISE(?:_WITH)?\(\s*\w+,\s*|PropertyId::)([A-Z][a-z]+)(\d),([^,]*),)");
-    const std::string demand(R"(LOCKSTEP_DEMAND\(([^,]*),)");
-    std::set<std::pair<std::string, std::string>> all{{"HTTP-1", "backup-covers-leases"}};
-    for (const auto& file : std::filesystem::directory_iterator(scenarios / "services/adversary")) {
-        const std::string text = text_of_file(file);
-        for (const PatternMatch& match : every_match(text, check)) {
-            std::string code = fmt::format("{}-{}", match[1], match[2]);
-            for (char& letter : code) letter = static_cast<char>(std::toupper(letter));
-            for (const std::string& kind : kinds_in(match[3])) all.emplace(code, kind);
-        }
-    }
-    for (const char* audit : {"audit/table_audit.cpp", "audit/name_audit.cpp"}) {
-        const std::string text = text_of_file(scenarios / audit);
-        for (const PatternMatch& match : every_match(text, demand))
-            for (const std::string& kind : kinds_in(match[1])) all.emplace("AUDIT-1", kind);
-    }
-    return all;
-}
-
 TEST_CASE("moves: each kind of violation that the adversary can report has its sentence") {
-    const auto kinds = reported_kinds();
-    CHECK(kinds.size() > 100);
-    for (const auto& [code, kind] : kinds) {
-        INFO(code << "/" << kind << " needs a row in tools/repro/explain/adversary_kinds.cpp");
-        const auto id = properties::property_of(code);
-        const auto* words = id ? harness::find_adversary_kind(*id, kind) : nullptr;
-        CHECK((words != nullptr && !words->looks_like.empty()));
+    CHECK(std::ranges::count_if(properties::all_kinds(), &ViolationKind::is_of_adversary) > 100);
+    for (const ViolationKind* kind : properties::all_kinds()) {
+        if (!kind->is_of_adversary) continue;
+        const std::string_view code = code_of(kind->property);
+        INFO(code << "/" << kind->name);
+        CHECK_FALSE(kind->looks_like.empty());
         // The evidence of these speaks of logs and terms, and not of locks.
-        if (words != nullptr && (code.starts_with("RAFT") || code.starts_with("QUORUM")))
-            CHECK_FALSE(words->harm.empty());
+        if (code.starts_with("RAFT") || code.starts_with("QUORUM")) CHECK_FALSE(kind->harm.empty());
+    }
+    // It shares these audits with the simulator.
+    for (const auto& [id, name] : {std::pair(PropertyId::Audit1, "table-follows-model"),
+                                   {PropertyId::Audit1, "names-never-share-a-lock"},
+                                   {PropertyId::Audit1, "snapshot-restores-table"},
+                                   {PropertyId::Http1, "backup-covers-leases"}})
+        CHECK_FALSE(OverdueGrant().explained(id, name).looks_like.empty());
+}
+
+TEST_CASE("kinds: each has one constant, and a name that fits into a fingerprint") {
+    std::set<std::pair<std::string, bool>> seen;
+    for (const ViolationKind* kind : properties::all_kinds()) {
+        const std::string text = fmt::format("{}/{}", code_of(kind->property), kind->name);
+        INFO(text);
+        CHECK(harness::parse_fingerprint(text).has_value());
+        CHECK(seen.emplace(text, kind->is_of_adversary).second);
     }
 }
 

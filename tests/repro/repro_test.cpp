@@ -6,6 +6,7 @@
 #include "tests/support/catch.hpp"
 #include "tests/support/effort.hpp"
 #include "tests/support/places.hpp"
+#include "tests/support/stored_verdict.hpp"
 #include "tools/repro/shrink/shrink.hpp"
 #include "tools/repro/shrink/simpler.hpp"
 
@@ -26,7 +27,7 @@ Outcome with_evidence(properties::PropertyId id, const std::string& evidence) {
     outcome.lock_names = {"job"};
     properties::Report report{};
     report.id = id;
-    report.verdict = properties::Verdict::Violated;
+    test::set_verdict(report, properties::Verdict::Violated);
     report.first = properties::Violation{id, {}, 1, evidence, {}};
     outcome.reports = {report};
     return outcome;

@@ -20,7 +20,7 @@ TEST_CASE("adversary: a client gives up its cluster only after 30 s of another o
         if (own_cluster_answers) judge.on_decision(process, NodeId(1));
         judge.on_wrong_address(process, NodeId(1), true);
         judge.on_cluster_changed(process);
-        return stage.noted ? stage.noted->kind : std::string();
+        return stage.noted ? stage.noted->kind->name : "";
     };
     CHECK(violation(seconds(30), false).empty());
     CHECK(violation(seconds(29), false) == "cluster-given-up-early");

@@ -1,9 +1,10 @@
-#include "harness/checks/findings.hpp"
+#include "properties/facts/decide.hpp"
 #include "properties/facts/excuses.hpp"
 #include "scenarios/world/audited.hpp"
 #include "sim/fiber.hpp"
 #include "tests/support/catch.hpp"
 
+#include <cstddef>
 #include <string>
 #include <vector>
 
@@ -11,32 +12,44 @@ namespace lockstep::test::early_warnings {
 
 using properties::PropertyId;
 using properties::Verdict;
-using world::Judge;
+using properties::ViolationKind;
+
+struct Audit {
+    explicit Audit(PropertyId id)
+        : warning(id, "warning", {.is_early_warning = true}),
+          first(id, "first"),
+          second(id, "second") {}
+    ViolationKind warning;
+    ViolationKind first;
+    ViolationKind second;
+};
+const Audit of_core(PropertyId::Audit1);
+const Audit of_http(PropertyId::Http1);
 
 /// A run in which both audits have given an early warning.
 struct WarnedRun {
     WarnedRun() {
         recorder.attach(simulated);
-        warn(Judge::Audits);
-        warn(Judge::Http);
+        warn(of_core);
+        warn(of_http);
     }
-    void warn(Judge judge) {
-        world::always_audited(recorder, judge, {},
-                              [] { throw audit::Objection("deadline-within-lease", "late"); });
+    void warn(const Audit& by) {
+        world::always_audited(recorder, by.warning.property, {},
+                              [&] { throw audit::Objection(by.warning, "late"); });
     }
-    void object(Judge judge, const char* promise) {
-        world::audited(recorder, judge, {}, [&] { throw audit::Objection(promise, "wrong"); });
+    void object(const ViolationKind& kind) {
+        world::audited(recorder, kind.property, {}, [&] { throw audit::Objection(kind, "wrong"); });
+    }
+    WarnedRun& violates_time6() {
+        recorder.ledger().open().violated(PropertyId::Time6, "any", {}, [] { return ""; });
+        return *this;
+    }
+    properties::Report report(PropertyId id, const properties::Circumstances& with = {}) const {
+        return decide(recorder.ledger(), with).at(static_cast<std::size_t>(id));
     }
     /// Returns true if AUDIT-1 adds its fingerprint. It must be violated in any case.
-    bool counts_beside(Verdict of_time6, const std::vector<std::string>& intended = {},
-                       bool is_stuck = false) const {
-        std::vector<properties::Report> reports;
-        for (const PropertyId id : properties::all_properties()) reports.emplace_back().id = id;
-        harness::add_findings(recorder, reports);
-        properties::decide(reports);
-        reports.at(static_cast<std::size_t>(PropertyId::Time6)).verdict = of_time6;
-        harness::mark_early_warnings(intended, is_stuck, reports);
-        const properties::Report& audit = reports.at(static_cast<std::size_t>(PropertyId::Audit1));
+    bool counts(const properties::Circumstances& with = {}) const {
+        const properties::Report audit = report(PropertyId::Audit1, with);
         REQUIRE(audit.verdict == Verdict::Violated);
         return audit.first && !audit.first->gives_way;
     }
@@ -46,25 +59,30 @@ struct WarnedRun {
     sim::World simulated{1, stacks, recorder, {}};
 };
 
-TEST_CASE("audit: the first other objection replaces an early warning, and stays") {
-    const Judge judge = GENERATE(Judge::Audits, Judge::Http);
+TEST_CASE("audit: the first other objection goes before an early warning, and stays") {
+    const Audit& by = *GENERATE(&of_core, &of_http);
     WarnedRun run;
-    run.object(judge, "first");
-    run.object(judge, "second");
-    run.warn(judge);
-    CHECK(run.recorder.findings(judge).promise == "first");
-    CHECK(run.recorder.findings(judge).violations == 1);
+    run.object(by.first);
+    run.object(by.second);
+    run.warn(by);
+    const properties::Report report = run.report(by.first.property);
+    CHECK(report.first.value_or(properties::Violation()).kind == "first");
+    CHECK(report.violations == 1);
 }
 
 TEST_CASE("audit: an early warning adds no fingerprint if the run fails without it") {
     WarnedRun run;
-    CHECK(run.counts_beside(Verdict::Held));
-    CHECK(run.counts_beside(Verdict::Excused));
-    CHECK(run.counts_beside(Verdict::Violated, {"TIME-6"}));
-    CHECK_FALSE(run.counts_beside(Verdict::Violated));
-    CHECK_FALSE(run.counts_beside(Verdict::Held, {}, true));
-    run.object(Judge::Audits, "other");
-    CHECK(run.counts_beside(Verdict::Violated));
+    CHECK(run.counts());
+    CHECK_FALSE(run.counts({.is_stuck = true}));
+    CHECK_FALSE(run.violates_time6().counts());
+    CHECK(run.counts({.intended = {"TIME-6"}}));
+    run.object(of_core.first);
+    CHECK(run.counts());
+
+    WarnedRun excused;
+    excused.violates_time6().recorder.ledger().excuse({properties::ExcuseId::Restore});
+    REQUIRE(excused.report(PropertyId::Time6).verdict == Verdict::Excused);
+    CHECK(excused.counts());
 }
 
 }  // namespace lockstep::test::early_warnings

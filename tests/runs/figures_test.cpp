@@ -167,7 +167,7 @@ TEST_CASE("figures: one excused violation takes a promise away") {
     CHECK(harness::verdict_of(outcome, demands).status() == harness::Status::Inconclusive);
     tally.add(outcome);
     CHECK(held_text(tally).starts_with("no lost grant (GRANT-1, exercised in 1 run)"));
-    test::report_of(outcome, id).verdict = properties::Verdict::Excused;
+    test::set_verdict(test::report_of(outcome, id), properties::Verdict::Excused);
     tally.add(outcome);
     CHECK(held_text(tally).find("GRANT-1") == std::string::npos);
     CHECK(harness::verdict_of(tally).texts(harness::Status::Inconclusive).size() == 1);

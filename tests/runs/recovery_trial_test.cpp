@@ -21,7 +21,7 @@ std::string violation_of(const StartsWith& starts_with) try {
     }
     return "";
 } catch (const Broken& broken) {
-    return broken.kind;
+    return std::string(broken.kind->name);
 }
 
 TEST_CASE("adversary: recovery refuses each damaged or foreign log") {

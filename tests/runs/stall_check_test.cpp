@@ -3,7 +3,7 @@
 #include "harness/catalogue.hpp"
 #include "harness/judge.hpp"
 #include "harness/services.hpp"
-#include "properties/facts/excuses.hpp"
+#include "properties/facts/decide.hpp"
 #include "properties/facts/ledger.hpp"
 #include "tests/support/catch.hpp"
 
@@ -36,6 +36,7 @@ scenario::Resolved settings_with(const std::string& set) {
 /// A leader and a worker with a session. A gap may last about 40 s, and a lease 60 s.
 struct Story {
     explicit Story(const std::string& set = "service=raft") : settings(settings_with(set)) {
+        check.write_to(ledger);
         at(0, server, events::BecameLeader{});
         at(0, server, events::SessionOpened{own, {}, {}, worker});
     }
@@ -55,14 +56,13 @@ struct Story {
     Outcome end(std::int64_t second) {
         at(second, {}, sim::Stopping{});
         Outcome outcome;
-        outcome.reports = properties::Ledger().reports();
-        check.amend(outcome.reports);
-        properties::decide(outcome.reports);
+        outcome.reports = decide(ledger);
         return outcome;
     }
     bool stalls(std::int64_t second = 90) { return !judge({}, end(second)).as_expected(); }
 
     const scenario::Resolved settings;
+    properties::Ledger ledger;
     StallCheck check{settings};
     std::uint64_t ordinal = 0;
 };

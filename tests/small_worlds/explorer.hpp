@@ -2,6 +2,7 @@
 
 #include "core/base/prng.hpp"
 #include "scenarios/audit/objection.hpp"
+#include "tests/small_worlds/demand.hpp"
 #include "tests/small_worlds/worlds.hpp"
 
 #include <deque>
@@ -64,10 +65,11 @@ private:
         frame.steps.clear();
         if (!world_.expand(state, frame.steps)) return;
         ++result_.states;
-        LOCKSTEP_DEMAND("search-finishes", result_.states <= max_states && path_.size() < max_depth,
-                        "the search is unfinished at its limit of {} states or {} steps in a row. "
-                        "Look for something that grows without end, or lower the bounds",
-                        max_states, max_depth);
+        SMALL_WORLD_DEMAND(
+            "search-finishes", result_.states <= max_states && path_.size() < max_depth,
+            "the search is unfinished at its limit of {} states or {} steps in a row. "
+            "Look for something that grows without end, or lower the bounds",
+            max_states, max_depth);
         for (const Step& step : frame.steps) {
             path_.push_back(step);
             frame.next = state;
@@ -93,7 +95,7 @@ private:
             exploration();
         } catch (const std::exception& error) {
             const auto* objection = dynamic_cast<const audit::Objection*>(&error);
-            result_.violated = objection != nullptr ? objection->promise() : "assertion";
+            result_.violated = objection != nullptr ? objection->kind().name : "assertion";
             result_.story = world_.describe() + "\n";
             for (std::size_t i = 0; i < path_.size(); ++i)
                 result_.story += fmt::format("{:4}. {}\n", i + 1, world_.describe(path_[i]));

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "tests/small_worlds/demand.hpp"
 #include "tests/small_worlds/service_processes.hpp"
 
 #include <algorithm>
@@ -18,13 +19,14 @@ struct GrantChecker {
     void check_table(const ServerView& server) {
         if (!server.applied || server.applied < applied) return;
         if (server.applied == applied)
-            LOCKSTEP_DEMAND("no-lost-grant",
-                            server.table_hash == table_hash && server.holder == holder,
-                            "two tables differ after entry {}", applied.value);
+            SMALL_WORLD_DEMAND("no-lost-grant",
+                               server.table_hash == table_hash && server.holder == holder,
+                               "two tables differ after entry {}", applied.value);
         const FencingToken token = server.holder.token;
         if (token && server.holder != holder)
-            LOCKSTEP_DEMAND("mutual-exclusion", token > highest_token,
-                            "token {} is granted after token {}", token.value, highest_token.value);
+            SMALL_WORLD_DEMAND("mutual-exclusion", token > highest_token,
+                               "token {} is granted after token {}", token.value,
+                               highest_token.value);
         *this = {server.applied, server.table_hash, server.holder, std::max(token, highest_token)};
     }
 
@@ -34,9 +36,9 @@ struct GrantChecker {
     }
 
     void check_belief(const std::string& name, const ClientView& client) const {
-        LOCKSTEP_DEMAND("no-lost-grant", !client.may_act || client.grant == holder,
-                        "{} may still act under token {}, but the table has no such grant", name,
-                        client.grant.token.value);
+        SMALL_WORLD_DEMAND("no-lost-grant", !client.may_act || client.grant == holder,
+                           "{} may still act under token {}, but the table has no such grant", name,
+                           client.grant.token.value);
     }
 
     /// Does not wait until the lease ends too early, which would need further faults.
@@ -46,20 +48,21 @@ struct GrantChecker {
         const auto lease =
             std::ranges::find(leader.leases, client.grant.session, &ServerView::Lease::session);
         const Duration left = lease == leader.leases.end() ? Duration() : lease->left;
-        LOCKSTEP_DEMAND(
+        SMALL_WORLD_DEMAND(
             "no-lost-grant", client.lease_left <= left,
             "{} relies on session {} for another {} ms, but the service may end it in {} ms", name,
             client.grant.session.value, client.lease_left.ns / million, left.ns / million);
-        LOCKSTEP_DEMAND("no-lost-grant", !client.may_act || client.hold_left <= leader.hold_left,
-                        "{} relies on token {} for another {} ms, but hold_max ends in {} ms", name,
-                        client.grant.token.value, client.hold_left.ns / million,
-                        leader.hold_left.ns / million);
+        SMALL_WORLD_DEMAND("no-lost-grant", !client.may_act || client.hold_left <= leader.hold_left,
+                           "{} relies on token {} for another {} ms, but hold_max ends in {} ms",
+                           name, client.grant.token.value, client.hold_left.ns / million,
+                           leader.hold_left.ns / million);
     }
 
     void check_no_orphan(const std::string& name, const ClientView& client) const {
         if (!holder.session || client.grant.session != holder.session) return;
-        LOCKSTEP_DEMAND("no-orphaned-lock", client.grant.token || client.has_open_requests,
-                        "{} does not know that it holds the lock, and will never release it", name);
+        SMALL_WORLD_DEMAND("no-orphaned-lock", client.grant.token || client.has_open_requests,
+                           "{} does not know that it holds the lock, and will never release it",
+                           name);
     }
 };
 

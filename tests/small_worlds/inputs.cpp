@@ -4,6 +4,7 @@
 #include "core/raft/codec.hpp"
 #include "core/wire/codec.hpp"
 #include "scenarios/audit/objection.hpp"
+#include "tests/small_worlds/demand.hpp"
 #include "tests/small_worlds/fingerprint.hpp"
 
 #include <array>
@@ -40,8 +41,8 @@ Inputs::Inputs(std::vector<std::string> names) : names_(std::move(names)) {
 InputId Inputs::id_of(Input input) {
     std::uint32_t& id = ids_[StateReader().fingerprint(input)];
     if (id == 0) {
-        LOCKSTEP_DEMAND("search-finishes", inputs_.size() <= std::numeric_limits<InputId>::max(),
-                        "the search is unfinished after {} different messages", inputs_.size());
+        SMALL_WORLD_DEMAND("search-finishes", inputs_.size() <= std::numeric_limits<InputId>::max(),
+                           "the search is unfinished after {} different messages", inputs_.size());
         id = inputs_.size();
         inputs_.push_back(std::move(input));
     }

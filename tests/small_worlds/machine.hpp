@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/raft/replica.hpp"
+#include "tests/small_worlds/demand.hpp"
 #include "tests/small_worlds/fingerprint.hpp"
 #include "tests/small_worlds/processes.hpp"
 
@@ -44,7 +45,7 @@ struct Machine {
         const raft::Persist& record = unsynced.front();
         if (record.has_hard) {
             const bool keeps_vote = !disk.hard.vote || record.hard.vote == disk.hard.vote;
-            LOCKSTEP_DEMAND(
+            SMALL_WORLD_DEMAND(
                 "one-vote-per-term",
                 record.hard.term == disk.hard.term ? keeps_vote : record.hard.term > disk.hard.term,
                 "the write takes back term {} or its vote", disk.hard.term.value);

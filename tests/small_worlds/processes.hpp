@@ -1,5 +1,6 @@
 #pragma once
 
+#include "tests/small_worlds/demand.hpp"
 #include "tests/small_worlds/explorer.hpp"
 #include "tests/small_worlds/fingerprint_map.hpp"
 #include "tests/small_worlds/inputs.hpp"
@@ -80,14 +81,14 @@ public:
             const Object object = rebuild(origins.process, origins.second);
             std::vector<InputId> sent;
             run(*object, edge.cause.input, sent);
-            LOCKSTEP_DEMAND("complete-fingerprint",
-                            id_of(*object, origins.process) == edge.next &&
-                                std::ranges::equal(sent, sent_by(edge)),
-                            "two histories have one fingerprint, but differ when {}\nThe "
-                            "first:\n{}The second:\n{}"
-                            "Add what tells them apart to tests/small_worlds/fingerprint.hpp",
-                            inputs_.describe(edge.cause.input), history(origins.first),
-                            history(origins.second));
+            SMALL_WORLD_DEMAND("complete-fingerprint",
+                               id_of(*object, origins.process) == edge.next &&
+                                   std::ranges::equal(sent, sent_by(edge)),
+                               "two histories have one fingerprint, but differ when {}\nThe "
+                               "first:\n{}The second:\n{}"
+                               "Add what tells them apart to tests/small_worlds/fingerprint.hpp",
+                               inputs_.describe(edge.cause.input), history(origins.first),
+                               history(origins.second));
         }
     }
 
@@ -131,8 +132,8 @@ private:
     }
     StateId add_state(Object object, int process, Cause cause) {
         const auto state = static_cast<StateId>(views_.size());
-        LOCKSTEP_DEMAND("search-finishes", state < max_states,
-                        "the search is unfinished after {} states of single processes", state);
+        SMALL_WORLD_DEMAND("search-finishes", state < max_states,
+                           "the search is unfinished after {} states of single processes", state);
         views_.push_back(object->view());
         origins_.push_back({process, cause, {}});
         cache_[state % cache_.size()] = {state, std::move(object)};

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "tests/small_worlds/demand.hpp"
 #include "tests/small_worlds/replica_process.hpp"
 
 #include <algorithm>
@@ -29,8 +30,9 @@ struct RaftChecker {
         for (std::size_t index = std::max<int>(view.log.base, 1); index <= view.commit.value;
              ++index) {
             if (index > commits.size()) commits.push_back({view.log.terms.at(index), view.term});
-            LOCKSTEP_DEMAND("commits-last", view.log.has(index, commits.at(index - 1).entry_term),
-                            "two different entries are committed at index {}", index);
+            SMALL_WORLD_DEMAND("commits-last",
+                               view.log.has(index, commits.at(index - 1).entry_term),
+                               "two different entries are committed at index {}", index);
         }
         for (std::size_t index = 1; index <= commits.size(); ++index) check_commit(views, index);
     }
@@ -45,18 +47,18 @@ private:
         const Term term = leader.term;
         if (leaders.size() <= term.value) leaders.resize(term.value + 1);
         if (!leaders[term.value]) leaders[term.value] = address_of(self);
-        LOCKSTEP_DEMAND("one-leader-per-term", leaders[term.value] == address_of(self),
-                        "term {} has two leaders", term.value);
+        SMALL_WORLD_DEMAND("one-leader-per-term", leaders[term.value] == address_of(self),
+                           "term {} has two leaders", term.value);
         const auto voted = [&](const ReplicaView* voter) {
             return is_bound_to(voter->disk_vote, term, address_of(self));
         };
-        LOCKSTEP_DEMAND("one-leader-per-term", is_majority(views, voted),
-                        "the leader of term {} has no majority of durable votes", term.value);
+        SMALL_WORLD_DEMAND("one-leader-per-term", is_majority(views, voted),
+                           "the leader of term {} has no majority of durable votes", term.value);
         for (int peer = 0; peer < replica_count; ++peer) {
             const ReplicaView& follower = *views[peer];
             const std::size_t match = leader.match[peer];
             if (match == 0 || follower.term > term) continue;  // a later leader may replace entries
-            LOCKSTEP_DEMAND(
+            SMALL_WORLD_DEMAND(
                 "durable-promises",
                 follower.term == term && follower.disk_log.has_entry_of(leader.log, match),
                 "the leader counts on replica {} for entry {} without its promise in term {}",
@@ -71,14 +73,14 @@ private:
         for (int replica = 0; replica < replica_count; ++replica) {
             const ReplicaView& view = *views[replica];
             if (view.leads && view.term >= commit.committed_in)
-                LOCKSTEP_DEMAND("commits-last", view.log.has(index, commit.entry_term),
-                                "replica {} leads without the committed entry {}", replica + 1,
-                                index);
+                SMALL_WORLD_DEMAND("commits-last", view.log.has(index, commit.entry_term),
+                                   "replica {} leads without the committed entry {}", replica + 1,
+                                   index);
             if (view.disk_log.has(index, commit.entry_term)) continue;
             const auto would_vote = [&](const ReplicaView* voter) {
                 return voter->disk_log.rank() <= view.disk_log.rank();
             };
-            LOCKSTEP_DEMAND(
+            SMALL_WORLD_DEMAND(
                 "commits-last", !is_majority(views, would_vote),
                 "if all restart now, replica {} can be elected without the committed entry {}",
                 replica + 1, index);

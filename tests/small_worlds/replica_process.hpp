@@ -1,5 +1,6 @@
 #pragma once
 
+#include "tests/small_worlds/demand.hpp"
 #include "tests/small_worlds/machine.hpp"
 
 #include <algorithm>
@@ -63,7 +64,7 @@ public:
         if (replica_->term() != term_before) acknowledged_ = {};
         machine_.write(effects_.persist);
         for (const raft::Confirmation& read : effects_.confirmed)
-            LOCKSTEP_DEMAND(
+            SMALL_WORLD_DEMAND(
                 "fresh-reads", !read.leads || read.read_index.value >= read.context,
                 "the replica confirms a read, but a later leader or commit came before it");
         for (raft::Send& send : effects_.send) {
@@ -92,10 +93,10 @@ public:
         if (const auto* leader = std::get_if<raft::Leader>(&replica_->role()))
             for (const raft::Peer& peer : leader->peers)
                 view.match.at(process_at(peer.id())) = peer.match().value;
-        LOCKSTEP_DEMAND("durable-promises",
-                        view.disk_log.has_entry_of(view.log, acknowledged_.value),
-                        "the replica has acknowledged entry {}, but its log or disk lacks it",
-                        acknowledged_.value);
+        SMALL_WORLD_DEMAND("durable-promises",
+                           view.disk_log.has_entry_of(view.log, acknowledged_.value),
+                           "the replica has acknowledged entry {}, but its log or disk lacks it",
+                           acknowledged_.value);
         return view;
     }
 
@@ -152,7 +153,7 @@ private:
             acknowledge(*snapshot);
         if (const auto* vote = std::get_if<raft::VoteReply>(&send.message);
             vote && vote->granted && !vote->pre)
-            LOCKSTEP_DEMAND(
+            SMALL_WORLD_DEMAND(
                 "durable-promises", is_bound_to(machine_.disk.hard, vote->term, send.to),
                 "the replica sends a vote for term {} that is not on its disk", vote->term.value);
     }

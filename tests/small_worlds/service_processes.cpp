@@ -3,6 +3,7 @@
 #include "core/client/client.hpp"
 #include "core/resource/store.hpp"
 #include "core/server/server.hpp"
+#include "tests/small_worlds/demand.hpp"
 #include "tests/small_worlds/machine.hpp"
 
 #include <algorithm>
@@ -115,11 +116,11 @@ private:
             const auto* expiry = std::get_if<events::ExpiryProposed>(&event);
             return expiry != nullptr && expiry->session == renewal->session;
         };
-        LOCKSTEP_DEMAND("no-lost-grant",
-                        !server_->is_expiring(renewal->session) ||
-                            std::ranges::any_of(effects_.events, proposes_expiry),
-                        "the leader renews session {} after it has proposed its expiry",
-                        renewal->session.value);
+        SMALL_WORLD_DEMAND("no-lost-grant",
+                           !server_->is_expiring(renewal->session) ||
+                               std::ranges::any_of(effects_.events, proposes_expiry),
+                           "the leader renews session {} after it has proposed its expiry",
+                           renewal->session.value);
     }
 
     int self_;
@@ -281,7 +282,7 @@ public:
             check_durable(effects);
         }
         if (const auto* write = std::get_if<wire::Write>(request))
-            LOCKSTEP_DEMAND(
+            SMALL_WORLD_DEMAND(
                 "mutual-exclusion",
                 store_.record().version == version || write->read_version == version,
                 "lost update: the holder of token {} read version {}, and overwrites version {}",
@@ -295,8 +296,8 @@ public:
 
 private:
     void check_durable(const resource::Effects& effects) const {
-        LOCKSTEP_DEMAND("durable-promises", effects.replies.empty() || store_.record() == disk_,
-                        "the store answers from a record that is not on its disk");
+        SMALL_WORLD_DEMAND("durable-promises", effects.replies.empty() || store_.record() == disk_,
+                           "the store answers from a record that is not on its disk");
     }
 
     resource::Store store_;

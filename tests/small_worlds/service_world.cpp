@@ -1,3 +1,4 @@
+#include "tests/small_worlds/demand.hpp"
 #include "tests/small_worlds/explorer.hpp"
 #include "tests/small_worlds/fingerprint.hpp"
 #include "tests/small_worlds/grant_checker.hpp"
@@ -74,7 +75,7 @@ public:
             state.processes.at(process) = processes_.start(process);
         run(state, Inputs::id_of(0, Action::Campaign));
         for (int steps = 0; !state.queue.empty(); ++steps) {
-            LOCKSTEP_DEMAND("search-finishes", steps < 1'000, "the first election never ends");
+            SMALL_WORLD_DEMAND("search-finishes", steps < 1'000, "the first election never ends");
             take(state, {Kind::Deliver, state.queue.front()});
         }
         for (int client = bounds_.servers; client < store_; ++client)

@@ -1,4 +1,5 @@
 #include "scenarios/audit/table_audit.hpp"
+#include "tests/small_worlds/demand.hpp"
 #include "tests/small_worlds/explorer.hpp"
 #include "tests/small_worlds/fingerprint.hpp"
 #include "tests/small_worlds/fingerprint_map.hpp"
@@ -48,9 +49,9 @@ public:
     bool expand(const State& state, std::vector<Step>& steps) {
         const std::uint32_t future = bounds_.compares_histories ? hash_of_successors(state) | 1 : 1;
         const std::uint32_t earlier = std::exchange(visited_[fingerprint(state)], future);
-        LOCKSTEP_DEMAND("complete-fingerprint", earlier == 0 || earlier == future,
-                        "another history has the same fingerprint, but other successors. "
-                        "Add what tells them apart to tests/small_worlds/fingerprint.hpp");
+        SMALL_WORLD_DEMAND("complete-fingerprint", earlier == 0 || earlier == future,
+                           "another history has the same fingerprint, but other successors. "
+                           "Add what tells them apart to tests/small_worlds/fingerprint.hpp");
         if (earlier != 0) return false;
         check(state);
         list_steps(state, steps);

@@ -127,13 +127,17 @@ private:
 
     void take_turn(const SeedOrder& order, std::uint64_t first, std::uint64_t runs) {
         std::vector<std::pair<std::size_t, Outcome>> failed;
+        const auto is_known_difference = [this](const properties::Violation& difference) {
+            return find_known(intended_, {difference.id, difference.kind}) != nullptr;
+        };
         const Exploration ran = explore(
             explore_plan(first, runs),  // the "seeds" of this plan are indexes into `order`
             [&](std::size_t, std::uint64_t place) {
                 const auto [subject, seed] = order[place];
                 VersionMeter meter(harness::resolve(result_.scenarios[subject], seed));
                 Outcome outcome =
-                    judged_run(result_.scenarios[subject], seed, {.observer = &meter});
+                    judged_run(result_.scenarios[subject], seed,
+                               {.observer = &meter, .is_known_difference = is_known_difference});
                 outcome.measured = {meter.course()};
                 return outcome;
             },
@@ -313,12 +317,7 @@ void drop_echoes(Outcome& outcome, const std::vector<KnownFailure>& known) {
     const std::optional<properties::Violation> difference = differs->first;
     if (!difference) return;
     const auto when = std::pair(difference->at, difference->ordinal);
-    if (find_known(known, fingerprint_of(outcome, *difference)) != nullptr) {
-        outcome.excuses.push_back({properties::ExcuseId::KnownDifference,
-                                   {},
-                                   {difference->at, {}, difference->ordinal + 1}});
-        return decide(outcome.reports, outcome.excuses);
-    }
+    if (find_known(known, fingerprint_of(outcome, *difference)) != nullptr) return;
     const auto mark_echo = [&](properties::Violation& one) {
         if (std::pair(one.at, one.ordinal) > when) one.gives_way = true;
     };

@@ -22,8 +22,9 @@ struct MixedRuns {
 /// Keeps the violations after a difference of two replicas from counting as failures of their own.
 /// They may be false positives, because the checkers follow only one replica.
 ///
-/// If `known` accepts the difference, they are excused, except for crashes and for violations seen
-/// at clients or stores. Those do not depend on which replica is right.
+/// Does nothing if `known` accepts the difference. The run has then excused them, except for
+/// crashes and for violations seen at clients or stores. Those do not depend on which replica is
+/// right.
 void drop_echoes(Outcome& outcome, const std::vector<KnownFailure>& known);
 
 /// Runs up to `runs` upgrade tests, using the lockstepd scenarios with random faults. Stops at the

@@ -4,7 +4,8 @@
 #include "core/base/joined.hpp"
 #include "extras/history/server_events/event_reader.hpp"
 #include "extras/history/server_events/group_judge.hpp"
-#include "properties/facts/excuses.hpp"
+#include "properties/facts/decide.hpp"
+#include "properties/facts/property_traits.hpp"
 #include "support/text/text.hpp"
 
 #include <algorithm>
@@ -93,16 +94,6 @@ private:
     std::set<std::pair<NodeId, std::uint32_t>> started_;
 };
 
-void add_group(std::vector<properties::Report>& sum, std::vector<properties::Report> group) {
-    for (std::size_t i = 0; i < sum.size(); ++i) {
-        group[i].checks += sum[i].checks;
-        group[i].violations += sum[i].violations;
-        if (sum[i].first) group[i].first = sum[i].first;
-    }
-    decide(group);
-    sum = std::move(group);
-}
-
 }  // namespace
 
 bool EventVerdict::is_violated() const {
@@ -140,8 +131,10 @@ Result<EventVerdict> judge_events(const std::vector<std::string>& paths) {
         if (auto error = merged.open(path)) return *error;
     if (merged.earliest() == nullptr) return Error{"found no file with events", {}};
     const ServerEvent first = merged.earliest()->current();
+    properties::Ledger ledger;
     std::vector<GroupJudge> groups;
-    while (groups.size() < first.life.groups) groups.emplace_back(merged.members(), first.at);
+    while (groups.size() < first.life.groups)
+        groups.emplace_back(merged.members(), first.at, ledger);
     Completeness completeness(first.life, merged.members());
     EventVerdict verdict{0, merged.members().size(), {}, first.at};
     while (EventReader* reader = merged.earliest()) {
@@ -152,7 +145,11 @@ Result<EventVerdict> judge_events(const std::vector<std::string>& paths) {
         ++verdict.events;
         if (auto error = merged.advance(*reader)) return *error;
     }
-    for (GroupJudge& group : groups) add_group(verdict.reports, group.finish());
+    for (GroupJudge& group : groups) group.finish();
+    verdict.reports = decide(ledger);
+    std::erase_if(verdict.reports, [](const properties::Report& report) {
+        return !is_judged_in(properties::JudgedIn::ServerEvents, report.id);
+    });
     return verdict;
 }
 

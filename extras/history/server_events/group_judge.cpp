@@ -1,7 +1,6 @@
 #include "extras/history/server_events/group_judge.hpp"
 
 #include "core/base/format.hpp"
-#include "properties/facts/property_traits.hpp"
 
 #include <algorithm>
 #include <variant>
@@ -40,8 +39,9 @@ bool is_effect_of_entry(const events::Event& event) {
 
 }  // namespace
 
-GroupJudge::GroupJudge(const std::vector<NodeId>& members, LocalTime first)
-    : suite_(setup_for(members)), first_(first) {}
+GroupJudge::GroupJudge(const std::vector<NodeId>& members, LocalTime first,
+                       properties::Ledger& ledger)
+    : suite_(setup_for(members), ledger, {.comes_last = true}), first_(first) {}
 
 void GroupJudge::on(const ServerEvent& reported) {
     now_ = {(reported.at - first_).ns};
@@ -140,15 +140,6 @@ void GroupJudge::translate(const events::Granted& event) {
                                    events::AnswerStatus::Granted});
     pass(imagined_caller,
          events::GrantTold{event.lock, event.session, event.seq, event.token, LocalTime::never()});
-}
-
-std::vector<properties::Report> GroupJudge::finish() {
-    suite_.finish(now_);
-    std::vector<properties::Report> reports = suite_.reports();
-    std::erase_if(reports, [](const properties::Report& report) {
-        return !is_judged_in(properties::JudgedIn::ServerEvents, report.id);
-    });
-    return reports;
 }
 
 }  // namespace lockstep::live

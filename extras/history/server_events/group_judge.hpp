@@ -18,11 +18,10 @@ namespace lockstep::live {
 class GroupJudge {
 public:
     /// Member 1 is the only voter at first. `first` is the time of the first event.
-    GroupJudge(const std::vector<NodeId>& members, LocalTime first);
+    GroupJudge(const std::vector<NodeId>& members, LocalTime first, properties::Ledger& ledger);
 
     void on(const ServerEvent& reported);
-    /// Returns the reports of the properties that the events of servers can decide. Call it once.
-    std::vector<properties::Report> finish();
+    void finish() { suite_.finish(now_); }
 
 private:
     struct Member {

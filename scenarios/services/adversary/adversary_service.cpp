@@ -18,7 +18,6 @@ public:
         : settings_(at_scale(settings)), stage_{settings_, recorder} {}
 
     void play(const Advance& advance) override;
-    void report(std::vector<properties::Report>& reports) const override;
     std::uint64_t digest() const override { return stage_.digest; }
     std::uint64_t steps() const override { return stage_.now.step; }
 
@@ -32,9 +31,10 @@ public:
     void on_world_event(const world::Stamp&, const sim::WorldEvent&) override {}
 
 private:
+    void record(const Broken& broken, sim::SimTime at, const Moment& decided);
+
     const scenario::Resolved settings_;
     Stage stage_;
-    std::optional<properties::Violation> violation_;
 };
 
 void Adversary::play(const Advance& advance) {
@@ -45,26 +45,21 @@ void Adversary::play(const Advance& advance) {
                                                              : make_clients(stage_);
     try {
         cluster->play(moves_of(stage_.settings), advance);
-        violation_ = stage_.noted;
     } catch (const Broken& broken) {
-        // The run has no events. So the ordinal is the number of the decisive note.
-        const Moment& decided = broken.clue.decided.note > 0 ? broken.clue.decided : stage_.now;
-        violation_ = {broken.id,     stage_.now.time, decided.note,
-                      broken.what(), std::nullopt,    broken.kind};
+        record(broken, stage_.now.time,
+               broken.clue.decided.note > 0 ? broken.clue.decided : stage_.now);
         if (!broken.clue.facts.empty())
             stage_.tell(NoteKind::Objection, {}, "{}", world::with_short_names(broken.clue.facts));
-    } catch (const CutOff&) {
-        violation_ = stage_.noted;  // the simulation knows why the run has ended
+        return;
+    } catch (const CutOff&) {  // NOLINT(*-empty-catch): the simulation knows why the run has ended
     }
+    if (const auto& noted = stage_.noted)
+        record(*noted, noted->clue.decided.time, noted->clue.decided);
 }
 
-void Adversary::report(std::vector<properties::Report>& reports) const {
-    for (properties::Report& report : reports) {
-        report.checks = stage_.checks.at(static_cast<std::size_t>(report.id));
-        if (!violation_ || violation_->id != report.id) continue;
-        report.first = violation_;
-        report.violations = 1;
-    }
+void Adversary::record(const Broken& broken, sim::SimTime at, const Moment& decided) {
+    // The run has no events. So the ordinal is the number of the decisive note.
+    stage_.page.violated(*broken.kind, {at, {}, decided.note}, [&] { return broken.what(); });
 }
 
 std::optional<std::string> objection_to_moves(std::string_view text) {

@@ -14,6 +14,11 @@
 #include <utility>
 #include <vector>
 
+namespace lockstep::services::adversary::kinds {
+const Promise news_after_release{Audit1, "news-after-release", harms::confused,
+                                 "a client that keeps a request which its application has ended"};
+}  // namespace lockstep::services::adversary::kinds
+
 namespace lockstep::services::adversary {
 
 using holder::Setback;
@@ -164,7 +169,7 @@ private:
     void on(const holder::News& news) {
         using Kind = holder::News::Kind;
         const auto found = requests_.find(news.ticket);
-        LOCKSTEP_PROMISE(stage, Audit1, "news-after-release", found != requests_.end(),
+        LOCKSTEP_PROMISE(stage, kinds::news_after_release, found != requests_.end(),
                          "{} hears of a request that it has ended", stage.name(id()));
         Claim& claim = *found->second.claim;
         const sim::SimTime stops = simulated(news.schedule.terminate);

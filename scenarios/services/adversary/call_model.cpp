@@ -7,6 +7,23 @@
 #include <algorithm>
 #include <utility>
 
+namespace lockstep::services::adversary::kinds {
+const Promise nobody_asked{
+    Lock5, "nobody-asked", harms::as_evidence,
+    "a request that takes effect although its call was refused, or in another way "
+    "than it asked for"};
+const Promise free_with_waiters{
+    Wake1, "free-with-waiters", harms::as_evidence,
+    "a lock table that frees a lock without passing it on to the first waiter"};
+const Promise place_lost{
+    Lock4, "place-lost", harms::as_evidence,
+    "a wait that is ended, or not kept alive, although its caller still wants the "
+    "lock"};
+const Promise refused_but_done{
+    Lock5, "refused-but-done", harms::as_evidence,
+    "a server that refuses an acquire without taking it back from the log"};
+}  // namespace lockstep::services::adversary::kinds
+
 namespace lockstep::services::adversary {
 namespace {
 
@@ -65,7 +82,7 @@ CallModel::Place CallModel::place_of(const lock::Table& table, SessionId session
                (!waits || call.wait.ns > 0) &&
                (call.session.empty() || call.session_in(group_) == session);
     };
-    LOCKSTEP_PROMISE(stage_, Lock5, "nobody-asked", std::ranges::any_of(calls_, asks),
+    LOCKSTEP_PROMISE(stage_, kinds::nobody_asked, std::ranges::any_of(calls_, asks),
                      "session {} {} {}, but each call that asked for this was refused, or there "
                      "was none",
                      session.value, waits ? "waits for" : "gets", name());
@@ -76,10 +93,10 @@ void CallModel::check_queue(const State& before, const State& after, const Place
     for (const Place& place : before.queue)
         if (std::ranges::count(after.queue, place) == 0 && (served == nullptr || place != *served))
             check_departure(place);
-    ++stage_.checks[static_cast<std::size_t>(properties::PropertyId::Lock4)];
+    stage_.page.checked(properties::PropertyId::Lock4);
     check_queue_order(name(), before.queue, after.queue, served,
                       [this](const Place& place) { return caller_text(stage_, *place.call); });
-    LOCKSTEP_PROMISE(stage_, Wake1, "free-with-waiters", after.taken || after.queue.empty(),
+    LOCKSTEP_PROMISE(stage_, kinds::free_with_waiters, after.taken || after.queue.empty(),
                      "{} is free, but {} still waits", name(),
                      caller_text(stage_, *after.queue.front().call));
 }
@@ -118,7 +135,7 @@ void CallModel::check_departure(const Place& place) const {
                    !fate.died && stage_.serves_calmly(fate.server, fate.sent.time) &&
                    fate.sent.time + stage_.settings.election_max < now;
         };
-        LOCKSTEP_PROMISE(stage_, Lock4, "place-lost", std::ranges::none_of(calls_, keeps_alive),
+        LOCKSTEP_PROMISE(stage_, kinds::place_lost, std::ranges::none_of(calls_, keeps_alive),
                          "the lease of {} expires in the queue of {}, although its call waits at "
                          "a healthy server",
                          caller_text(stage_, *place.call), name());
@@ -127,7 +144,7 @@ void CallModel::check_departure(const Place& place) const {
     const auto leaves = [&](const HttpCall& call) {
         return is_copy(call) && leaves_queue(call, now);
     };
-    LOCKSTEP_PROMISE(stage_, Lock4, "place-lost",
+    LOCKSTEP_PROMISE(stage_, kinds::place_lost,
                      std::ranges::any_of(calls_, leaves) || is_closed(place.session, false) ||
                          is_closed(place.session, true),
                      "{} loses its place in the queue of {}, although its lease lasts, and no "
@@ -140,7 +157,7 @@ void CallModel::check_end(const Grant& grant) const {
     check_minimum_time(grant);
     if (!grant.ended || grant.expired || call_for(grant).key.empty()) return;
     LOCKSTEP_PROMISE_WITH(
-        stage_, Lock6, "ended-by-other-request",
+        stage_, kinds::ended_by_other_request,
         is_released(grant) || is_revoked(grant) || is_closed(grant.session, false) ||
             is_closed(grant.session, true),
         grants_.clue_of_predecessor(grant),
@@ -156,13 +173,13 @@ void CallModel::check_extras(const lock::Table& table) const {
     const HttpCall& call = call_for(*grant);
     const lock::Extras* found = table.extras_of(table.number_of(std::string_view(name())));
     const lock::Extras extras = found == nullptr ? lock::Extras() : *found;
-    LOCKSTEP_PROMISE(stage_, Http1, "grant-carries-its-value", extras.value.text() == call.value,
+    LOCKSTEP_PROMISE(stage_, kinds::grant_carries_its_value, extras.value.text() == call.value,
                      R"(the log gives token {} of {} the value "{}", but {} has asked for "{}")",
                      grant->token.value, name(), extras.value.text(), caller_text(stage_, call),
                      call.value);
     const Duration left = grant->began.time + call.at_least - stage_.now.time;
     LOCKSTEP_PROMISE_WITH(
-        stage_, Lock3, "minimum-time-cut", extras.at_least >= left,
+        stage_, kinds::minimum_time_cut, extras.at_least >= left,
         Clue({fmt::format("It was granted at {} to {}, with a minimum time of {}.",
                           time_text(grant->began.time), caller_text(stage_, call),
                           span_in_seconds(call.at_least))}),
@@ -178,7 +195,7 @@ void CallModel::check_minimum_time(const Grant& grant) const {
     const Duration lasted = grant.ended->time - grant.began.time;
     const bool given_up =
         is_released(grant) || is_revoked(grant) || is_closed(grant.session, false);
-    LOCKSTEP_PROMISE(stage_, Lock3, "minimum-time-cut",
+    LOCKSTEP_PROMISE(stage_, kinds::minimum_time_cut,
                      lasted >= at_least || (given_up && !grant.expired),
                      "the grant of {} to {} with token {} ends after {} of its minimum time of {}, "
                      "and no call has ended it",
@@ -199,7 +216,7 @@ void CallModel::on_refusal(const HttpCall& call) const {
                        !(call.at_least.ns > 0 && is_closed(grant->session, true));
     const bool waits = std::ranges::any_of(
         now().queue, [&](const Place& place) { return place.call->fate.log_key == key; });
-    LOCKSTEP_PROMISE(stage_, Lock5, "refused-but-done", !holds && !waits,
+    LOCKSTEP_PROMISE(stage_, kinds::refused_but_done, !holds && !waits,
                      "{} is refused with {}, but the log says that it {} {}",
                      caller_text(stage_, call), call.fate.status, holds ? "holds" : "waits for",
                      name());

@@ -1,10 +1,60 @@
 #include "scenarios/services/adversary/client_judge.hpp"
 
 #include "core/base/in_seconds.hpp"
+#include "scenarios/services/adversary/call_model.hpp"
+#include "scenarios/services/adversary/queue_order.hpp"
 
 #include <algorithm>
 #include <bit>
 #include <utility>
+
+namespace lockstep::services::adversary::kinds {
+const Promise cluster_given_up_early{Live2, "cluster-given-up-early", harms::confused,
+                                     "a client that gives up its cluster too soon", /*warns=*/true};
+const Promise grant_of_other_request{
+    Grant1, "grant-of-other-request", harms::as_evidence,
+    "a client that gives its application a grant which was made for another request"};
+const Promise acts_late{Act1, "acts-late", harms::as_evidence,
+                        "a client that takes up a grant or renewal after its deadline"};
+const Promise relies_too_long{Time6, "relies-too-long", harms::as_evidence,
+                              "a client that computes a later deadline than the answers allow"};
+const Promise no_time_to_stop{Time6, "no-time-to-stop", harms::as_evidence,
+                              "a client that keeps too small a margin before the end of its lease"};
+const Promise lost_without_reason{
+    Keep1, "lost-without-reason", harms::as_evidence,
+    "a client that misreads an answer or its own deadline as the loss of its lock"};
+const Promise lost_beside_healthy_cluster{
+    Time5, "lost-beside-healthy-cluster", harms::as_evidence,
+    "a client that gets no renewal through to servers that would answer it"};
+const Promise request_rejected{
+    Live2, "request-rejected", harms::as_evidence,
+    "a client that takes an answer for a final error, although its request is valid"};
+const Promise gives_up_on_healthy_cluster{
+    Live2, "gives-up-on-healthy-cluster", harms::as_evidence,
+    "a client that does not get an answer in time from servers that would give it"};
+const Promise believes_too_long{
+    Belief1, "believes-too-long", harms::as_evidence,
+    "a grant that is ended while the client still lets its application work"};
+const Promise loss_not_told{Act1, "loss-not-told", harms::as_evidence,
+                            "a client that does not report the loss of a lock at its deadline"};
+const Promise renews_late{
+    Time5, "renews-late", harms::as_evidence,
+    "a client that renews too late, or whose renewals do not extend its deadline"};
+const Promise wait_too_long{Time4, "wait-too-long", harms::as_evidence,
+                            "a client that does not end a wait at its limit"};
+const Promise free_lock_not_taken{
+    Live2, "free-lock-not-taken", harms::as_evidence,
+    "a client that does not get its acquire to a server that answers"};
+const Promise client_leaves_grant{
+    Lock5, "client-leaves-grant", harms::as_evidence,
+    "a client that does not give back a grant which its application does not want"};
+const Promise observes_wrong_holder{Lin1, "observes-wrong-holder", harms::as_evidence,
+                                    "a client that gives its observer an old or foreign answer"};
+const Promise observer_not_told{
+    Wake2, "observer-not-told", harms::as_evidence,
+    "a client that does not get its watch to a server that answers, or does not "
+    "pass the answer on"};
+}  // namespace lockstep::services::adversary::kinds
 
 namespace lockstep::services::adversary {
 namespace {
@@ -122,7 +172,7 @@ void ClientJudge::on_cluster_changed(const Process& process) const {
                                 : stage_.now.time - process.first_met_other_cluster;
     if (lasted >= loss_of_cluster) return;
     stage_.note_violation(
-        properties::PropertyId::Live2, "cluster-given-up-early",
+        kinds::cluster_given_up_early,
         fmt::format("{} reports that its cluster was replaced, although another cluster has "
                     "answered in its place for only {}",
                     stage_.settings.clients[process.caller], span_in_seconds(lasted)));
@@ -189,7 +239,7 @@ void ClientJudge::on_grant(Claim& claim, FencingToken token, sim::SimTime stops,
     const bool is_new = grant != nullptr && !is_used(*grant);
     claim.token = token;
     claim.granted = stage_.now.time;
-    LOCKSTEP_PROMISE(stage_, Grant1, "grant-of-other-request",
+    LOCKSTEP_PROMISE(stage_, kinds::grant_of_other_request,
                      is_new && call->process == claim.process->number &&
                          call->fate.sent.step > claim.asked.step &&
                          call->value == claim.wish.value && call->at_least == claim.wish.at_least,
@@ -206,18 +256,18 @@ void ClientJudge::on_extension(Claim& claim, sim::SimTime stops, sim::SimTime en
         stage_.tell(stage_.caller_id(claim.process->caller),
                     "may work under {} with token {} until {}", stage_.settings.locks[claim.lock],
                     claim.token.value, time_text(stops));
-    LOCKSTEP_PROMISE(stage_, Act1, "acts-late", !claim.lost && now < claim.stops && now < stops,
+    LOCKSTEP_PROMISE(stage_, kinds::acts_late, !claim.lost && now < claim.stops && now < stops,
                      "{} counts as held, although its deadline has passed", text_of(claim));
     const sim::SimTime promised = http_.find(claim.lock, claim.token)->promised;
     LOCKSTEP_PROMISE_WITH(
-        stage_, Time6, "relies-too-long", stops < ends && ends <= promised,
+        stage_, kinds::relies_too_long, stops < ends && ends <= promised,
         Clue({fmt::format(
             "The servers have promised it until {}, but the application may work until {}.",
             time_text(promised), time_text(std::max(stops, ends)))}),
         "{} may be used until {} after the time that the servers have promised", text_of(claim),
         span_in_seconds(std::max(stops, ends) - promised));
     LOCKSTEP_PROMISE(
-        stage_, Time6, "no-time-to-stop", ends - stops >= time_to_stop(claim.process->lease),
+        stage_, kinds::no_time_to_stop, ends - stops >= time_to_stop(claim.process->lease),
         "{} leaves its holder only {} to stop", text_of(claim), span_in_seconds(ends - stops));
     claim.stops = stops;
     claim.ends = ends;
@@ -232,12 +282,12 @@ void ClientJudge::on_loss(Claim& claim, Setback setback) {
             ? grant.ended || model.is_revoked(grant) || http_.has_ended(model.call_for(grant), true)
             : stage_.now.time >= claim.stops;
     LOCKSTEP_PROMISE_WITH(
-        stage_, Keep1, "lost-without-reason", is_true, Clue({clue_of_grant(claim).facts}),
+        stage_, kinds::lost_without_reason, is_true, Clue({clue_of_grant(claim).facts}),
         "{} is reported lost, but the servers keep it, and its deadline has not passed",
         text_of(claim));
     const Duration lease = claim.process->lease;
     LOCKSTEP_PROMISE_WITH(
-        stage_, Time5, "lost-beside-healthy-cluster",
+        stage_, kinds::lost_beside_healthy_cluster,
         setback == Setback::RenewalRefused || stage_.calm_since > claim.stops - lease ||
             (stage_.members & claim.process->knows) == 0,
         clue_of_grant(claim), "{} is lost, although the servers have answered for a whole lease",
@@ -250,8 +300,7 @@ void ClientJudge::on_refusal(Claim& claim, Setback setback) {
     if (setback == Setback::ClusterChanged) on_cluster_changed(*claim.process);
     if (setback == Setback::Busy) {
         // The clocks of clients are at most 1% slow, and none is fast.
-        LOCKSTEP_PROMISE(stage_, Time4, "wait-too-short",
-                         claim.wish.wait && took >= *claim.wish.wait,
+        LOCKSTEP_PROMISE(stage_, kinds::wait_too_short, claim.wish.wait && took >= *claim.wish.wait,
                          "{} is refused after {}, before its wait is over", text_of(claim),
                          span_in_seconds(took));
         const auto states = http_.model(claim.lock).since(claim.asked.step);
@@ -261,15 +310,15 @@ void ClientJudge::on_refusal(Claim& claim, Setback setback) {
                                             other->lock == claim.lock &&
                                             other->asked.step < claim.asked.step;
                                  });
-        LOCKSTEP_PROMISE(stage_, Grant2, "free-lock-refused",
+        LOCKSTEP_PROMISE(stage_, kinds::free_lock_refused,
                          follows_own || std::ranges::any_of(states, &CallModel::State::taken),
                          "{} is refused because the lock is held, but it was free all the time",
                          text_of(claim));
     } else {
-        LOCKSTEP_PROMISE(stage_, Live2, "request-rejected",
+        LOCKSTEP_PROMISE(stage_, kinds::request_rejected,
                          setback != Setback::Rejected && setback != Setback::Unsupported,
                          "{} fails with an error, although it is valid", text_of(claim));
-        LOCKSTEP_PROMISE_WITH(stage_, Live2, "gives-up-on-healthy-cluster",
+        LOCKSTEP_PROMISE_WITH(stage_, kinds::gives_up_on_healthy_cluster,
                               free_since(*claim.process) > claim.asked.time ||
                                   claim.first_since > claim.asked.time || !had_time_for(claim),
                               Clue({clue_of_request(claim).facts}),
@@ -295,7 +344,7 @@ void ClientJudge::on_end(Claim& claim) {
 
 void ClientJudge::check_belief(const Claim& claim) {
     const Grant& grant = *http_.find(claim.lock, claim.token);
-    LOCKSTEP_PROMISE_WITH(stage_, Belief1, "believes-too-long",
+    LOCKSTEP_PROMISE_WITH(stage_, kinds::believes_too_long,
                           !grant.ended || grant.ended->time >= claim.ends ||
                               http_.model(claim.lock).is_revoked(grant, true),
                           Clue({clue_of_grant(claim).facts, grant.ended.value_or(Moment())}),
@@ -314,7 +363,7 @@ void ClientJudge::check() {
             continue;
         }
         LOCKSTEP_PROMISE_WITH(
-            stage_, Act1, "loss-not-told", now < claim->stops, clue_of_grant(*claim),
+            stage_, kinds::loss_not_told, now < claim->stops, clue_of_grant(*claim),
             "{} is not reported lost, although its deadline has passed", text_of(*claim));
         const Process& process = *claim->process;
         if ((stage_.members & process.knows) == 0 || stage_.calm_since > now - lease / 2 ||
@@ -328,7 +377,7 @@ void ClientJudge::check() {
         const Duration gained = process.renew_every.ns > 0
                                     ? lease / renewals_by_default - process.renew_every
                                     : Duration();
-        LOCKSTEP_PROMISE_WITH(stage_, Time5, "renews-late",
+        LOCKSTEP_PROMISE_WITH(stage_, kinds::renews_late,
                               claim->stops - now >= lease * survived_percent / 100 + gained - late,
                               clue_of_grant(*claim),
                               "{} would survive only {} without a leader, although the servers "
@@ -339,7 +388,7 @@ void ClientJudge::check() {
     std::erase_if(kept_, [&](const Claim* claim) {
         const Grant& grant = *http_.find(claim->lock, claim->token);
         LOCKSTEP_PROMISE_WITH(
-            stage_, Lock3, "minimum-time-cut",
+            stage_, kinds::minimum_time_cut,
             !grant.ended || grant.ended->time >= grant.began.time + claim->wish.at_least ||
                 http_.model(claim->lock).is_revoked(grant),
             Clue({"", grant.ended.value_or(Moment())}),
@@ -361,7 +410,7 @@ void ClientJudge::check_wait(const Claim& claim) {
         from = from + std::max(claim.process->lease, stage_.calm_since - claim.asked.time) * 2;
     if (claim.wish.wait)
         LOCKSTEP_PROMISE_WITH(
-            stage_, Time4, "wait-too-long",
+            stage_, kinds::wait_too_long,
             stage_.is_within("client: end of a wait", std::max(from, end_of_wait(claim)), enough),
             clue_of_request(claim), "{} still waits after {}, although the cluster is healthy",
             text_of(claim), span_in_seconds(now - claim.asked.time));
@@ -382,7 +431,7 @@ void ClientJudge::check_wait(const Claim& claim) {
         from = std::max(from, revoked->began.time + std::max(claim.process->lease, waited) * 2);
     }
     LOCKSTEP_PROMISE_WITH(
-        stage_, Live2, "free-lock-not-taken", stage_.is_within("client: a free lock", from, enough),
+        stage_, kinds::free_lock_not_taken, stage_.is_within("client: a free lock", from, enough),
         clue_of_request(claim),
         "{} still waits, although the cluster is healthy, and the lock has been free "
         "for {}",
@@ -423,7 +472,7 @@ void ClientJudge::check_leftover(std::size_t lock) {
                     since};
     };
     LOCKSTEP_PROMISE_WITH(
-        stage_, Lock5, "client-leaves-grant",
+        stage_, kinds::client_leaves_grant,
         stage_.is_within("client: an unwanted grant", from,
                          late_acquire + stage_.soon() + delay_of(process)),
         clue(),
@@ -468,7 +517,7 @@ void ClientJudge::check_order(const Claim& claim) {
         const Grant* revoked = last_revoked(*other);
         if (revoked != nullptr && revoked->ended.value_or(stage_.now).time > asked_before) continue;
         LOCKSTEP_PROMISE_WITH(
-            stage_, Lock4, "overtaken",
+            stage_, kinds::overtaken,
             !is_first || !still_waits || other->first_since > asked_before,
             Clue({fmt::format(
                 "{} asked at {}, and {} at {}. {}", stage_.settings.clients[claim.process->caller],
@@ -488,14 +537,14 @@ void ClientJudge::on_observed(const Claim& watch, const holder::Answer& answer) 
                                                 answer.value == model.call_for(*grant).value);
     const bool was_true = std::ranges::count(model.since(watch.asked.step), answer.token,
                                              &CallModel::State::token) > 0;
-    LOCKSTEP_PROMISE_WITH(stage_, Lin1, "observes-wrong-holder",
+    LOCKSTEP_PROMISE_WITH(stage_, kinds::observes_wrong_holder,
                           answer.kind == holder::Answer::Kind::Yes && was_true && has_names,
                           Clue({model.clue().facts}),
                           R"(an observer of {} gets token {} and value "{}", which was not true )"
                           "during its call",
                           stage_.settings.locks[watch.lock], answer.token.value, answer.value);
     LOCKSTEP_PROMISE(
-        stage_, Time4, "wait-too-short",
+        stage_, kinds::wait_too_short,
         answer.token != watch.token ||
             (watch.wish.wait && stage_.now.time >= watch.asked.time + *watch.wish.wait),
         "an observer of {} gets the same holder before its wait is over",
@@ -511,7 +560,7 @@ void ClientJudge::check_watch(const Claim& watch) {
     if (watch.wish.wait) due = std::min(due, end_of_wait(watch));
     due = std::max({due, watch.asked.time, free_since(*watch.process)});
     LOCKSTEP_PROMISE_WITH(
-        stage_, Wake2, "observer-not-told",
+        stage_, kinds::observer_not_told,
         stage_.now.time - std::max(stage_.soon(), seconds(1)) - delay_of_wait(*watch.process) <=
             due,
         clue_of_request(watch),

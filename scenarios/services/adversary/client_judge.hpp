@@ -13,6 +13,15 @@
 #include <string>
 #include <vector>
 
+namespace lockstep::services::adversary::kinds {
+inline const Promise wait_too_short{
+    Time4, "wait-too-short", harms::as_evidence,
+    "a wait that is ended before the time that its caller has asked for"};
+inline const Promise free_lock_refused{
+    Grant2, "free-lock-refused", harms::as_evidence,
+    "a refusal that does not come from the state of this lock during the call"};
+}  // namespace lockstep::services::adversary::kinds
+
 namespace lockstep::services::adversary {
 
 inline constexpr world::Setting<std::uint64_t> renewals_in_lease{

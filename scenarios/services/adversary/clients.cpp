@@ -12,6 +12,15 @@
 #include <optional>
 #include <utility>
 
+namespace lockstep::services::adversary::kinds {
+const Promise hangs_up_twice{Audit1, "hangs-up-twice", harms::confused,
+                             "a client that still counts a finished call as open"};
+const Promise unknown_address{Audit1, "unknown-address", harms::confused,
+                              "a client that misreads the list of members"};
+const Promise no_pause{Cost5, "no-pause", harms::load,
+                       "a client that repeats its calls without a pause"};
+}  // namespace lockstep::services::adversary::kinds
+
 namespace lockstep::services::adversary {
 namespace {
 
@@ -252,7 +261,7 @@ void Clients::carry_out(Seat& seat) {
     for (const holder::CallId id : due.hang_ups) {
         const auto has_id = [&](std::size_t place) { return connections_[place].call.id == id; };
         const auto found = std::ranges::find_if(seat.open, has_id);
-        LOCKSTEP_PROMISE(stage, Audit1, "hangs-up-twice", found != seat.open.end(),
+        LOCKSTEP_PROMISE(stage, kinds::hangs_up_twice, found != seat.open.end(),
                          "a client hangs up on a call that is not open");
         post(*found, Packet::Part::HangUp);
         close(*found);
@@ -267,7 +276,7 @@ NodeId Clients::server_for(const holder::Call& call, const Process& process) con
     if (call.address.empty()) return given_servers(stage, process).at(call.server);
     for (NodeId id(1); id.value <= stage.settings.servers.size(); id = id.next())
         if (HttpCallers::address_of(id) == call.address) return id;
-    throw Broken(properties::PropertyId::Audit1, "unknown-address",
+    throw Broken(kinds::unknown_address,
                  fmt::format("a client calls {}, which no member has ever had", call.address));
 }
 
@@ -285,7 +294,7 @@ void Clients::connect(Seat& seat, const holder::Call& call) {
         seat.second = stage.now.time;
         seat.calls = 0;
     }
-    LOCKSTEP_PROMISE(stage, Cost5, "no-pause", ++seat.calls <= most_calls_in_a_second,
+    LOCKSTEP_PROMISE(stage, kinds::no_pause, ++seat.calls <= most_calls_in_a_second,
                      "{} makes {} calls within a second", stage.settings.clients[process.caller],
                      seat.calls);
     const NodeId server = server_for(call, process);

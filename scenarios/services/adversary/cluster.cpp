@@ -10,6 +10,11 @@
 #include <algorithm>
 #include <utility>
 
+namespace lockstep::services::adversary::kinds {
+const Promise never_quiet{Cost4, "never-quiet", harms::load,
+                          "servers that answer each other's messages without end"};
+}  // namespace lockstep::services::adversary::kinds
+
 namespace lockstep::services::adversary {
 namespace {
 
@@ -274,7 +279,7 @@ void Cluster::flow(std::uint32_t steps, Choices& choices) {
          before = lag)
         for (std::uint32_t taken = 0; taken < most_steps_at_once; ++taken)
             if (!take_step(true, choices)) return;
-    LOCKSTEP_PROMISE(stage, Cost4, "never-quiet", false,
+    LOCKSTEP_PROMISE(stage, kinds::never_quiet, false,
                      "the messages have not ended after {} steps in which no time has passed",
                      Move::all + most_steps_at_once);
 }

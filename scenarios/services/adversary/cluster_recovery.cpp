@@ -6,6 +6,20 @@
 #include <array>
 #include <utility>
 
+namespace lockstep::services::adversary::kinds {
+const Promise needless_election{
+    Avail2, "needless-election", harms::no_locks,
+    "a server that deposes a healthy leader, or a leader that steps down without "
+    "a reason"};
+const Promise no_recovery{
+    Live1, "no-recovery", harms::no_locks,
+    "an election or a replication that is stuck, and that no timer gets going again"};
+const Promise majority_stuck{
+    Live1, "majority-stuck", harms::no_locks,
+    "an election or a replication that is stuck while a minority of the servers "
+    "hangs"};
+}  // namespace lockstep::services::adversary::kinds
+
 namespace lockstep::services::adversary {
 namespace {
 
@@ -28,7 +42,7 @@ void Cluster::notice_changes(const Host& host, std::uint32_t group) {
     const std::pair now(own.term(), own.members().since);
     // With several groups, the leaders spread over the servers.
     if (stage.is_calm() && groups_ == 1 && pre_vote.in(stage.settings))
-        LOCKSTEP_PROMISE(stage, Avail2, "needless-election", now.first <= newest_[group].first,
+        LOCKSTEP_PROMISE(stage, kinds::needless_election, now.first <= newest_[group].first,
                          "n{} begins to lead term {}, although the cluster was healthy",
                          host.id.value, now.first.value);
     if (now > newest_[group] || own.transfers()) end_calm();
@@ -136,7 +150,7 @@ void Cluster::demand_progress(Servers down) {
         run_for(limit, [&] { return lack().empty(); });
         properties::Margins::note("adversary: recovery", stage.now.time - from, limit);
         LOCKSTEP_PROMISE_WITH(
-            stage, Live1, down == 0 ? "no-recovery" : "majority-stuck", lack().empty(),
+            stage, down == 0 ? kinds::no_recovery : kinds::majority_stuck, lack().empty(),
             Clue({states_text(group), healed}),
             "{} election timeouts after the last fault, {} {}{}", timeouts_to_recover,
             down == 0 ? "the cluster" : "the healthy majority", lack(), stage.in_shard(group));

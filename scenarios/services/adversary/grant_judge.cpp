@@ -3,11 +3,39 @@
 #include "core/base/in_seconds.hpp"
 #include "core/base/joined.hpp"
 #include "scenarios/audit/objection.hpp"
+#include "scenarios/services/adversary/call_model.hpp"
 #include "scenarios/services/adversary/queue_order.hpp"
 #include "scenarios/services/adversary/scale.hpp"
 
 #include <algorithm>
 #include <iterator>
+
+namespace lockstep::services::adversary::kinds {
+const Promise states_differ{
+    Raft5, "states-differ", harms::disagree,
+    "a server that builds another lock table from its snapshot and log than the "
+    "log alone gives"};
+const Promise bytes_stay_counted{
+    Audit1, "bytes-stay-counted", harms::refused,
+    "a count of bytes that is not lowered when a name or value is removed"};
+const Promise entry_unreadable{Raft5, "entry-unreadable", harms::disagree,
+                               "a command that is not decoded as it was encoded"};
+const Promise token_not_higher{Lock2, "token-not-higher", harms::as_evidence,
+                               "a lock table that does not give each grant a higher token"};
+const Promise granted_twice{Lock6, "granted-twice", harms::as_evidence,
+                            "a repeated acquire that the service takes for a new one"};
+const Promise time2_ended_early{Time2, "ended-early", harms::as_evidence,
+                                "a lock delay that is skipped or cut short"};
+const Promise time3_ended_early{
+    Time3, "ended-early", harms::as_evidence,
+    "a limit on holds that is counted from too early, or for the wrong grant"};
+const Promise expired_early{
+    Lock3, "expired-early", harms::as_evidence,
+    "a leader that ends a lease without counting all the time that an answer has "
+    "promised"};
+const Promise session_not_committed{Grant1, "session-not-committed", harms::as_evidence,
+                                    "an answer that names a session which is not committed"};
+}  // namespace lockstep::services::adversary::kinds
 
 namespace lockstep::services::adversary {
 namespace {
@@ -63,7 +91,7 @@ GrantJudge::GrantJudge(Stage& stage, std::uint32_t group, ConsentTo consent, boo
 void GrantJudge::follow(const RaftJudge& log, NodeId server, const lock::Table& table) {
     while (hashes_.size() <= log.committed()) follow_entry(log.committed_entry(hashes_.size()));
     const std::uint64_t applied = table.applied().value;
-    LOCKSTEP_PROMISE_WITH(stage_, Raft5, "states-differ",
+    LOCKSTEP_PROMISE_WITH(stage_, kinds::states_differ,
                           applied < hashes_.size() && hashes_[applied] == table.state_hash(),
                           clue_of_state(log, server, table),
                           "after entry {}{}, the table of n{} is not what the committed log gives",
@@ -132,7 +160,7 @@ void GrantJudge::follow_entry(const raft::Entry& entry) {
                                       clue.facts.empty() ? "" : " ", entry.index.value, text);
         throw;
     }
-    LOCKSTEP_PROMISE_WITH(stage_, Audit1, "bytes-stay-counted",
+    LOCKSTEP_PROMISE_WITH(stage_, kinds::bytes_stay_counted,
                           table_.size() > 0 || table_.text_bytes() == 0, Clue({"", applied}),
                           "after entry {}{}, the table is empty, but {} bytes of names and values "
                           "still count against its limit",
@@ -142,15 +170,15 @@ void GrantJudge::follow_entry(const raft::Entry& entry) {
 
 void GrantJudge::apply(const raft::Entry& entry) {
     if (!apply_to(table_, entry, outcome_))
-        throw Broken(properties::PropertyId::Raft5, "entry-unreadable",
+        throw Broken(kinds::entry_unreadable,
                      fmt::format("the committed entry {} is no command", entry.index.value));
     if (!audit_) return;
     follow_queues();
-    ++stage_.checks[static_cast<std::size_t>(properties::PropertyId::Audit1)];
+    stage_.page.checked(properties::PropertyId::Audit1);
     try {
         audit_->applied(entry, hashes_.back(), table_.state_hash());
     } catch (const audit::Objection& objection) {
-        throw Broken(properties::PropertyId::Audit1, objection.promise(), objection.what());
+        throw Broken(objection.kind(), objection.what());
     }
 }
 
@@ -235,16 +263,16 @@ void GrantJudge::check_new(const Grant& grant) {
     const std::vector<Grant>& earlier = grants_[grant.lock];
     if (earlier.empty()) return;
     const Grant& last = earlier.back();
-    LOCKSTEP_PROMISE(stage_, Lock2, "token-not-higher", grant.token > last.token, "{} follows {}",
+    LOCKSTEP_PROMISE(stage_, kinds::token_not_higher, grant.token > last.token, "{} follows {}",
                      text_of(grant), text_of(last));
     const auto same_request = [&](const Grant& other) {
         return other.session == grant.session && other.seq == grant.seq;
     };
-    LOCKSTEP_PROMISE(stage_, Lock6, "granted-twice", std::ranges::none_of(earlier, same_request),
+    LOCKSTEP_PROMISE(stage_, kinds::granted_twice, std::ranges::none_of(earlier, same_request),
                      "{} is the second one for the same acquire", text_of(grant));
     const Duration delay = stage_.settings.lock_delay;
     if (!last.expired || !last.ended || delay.ns == 0) return;
-    LOCKSTEP_PROMISE(stage_, Time2, "ended-early", grant.began.time - last.ended->time >= delay,
+    LOCKSTEP_PROMISE(stage_, kinds::time2_ended_early, grant.began.time - last.ended->time >= delay,
                      "{} comes {} after its holder's lease expired; the lock delay is {}",
                      text_of(grant), span_in_seconds(grant.began.time - last.ended->time),
                      span_in_seconds(delay));
@@ -254,7 +282,7 @@ void GrantJudge::check_new(const Grant& grant) {
 void GrantJudge::check_end(const Grant& grant) {
     if (!grant.ended) return;
     if (grant.hold_ended)
-        LOCKSTEP_PROMISE(stage_, Time3, "ended-early",
+        LOCKSTEP_PROMISE(stage_, kinds::time3_ended_early,
                          stage_.settings.hold_max.ns > 0 &&
                              grant.ended->time - grant.began.time >= stage_.settings.hold_max,
                          "{} is ended after {}, before lease.hold_max is over", text_of(grant),
@@ -262,13 +290,13 @@ void GrantJudge::check_end(const Grant& grant) {
     if (!grant.named || grant.hold_ended) return;
     const Consent consent = consent_(grant);
     LOCKSTEP_PROMISE_WITH(
-        stage_, Lock6, "ended-by-other-request", grant.expired || consent != Consent::None,
+        stage_, kinds::ended_by_other_request, grant.expired || consent != Consent::None,
         clue_of_predecessor(grant),
         "an answer has named {}, and it ends although its lease has not expired and "
         "no request has meant this grant",
         text_of(grant));
     LOCKSTEP_PROMISE_WITH(
-        stage_, Lock3, "expired-early",
+        stage_, kinds::expired_early,
         consent == Consent::AtOnce || grant.ended->time >= grant.promised,
         Clue({promise_text(grant) + (grant.expired ? "" : " A revocation must wait for that.")}),
         "{} ends {} before the time that an answer has promised", text_of(grant),
@@ -277,7 +305,7 @@ void GrantJudge::check_end(const Grant& grant) {
 
 void GrantJudge::check_end(SessionId id, const Lease& lease) {
     if (!lease.expired || !lease.ended) return;
-    LOCKSTEP_PROMISE_WITH(stage_, Lock3, "expired-early", lease.ended->time >= lease.promised,
+    LOCKSTEP_PROMISE_WITH(stage_, kinds::expired_early, lease.ended->time >= lease.promised,
                           Clue({promise_text(lease)}),
                           "session {}{} expires {} before the time that an answer has promised",
                           id.value, stage_.in_shard(group_),
@@ -287,7 +315,7 @@ void GrantJudge::check_end(SessionId id, const Lease& lease) {
 Grant& GrantJudge::name(NodeId caller, std::size_t lock, FencingToken token, sim::SimTime until) {
     std::vector<Grant>& all = grants_.at(lock);
     const auto grant = std::ranges::find(all, token, &Grant::token);
-    LOCKSTEP_PROMISE(stage_, Grant1, "grant-never-applied", grant != all.end(),
+    LOCKSTEP_PROMISE(stage_, kinds::grant_never_applied, grant != all.end(),
                      "{} is told of a grant of {} with token {}, which the committed log lacks",
                      stage_.name(caller), stage_.settings.locks[lock], token.value);
     grant->named = true;
@@ -300,7 +328,7 @@ Grant& GrantJudge::name(NodeId caller, std::size_t lock, FencingToken token, sim
 
 Lease& GrantJudge::promise(NodeId caller, SessionId session, sim::SimTime until) {
     const auto lease = leases_.find(session);
-    LOCKSTEP_PROMISE(stage_, Grant1, "session-not-committed", lease != leases_.end(),
+    LOCKSTEP_PROMISE(stage_, kinds::session_not_committed, lease != leases_.end(),
                      "{} is told of a session {}{}, which the committed log lacks",
                      stage_.name(caller), session.value, stage_.in_shard(group_));
     if (until > lease->second.promised) lease->second.promised_at = stage_.now;

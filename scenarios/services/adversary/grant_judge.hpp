@@ -14,6 +14,11 @@
 #include <utility>
 #include <vector>
 
+namespace lockstep::services::adversary::kinds {
+inline const Promise grant_never_applied{Grant1, "grant-never-applied", harms::as_evidence,
+                                         "an answer that names a grant which is not committed"};
+}  // namespace lockstep::services::adversary::kinds
+
 namespace lockstep::services::adversary {
 
 /// A grant in the committed log.

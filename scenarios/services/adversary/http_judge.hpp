@@ -15,6 +15,28 @@
 #include <string>
 #include <vector>
 
+namespace lockstep::services::adversary::kinds {
+inline const Promise one_answer{
+    Http1, "one-answer", harms::misled,
+    "a server that answers a call twice, or mixes up the numbers of its calls"};
+inline const Promise confirmed_without_majority{
+    Quorum1, "confirmed-without-majority", harms::stale,
+    "a leader that answers without hearing from a majority after the request"};
+inline const Promise names_ended_grant{
+    Lin1, "names-ended-grant", harms::misled,
+    "an answer from a state that was out of date when the call began, or that "
+    "never existed"};
+inline const Promise answer_for_other_caller{
+    Grant1, "answer-for-other-caller", harms::as_evidence,
+    "a server that takes one caller or request for another"};
+inline const Promise live_grant_denied{
+    Keep1, "live-grant-denied", harms::as_evidence,
+    "an answer from a state or a lookup that misses a committed grant"};
+inline const Promise live_session_denied{
+    Keep1, "live-session-denied", harms::as_evidence,
+    "an answer from a state or a lookup that misses a live session"};
+}  // namespace lockstep::services::adversary::kinds
+
 namespace lockstep::services::adversary {
 
 /// Keeps all HTTP calls of a run, and judges each answer by its status and documented members. It

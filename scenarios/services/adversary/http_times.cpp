@@ -7,6 +7,26 @@
 
 #include <algorithm>
 
+namespace lockstep::services::adversary::kinds {
+const Promise answer_late{Http1, "answer-late", harms::unanswered,
+                          "a call that its server has lost, or whose timeout does not fire"};
+const Promise watch_wakes{Http1, "watch-wakes", harms::unwatched,
+                          "a server that does not wake a watch when its own table changes"};
+const Promise healthy_cluster_answers{Live2, "healthy-cluster-answers", harms::unserved,
+                                      "a call that a server has lost, or holds back"};
+const Promise waiter_not_told{
+    Wake2, "waiter-not-told", harms::as_evidence,
+    "a waiting call that its server does not wake, or does not try again, when "
+    "the lock changes"};
+const Promise ended_late{
+    Time2, "ended-late", harms::as_evidence,
+    "a leader whose timer for a lock delay is late or missing, or has no effect"};
+const Promise grant_overdue{
+    Live3, "grant-overdue", harms::as_evidence,
+    "a leader that lets a grant last too long: its timer is set too late, is set "
+    "again without a renewal, or has no effect"};
+}  // namespace lockstep::services::adversary::kinds
+
 namespace lockstep::services::adversary {
 
 void HttpJudge::check_times(NodeId server, const node::Node& node, LocalTime clock) {
@@ -29,7 +49,7 @@ void HttpJudge::check_open(std::size_t number, Duration timeout, LocalTime clock
     const HttpCall::Fate& fate = call.fate;
     const LocalTime timed_out = fate.arrived + timeout;
     LOCKSTEP_PROMISE_WITH(
-        stage_, Http1, "answer-late", clock <= timed_out + call.wait + stage_.soon(),
+        stage_, kinds::answer_late, clock <= timed_out + call.wait + stage_.soon(),
         Clue({fmt::format("The call may wait for {}, and the server's timeout is {}.",
                           span_in_seconds(call.wait), span_in_seconds(timeout)),
               fate.sent}),
@@ -39,7 +59,7 @@ void HttpJudge::check_open(std::size_t number, Duration timeout, LocalTime clock
     // Until its timeout, the watch may still be asking the leader how new an answer must be.
     const Shown& shown = hosts_[fate.server.value].locks[call.lock];
     LOCKSTEP_PROMISE_WITH(
-        stage_, Http1, "watch-wakes",
+        stage_, kinds::watch_wakes,
         shown.token == call.token || clock <= std::max(timed_out, shown.since) + stage_.soon(),
         Clue({models_[call.lock].clue().facts,
               shown.seen.step > fate.sent.step ? shown.seen : fate.sent}),
@@ -64,7 +84,7 @@ void HttpJudge::check_told(std::size_t number) {
     if (!waits && std::any_of(calls_.begin(), calls_.begin() + static_cast<std::ptrdiff_t>(number),
                               was_just_ahead))
         return;
-    LOCKSTEP_PROMISE_WITH(stage_, Live2, "healthy-cluster-answers",
+    LOCKSTEP_PROMISE_WITH(stage_, kinds::healthy_cluster_answers,
                           waits && age <= call.wait + stage_.soon(), Clue({"", call.fate.sent}),
                           "call {} has had no answer for {}, although the cluster is healthy",
                           number + 1, span_in_seconds(age));
@@ -86,7 +106,7 @@ void HttpJudge::check_told(std::size_t number) {
                                ? stage_.settings.ttl * 3
                                : grants_[group_of(call.lock)].find(grant->session)->ttl;
     LOCKSTEP_PROMISE_WITH(
-        stage_, Wake2, "waiter-not-told",
+        stage_, kinds::waiter_not_told,
         stage_.now.time <=
             std::max(from + (may_be_lost ? lease : Duration()), since) + stage_.soon(),
         model.clue(call.fate.sent),
@@ -152,7 +172,7 @@ void HttpJudge::check_overdue(std::size_t lock, NodeId leader, LocalTime clock) 
         if (!state.taken) return;
         const sim::SimTime from = std::max(
             grants.grants_of(lock).back().ended.value_or(stage_.now).time, stage_.calm_since);
-        LOCKSTEP_PROMISE_WITH(stage_, Time2, "ended-late",
+        LOCKSTEP_PROMISE_WITH(stage_, kinds::ended_late,
                               now <= from + stage_.settings.lock_delay + stage_.soon(),
                               Clue({fmt::format("It should last {}, after the expiry of token {}.",
                                                 span_in_seconds(stage_.settings.lock_delay),
@@ -191,7 +211,7 @@ void HttpJudge::check_overdue(std::size_t lock, NodeId leader, LocalTime clock) 
     }
     due = std::min(due, revoked);
     LOCKSTEP_PROMISE_WITH(
-        stage_, Live3, "grant-overdue", now <= due + stage_.soon(),
+        stage_, kinds::grant_overdue, now <= due + stage_.soon(),
         clue_of_overdue(*grant, due == revoked ? revocation : nullptr, due > lease_end, due),
         "{} still holds {} with token {}, {} after its time is over, although the "
         "cluster is healthy",

@@ -3,10 +3,18 @@
 #include "core/base/in_seconds.hpp"
 #include "core/node/ask.hpp"
 #include "scenarios/audit/backup_audit.hpp"
+#include "scenarios/services/adversary/http_judge.hpp"
 #include "scenarios/services/adversary/scale.hpp"
 
 #include <algorithm>
 #include <utility>
+
+namespace lockstep::services::adversary::kinds {
+const Promise lease_not_timed{Lock3, "lease-not-timed", harms::ends_early,
+                              "an answer that promises more time than the leader's timer has left"};
+const Promise frame_unreadable{Audit1, "frame-unreadable", harms::no_locks,
+                               "a message between servers that is not decoded as it was encoded"};
+}  // namespace lockstep::services::adversary::kinds
 
 namespace lockstep::services::adversary {
 
@@ -138,7 +146,7 @@ void Nodes::collect(Host& host) {
     const std::vector<std::size_t>& own = programs_[host.id.value - 1].calls;
     for (const node::Effects::Answer& answer : effects_.answers) {
         const std::uint64_t place = answer.call.value - calls_before(host) - 1;
-        LOCKSTEP_PROMISE(stage, Http1, "one-answer", place < own.size(),
+        LOCKSTEP_PROMISE(stage, kinds::one_answer, place < own.size(),
                          "n{} answers a call that it has not got", host.id.value);
         const std::size_t number = own[place];
         if (const std::optional<HttpAnswer> told = http().on_answer(number, answer.response)) {
@@ -173,7 +181,7 @@ void Nodes::check_timer(const HttpCall& call, const HttpAnswer& answer) {
     if (!leader.serves() || !leader.table().live(grant->session)) return;
     const Duration promised = call.fate.sent.time + answer.valid_for - stage.now.time;
     const Duration timed = leader.lease_end(grant->session) - newest->clock;
-    LOCKSTEP_PROMISE(stage, Lock3, "lease-not-timed", promised.ns <= 0 || timed >= promised,
+    LOCKSTEP_PROMISE(stage, kinds::lease_not_timed, promised.ns <= 0 || timed >= promised,
                      "{} {} promises a lease for another {}, but its leader n{} would end it "
                      "after {}",
                      call.method, call.target, span_in_seconds(promised), newest->id.value,
@@ -188,16 +196,15 @@ void Nodes::check_backup(const Host& host, const HttpCall& call, const HttpAnswe
     try {
         audit::check_backup_covers(answer.lease_max, longest, stage.settings.lock_delay);
     } catch (const audit::Objection& objection) {
-        stage.note_violation(properties::PropertyId::Http1, objection.promise(), objection.what());
+        stage.note_violation(objection.kind(), objection.what());
     }
 }
 
 void Nodes::post(const Host& host, node::Effects::Frame frame) {
     reader_.self = frame.to;
     auto letter = node::open_letter(frame.bytes.bytes(), reader_);
-    LOCKSTEP_PROMISE(stage, Audit1, "frame-unreadable", letter,
-                     "n{} cannot read a frame of n{}: {}", frame.to.value, host.id.value,
-                     letter.error().message);
+    LOCKSTEP_PROMISE(stage, kinds::frame_unreadable, letter, "n{} cannot read a frame of n{}: {}",
+                     frame.to.value, host.id.value, letter.error().message);
     node::Content& content = letter.value().content;
     Packet packet{.from = host.id, .to = frame.to, .group = letter.value().group};
     packet.frame = std::move(frame.bytes);

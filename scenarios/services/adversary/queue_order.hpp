@@ -7,6 +7,11 @@
 #include <utility>
 #include <vector>
 
+namespace lockstep::services::adversary::kinds {
+inline const Promise overtaken{Lock4, "overtaken", harms::as_evidence,
+                               "a waiter that does not keep its place in the queue"};
+}  // namespace lockstep::services::adversary::kinds
+
 namespace lockstep::services::adversary {
 
 /// Throws Broken if one entry has changed the order of those who stay in the queue, or has given
@@ -32,7 +37,7 @@ void check_queue_order(const std::string& lock, const std::vector<Waiter>& befor
         if (due == nullptr && next == after.end()) return;  // the waiter had two places
         const Waiter& first = due != nullptr ? *std::exchange(due, nullptr) : *next++;
         if (first == waiter) continue;
-        throw Broken(properties::PropertyId::Lock4, "overtaken",
+        throw Broken(kinds::overtaken,
                      fmt::format("{} overtakes {} in the queue of {}", name_of(first),
                                  name_of(waiter), lock),
                      {fmt::format("In the queue, {}; {}.", move_of(first), move_of(waiter))});

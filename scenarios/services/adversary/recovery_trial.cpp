@@ -1,9 +1,19 @@
 #include "scenarios/services/adversary/recovery_trial.hpp"
 
+#include "scenarios/services/adversary/raft_judge.hpp"
+
 #include <algorithm>
 #include <array>
 #include <utility>
 #include <vector>
+
+namespace lockstep::services::adversary::kinds {
+const Promise damage_unnoticed{
+    Raft7, "damage-unnoticed", harms::forgets,
+    "a recovery that takes damage to synced data for a torn write, or overlooks it"};
+const Promise foreign_log_used{Raft7, "foreign-log-used", harms::forgets,
+                               "a recovery that does not check whose log file it reads"};
+}  // namespace lockstep::services::adversary::kinds
 
 namespace lockstep::services::adversary {
 namespace {
@@ -61,7 +71,7 @@ private:
         finish_syncs();
         const raft::Stored found = std::move(disk_.opened).value_or(raft::Stored());
         const LogIndex last(found.snapshot.index.value + found.entries.size());
-        LOCKSTEP_PROMISE(stage_, Raft7, "entries-lost", last >= last_,
+        LOCKSTEP_PROMISE(stage_, kinds::entries_lost, last >= last_,
                          "n{} restarts with a log that ends at entry {}, but had synced entry {}",
                          server(), last.value, last_.value);
         last_ = last;
@@ -112,7 +122,7 @@ private:
 
     void cut(std::size_t left) {
         tell("FAULT: reads a copy of its log file that was cut short");
-        LOCKSTEP_PROMISE(stage_, Raft7, "damage-unnoticed",
+        LOCKSTEP_PROMISE(stage_, kinds::damage_unnoticed,
                          !starts_with_(disk_.identity(), disk_.content().first(left)),
                          "n{} would start if its disk cut a rewritten and synced log file "
                          "from {} to {} bytes",
@@ -130,7 +140,7 @@ private:
         // A crash may also have left the beginning of one more write.
         if (prng_.below(4) == 0) copy.resize(copy.size() + 1 + prng_.below(64));
         tell("FAULT: reads a copy of its log file with damaged bytes");
-        LOCKSTEP_PROMISE(stage_, Raft7, "damage-unnoticed", !starts_with_(disk_.identity(), copy),
+        LOCKSTEP_PROMISE(stage_, kinds::damage_unnoticed, !starts_with_(disk_.identity(), copy),
                          "n{} would start if its disk damaged byte {} of the {} bytes of its log "
                          "file, although the rest of the file shows that this byte was synced",
                          server(), first, copy.size());
@@ -155,7 +165,7 @@ private:
         if (field == 3) ++other.groups;
         constexpr std::array fields{"cluster", "member id", "group", "number of groups"};
         tell("FAULT: gives a copy of its log file to another server");
-        LOCKSTEP_PROMISE(stage_, Raft7, "foreign-log-used", !starts_with_(other, disk_.content()),
+        LOCKSTEP_PROMISE(stage_, kinds::foreign_log_used, !starts_with_(other, disk_.content()),
                          "a server with another {} would start with the log file of n{}",
                          fields.at(field), server());
     }

@@ -1,6 +1,5 @@
 #pragma once
 
-#include "properties/facts/property.hpp"
 #include "scenarios/format/moves.hpp"
 #include "scenarios/format/resolve.hpp"
 #include "scenarios/world/guest_settings.hpp"
@@ -42,10 +41,8 @@ public:
     using Advance = std::function<bool(sim::SimTime)>;
 
     virtual ~Scheduler() = default;
-    /// Plays the whole run, or up to the first broken promise.
+    /// Plays the whole run, or up to the first broken promise. It writes to the recorder's ledger.
     virtual void play(const Advance& advance) = 0;
-    /// Records its checks and its violation. `reports` has one element for each property.
-    virtual void report(std::vector<properties::Report>& reports) const = 0;
     virtual std::uint64_t digest() const = 0;
     virtual std::uint64_t steps() const = 0;
 };

@@ -3,14 +3,14 @@
 #include "core/base/format.hpp"
 #include "core/base/hash.hpp"
 #include "core/base/prng.hpp"
+#include "properties/facts/harms.hpp"
+#include "properties/facts/ledger.hpp"
 #include "properties/facts/margins.hpp"
-#include "properties/facts/property.hpp"
 #include "scenarios/format/resolve.hpp"
 #include "scenarios/services/adversary/scheduler.hpp"
 #include "scenarios/world/long_names.hpp"
 #include "scenarios/world/recorder.hpp"
 
-#include <array>
 #include <cstdint>
 #include <optional>
 #include <stdexcept>
@@ -36,19 +36,32 @@ struct Clue {
     Moment decided{};
 };
 
-/// Ends a run at its first broken promise.
+/// A kind of violation that the adversary reports. See KindTraits for the words.
+struct Promise : properties::ViolationKind {
+    Promise(properties::PropertyId id, std::string_view its_name, std::string_view its_harm,
+            std::string_view bug, bool warns = false)
+        : ViolationKind(id, its_name,
+                        {.looks_like = bug,
+                         .harm = its_harm,
+                         .is_early_warning = warns,
+                         .is_of_adversary = true}) {}
+};
+
+/// Ends a run at its first broken promise. Its catchers add to the clue, and the last records it.
 struct Broken : std::runtime_error {
-    Broken(properties::PropertyId property, const char* its_kind, const std::string& evidence,
+    Broken(const properties::ViolationKind& its_kind, const std::string& evidence,
            Clue its_clue = {})
         : std::runtime_error(world::with_short_names(evidence)),
-          id(property),
-          kind(its_kind),
+          kind(&its_kind),
           clue(std::move(its_clue)) {}
 
-    properties::PropertyId id;
-    const char* kind;  ///< a literal. Users store it in fingerprints, so it never changes
+    const properties::ViolationKind* kind;
     Clue clue;
 };
+
+namespace kinds {
+using namespace lockstep::kinds;
+}
 
 /// Returns the time as a story shows it: "1.250".
 std::string time_text(sim::SimTime time);
@@ -65,19 +78,19 @@ struct Stage {
     world::Recorder& recorder;
     Moment now{};
     std::uint64_t digest = 0;
-    std::array<std::uint64_t, properties::property_count> checks{};
+    properties::LedgerPage& page = recorder.page();
     /// From then on, no fault has an effect: each group has a leader that keeps all members up to
     /// date, and timers fire when they are due. It may be in the future, or never.
     sim::SimTime calm_since = sim::SimTime::never();
-    Servers members = 0;                           ///< of all groups, while it is calm
-    std::optional<std::size_t> subject{};          ///< if set, the next call is about this lock
-    std::optional<properties::Violation> noted{};  ///< the first call of note_violation()
+    Servers members = 0;                   ///< of all groups, while it is calm
+    std::optional<std::size_t> subject{};  ///< if set, the next call is about this lock
+    std::optional<Broken> noted{};         ///< the first call of note_violation()
     bool has_had_fault = false;
 
     /// Reports a violation after which the run can go on. It counts unless another one ends the
     /// run, so a stored repro of that other violation keeps its fingerprint.
-    void note_violation(properties::PropertyId id, const char* kind, const std::string& evidence) {
-        if (!noted) noted = {id, now.time, now.note, evidence, std::nullopt, kind};
+    void note_violation(const properties::ViolationKind& kind, const std::string& evidence) {
+        if (!noted) noted.emplace(kind, evidence, Clue{"", now});
     }
 
     bool is_calm() const { return calm_since <= now.time; }
@@ -155,18 +168,16 @@ inline constexpr world::Setting<std::uint64_t> shards{
 
 }  // namespace lockstep::services::adversary
 
-/// Counts a check of the property, and ends the run unless `condition` holds. The other arguments
-/// are evaluated only then.
-#define LOCKSTEP_PROMISE(stage, property, kind, condition, ...) \
-    LOCKSTEP_PROMISE_WITH(stage, property, kind, condition, {}, __VA_ARGS__)
+/// Counts a check of the kind's property, and ends the run unless `condition` holds. The other
+/// arguments are evaluated only then.
+#define LOCKSTEP_PROMISE(stage, kind, condition, ...) \
+    LOCKSTEP_PROMISE_WITH(stage, kind, condition, {}, __VA_ARGS__)
 
 /// The same, with a Clue. A promise that breaks because time passes needs one, because the last
 /// step has then nothing to do with it.
-#define LOCKSTEP_PROMISE_WITH(stage, property, kind, condition, clue, ...)                   \
-    do {                                                                                     \
-        constexpr auto promise_id = ::lockstep::properties::PropertyId::property;            \
-        ++(stage).checks[static_cast<std::size_t>(promise_id)];                              \
-        if (!(condition)) [[unlikely]]                                                       \
-            throw ::lockstep::services::adversary::Broken(promise_id, kind,                  \
-                                                          ::fmt::format(__VA_ARGS__), clue); \
+#define LOCKSTEP_PROMISE_WITH(stage, kind, condition, clue, ...)                                   \
+    do {                                                                                           \
+        (stage).page.checked((kind).property);                                                     \
+        if (!(condition)) [[unlikely]]                                                             \
+            throw ::lockstep::services::adversary::Broken(kind, ::fmt::format(__VA_ARGS__), clue); \
     } while (false)

@@ -1,6 +1,7 @@
 // Compares what answers say with what the servers have applied.
 #include "core/base/in_seconds.hpp"
 #include "core/node/config.hpp"
+#include "scenarios/audit/backup_audit.hpp"
 #include "scenarios/audit/objection.hpp"
 #include "scenarios/services/lockstepd/http_audit.hpp"
 #include "scenarios/services/lockstepd/rude_settings.hpp"
@@ -10,6 +11,40 @@
 #include <iterator>
 #include <string>
 #include <vector>
+
+namespace lockstep::kinds {
+const ViolationKind one_place_for_a_key{
+    Http1,
+    "one-place-for-a-key",
+    {.looks_like = "a repeated acquire that the service takes for a new one"}};
+const ViolationKind waiter_keeps_place{
+    Http1,
+    "waiter-keeps-place",
+    {.looks_like = "a wait that is ended, or not kept alive, although its caller still wants the "
+                   "lock"}};
+const ViolationKind refusal_is_true{
+    Http1,
+    "refusal-is-true",
+    {.looks_like = "a refusal that does not come from the state of this lock during the call"}};
+const ViolationKind release_is_true{
+    Http1,
+    "release-is-true",
+    {.looks_like =
+         "a release that is confirmed although the log has not ended this caller's grant"}};
+const ViolationKind session_answer_is_true{
+    Http1,
+    "session-answer-is-true",
+    {.looks_like = "an answer about a session that does not follow from the lock table"}};
+const ViolationKind backup_covers_tokens{
+    Http1,
+    "backup-covers-tokens",
+    {.looks_like = "a backup that is taken from a state which lacks earlier grants"}};
+const ViolationKind http1_operator_hears_truth{
+    Http1,
+    "operator-hears-truth",
+    {.looks_like = "an answer about a change of members that does not follow from the committed "
+                   "log"}};
+}  // namespace lockstep::kinds
 
 namespace lockstep::services::lockstepd {
 namespace {
@@ -36,33 +71,34 @@ void HttpAudit::check_claim(const Claim& claim) {
     const std::string& lock = scene_.settings.locks[claim.lock.value - 1];
     if (!claim.over()) {
         const bool somebody_asked = acquires_[claim.ask].unrefused > 0;
-        LOCKSTEP_DEMAND("refusal-changes-nothing", somebody_asked,
+        LOCKSTEP_DEMAND(kinds::refusal_changes_nothing, somebody_asked,
                         "an acquire of {} took effect after it was refused", lock);
         const bool one_place_for_a_key =
             std::ranges::count_if(scene_.claims[claim.ask].claims, is_live) == 1;
-        LOCKSTEP_DEMAND("one-place-for-a-key", one_place_for_a_key,
+        LOCKSTEP_DEMAND(kinds::one_place_for_a_key, one_place_for_a_key,
                         "one acquire of {} holds or waits twice", lock);
         const Duration least = shrink(quiet.in(scene_.settings), scene_.settings.drift_bound);
         const bool was_quiet = !scene_.weather.clocks_sound() || claim.began.ns >= least.ns;
-        LOCKSTEP_DEMAND("restore-is-quiet", was_quiet, "the restored cluster granted {} after {}",
-                        lock, span_in_seconds({claim.began.ns}));
+        LOCKSTEP_DEMAND(kinds::restore_is_quiet, was_quiet,
+                        "the restored cluster granted {} after {}", lock,
+                        span_in_seconds({claim.began.ns}));
     } else if (claim.end == Claim::End::Released) {
         check_released(claim);
     } else if (claim.end == Claim::End::Withdrawn && claim.token) {
         const bool nobody_was_told = !told_.contains({claim.lock, claim.token});
-        LOCKSTEP_DEMAND("told-grant-stays", nobody_was_told,
+        LOCKSTEP_DEMAND(kinds::told_grant_stays, nobody_was_told,
                         "{} (token {}) was given back after a caller had got it", lock,
                         claim.token.value);
         const bool nobody_can_be_told = !scene_.claims[claim.ask].has_key;
         LOCKSTEP_DEMAND(
-            "told-grant-stays", nobody_can_be_told,
+            kinds::told_grant_stays, nobody_can_be_told,
             "{} (token {}) was given back, although a retry with its key could have got it", lock,
             claim.token.value);
     } else if (claim.end == Claim::End::Withdrawn) {
         const auto end = wait_ends_.find(claim.ask);
         const bool wait_was_over = end == wait_ends_.end() || !scene_.weather.clocks_sound() ||
                                    claim.ended + scene_.settings.timer_resolution >= end->second;
-        LOCKSTEP_DEMAND("waiter-keeps-place", wait_was_over,
+        LOCKSTEP_DEMAND(kinds::waiter_keeps_place, wait_was_over,
                         "a wait for {} left the queue, although a repeat with its key could go on",
                         lock);
     } else if (claim.end == Claim::End::WithSession && !claim.token) {
@@ -80,7 +116,7 @@ void HttpAudit::check_lost_place(const Claim& claim) {
         const bool place_kept = record.call.ask != claim.ask || !record.call.session.empty() ||
                                 !record.server || record.hung_up || record.received > claim.began ||
                                 !scene_.serves_all(record.server);
-        LOCKSTEP_DEMAND("waiter-keeps-place", place_kept,
+        LOCKSTEP_DEMAND(kinds::waiter_keeps_place, place_kept,
                         "call {} lost its place in the queue, beside a healthy cluster", id.value);
     }
 }
@@ -114,7 +150,7 @@ void HttpAudit::check_content(const Record& record, const Answer& answer, Durati
 void HttpAudit::check_grant(const Record& record, const Answer& answer) {
     const Claim* claim = scene_.claims.grant(record.call.lock, answer.token);
     const bool own_token = claim != nullptr && claim->ask == record.call.ask;
-    LOCKSTEP_DEMAND("grant-is-true", own_token,
+    LOCKSTEP_DEMAND(kinds::grant_is_true, own_token,
                     "{}, with token {}, which was not granted to this caller", told(record, answer),
                     answer.token.value);
     confirms(record, answer, {claim->lock, claim->token});
@@ -127,18 +163,18 @@ void HttpAudit::check_refusal(const Record& record, const Answer& answer, Durati
         return !claim->over() && !may_be_revoked(*claim);
     });
     const bool nothing_left_behind = !has_claim || acquires_[call.ask].unrefused > 0;
-    LOCKSTEP_DEMAND("refusal-changes-nothing", nothing_left_behind,
+    LOCKSTEP_DEMAND(kinds::refusal_changes_nothing, nothing_left_behind,
                     "{}, but the acquire holds or waits", told(record, answer));
     if (answer.status != 409) return;
 
     const Claims::Lock& lock = scene_.claims[call.lock];
     const bool was_taken = lock.holder() != nullptr || lock.delayed ||
                            lock.changed >= record.received || session_over(call);
-    LOCKSTEP_DEMAND("refusal-is-true", was_taken, "{}, but the lock was free",
+    LOCKSTEP_DEMAND(kinds::refusal_is_true, was_taken, "{}, but the lock was free",
                     told(record, answer));
     const bool waited =
         took >= call.wait || !call.session.empty() || servers_[record.server.value].leaving;
-    LOCKSTEP_DEMAND("wait-lasts", waited, "{}, before waitMs was over", told(record, answer));
+    LOCKSTEP_DEMAND(kinds::wait_lasts, waited, "{}, before waitMs was over", told(record, answer));
 }
 
 /// Returns the grant that the call names, if it has the holder's clientId.
@@ -153,8 +189,8 @@ void HttpAudit::check_renewal(const Record& record, const Answer& answer) {
                               ? claim != nullptr && claim->ended >= record.received
                               : claim == nullptr || claim->over() || may_be_revoked(*claim) ||
                                     closed_later_.contains(claim->session);
-    LOCKSTEP_DEMAND("renewal-tells-truth", truthful, "{}, for token {}", told(record, answer),
-                    record.call.token.value);
+    LOCKSTEP_DEMAND(kinds::http1_renewal_tells_truth, truthful, "{}, for token {}",
+                    told(record, answer), record.call.token.value);
     if (!answer.ok()) return;
     confirms(record, answer, {claim->lock, claim->token});
     promise(record, answer, claim->session);
@@ -167,15 +203,15 @@ void HttpAudit::check_release(const Record& record, const Answer& answer) {
     if (answer.ok()) {
         const bool released_by_it =
             released && claim->ended >= record.received && causes.successes == 1;
-        LOCKSTEP_DEMAND("release-is-true", released_by_it, "{}, but released nothing",
+        LOCKSTEP_DEMAND(kinds::release_is_true, released_by_it, "{}, but released nothing",
                         told(record, answer));
         return;
     }
     const bool not_released_by_it = !released || causes.unrefused > 0 || may_be_revoked(*claim);
-    LOCKSTEP_DEMAND("refusal-changes-nothing", not_released_by_it, "{}, but released the lock",
+    LOCKSTEP_DEMAND(kinds::refusal_changes_nothing, not_released_by_it, "{}, but released the lock",
                     told(record, answer));
     const bool was_not_held = answer.status != 409 || claim == nullptr || claim->over();
-    LOCKSTEP_DEMAND("refusal-is-true", was_not_held, "{}, but the caller holds the lock",
+    LOCKSTEP_DEMAND(kinds::refusal_is_true, was_not_held, "{}, but the caller holds the lock",
                     told(record, answer));
 }
 
@@ -192,7 +228,7 @@ void HttpAudit::check_session(const Record& record, const Answer& answer) {
     if (call.verb == Verb::Open && !answer.ok()) return;
     if (call.verb == Verb::Close) return check_close(record, answer);
     if (!answer.ok()) {
-        LOCKSTEP_DEMAND("session-answer-is-true",
+        LOCKSTEP_DEMAND(kinds::session_answer_is_true,
                         session_over(call) || may_be_revoked(call, record.received),
                         "{}, but the session lives", told(record, answer));
         return;
@@ -200,7 +236,7 @@ void HttpAudit::check_session(const Record& record, const Answer& answer) {
     if (call.verb == Verb::Open) {
         const std::pair opener(record.caller, call.key);
         const bool one_opener = openers_.emplace(answer.session, opener).first->second == opener;
-        LOCKSTEP_DEMAND("session-answer-is-true", one_opener,
+        LOCKSTEP_DEMAND(kinds::session_answer_is_true, one_opener,
                         "{}, with the session of another call", told(record, answer));
     }
     for (const SessionId id : sessions_in(call.verb == Verb::Open ? answer.session : call.session))
@@ -220,13 +256,13 @@ void HttpAudit::check_close(const Record& record, const Answer& answer) {
         if (session == nullptr && scene_.claims.sweeps() > 0) return;  // it ended long ago
         const bool over_in_every_shard =
             session != nullptr && session->ended != sim::SimTime::never();
-        LOCKSTEP_DEMAND("session-answer-is-true", over_in_every_shard, "{}, but the session lives",
-                        told(record, answer));
+        LOCKSTEP_DEMAND(kinds::session_answer_is_true, over_in_every_shard,
+                        "{}, but the session lives", told(record, answer));
         closed_any = closed_any || session->expired == sim::SimTime::never();
     }
     const bool another_call_may_have = !answer.ok() && close_calls_[record.call.session] > 1;
-    LOCKSTEP_DEMAND("session-answer-is-true", closed_any == answer.ok() || another_call_may_have,
-                    "{}", told(record, answer));
+    LOCKSTEP_DEMAND(kinds::session_answer_is_true,
+                    closed_any == answer.ok() || another_call_may_have, "{}", told(record, answer));
 }
 
 void HttpAudit::check_shown(const Record& record, const Answer& answer) {
@@ -237,7 +273,7 @@ void HttpAudit::check_shown(const Record& record, const Answer& answer) {
         (shown != nullptr && shown->ended >= record.received &&
          claims[shown->ask].client == answer.holder && answer.valid_for >= scene_.times.lease &&
          answer.valid_for <= longest_lease_);
-    LOCKSTEP_DEMAND("reads-show-table", held_meanwhile, "{}, with an earlier holder",
+    LOCKSTEP_DEMAND(kinds::reads_show_table, held_meanwhile, "{}, with an earlier holder",
                     told(record, answer));
     check_value(record, answer);
     const Claims::Lock& lock = claims[record.call.lock];
@@ -248,7 +284,7 @@ void HttpAudit::check_shown(const Record& record, const Answer& answer) {
     const bool shows_the_table =
         shown == lock.holder() && answer.waiter_count == waiters.size() &&
         std::equal(answer.waiters.begin(), answer.waiters.end(), waiters.begin());
-    LOCKSTEP_DEMAND("reads-show-table", shows_the_table, "{}, with another holder or queue",
+    LOCKSTEP_DEMAND(kinds::reads_show_table, shows_the_table, "{}, with another holder or queue",
                     told(record, answer));
 }
 
@@ -260,7 +296,8 @@ void HttpAudit::check_list(const Record& record, const Answer& answer) {
     };
     const bool one_page = std::ranges::is_sorted(listed) && std::ranges::all_of(listed, wanted) &&
                           listed.size() <= call.limit && (!answer.more || !listed.empty());
-    LOCKSTEP_DEMAND("reads-show-table", one_page, "{}, with a wrong page", told(record, answer));
+    LOCKSTEP_DEMAND(kinds::reads_show_table, one_page, "{}, with a wrong page",
+                    told(record, answer));
     LockId id;
     std::size_t may_follow = crowds.in(scene_.settings) && call.prefix.empty() ? 1 : 0;
     for (const std::string& name : scene_.settings.locks) {
@@ -279,18 +316,18 @@ void HttpAudit::check_list(const Record& record, const Answer& answer) {
             changed ||
             (std::ranges::count(listed, name) == (taken ? 1 : 0) &&
              token == (lock.holder() != nullptr ? lock.holder()->token : FencingToken()));
-        LOCKSTEP_DEMAND("reads-show-table", lists_the_table, "{}, and is wrong about {}",
+        LOCKSTEP_DEMAND(kinds::reads_show_table, lists_the_table, "{}, and is wrong about {}",
                         told(record, answer), name);
     }
-    LOCKSTEP_DEMAND("reads-show-table", !answer.more || may_follow > 0, "{}, and promises more",
-                    told(record, answer));
+    LOCKSTEP_DEMAND(kinds::reads_show_table, !answer.more || may_follow > 0,
+                    "{}, and promises more", told(record, answer));
 }
 
 /// After a restore, tokens begin above the backup's.
 void HttpAudit::check_backup(const Record& record, const Answer& answer) const {
     for (LockId id(1); id.value <= scene_.settings.locks.size(); id = id.next())
         for (const Claim* claim : scene_.claims[id].grants)
-            LOCKSTEP_DEMAND("backup-covers-tokens",
+            LOCKSTEP_DEMAND(kinds::backup_covers_tokens,
                             claim->granted >= record.received || claim->token <= answer.token,
                             "{}, without token {}", told(record, answer), claim->token.value);
 }
@@ -305,9 +342,9 @@ void HttpAudit::check_change(const Record& record, const Answer& answer) {
         // A deposed leader may refuse a change. So the reason need only have been true at some
         // time.
         const bool always_voted = scene_.groups[0].first.votes(server) && !is.removed;
-        LOCKSTEP_DEMAND("operator-hears-truth", change.kind != ChangeKind::Promote || !always_voted,
-                        "{}, but server {} has always been a voter", told(record, answer),
-                        server.value);
+        LOCKSTEP_DEMAND(
+            kinds::http1_operator_hears_truth, change.kind != ChangeKind::Promote || !always_voted,
+            "{}, but server {} has always been a voter", told(record, answer), server.value);
         return;
     }
     bool done = is.member_of > 0 || is.removed;
@@ -321,7 +358,7 @@ void HttpAudit::check_change(const Record& record, const Answer& answer) {
     if (change.kind == ChangeKind::Promote) done = done && is.voter_of == is.member_of;
     if (change.kind == ChangeKind::Remove)
         done = is.removed && (is.member_of == 0 || record.joining);
-    LOCKSTEP_DEMAND("operator-hears-truth", done, "{}, but `{} {}` is not done",
+    LOCKSTEP_DEMAND(kinds::http1_operator_hears_truth, done, "{}, but `{} {}` is not done",
                     told(record, answer), events::to_string(change.kind), server.value);
 }
 

@@ -2,12 +2,21 @@
 
 #include "core/base/format.hpp"
 #include "core/base/in_seconds.hpp"
+#include "properties/locks/endings.hpp"
+#include "properties/locks/retries.hpp"
+#include "properties/progress/liveness.hpp"
 #include "scenarios/services/lockstepd/scene.hpp"
 #include "scenarios/world/upgrade_plan.hpp"
 
 #include <algorithm>
 #include <sstream>
 #include <variant>
+
+namespace lockstep::kinds {
+const ViolationKind false_held{Grant2, "false-held"};
+const ViolationKind false_grant_end{Keep1, "false-grant-end"};
+const ViolationKind renewal_unconfirmed{Quorum1, "renewal-unconfirmed"};
+}  // namespace lockstep::kinds
 
 namespace lockstep::services::lockstepd {
 
@@ -89,10 +98,11 @@ void Evidence::on_claim(const Claim& claim) {
     const Claims::Ask& ask = scene_.claims[claim.ask];
     const auto is_twin = [&claim](const Claim* other) { return other != &claim && !other->over(); };
     if (sink_ == nullptr || !claim.ask || std::ranges::none_of(ask.claims, is_twin)) return;
-    sink_->object(PropertyId::Lock6, "request-applied-twice", ask.caller,
-                  fmt::format("repeated an acquire of lock {} that held or waited already, and the "
-                              "copy took effect, too",
-                              name_of(claim.lock)));
+    sink_->violated(
+        kinds::request_applied_twice, ask.caller,
+        fmt::format("repeated an acquire of lock {} that held or waited already, and the "
+                    "copy took effect, too",
+                    name_of(claim.lock)));
 }
 
 // What callers hear
@@ -139,8 +149,8 @@ void Evidence::check_repeated_acquire(const Exchange& exchange) {
     scene_.hit("answer-repeated");
     sink_->checked(PropertyId::Lock6);
     if (answer.token == holder->token) return;
-    sink_->object(
-        PropertyId::Lock6, "answers-disagree", caller,
+    sink_->violated(
+        kinds::answers_disagree, caller,
         fmt::format(
             "repeated the acquire with which it holds lock {}, and got {} without its token {}",
             name_of(call.lock), answer.status, holder->token.value));
@@ -153,10 +163,11 @@ void Evidence::check_refusal(const Exchange& exchange) {
     if (lock.holder() != nullptr || lock.delayed || lock.changed >= exchange.sent ||
         has_ended(call.session))
         return;
-    sink_->object(PropertyId::Grant2, "false-held", exchange.caller,
-                  fmt::format("was refused lock {} with 409; in fact, the lock was free during the "
-                              "whole call",
-                              name_of(call.lock)));
+    sink_->violated(
+        kinds::false_held, exchange.caller,
+        fmt::format("was refused lock {} with 409; in fact, the lock was free during the "
+                    "whole call",
+                    name_of(call.lock)));
 }
 
 /// The server times the wait. It ends the wait early if it stops, or if a shared session ends or
@@ -170,8 +181,8 @@ void Evidence::check_wait(const Exchange& exchange) {
     sink_->checked(PropertyId::Time4);
     const Duration waited = sink_->now() - exchange.sent;
     if (waited >= shrink(call.wait, scene_.settings.drift_bound)) return;
-    sink_->object(
-        PropertyId::Time4, "wrong-wait", exchange.caller,
+    sink_->violated(
+        kinds::wrong_wait, exchange.caller,
         fmt::format("asked for lock {} with a maximum wait of {}, and got 409 after {}",
                     name_of(call.lock), span_in_seconds(call.wait), span_in_seconds(waited)));
 }
@@ -187,17 +198,17 @@ void Evidence::check_own_grant(const Exchange& exchange) {
         scene_.hit("answer-repeated");
         sink_->checked(PropertyId::Lock6);
         if (answer.ok())
-            sink_->object(PropertyId::Lock6, "request-applied-twice", caller,
-                          fmt::format("released lock {} (token {}) a second time, and got 200",
-                                      name_of(call.lock), call.token.value));
+            sink_->violated(kinds::request_applied_twice, caller,
+                            fmt::format("released lock {} (token {}) a second time, and got 200",
+                                        name_of(call.lock), call.token.value));
     }
     if (answer.ok()) return;
     sink_->checked(PropertyId::Keep1);
     if (claim->over() || scene_.audit.may_be_revoked(*claim)) return;
-    sink_->object(PropertyId::Keep1, "false-grant-end", caller,
-                  fmt::format("was told that it does not hold lock {} (token {}); no server had "
-                              "applied the end of this grant",
-                              name_of(call.lock), call.token.value));
+    sink_->violated(kinds::false_grant_end, caller,
+                    fmt::format("was told that it does not hold lock {} (token {}); no server had "
+                                "applied the end of this grant",
+                                name_of(call.lock), call.token.value));
 }
 
 void Evidence::check_session(const Exchange& exchange) {
@@ -206,10 +217,11 @@ void Evidence::check_session(const Exchange& exchange) {
     if (has_ended(exchange.call.session) ||
         scene_.audit.may_be_revoked(exchange.call, exchange.sent))
         return;
-    sink_->object(PropertyId::Keep1, "false-session-end", exchange.caller,
-                  fmt::format("was told that its session {} is over; no server had applied the end "
-                              "of this session",
-                              exchange.call.session));
+    sink_->violated(
+        kinds::false_session_end, exchange.caller,
+        fmt::format("was told that its session {} is over; no server had applied the end "
+                    "of this session",
+                    exchange.call.session));
 }
 
 /// The servers' own events show whether a leader had the right to confirm a renewal. This check
@@ -219,10 +231,10 @@ void Evidence::check_renewal(sim::ProcessId caller, Hold& hold) {
     if (sent == sim::SimTime::never()) return;
     sink_->checked(PropertyId::Quorum1);
     if (leases_[hold.session].confirmed >= sent) return;
-    sink_->object(PropertyId::Quorum1, "renewal-unconfirmed", caller,
-                  fmt::format("got 200 for a renewal that it sent at {}; no leader had confirmed "
-                              "that lease with a majority since then",
-                              span_in_seconds({sent.ns})));
+    sink_->violated(kinds::renewal_unconfirmed, caller,
+                    fmt::format("got 200 for a renewal that it sent at {}; no leader had confirmed "
+                                "that lease with a majority since then",
+                                span_in_seconds({sent.ns})));
 }
 
 /// A sessionId lists one session of each group, and is over as soon as any of them is.

@@ -9,6 +9,11 @@
 #include <cstddef>
 #include <utility>
 
+namespace lockstep::kinds {
+const ViolationKind watcher_never_goes_back{Http1, "watcher-never-goes-back"};
+const ViolationKind client_leaves_nothing{Http1, "client-leaves-nothing"};
+}  // namespace lockstep::kinds
+
 namespace lockstep::services::lockstepd {
 
 LibraryClient::LibraryClient(sim::Process& process, Scene& scene, world::ClientSlot slot)
@@ -165,7 +170,7 @@ void LibraryClient::watch_on() {
     const FencingToken token = watcher_.result().token;
     if (token && token != seen_ && scene_.weather.disks_honest())
         scene_.audit.judge(process_.id(), [&] {
-            LOCKSTEP_DEMAND("watcher-never-goes-back", token > highest_seen_,
+            LOCKSTEP_DEMAND(kinds::watcher_never_goes_back, token > highest_seen_,
                             "it sees token {} of {}, after it has seen the end of token {}",
                             token.value, lock, highest_seen_.value);
         });
@@ -182,7 +187,7 @@ void LibraryClient::judge_leftovers() {
     scene_.audit.judge(process_.id(), [&] {
         for (const Request& request : requests_)
             for (const Claim* claim : request.report.claims())
-                LOCKSTEP_DEMAND("client-leaves-nothing",
+                LOCKSTEP_DEMAND(kinds::client_leaves_nothing,
                                 claim->over() || std::max(claim->granted, request.ended) > long_ago,
                                 "it keeps {} (token {}) for a request that ended at {}",
                                 request.report.name(), claim->token.value,

@@ -9,6 +9,21 @@
 #include <utility>
 #include <vector>
 
+namespace lockstep::kinds {
+const ViolationKind revoked_grant_ends{
+    Http1,
+    "revoked-grant-ends",
+    {.looks_like = "a revocation that is lost, or that a holder can outlast"}};
+const ViolationKind only_holder_releases{
+    Http1,
+    "only-holder-releases",
+    {.looks_like = "a request or timer that ends a grant for which it was not meant"}};
+const ViolationKind revocation_waits{
+    Http1,
+    "revocation-waits",
+    {.looks_like = "a revocation that does not wait for all the time that an answer has promised"}};
+}  // namespace lockstep::kinds
+
 namespace lockstep::services::lockstepd {
 
 /// A server cannot know how long a call was on its way. So the lease must last from the arrival.
@@ -18,11 +33,11 @@ void HttpAudit::promise(const Record& record, const Answer& answer, SessionId id
     const bool not_ended_before =
         session != nullptr && session->ended >= record.received &&
         (closed == closed_later_.end() || closed->second >= record.received);
-    LOCKSTEP_DEMAND("lease-lasts", not_ended_before, "{}, for a lease that was over",
+    LOCKSTEP_DEMAND(kinds::lease_lasts, not_ended_before, "{}, for a lease that was over",
                     told(record, answer));
     // A server may keep a margin for itself.
     const bool full_lease = answer.valid_for * 2 >= scene_.times.lease;
-    LOCKSTEP_DEMAND("lease-lasts", full_lease, "{}, with validForMs {}", told(record, answer),
+    LOCKSTEP_DEMAND(kinds::lease_lasts, full_lease, "{}, with validForMs {}", told(record, answer),
                     answer.valid_for.ns / million);
     promise_until(record, record.received + shrink(answer.valid_for, scene_.settings.drift_bound),
                   id);
@@ -40,7 +55,7 @@ void HttpAudit::check_lease(SessionId id, const Claims::Session& session) {
         return;
     const Promise& promise = promised.mapped();
     const bool lease_lasted = session.expired >= promise.until;
-    LOCKSTEP_DEMAND("lease-lasts", lease_lasted,
+    LOCKSTEP_DEMAND(kinds::lease_lasts, lease_lasted,
                     "a lease expired {} before the time that call {} was promised",
                     span_in_seconds(promise.until - session.expired), promise.by.value);
 }
@@ -49,10 +64,10 @@ void HttpAudit::check_lease(SessionId id, const Claims::Session& session) {
 const Claim& HttpAudit::names(const Record& record, const Answer& answer, Grant grant,
                               Duration lease) {
     const Claim* claim = scene_.claims.grant(grant.first, grant.second);
-    LOCKSTEP_DEMAND("grant-is-true", claim != nullptr && claim->ended >= record.received,
+    LOCKSTEP_DEMAND(kinds::grant_is_true, claim != nullptr && claim->ended >= record.received,
                     "{}, with token {}, whose grant had ended", told(record, answer),
                     grant.second.value);
-    LOCKSTEP_DEMAND("told-grant-stays", claim->end != Claim::End::Withdrawn,
+    LOCKSTEP_DEMAND(kinds::told_grant_stays, claim->end != Claim::End::Withdrawn,
                     "{}, with token {}, whose grant was given back", told(record, answer),
                     grant.second.value);
     Promise& promised = told_[grant];
@@ -66,7 +81,7 @@ const Claim& HttpAudit::names(const Record& record, const Answer& answer, Grant 
 void HttpAudit::confirms(const Record& record, const Answer& answer, Grant grant) {
     names(record, answer, grant, answer.valid_for);
     const auto revoked = revoked_.find(grant);
-    LOCKSTEP_DEMAND("revoked-grant-ends",
+    LOCKSTEP_DEMAND(kinds::revoked_grant_ends,
                     revoked == revoked_.end() || revoked->second >= record.received,
                     "{}, with token {}, which an operator had revoked", told(record, answer),
                     grant.second.value);
@@ -78,8 +93,8 @@ void HttpAudit::check_listing(const Record& record, const Answer& answer) {
         const LockId lock = scene_.claims.lock_called(name);
         const Claim* claim = scene_.claims.grant(lock, token);
         const bool its_own = claim != nullptr && std::ranges::count(sessions, claim->session) > 0;
-        LOCKSTEP_DEMAND("renewal-tells-truth", its_own, "{}, with {}, which it has not got",
-                        told(record, answer), name);
+        LOCKSTEP_DEMAND(kinds::http1_renewal_tells_truth, its_own,
+                        "{}, with {}, which it has not got", told(record, answer), name);
         confirms(record, answer, {lock, token});
     }
     for (const SessionId id : sessions) {
@@ -88,8 +103,8 @@ void HttpAudit::check_listing(const Record& record, const Answer& answer) {
             const bool listed = claim->granted >= record.received ||
                                 (record.call.partial() && may_be_revoked(*claim)) ||
                                 std::ranges::count(answer.locks, grant) == 1;
-            LOCKSTEP_DEMAND("renewal-tells-truth", listed, "{}, without {}", told(record, answer),
-                            grant.first);
+            LOCKSTEP_DEMAND(kinds::http1_renewal_tells_truth, listed, "{}, without {}",
+                            told(record, answer), grant.first);
         }
     }
 }
@@ -106,7 +121,7 @@ void HttpAudit::check_times(const Record& record, const Answer& answer) {
         const Duration coarse = scene_.settings.timer_resolution;
         const bool held_so_long =
             claim.granted + shrink(shown.held_for, drift) <= record.answered + coarse;
-        LOCKSTEP_DEMAND("reads-show-table", held_so_long || !scene_.weather.clocks_sound(),
+        LOCKSTEP_DEMAND(kinds::reads_show_table, held_so_long || !scene_.weather.clocks_sound(),
                         "{}, but {} has not been held for {}", told(record, answer), shown.name,
                         span_in_seconds(shown.held_for));
     }
@@ -139,13 +154,13 @@ void HttpAudit::check_released(const Claim& claim) {
     const Grant grant(claim.lock, claim.token);
     if (releases_[grant].unrefused > 0 || revokes_[{grant, true}].unrefused > 0) return;
     const std::string& lock = scene_.settings.locks[claim.lock.value - 1];
-    LOCKSTEP_DEMAND("only-holder-releases", may_be_revoked(claim),
+    LOCKSTEP_DEMAND(kinds::only_holder_releases, may_be_revoked(claim),
                     "{} (token {}) was released, but by no call of its holder", lock,
                     claim.token.value);
     scene_.hit("http-lock-revoked");
     const Promise& promised = told_[grant];
     LOCKSTEP_DEMAND(
-        "revocation-waits", claim.ended >= promised.until || !scene_.weather.clocks_sound(),
+        kinds::revocation_waits, claim.ended >= promised.until || !scene_.weather.clocks_sound(),
         "{} (token {}) was revoked {} before the time that call {} was promised", lock,
         claim.token.value, span_in_seconds(promised.until - claim.ended), promised.by.value);
 }
@@ -156,7 +171,7 @@ void HttpAudit::check_revocation(const Record& record, const Answer& answer) {
     if (claim == nullptr) return;
     if (answer.ok()) revoked_.emplace(Grant(call.lock, call.token), record.answered);
     const bool must_be_over = answer.status == 409 || (answer.ok() && call.at_once);
-    LOCKSTEP_DEMAND("revoked-grant-ends", !must_be_over || claim->over(),
+    LOCKSTEP_DEMAND(kinds::revoked_grant_ends, !must_be_over || claim->over(),
                     "{}, but token {} still holds the lock", told(record, answer),
                     call.token.value);
     if (claim->end == Claim::End::Released) check_released(*claim);

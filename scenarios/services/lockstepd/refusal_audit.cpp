@@ -7,6 +7,14 @@
 #include <algorithm>
 #include <vector>
 
+namespace lockstep::kinds {
+const ViolationKind refusal_changes_no_member{
+    Http1,
+    "refusal-changes-no-member",
+    {.looks_like =
+         "a server that refuses a change of members which has taken effect, or still can"}};
+}  // namespace lockstep::kinds
+
 namespace lockstep::services::lockstepd {
 
 std::vector<HttpAudit::Causes*> HttpAudit::causes_of(const Call& call) {
@@ -46,11 +54,11 @@ void HttpAudit::check_no_effect(const Call& call) {
 
 void HttpAudit::check_session_causes(SessionId id, const Claims::Session& session) {
     const bool lives = session.ended == sim::SimTime::never();
-    LOCKSTEP_DEMAND("refusal-changes-nothing", !lives || acquires_[session.ask].unrefused > 0,
+    LOCKSTEP_DEMAND(kinds::refusal_changes_nothing, !lives || acquires_[session.ask].unrefused > 0,
                     "session {} is open in one shard, but its call was refused", id.value);
     // A server may take back what it has opened for a call that it then refuses.
     const bool closed = !lives && session.expired == sim::SimTime::never();
-    LOCKSTEP_DEMAND("refusal-changes-nothing",
+    LOCKSTEP_DEMAND(kinds::refusal_changes_nothing,
                     !closed || closes_[id].unrefused > 0 || acquires_[session.ask].successes == 0,
                     "session {} is closed in one shard, but each call to close it was refused",
                     id.value);
@@ -80,7 +88,7 @@ void HttpAudit::check_member_causes() {
         const raft::Membership& first = scene_.groups[group].first;
         const raft::Membership& known = scene_.groups[group].known;
         const auto demand = [group](bool asked, NodeId server, const char* what) {
-            LOCKSTEP_DEMAND("refusal-changes-no-member", asked,
+            LOCKSTEP_DEMAND(kinds::refusal_changes_no_member, asked,
                             "server {} {} shard {}, but each call for that was refused",
                             server.value, what, group);
         };

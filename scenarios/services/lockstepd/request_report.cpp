@@ -7,6 +7,10 @@
 #include <algorithm>
 #include <utility>
 
+namespace lockstep::kinds {
+const ViolationKind holder_learns_of_revocation{Http1, "holder-learns-of-revocation"};
+}  // namespace lockstep::kinds
+
 namespace lockstep::services::lockstepd {
 
 RequestReport::RequestReport(sim::Process& process, Scene& scene, LockId lock, std::string client,
@@ -65,7 +69,7 @@ bool RequestReport::may_act() {
     if (!revoked || !scene_.weather.all_clocks_sound()) return true;
     scene_.audit.judge(process_.id(), [&] {
         const Duration since = process_.true_now() - *revoked;
-        LOCKSTEP_DEMAND("holder-learns-of-revocation",
+        LOCKSTEP_DEMAND(kinds::holder_learns_of_revocation,
                         since <= stretch(scene_.times.lease, scene_.settings.drift_bound),
                         "it still works under {}, {} after an operator has revoked it", name(),
                         span_in_seconds(since));

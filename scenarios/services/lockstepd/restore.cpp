@@ -174,7 +174,7 @@ void Restore::take_backup(sim::ProcessId server, std::string_view body, sim::Sim
     LOCKSTEP_ASSERT(backup.ok(), "the backup {}", backup.error().message);
     backups_.emplace(server, backup.value());
     if (!scene_.weather.disks_honest()) return;
-    world::always_audited(scene_.recorder, world::Judge::Http, server,
+    world::always_audited(scene_.recorder, properties::PropertyId::Http1, server,
                           [&] { check_backup(backup.value(), asked); });
 }
 
@@ -233,7 +233,7 @@ node::RestorePlan Restore::plan(const sim::Process& process) {
                             "time of {}",
                             planned.value().first.value, span_in_seconds(planned.value().quiet));
     if (!wishes.quiet)
-        world::always_audited(scene_.recorder, world::Judge::Http, process.id(), [&] {
+        world::always_audited(scene_.recorder, properties::PropertyId::Http1, process.id(), [&] {
             audit::check_quiet_time(planned.value().quiet, backup.lease_max);
         });
     return planned.value();

@@ -11,6 +11,15 @@
 #include <algorithm>
 #include <variant>
 
+namespace lockstep::kinds {
+const ViolationKind call_is_understood{Audit1, "call-is-understood", {.is_between_versions = true}};
+const ViolationKind limits_do_not_shrink{Audit1, "limits-do-not-shrink"};
+const ViolationKind answer_is_understood{
+    Audit1, "answer-is-understood", {.is_between_versions = true}};
+const ViolationKind greeting_is_understood{
+    Audit1, "greeting-is-understood", {.is_between_versions = true}};
+}  // namespace lockstep::kinds
+
 namespace lockstep::services::lockstepd {
 namespace {
 
@@ -113,7 +122,7 @@ bool VersionAudit::names_clusters() const {
 template <class Checks>
 void VersionAudit::judge(sim::ProcessId process, const Checks& checks) {
     if (scene_.settings.audits)
-        world::audited(scene_.recorder, world::Judge::Audits, process, checks);
+        world::audited(scene_.recorder, properties::PropertyId::Audit1, process, checks);
 }
 
 void VersionAudit::check_request(sim::ProcessId server, sim::ProcessId caller, const Call& call,
@@ -125,7 +134,7 @@ void VersionAudit::check_request(sim::ProcessId server, sim::ProcessId caller, c
             const std::string wrong = misreading(
                 own.read_request(text, scene_.groups.size()),
                 meaning_of(call, call.lock ? scene_.settings.locks[call.lock.value - 1] : ""));
-            LOCKSTEP_DEMAND("call-is-understood", wrong.empty(),
+            LOCKSTEP_DEMAND(kinds::call_is_understood, wrong.empty(),
                             "it runs the {} version, and reads {} {} of {} with {}", own.name(),
                             text.method, text.target, name_of(caller), wrong);
         } else if (is_mixed && !own.is_old) {
@@ -138,11 +147,11 @@ void VersionAudit::check_request(sim::ProcessId server, sim::ProcessId caller, c
                 const Facts before = Version{true}.read_request(text, scene_.groups.size());
                 if (!before.empty() && !before.contains("refusal")) shrunk = read.at("refusal");
             }
-            LOCKSTEP_DEMAND("limits-do-not-shrink", shrunk.empty(),
+            LOCKSTEP_DEMAND(kinds::limits_do_not_shrink, shrunk.empty(),
                             "it runs the new version, and refuses a call that the old version "
                             "accepts: {}",
                             shrunk);
-            LOCKSTEP_DEMAND("answer-is-understood", probed.misread.empty(),
+            LOCKSTEP_DEMAND(kinds::answer_is_understood, probed.misread.empty(),
                             "it runs the new version, and {}", probed.misread);
         }
     });
@@ -154,7 +163,7 @@ void VersionAudit::check_answer(sim::ProcessId client, sim::ProcessId server,
     if (!meant.flaw.empty()) return;  // HttpAudit objects
     judge(client, [&] {
         const auto demand = [&](bool is_right, const std::string& how) {
-            LOCKSTEP_DEMAND("answer-is-understood", is_right,
+            LOCKSTEP_DEMAND(kinds::answer_is_understood, is_right,
                             "it runs the {} version, and reads the answer {} of {} to its {} {}",
                             version_of(client).name(), meant.status, name_of(server),
                             sides::enumerator_name(call.verb), how);
@@ -199,7 +208,7 @@ void VersionAudit::check_link_frame(const node::Config& receiver, sim::ProcessId
             own.read_link_frame(receiver, other.is_old ? written : frame, is_greeting, unused);
         const std::string wrong =
             read.contains("refusal") ? read.at("refusal") : misreading(read, meant);
-        LOCKSTEP_DEMAND("greeting-is-understood", wrong.empty(),
+        LOCKSTEP_DEMAND(kinds::greeting_is_understood, wrong.empty(),
                         "it runs the {} version, and misreads the {} of {}: {}", own.name(),
                         is_greeting ? "greeting" : "list of addresses", name_of(sender), wrong);
     });

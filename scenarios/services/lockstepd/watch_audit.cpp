@@ -6,6 +6,21 @@
 
 #include <algorithm>
 
+namespace lockstep::kinds {
+const ViolationKind grant_carries_its_value{
+    Http1,
+    "grant-carries-its-value",
+    {.looks_like = "a value or holder that is lost or mixed up between an acquire and its grant"}};
+const ViolationKind watch_is_current{
+    Http1,
+    "watch-is-current",
+    {.looks_like = "a watch that is answered from a state which was out of date when it began"}};
+const ViolationKind watch_wakes{
+    Http1,
+    "watch-wakes",
+    {.looks_like = "a server that does not wake a watch when the holder changes"}};
+}  // namespace lockstep::kinds
+
 namespace lockstep::services::lockstepd {
 namespace {
 
@@ -30,7 +45,7 @@ void HttpAudit::check_value(const Record& record, const Answer& answer) {
     const Claim* claim = scene_.claims.grant(record.call.lock, answer.token);
     if (claim == nullptr) return;
     const auto given = values_.find(claim->ask);
-    LOCKSTEP_DEMAND("grant-carries-its-value",
+    LOCKSTEP_DEMAND(kinds::grant_carries_its_value,
                     scene_.claims[claim->ask].client == answer.holder &&
                         answer.value == (given == values_.end() ? "" : given->second),
                     "{}, with holder {} and value \"{}\", which token {} does not have",
@@ -40,13 +55,13 @@ void HttpAudit::check_value(const Record& record, const Answer& answer) {
 void HttpAudit::check_watch(const Record& record, const Answer& answer, Duration took) {
     const Call& call = record.call;
     const Claims::Lock& lock = scene_.claims[call.lock];
-    LOCKSTEP_DEMAND("watch-is-current",
+    LOCKSTEP_DEMAND(kinds::watch_is_current,
                     answer.ok() && last_true(lock, answer.token) >= record.received,
                     "{}, with token {}, which was out of date before the call",
                     told(record, answer), answer.token.value);
     check_value(record, answer);
     const bool changed = answer.token != call.token;
-    LOCKSTEP_DEMAND("wait-lasts", answer.changed == changed && (changed || took >= call.wait),
+    LOCKSTEP_DEMAND(kinds::wait_lasts, answer.changed == changed && (changed || took >= call.wait),
                     "{}, but neither the holder had changed nor was waitMs over",
                     told(record, answer));
     const sim::SimTime change = std::max(last_true(lock, call.token), record.received);
@@ -55,7 +70,7 @@ void HttpAudit::check_watch(const Record& record, const Answer& answer, Duration
     const sim::SimTime lately = record.answered - enough;
     const bool healthy = scene_.weather.healthy_since(lately) && scene_.serves_all(record.server) &&
                          !was_crowded_since(lately);
-    LOCKSTEP_DEMAND("watch-wakes", !healthy || change >= lately,
+    LOCKSTEP_DEMAND(kinds::watch_wakes, !healthy || change >= lately,
                     "{}, only {} after the holder had changed", told(record, answer),
                     span_in_seconds(record.answered - change));
 }

@@ -6,6 +6,13 @@
 #include <algorithm>
 #include <utility>
 
+namespace lockstep::kinds {
+const ViolationKind wrapper_holds_while_job_runs{Http1, "wrapper-holds-while-job-runs"};
+const ViolationKind wrapper_leaves_nothing{Http1, "wrapper-leaves-nothing"};
+const ViolationKind wrapper_keeps_at_least{Http1, "wrapper-keeps-at-least"};
+const ViolationKind at_least_ends_on_time{Http1, "at-least-ends-on-time"};
+}  // namespace lockstep::kinds
+
 namespace lockstep::services::lockstepd {
 
 WrapperRun::WrapperRun(sim::Process& process, Scene& scene, const std::string& client,
@@ -64,7 +71,7 @@ void WrapperRun::on_call(Call& call) {
     request_.on_call(call);
     if (call.verb != Verb::Close && call.verb != Verb::Release) return;
     scene_.audit.judge(process_.id(), [this] {
-        LOCKSTEP_DEMAND("wrapper-holds-while-job-runs", !request_.holds(),
+        LOCKSTEP_DEMAND(kinds::wrapper_holds_while_job_runs, !request_.holds(),
                         "its wrapper gives {} (token {}) back while the job still runs",
                         request_.name(), request_.token().value);
     });
@@ -76,7 +83,7 @@ void WrapperRun::judge() const {
         if (is_kept && claim->token == request_.token())
             judge_at_least(*claim);
         else
-            LOCKSTEP_DEMAND("wrapper-leaves-nothing",
+            LOCKSTEP_DEMAND(kinds::wrapper_leaves_nothing,
                             claim->ended <= ended_ || holder_.may_leave_lock(),
                             "its wrapper ended at {} without a warning, but holds or awaits {} "
                             "after that",
@@ -90,7 +97,7 @@ void WrapperRun::judge_at_least(const Claim& claim) const {
     const Ppm drift = scene_.settings.drift_bound;
     if (!weather.all_clocks_sound()) return;
     LOCKSTEP_DEMAND(
-        "wrapper-keeps-at-least",
+        kinds::wrapper_keeps_at_least,
         claim.ended >= claim.granted + shrink(time, drift) || scene_.audit.may_be_revoked(claim),
         "{} (token {}) was free after {}, before --at-least was over", request_.name(),
         claim.token.value, span_in_seconds(claim.ended - claim.granted));
@@ -101,7 +108,7 @@ void WrapperRun::judge_at_least(const Claim& claim) const {
     const sim::SimTime due = weather.after_calm(std::max(over, ended_), scene_.times.patience,
                                                 stretch(scene_.times.lease, drift));
     const sim::SimTime end = std::min(claim.ended, process_.true_now());
-    LOCKSTEP_DEMAND("at-least-ends-on-time", end <= due,
+    LOCKSTEP_DEMAND(kinds::at_least_ends_on_time, end <= due,
                     "{} (token {}) was still taken after {}, with an --at-least of {}",
                     request_.name(), claim.token.value, span_in_seconds(end - claim.granted),
                     span_in_seconds(time));

@@ -76,13 +76,13 @@ void ClientDriver::carry_out() {
         watch(event);
     }
     if (audits_ && audits_->calls) {
-        world::audited(recorder_, world::Judge::Audits, process_.id(), [this] {
+        world::audited(recorder_, properties::PropertyId::Audit1, process_.id(), [this] {
             audits_->calls->after(effects, audits_->reply ? &*audits_->reply : nullptr);
         });
         audits_->reply.reset();
     }
     if (audits_)
-        world::always_audited(recorder_, world::Judge::Audits, process_.id(), [this] {
+        world::always_audited(recorder_, properties::PropertyId::Audit1, process_.id(), [this] {
             audits_->deadlines.after(client, effects, now());
             if (audits_->calls) audits_->old_replies.after(client, effects, now());
         });

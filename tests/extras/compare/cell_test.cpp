@@ -23,7 +23,7 @@ Outcome outcome_of(std::uint64_t seed, Duration vacant = {}) {
 Outcome with_violation(std::uint64_t seed, PropertyId id, Verdict verdict = Verdict::Violated) {
     Outcome outcome = outcome_of(seed);
     violate(outcome, id, sim::SimTime{1}, "why");
-    report_of(outcome, id).verdict = verdict;
+    set_verdict(report_of(outcome, id), verdict);
     return outcome;
 }
 

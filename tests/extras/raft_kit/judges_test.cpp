@@ -140,7 +140,8 @@ TEST_CASE("judges: the logs tell why a group has no leader") {
         two.cluster.servers = 2 - spares;
         two.cluster.spares = spares;
         const scenario::Resolved settings = scenario::resolve(two, 1);
-        raft_kit::Referee referee(settings, false);
+        properties::Ledger ledger;
+        raft_kit::Referee referee(settings, false, ledger);
         const raft_kit::Node change{.index = 1, .term = 1, .members = &members};
         referee.has_log(1, change);
         return raft_kit::name_standstill({{1, {}}, {2, {}}}, referee);

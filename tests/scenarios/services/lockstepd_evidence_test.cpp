@@ -6,6 +6,7 @@
 #include "harness/missing_setting.hpp"
 #include "harness/run.hpp"
 #include "harness/services.hpp"
+#include "properties/facts/decide.hpp"
 #include "scenarios/services/lockstepd/scene.hpp"
 #include "sim/fiber.hpp"
 #include "tests/support/catch.hpp"
@@ -69,10 +70,8 @@ public:
 
     /// Returns "GRANT-2/false-held", or "".
     std::string violations() const {
-        std::vector<properties::Report> reports(properties::property_count);
-        judge_.report(reports);
         std::string all;
-        for (const properties::Report& each : reports)
+        for (const properties::Report& each : decide(recorder_.ledger()))
             if (each.first) all += std::string(code_of(each.id)) + "/" + each.first->kind;
         return all;
     }

@@ -45,7 +45,7 @@ std::string objection_after(const std::string& first, const std::string& second)
     try {
         audit.after({}, {});
     } catch (const lockstep::audit::Objection& objection) {
-        return objection.promise();
+        return std::string(objection.kind().name);
     }
     return "";
 }

@@ -1,5 +1,6 @@
 #include "scenarios/world/resource_program.hpp"
 
+#include "properties/facts/decide.hpp"
 #include "properties/suite.hpp"
 #include "scenarios/world/resource_client.hpp"
 #include "sim/disk.hpp"
@@ -76,7 +77,7 @@ properties::Setup setup_of(Kind kind) {
 
 class Judge final : public world::Observer {
 public:
-    explicit Judge(Kind kind) : suite(setup_of(kind)) {}
+    explicit Judge(Kind kind) : suite(setup_of(kind), ledger) {}
     void on_event(const world::Stamp& s, const events::Event& event) override {
         suite.on({s.at, s.process, s.ordinal}, event);
         if (const auto* failed = std::get_if<events::StorageFailed>(&event))
@@ -85,6 +86,7 @@ public:
     void on_world_event(const world::Stamp& s, const sim::WorldEvent& event) override {
         suite.on({s.at, s.process, s.ordinal}, event);
     }
+    properties::Ledger ledger;
     properties::Suite suite;
     int full = 0;
     int failed_syncs = 0;
@@ -120,7 +122,7 @@ struct Bench {
         judge.suite.finish(world.now());
     }
     Verdict verdict(PropertyId id) const {
-        return judge.suite.reports().at(static_cast<std::size_t>(id)).verdict;
+        return decide(judge.ledger).at(static_cast<std::size_t>(id)).verdict;
     }
 
     sim::StackPool stacks;

@@ -18,6 +18,7 @@
 #include "harness/verdict/result_lines.hpp"
 #include "harness/verdict/run_text.hpp"
 #include "harness/verdict/verdict_of_runs.hpp"
+#include "properties/locks/grant_ends.hpp"
 #include "scenarios/format/resolve.hpp"
 #include "support/text/program_word.hpp"
 #include "tools/cli/input.hpp"
@@ -195,7 +196,8 @@ harness::Explanation explain_harm(const scenario::Scenario& scenario, const Outc
     if (first.id == Lock3 && !scenario.repro) {
         const harness::Chronicle log(logged);
         const auto beliefs = std::ranges::find(logged.reports, Belief1, &properties::Report::id);
-        if ((first.kind == "ended-early" || !log.eviction(log.of_ordinal(first.ordinal)).empty()) &&
+        if ((kinds::lock3_ended_early.describes(first) ||
+             !log.eviction(log.of_ordinal(first.ordinal)).empty()) &&
             beliefs != logged.reports.end() && beliefs->first)
             shown = &*beliefs->first;
     }

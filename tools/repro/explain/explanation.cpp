@@ -5,6 +5,7 @@
 #include "harness/verdict/tally.hpp"
 #include "properties/facts/excuses.hpp"
 #include "properties/facts/property_traits.hpp"
+#include "properties/facts/violation_kind.hpp"
 #include "sim/fault_parts.hpp"
 #include "tools/repro/explain/causality.hpp"
 #include "tools/repro/explain/lost_grant.hpp"
@@ -419,9 +420,10 @@ void fill_up(Telling& t, const Causality& causes) {
 /// Returns true if the story is complete, and needs no background.
 bool tell_service(Telling& t, const Causality& causes) {
     const properties::Violation& violation = t.violation;
-    // All kinds of LIN-1 get the same explanation.
-    if (has_known_kind(violation) || violation.id == PropertyId::Lin1 ||
-        !judged_by_events(violation.id)) {
+    const properties::ViolationKind* kind = find_kind(violation);
+    // Checkers of version 0.1.0 name no kinds. All kinds of LIN-1 get the same explanation.
+    if ((kind != nullptr && kind->fits_topic) || violation.kind.empty() ||
+        violation.id == PropertyId::Lin1 || !judged_by_events(violation.id)) {
         tell_family(t);
         if (t.by_event) blame_false_grant(t);
     } else if (!tell_own_kind(t) && !tell_replica_kind(t)) {

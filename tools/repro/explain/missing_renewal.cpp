@@ -2,6 +2,7 @@
 #include "core/base/format.hpp"
 #include "core/base/in_seconds.hpp"
 #include "properties/facts/property_traits.hpp"
+#include "properties/progress/survival.hpp"
 #include "tools/repro/explain/traces.hpp"
 
 #include <algorithm>
@@ -107,7 +108,7 @@ bool tell_unrenewed(Telling& t, const HoldTale& hold, const SessionTale& session
     const std::string obstacle = renewal_obstacle(t, hold.client, due);
     if (obstacle.empty()) return false;
     add_fact(t, fmt::format("When {}'s renewal was due, {}.", t.name(hold.client), obstacle));
-    if (t.looks_like.empty() && t.violation.kind == "healthy-holder-lost")
+    if (t.looks_like.empty() && kinds::healthy_holder_lost.describes(t.violation))
         t.looks_like = "a fault that blocks renewals for longer than the lease allows";
     return true;
 }

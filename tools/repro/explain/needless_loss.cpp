@@ -1,5 +1,6 @@
 // Explains why a healthy holder lost its lock or stayed idle, which workload.must_survive forbids.
 #include "core/base/format.hpp"
+#include "harness/checks/survival_check.hpp"
 #include "tools/repro/explain/telling.hpp"
 
 #include <algorithm>
@@ -84,7 +85,7 @@ void tell_needless_loss(Telling& t) {
     t.about(*lost);
     t.step(lost->told, Rank::Needed);
     const std::string holder = t.name(lost->client);
-    if (t.violation.kind == "holder-stays-idle") {
+    if (kinds::holder_stays_idle.describes(t.violation)) {
         t.pivot =
             fmt::format("{} keeps {}, but no longer works.{}", holder, t.words.lock(lost->lock),
                         last_note(t, lost->client, lost->told, t.at + 1));

@@ -1,9 +1,16 @@
 // Explains kinds of violations that do not fit the function of their property's family.
 #include "core/base/format.hpp"
+#include "harness/checks/stall_check.hpp"
+#include "harness/meters/work_gaps.hpp"
+#include "properties/locks/expiry.hpp"
+#include "properties/locks/lock_table.hpp"
+#include "properties/locks/retries.hpp"
+#include "properties/progress/promptness.hpp"
+#include "properties/progress/snapshot_costs.hpp"
+#include "properties/raft/member_changes.hpp"
+#include "properties/raft/storage.hpp"
 #include "tools/repro/explain/blocked_lock.hpp"
 #include "tools/repro/explain/traces.hpp"
-
-#include <string_view>
 
 namespace lockstep::harness {
 namespace {
@@ -231,37 +238,35 @@ void tell_jumped_queue(Telling& t) {
 }
 
 struct OwnKind {
-    properties::PropertyId id;
-    std::string_view kind;
+    const properties::ViolationKind& kind;
     void (*tell)(Telling&);
 };
 
 }  // namespace
 
 bool tell_own_kind(Telling& t) {
-    using Id = properties::PropertyId;
-    static constexpr OwnKind kinds[] = {
-        {Id::Lock3, "answer-did-not-renew", tell_worthless_answer},
-        {Id::Lock3, "new-leader-cuts-lease", tell_inherited_lease},
-        {Id::Lock4, "queue-jumped", tell_jumped_queue},
-        {Id::Lock6, "request-applied-twice", tell_repeated_effect},
-        {Id::Lock6, "answers-disagree", tell_repeated_effect},
-        {Id::Avail1, "renewal-refused", tell_refused_renewal},
-        {Id::Avail1, "usually-late", tell_late_answer},
-        {Id::Live4, "work-stalls", tell_stalled_work},
-        {Id::Live5, "too-long-without-work", tell_missing_work},
-        {Id::Grant2, "false-limit", tell_false_limit},
-        {Id::Cost1, "snapshots-to-dead-server", tell_snapshots_to_dead},
-        {Id::Cost1, "snapshot-to-healthy-server", tell_needless_snapshot},
-        {Id::Cost2, "rewrites-queue-up", tell_queued_rewrites},
-        {Id::Raft7, "damaged-log-discarded", tell_discarded_log},
-        {Id::Raft9, "members-not-in-log", tell_stale_members},
-        {Id::Raft9, "change-before-own-commit", tell_hasty_change},
-        {Id::Raft9, "two-changes-at-once", tell_hasty_change},
-        {Id::Raft9, "voters-jump", tell_jump_of_voters},
+    static constexpr OwnKind own_kinds[] = {
+        {kinds::answer_did_not_renew, tell_worthless_answer},
+        {kinds::new_leader_cuts_lease, tell_inherited_lease},
+        {kinds::queue_jumped, tell_jumped_queue},
+        {kinds::request_applied_twice, tell_repeated_effect},
+        {kinds::answers_disagree, tell_repeated_effect},
+        {kinds::renewal_refused, tell_refused_renewal},
+        {kinds::usually_late, tell_late_answer},
+        {kinds::work_stalls, tell_stalled_work},
+        {kinds::too_long_without_work, tell_missing_work},
+        {kinds::false_limit, tell_false_limit},
+        {kinds::snapshots_to_dead_server, tell_snapshots_to_dead},
+        {kinds::snapshot_to_healthy_server, tell_needless_snapshot},
+        {kinds::rewrites_queue_up, tell_queued_rewrites},
+        {kinds::damaged_log_discarded, tell_discarded_log},
+        {kinds::members_not_in_log, tell_stale_members},
+        {kinds::change_before_own_commit, tell_hasty_change},
+        {kinds::two_changes_at_once, tell_hasty_change},
+        {kinds::voters_jump, tell_jump_of_voters},
     };
-    for (const OwnKind& own : kinds) {
-        if (own.id != t.violation.id || own.kind != t.violation.kind) continue;
+    for (const OwnKind& own : own_kinds) {
+        if (!own.kind.describes(t.violation)) continue;
         tell_facts(t);
         own.tell(t);
         return true;

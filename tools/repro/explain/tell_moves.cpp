@@ -1,9 +1,9 @@
 #include "tools/repro/explain/tell_moves.hpp"
 
 #include "core/base/format.hpp"
+#include "properties/facts/violation_kind.hpp"
 #include "scenarios/services/adversary/scheduler.hpp"
 #include "support/text/text.hpp"
-#include "tools/repro/explain/adversary_kinds.hpp"
 #include "tools/repro/explain/main_notes.hpp"
 #include "tools/repro/explain/phrases.hpp"
 
@@ -74,7 +74,7 @@ Explanation tell_moves(const Outcome& outcome, const properties::Violation& viol
             notes[report.first->ordinal - 1].step.decisive = true;
     Explanation out = story_of(outcome, violation.at, notes, violation.evidence + " " + facts);
     out.property = violation.id;
-    const AdversaryKind* words = find_adversary_kind(violation.id, violation.kind);
+    const properties::ViolationKind* words = find_kind(violation, true);
     const bool has_harm = words != nullptr && !words->harm.empty();
     out.harm = has_harm ? std::string(words->harm) : violation.evidence;
     if (has_harm)

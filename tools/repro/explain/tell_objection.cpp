@@ -1,7 +1,7 @@
 // Explains what an audit or the tested service has objected to. No event shows such a violation,
 // but the objection has left a note in the log.
 #include "core/base/format.hpp"
-#include "tools/repro/explain/audit_kinds.hpp"
+#include "properties/facts/violation_kind.hpp"
 #include "tools/repro/explain/telling.hpp"
 
 #include <cstddef>
@@ -34,9 +34,8 @@ void tell_objection(Telling& t) {
     if (note == nowhere) return;
     const sim::ProcessId process = t.log.process(note);
     const std::string name = process ? t.name(process) : "the service";
-    // A user's service may give its own promises any name.
-    const std::string_view bug =
-        t.violation.id == properties::PropertyId::Own1 ? "" : bug_behind_audit(t.violation.kind);
+    const properties::ViolationKind* kind = find_kind(t.violation);
+    const std::string_view bug = kind != nullptr ? kind->looks_like : "";
     if (std::get<MessageLine>(t.log.at(note).what).note != world::NoteKind::Breach)
         t.pivot = fmt::format("The check ran in {}, but the bug can be in any process", name);
     else if (bug.empty())

@@ -1,5 +1,6 @@
 // Explains the kinds of violations that the Raft kit reports. Their evidence names the entry.
 #include "core/base/format.hpp"
+#include "properties/raft/referee_kinds.hpp"
 #include "tools/repro/explain/last_steps.hpp"
 #include "tools/repro/explain/replicas.hpp"
 #include "tools/repro/explain/traces.hpp"
@@ -182,31 +183,31 @@ void tell_careless_vote(Telling& t, sim::ProcessId server) {
 
 bool tell_replica_kind(Telling& t) {
     using Tell = void (*)(Telling&, sim::ProcessId);
-    static constexpr std::pair<std::string_view, Tell> kinds[] = {
-        {"commit-can-be-lost", tell_endangered_commit},
-        {"commit-without-quorum", tell_endangered_commit},
-        {"commits-differ", tell_other_commit},
-        {"committed-entry-removed", tell_cut_commit},
-        {"snapshot-of-unknown-entry", tell_mislabelled_snapshot},
-        {"snapshot-of-other-state", tell_mislabelled_snapshot},
-        {"snapshot-damaged", show_trigger},
-        {"unknown-command", show_trigger},
-        {"applied-twice", tell_wrong_order},
-        {"entry-skipped", tell_wrong_order},
-        {"server-shut-down", tell_shutdown},
-        {"vote-sent-before-durable", tell_early_answer},
-        {"acknowledged-before-durable", tell_early_answer},
-        {"other-entry-acknowledged", tell_other_entry},
-        {"acknowledged-entry-removed", tell_cut_commit},
-        {"term-lowered", tell_revoked_vote},
-        {"vote-erased", tell_revoked_vote},
-        {"second-vote-sent", tell_revoked_vote},
-        {"vote-for-older-log", tell_careless_vote},
-        {"message-to-unknown-server", tell_deed},
+    static constexpr std::pair<const properties::ViolationKind*, Tell> tellers[] = {
+        {&kinds::commit_can_be_lost, tell_endangered_commit},
+        {&kinds::commit_without_quorum, tell_endangered_commit},
+        {&kinds::commits_differ, tell_other_commit},
+        {&kinds::committed_entry_removed, tell_cut_commit},
+        {&kinds::snapshot_of_unknown_entry, tell_mislabelled_snapshot},
+        {&kinds::snapshot_of_other_state, tell_mislabelled_snapshot},
+        {&kinds::snapshot_damaged, show_trigger},
+        {&kinds::unknown_command, show_trigger},
+        {&kinds::applied_twice, tell_wrong_order},
+        {&kinds::entry_skipped, tell_wrong_order},
+        {&kinds::server_shut_down, tell_shutdown},
+        {&kinds::vote_sent_before_durable, tell_early_answer},
+        {&kinds::acknowledged_before_durable, tell_early_answer},
+        {&kinds::other_entry_acknowledged, tell_other_entry},
+        {&kinds::acknowledged_entry_removed, tell_cut_commit},
+        {&kinds::term_lowered, tell_revoked_vote},
+        {&kinds::vote_erased, tell_revoked_vote},
+        {&kinds::second_vote_sent, tell_revoked_vote},
+        {&kinds::vote_for_older_log, tell_careless_vote},
+        {&kinds::message_to_unknown_server, tell_deed},
     };
-    const auto* kind =
-        std::ranges::find(kinds, t.violation.kind, [](const auto& known) { return known.first; });
-    if (kind == std::end(kinds)) return false;
+    const auto* kind = std::ranges::find_if(
+        tellers, [&](const auto& known) { return known.first->describes(t.violation); });
+    if (kind == std::end(tellers)) return false;
     tell_facts(t);
     t.ending = t.violation.evidence;
     kind->second(t, first_named(t));

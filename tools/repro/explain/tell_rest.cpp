@@ -2,6 +2,9 @@
 // explanation of their own.
 #include "core/base/format.hpp"
 #include "core/base/in_seconds.hpp"
+#include "harness/checks/survival_check.hpp"
+#include "properties/progress/liveness.hpp"
+#include "properties/progress/survival.hpp"
 #include "tools/repro/explain/traces.hpp"
 
 #include <algorithm>
@@ -122,7 +125,8 @@ void tell_late_act(Telling& t) {
 }
 
 void tell_liveness(Telling& t) {
-    if (t.violation.kind == "healthy-holder-lost" || t.violation.kind == "holder-stays-idle")
+    if (kinds::healthy_holder_lost.describes(t.violation) ||
+        kinds::holder_stays_idle.describes(t.violation))
         return tell_needless_loss(t);
     tell_evidence(t);
     t.step(t.log.healed(), Rank::Needed);
@@ -139,7 +143,8 @@ void tell_liveness(Telling& t) {
     const bool reports_leaders = !t.log.leaders().empty();
     if (reports_leaders && t.log.leader_at(t.at) == nullptr) {
         t.pivot = fmt::format("There is no leader at {}.", t.words.when(t.at));
-        if (t.violation.kind == "no-leader") t.looks_like = "servers that cannot elect a leader";
+        if (kinds::no_leader.describes(t.violation))
+            t.looks_like = "servers that cannot elect a leader";
         t.step(t.last<events::SteppedDown>(t.at, [](const auto&, Place) { return true; }),
                Rank::Linked);
         t.step(t.log.leaders().back().to, Rank::Linked);

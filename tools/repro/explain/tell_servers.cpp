@@ -1,5 +1,6 @@
 // Explains what servers did wrong: grants, elections, logs and confirmations.
 #include "core/base/format.hpp"
+#include "properties/raft/storage.hpp"
 #include "tools/repro/explain/replicas.hpp"
 #include "tools/repro/explain/traces.hpp"
 
@@ -364,8 +365,10 @@ void tell_storage(Telling& t) {
     t.broke = t.violation.evidence;
     t.harm = fmt::format("{} does not recover votes or log entries that other servers rely on",
                          t.name(server));
-    t.step(t.violation.kind.starts_with("entries") ? t.last<events::LogDurable>(t.at, own)
-                                                   : t.last<events::VoteCast>(t.at, own),
+    t.step(kinds::entries_lost.describes(t.violation) ||
+                   kinds::entries_not_durable.describes(t.violation)
+               ? t.last<events::LogDurable>(t.at, own)
+               : t.last<events::VoteCast>(t.at, own),
            Rank::Needed);
     if (!t.violation.excused_by)
         t.pivot = "Either the data is not on the disk, or recovery does not read it back.";

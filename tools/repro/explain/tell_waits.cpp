@@ -1,6 +1,7 @@
 // Explains why a client waited too long for a lock.
 #include "core/base/format.hpp"
 #include "core/base/in_seconds.hpp"
+#include "harness/meters/work_gaps.hpp"
 #include "harness/services.hpp"
 #include "harness/unused_settings.hpp"
 #include "scenarios/format/known_systems.hpp"
@@ -40,7 +41,7 @@ Place known_end(const Telling& t, const HoldTale& hold) {
 
 void blame_hung_work(Telling& t, const HoldTale& hold) {
     // Work that does not hang would have kept a waiter out until now, too.
-    if (t.violation.kind != "too-long-without-work" &&
+    if (!kinds::too_long_without_work.describes(t.violation) &&
         t.violation.at - t.log.time(hold.told) < t.settings.workload.hold.min)
         return;
     const auto stall = std::ranges::find_if(t.log.pauses(), [&](const PauseTale& pause) {

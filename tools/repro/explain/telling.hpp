@@ -83,8 +83,6 @@ public:
     }
 };
 
-/// False if no family's function was written for this kind. Only tell_facts() may then explain it.
-bool has_known_kind(const properties::Violation& violation);
 /// Tells the evidence, and what happened to the processes and locks in it. Blames nobody.
 void tell_facts(Telling& telling);
 /// Adds the events that the property relied on to the story.

@@ -4,8 +4,10 @@
 #include "harness/effects.hpp"
 #include "harness/meters/marks.hpp"
 #include "harness/own_worker.hpp"
+#include "harness/services.hpp"
 #include "harness/worker_run.hpp"
 #include "properties/facts/excuses.hpp"
+#include "properties/facts/ledger.hpp"
 #include "properties/facts/named_promises.hpp"
 #include "scenarios/world/fingerprint_words.hpp"
 #include "scenarios/world/payloads.hpp"
@@ -102,10 +104,12 @@ void add_marks(const Run& run, bool judges_exclusion, harness::Outcome& outcome)
 
 /// A property that the matcher does not ask for is not judged, so no report may say that it held.
 void leave_out_undemanded(const std::vector<std::string>& demands, const Evidence& evidence,
+                          bool has_deadlock, properties::Ledger& ledger,
                           harness::Outcome& outcome) {
-    for (const properties::Report& one : outcome.reports)
-        if (!is_demanded(demands, one.id, one.first ? one.first->kind : "", evidence))
-            outcome.excuses.push_back({properties::ExcuseId::LeftOut, one.id});
+    for (const PropertyId id : properties::all_properties())
+        if (!is_demanded(demands, id, has_deadlock && id == PropertyId::Live4 ? "deadlock" : "",
+                         evidence))
+            ledger.excuse({properties::ExcuseId::LeftOut, id});
     using harness::Effect, properties::PromiseId;
     for (const auto& [promise, left_out] :
          {std::pair{PromiseId::ExclusionUnderFencing, Effect::ExclusionLeftOut},
@@ -202,28 +206,38 @@ bool Application::wind_down() {
     return late_requests_ == 0 && end.is_over(settings.longest_wait(), false, settings.recoverable);
 }
 
-void Application::report_objections(harness::Outcome& outcome) const {
+bool Application::has_judged(Rule rule) const {
     const std::array was_judged{
         evidence.has(Evidence::JudgedExclusion), evidence.has(Evidence::JudgedUpdate),
         !evidence.promises.empty() || !evidence.checks.empty(), end.has_judged_end()};
-    for (std::size_t rule = 0; rule < properties_of_rules.size(); ++rule) {
-        const PropertyId id = properties_of_rules.at(rule);
-        properties::Report& report = outcome.reports.at(static_cast<std::size_t>(id));
+    return std::ranges::count(objections(), rule, &Objection::rule) > 0 ||
+           (was_judged.at(static_cast<std::size_t>(rule)) && would_hear(rule));
+}
+
+bool Application::has_judged(PropertyId id) const {
+    const auto* found = std::ranges::find(properties_of_rules, id);
+    return found != properties_of_rules.end() &&
+           has_judged(static_cast<Rule>(found - properties_of_rules.begin()));
+}
+
+void Application::report_objections(harness::Outcome& outcome) {
+    for (const Rule rule : {Rule::Exclusion, Rule::Update, Rule::Own, Rule::Deadlock}) {
+        const PropertyId id = properties_of_rules.at(static_cast<std::size_t>(rule));
         // A user's service has its own promises, too.
-        if (report.verdict == properties::Verdict::Violated) continue;
-        const auto found =
-            std::ranges::find(objections(), static_cast<Rule>(rule), &Objection::rule);
-        const bool has_objected = found != objections().end();
-        if (!has_objected && !(was_judged.at(rule) && would_hear(static_cast<Rule>(rule))))
-            continue;
-        // The application has judged this by itself, and has assumed nothing.
-        std::erase_if(outcome.excuses, [id](const auto& excuse) { return excuse.only == id; });
-        report = {.id = id, .first = {}, .checks = has_objected ? 0U : 1U, .needs = {}};
-        if (!has_objected) continue;
+        const bool has_service_failed =
+            recorder_.page().is_violated(id) &&
+            harness::has_evidence(*harness::find_service(settings.service), id);
+        if (has_service_failed || !has_judged(rule) || (recorded_ & only(rule)) != 0) continue;
+        recorded_ |= only(rule);
+        properties::LedgerPage& page =
+            recorder_.ledger().open({.takes_over = {id}, .assumes_nothing = true});
+        page.checked(id);
+        const auto found = std::ranges::find(objections(), rule, &Objection::rule);
+        if (found == objections().end()) continue;
         const Moment& moment = moments_.at(static_cast<std::size_t>(found - objections().begin()));
-        add_violation(report,
-                      {id, moment.at, moment.events, found->harm, std::nullopt, kind_of(*found)});
-        harness::WorkerFailure failure{id, found->cause, {}};
+        page.violated(id, kind_of(*found), {moment.at, {}, moment.events},
+                      [&] { return found->harm; });
+        harness::WorkerFailure failure{id, found->cause, {}, kind_of(*found)};
         for (const Note note : found->notes)
             failure.notes.push_back({sim::SimTime() + line(note).at, process_of(line(note).actor),
                                      line(note).text(), line(note).tells_loss});
@@ -231,7 +245,7 @@ void Application::report_objections(harness::Outcome& outcome) const {
     }
 }
 
-void Application::report(harness::Outcome& outcome) const {
+void Application::name_locks(harness::Outcome& outcome) const {
     outcome.lock_names.assign(locks.size(), "");
     for (const auto& [name, lock] : locks) outcome.lock_names[lock.number - 1] = name;
     for (properties::Report& one : outcome.reports)
@@ -239,11 +253,18 @@ void Application::report(harness::Outcome& outcome) const {
     for (harness::LoggedEvent& logged : outcome.log)
         if (auto* text = std::get_if<harness::MessageLine>(&logged.what))
             name_locks_in(text->text, outcome.lock_names);
+}
+
+void Application::report(harness::Outcome& outcome) {
     add_marks(*this,
               job_->demands.empty() || (rules_behind(job_->demands) & only(Rule::Exclusion)) != 0,
               outcome);
     report_objections(outcome);
-    if (!job_->demands.empty()) leave_out_undemanded(job_->demands, evidence, outcome);
+    const bool has_deadlock = std::ranges::any_of(objections(), [](const Objection& one) {
+        return one.rule == Rule::Deadlock && kind_of(one) == "deadlock";
+    });
+    if (!job_->demands.empty())
+        leave_out_undemanded(job_->demands, evidence, has_deadlock, recorder_.ledger(), outcome);
     if (!evidence.has(Evidence::UsedToken))
         outcome.effects.add(harness::Effect::RunsWithoutFencing);
     job_->evidence.add(evidence);

@@ -30,7 +30,9 @@ public:
     std::unique_ptr<sim::Program> make_store() override;
     bool wants_more_time() override { return end.wants_more_time(); }
     bool wind_down() override;
-    void report(harness::Outcome& outcome) const override;
+    bool has_judged(properties::PropertyId id) const override;
+    void report(harness::Outcome& outcome) override;
+    void name_locks(harness::Outcome& outcome) const override;
 
     /// The store has received a copy of the request.
     const Request& on_arrival(sim::Process& at, std::uint32_t number);
@@ -52,11 +54,13 @@ private:
 
     void on_line(const Line& line) override;
     void on_objection(const Objection& objection) override;
-    void report_objections(harness::Outcome& outcome) const;
+    bool has_judged(Rule rule) const;
+    void report_objections(harness::Outcome& outcome);
 
     const std::shared_ptr<Job> job_;
     world::Recorder& recorder_;
     std::vector<Moment> moments_;  ///< of the objections
+    Rules recorded_ = 0;           ///< the rules that have a page of the ledger
     /// The number of the last write, by sender and key.
     std::map<std::pair<std::uint32_t, const Key*>, std::uint32_t> last_writes_;
     std::uint32_t late_requests_ = 0;

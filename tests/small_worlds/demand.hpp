@@ -1,0 +1,11 @@
+#pragma once
+
+#include "scenarios/audit/objection.hpp"
+
+/// Like LOCKSTEP_DEMAND, for a promise that no run reports, and that so needs only a name.
+#define SMALL_WORLD_DEMAND(name, condition, ...)                                           \
+    do {                                                                                   \
+        if (condition) break;                                                              \
+        static const ::lockstep::kinds::ViolationKind kind{::lockstep::kinds::Own1, name}; \
+        throw ::lockstep::audit::Objection(kind, ::fmt::format(__VA_ARGS__));              \
+    } while (false)
