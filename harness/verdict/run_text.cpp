@@ -16,6 +16,7 @@
 #include "support/text/program_word.hpp"
 
 #include <algorithm>
+#include <set>
 #include <span>
 #include <string_view>
 #include <tuple>
@@ -103,6 +104,21 @@ std::string violations_text(const Outcome& outcome, const Demands& demands, cons
     return out;
 }
 
+/// Shows the first violation of each kind for the properties that do not apply.
+std::string unjudged_text(const Outcome& outcome, const Printing& how) {
+    std::string out;
+    for (const Report& report : outcome.reports) {
+        std::set<std::string_view> shown;
+        for (const properties::Violation& one : report.unjudged)
+            if (shown.insert(one.kind).second)
+                out += labelled("ignored",
+                                fmt::format("{}/{} at {}: {}", properties::code_of(one.id),
+                                            one.kind, seconds_text(one.at.ns), one.evidence),
+                                how);
+    }
+    return out;
+}
+
 /// "lost update (FENCE-2)", but "violation of LIN-1".
 std::string with_code(const std::string& failure, std::string_view code) {
     return failure.ends_with(code) ? failure : fmt::format("{} ({})", failure, code);
@@ -130,6 +146,7 @@ std::string checked_text(const Outcome& outcome, const Demands& demands, const P
     if (how.verbose) {
         for (const ResultLine& line : not_judged_lines(std::span(&tally, 1), true))
             out += labelled(line.label, line.text, how);
+        out += unjudged_text(outcome, how);
         out += labelled("checks", text, how);
     }
     if (!not_shown.empty())

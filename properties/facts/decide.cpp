@@ -56,7 +56,10 @@ Report sum_up(PropertyId id, const Ledger& ledger, std::span<const Excuse> excus
     const Description& property = describe(id);
     if (assumes)
         report.needs = {property.needs.begin(), property.needs.begin() + property.need_count};
-    if (report.not_judged) return report;
+    if (report.not_judged) {
+        report.unjudged = violations_of(id, ledger, excuses);
+        return report;
+    }
     report.excusable = assumes && ledger.broken_by({sim::SimTime::never(), {}, UINT64_MAX}, id);
     if (report.forgone) report.checks = 0;
     if (report.violations == 0) return report;

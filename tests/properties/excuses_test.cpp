@@ -118,6 +118,8 @@ TEST_CASE("excuses: a property that does not apply has a reason in place of a ve
         const Report report = decided({id}, {1}, {{row.id, id}});
         CHECK((report.not_judged == row.id));
         CHECK(report.verdict == Verdict::NotExercised);
+        CHECK_FALSE(report.first);
+        CHECK(report.unjudged.size() == 1);
         CHECK(decided({Own1}, {1}, {{row.id, id}}).verdict == Verdict::Violated);
     }
 }
