@@ -58,7 +58,7 @@ bool aim_at_violation(Breakpoint& point, const Outcome& outcome,
     for (const LoggedEvent& logged : outcome.log)
         if (const auto* line = std::get_if<MessageLine>(&logged.what))
             if (logged.at == first->at && !properties::judged_by_events(first->id) &&
-                point.note.empty() && world::is_objection(line->note))
+                world::is_objection(line->note) && first->evidence.ends_with(line->text))
                 point.note = line->text;
     for (const WorkerFailure& failure : outcome.worker_failures)
         if (failure.id == first->id) point.note = failure.notes.back().text;

@@ -66,10 +66,6 @@ Report sum_up(PropertyId id, const Ledger& ledger, std::span<const Excuse> excus
     report.others = violations_of(id, ledger, excuses);
     report.first = std::move(report.others.front());
     report.others.erase(report.others.begin());
-    if (id == PropertyId::Own1) report.others.clear();
-    if (!report.first->is_early_warning)
-        report.violations -=
-            std::erase_if(report.others, std::mem_fn(&Violation::is_early_warning));
     return report;
 }
 

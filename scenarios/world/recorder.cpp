@@ -125,9 +125,12 @@ void Recorder::violated(std::string_view promise, sim::ProcessId process,
     process = known(process);
     std::string kind = fingerprint_words(promise, true);
     if (kind.empty()) kind = "unnamed";
-    const bool is_noted = !page_.is_violated(id);
-    page_.violated(id, kind, {world_->now(), process, ordinal_},
-                   [&] { return tell_breach(process, !process, kind, evidence, is_noted); });
+    page_.violated(id, kind, {world_->now(), process, ordinal_}, [&] {
+        const bool is_new = std::ranges::none_of(
+            page_.kept(),
+            [&](const properties::Violation& one) { return one.id == id && one.kind == kind; });
+        return tell_breach(process, !process, kind, evidence, is_new);
+    });
 }
 
 void Recorder::violated(const properties::ViolationKind& kind, sim::ProcessId process,

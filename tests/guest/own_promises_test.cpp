@@ -7,6 +7,7 @@
 #include "tools/repro/explain/explanation.hpp"
 #include "tools/repro/fingerprint.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <string>
 
@@ -47,6 +48,18 @@ TEST_CASE("guest: its own promises hold, or are violations with their names") {
     CHECK(own_report(sound).checks > 2);
     CHECK(fingerprint_with("twice = true") == "OWN-1/one-holder-v2");
     CHECK(fingerprint_with("backwards = true") == "OWN-1/tokens-count-up");
+}
+
+TEST_CASE("guest: one broken promise hides no other") {
+    const scenario::Scenario scenario = post_with("twice = true\nbackwards = true");
+    const harness::Outcome outcome = harness::run(scenario, 1, {.keep_log = true});
+    for (const char* kind : {"one-holder-v2", "tokens-count-up"}) {
+        const harness::Fingerprint why{properties::PropertyId::Own1, kind};
+        REQUIRE(std::ranges::count(harness::fingerprints(outcome), why) == 1);
+        const harness::Explanation told =
+            harness::explain(outcome, harness::resolve(scenario, 1), *violation_of(outcome, why));
+        CHECK_THAT(told.story.back().text, Catch::Contains(kind));
+    }
 }
 
 TEST_CASE("guest: the story of its own promise ends with the objection") {

@@ -59,7 +59,7 @@ struct WarnedRun {
     sim::World simulated{1, stacks, recorder, {}};
 };
 
-TEST_CASE("audit: the first other objection goes before an early warning, and stays") {
+TEST_CASE("audit: the first other objection goes before an early warning, and both stay") {
     const Audit& by = *GENERATE(&of_core, &of_http);
     WarnedRun run;
     run.object(by.first);
@@ -67,7 +67,10 @@ TEST_CASE("audit: the first other objection goes before an early warning, and st
     run.warn(by);
     const properties::Report report = run.report(by.first.property);
     CHECK(report.first.value_or(properties::Violation()).kind == "first");
-    CHECK(report.violations == 1);
+    CHECK(report.violations == 2);
+    REQUIRE(report.others.size() == 1);
+    CHECK(report.others.front().kind == "warning");
+    CHECK(report.others.front().gives_way);
 }
 
 TEST_CASE("audit: an early warning adds no fingerprint if the run fails without it") {
