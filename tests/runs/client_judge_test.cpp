@@ -1,5 +1,6 @@
 #include "scenarios/services/adversary/client_judge.hpp"
 
+#include "properties/facts/decide.hpp"
 #include "tests/support/catch.hpp"
 
 #include <string>
@@ -20,7 +21,12 @@ TEST_CASE("adversary: a client gives up its cluster only after 30 s of another o
         if (own_cluster_answers) judge.on_decision(process, NodeId(1));
         judge.on_wrong_address(process, NodeId(1), true);
         judge.on_cluster_changed(process);
-        return stage.noted ? stage.noted->kind->name : "";
+        // The warning stays if another violation ends the run, but it then adds no fingerprint.
+        stage.page.violated(properties::PropertyId::Lock1, "later", {}, [] { return ""; });
+        const auto warning = decide(recorder.ledger())
+                                 .at(static_cast<std::size_t>(properties::PropertyId::Live2))
+                                 .first;
+        return warning && warning->gives_way ? warning->kind : "";
     };
     CHECK(violation(seconds(30), false).empty());
     CHECK(violation(seconds(29), false) == "cluster-given-up-early");

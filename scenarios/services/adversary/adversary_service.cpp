@@ -31,8 +31,6 @@ public:
     void on_world_event(const world::Stamp&, const sim::WorldEvent&) override {}
 
 private:
-    void record(const Broken& broken, sim::SimTime at, const Moment& decided);
-
     const scenario::Resolved settings_;
     Stage stage_;
 };
@@ -46,20 +44,15 @@ void Adversary::play(const Advance& advance) {
     try {
         cluster->play(moves_of(stage_.settings), advance);
     } catch (const Broken& broken) {
-        record(broken, stage_.now.time,
-               broken.clue.decided.note > 0 ? broken.clue.decided : stage_.now);
+        // The run has no events. So the ordinal is the number of the decisive note.
+        const Moment& decided = broken.clue.decided.note > 0 ? broken.clue.decided : stage_.now;
+        stage_.page.violated(*broken.kind, {stage_.now.time, {}, decided.note},
+                             [&] { return broken.what(); });
         if (!broken.clue.facts.empty())
             stage_.tell(NoteKind::Objection, {}, "{}", world::with_short_names(broken.clue.facts));
-        return;
-    } catch (const CutOff&) {  // NOLINT(*-empty-catch): the simulation knows why the run has ended
+    } catch (const CutOff&) {
+        return;  // the simulation knows why the run has ended
     }
-    if (const auto& noted = stage_.noted)
-        record(*noted, noted->clue.decided.time, noted->clue.decided);
-}
-
-void Adversary::record(const Broken& broken, sim::SimTime at, const Moment& decided) {
-    // The run has no events. So the ordinal is the number of the decisive note.
-    stage_.page.violated(*broken.kind, {at, {}, decided.note}, [&] { return broken.what(); });
 }
 
 std::optional<std::string> objection_to_moves(std::string_view text) {

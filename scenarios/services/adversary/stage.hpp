@@ -84,13 +84,12 @@ struct Stage {
     sim::SimTime calm_since = sim::SimTime::never();
     Servers members = 0;                   ///< of all groups, while it is calm
     std::optional<std::size_t> subject{};  ///< if set, the next call is about this lock
-    std::optional<Broken> noted{};         ///< the first call of note_violation()
     bool has_had_fault = false;
 
-    /// Reports a violation after which the run can go on. It counts unless another one ends the
-    /// run, so a stored repro of that other violation keeps its fingerprint.
+    /// Records an early warning, after which the run can go on. Repeats would add nothing.
     void note_violation(const properties::ViolationKind& kind, const std::string& evidence) {
-        if (!noted) noted.emplace(kind, evidence, Clue{"", now});
+        if (page.is_violated(kind.property)) return;
+        page.violated(kind, {now.time, {}, now.note}, [&] { return evidence; });
     }
 
     bool is_calm() const { return calm_since <= now.time; }
