@@ -46,7 +46,8 @@ Outcome build_and_run(const scenario::Scenario& scenario, std::uint64_t seed,
     properties::Ledger& ledger = simulation.ledger();
     meter.stalls().write_to(ledger);
     if (waits.applies()) simulation.observe(waits);
-    if (survival.emplace(settings, simulation.service()).applies()) simulation.observe(*survival);
+    if (survival.emplace(settings, simulation.service(), ledger).applies())
+        simulation.observe(*survival);
     simulation.observe(effects);
     // The models of other services need no majority, or report too little of it.
     const bool has_downtime = is_own_service(settings.service);
@@ -89,7 +90,7 @@ Outcome build_and_run(const scenario::Scenario& scenario, std::uint64_t seed,
         outcome.figures = figures->finish();
         effects.report(scenario, outcome);
         if (!meter.had_rivals()) outcome.effects.add(Effect::RunsWithoutRival);
-        survival->finish(ledger, outcome);
+        survival->report(ledger, outcome);
         waits.report(ledger, outcome);
         figures->work_gaps().judge(ledger, outcome);
     }

@@ -28,11 +28,13 @@ bool stops_worker(const scenario::Resolved& settings, std::uint32_t fault, sim::
 
 }  // namespace
 
-SurvivalCheck::SurvivalCheck(const scenario::Resolved& settings, const world::Service& service)
+SurvivalCheck::SurvivalCheck(const scenario::Resolved& settings, const world::Service& service,
+                             properties::Ledger& ledger)
     : settings_(settings),
       records_(dynamic_cast<const world::LockRecords*>(&service)),
       health_(settings.ttl),
-      hindrances_(world::hindrances_of(settings)) {}
+      hindrances_(world::hindrances_of(settings)),
+      page_(ledger.open({.assumes_nothing = true, .comes_last = true})) {}
 
 void SurvivalCheck::on_event(const world::Stamp& stamp, const events::Event& event) {
     if (std::holds_alternative<events::BecameLeader>(event)) elected_ = stamp.at;
@@ -91,7 +93,8 @@ void SurvivalCheck::find_dropped(const world::Stamp& stamp) {
 void SurvivalCheck::judge_idleness(const world::Stamp& stamp, const Hold& hold, bool ends) {
     const scenario::Workload& workload = settings_.workload;
     // Nothing says how often a user's own worker writes.
-    if (!workload.must_survive || !workload.worker.empty() || violation_ || !hold.awaited.empty())
+    if (!workload.must_survive || !workload.worker.empty() || is_idleness_told_ ||
+        !hold.awaited.empty())
         return;
     // Without a resource, no write shows the work, and only the release does.
     const Duration work =
@@ -109,6 +112,7 @@ void SurvivalCheck::judge_idleness(const world::Stamp& stamp, const Hold& hold, 
         stamp.at <= hindrances_.after(std::max(due, served), allowed))
         return;
     using properties::say;
+    is_idleness_told_ = true;
     object(
         stamp, hold, kinds::holder_stays_idle,
         fmt::format("it did no work from {} to {}, although the service had been healthy since {}",
@@ -202,30 +206,26 @@ void SurvivalCheck::follow_faults(const world::Stamp& stamp, const sim::WorldEve
 
 void SurvivalCheck::object(const world::Stamp& stamp, const Hold& hold,
                            const properties::ViolationKind& kind, const std::string& what) {
-    if (!violation_) violation_ = {&kind, {stamp.at, stamp.process, stamp.ordinal}, hold, what};
+    if (!settings_.workload.must_survive) return;
+    page_.checked(properties::PropertyId::Live5);
+    page_.violated(kind, {stamp.at, stamp.process, stamp.ordinal}, [&] {
+        properties::cite(hold.client);
+        properties::cite(hold.lock);
+        return fmt::format("client {} had held lock {} since {}; {}",
+                           settings_.clients.at(hold.client.value - settings_.servers.size() - 1),
+                           settings_.locks.at(hold.lock.value - 1),
+                           properties::say(Duration{hold.since.ns}), what);
+    });
 }
 
-void SurvivalCheck::finish(properties::Ledger& ledger, Outcome& outcome) const {
+void SurvivalCheck::report(const properties::Ledger& ledger, Outcome& outcome) const {
     // Both may have counted the same loss.
     std::uint64_t& counted =
         outcome.marks.at(static_cast<std::size_t>(Mark::HealthyHolderLost)).reached;
     counted = std::max(counted, losses_);
     if (!settings_.workload.must_survive || ledger.is_violated(properties::PropertyId::Live5))
         return;
-    if (violation_) {
-        properties::LedgerPage& page = ledger.open({.assumes_nothing = true, .comes_last = true});
-        page.checked(properties::PropertyId::Live5);
-        page.violated(*violation_->kind, violation_->stamp, [&] {
-            const Hold& hold = violation_->hold;
-            properties::cite(hold.client);
-            properties::cite(hold.lock);
-            return fmt::format(
-                "client {} had held lock {} since {}; {}",
-                settings_.clients.at(hold.client.value - settings_.servers.size() - 1),
-                settings_.locks.at(hold.lock.value - 1), properties::say(Duration{hold.since.ns}),
-                violation_->what);
-        });
-    } else if (!find_service(settings_.service)->face.excludes)
+    if (!find_service(settings_.service)->face.excludes)
         outcome.effects.add(Effect::HoldsWithoutLock);
     else if (!opposed_ && outcome.end == End::Finished)
         outcome.effects.add(Effect::HoldsUnopposed);

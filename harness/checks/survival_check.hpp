@@ -9,7 +9,6 @@
 #include "scenarios/world/service_abilities.hpp"
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -28,7 +27,8 @@ namespace lockstep::harness {
 /// properties::Survival judges the losses that are reported.
 class SurvivalCheck final : public world::Observer {
 public:
-    SurvivalCheck(const scenario::Resolved& settings, const world::Service& service);
+    SurvivalCheck(const scenario::Resolved& settings, const world::Service& service,
+                  properties::Ledger& ledger);
 
     /// Unreported losses are counted even without workload.must_survive.
     bool applies() const { return settings_.workload.must_survive || records_ != nullptr; }
@@ -37,8 +37,8 @@ public:
     void on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) override;
     bool ignores_kind(std::size_t kind) const override { return world::is_routine(kind); }
 
-    /// Adds the losses and the first violation, or the reason why there could be none.
-    void finish(properties::Ledger& ledger, Outcome& outcome) const;
+    /// Adds the losses. If LIVE-5 holds, adds the reason why it could not have failed, if any.
+    void report(const properties::Ledger& ledger, Outcome& outcome) const;
 
 private:
     struct Hold {
@@ -51,13 +51,6 @@ private:
         /// Open acquires that may belong to the same turn.
         std::vector<std::pair<SessionId, LockId>> awaited = {};
         bool forgotten = false;  ///< its worker has asked for the same lock again
-    };
-
-    struct Loss {
-        const properties::ViolationKind* kind;
-        properties::Stamp stamp;
-        Hold hold;
-        std::string what;
     };
 
     void judge(const world::Stamp& stamp);
@@ -84,8 +77,9 @@ private:
     sim::SimTime elected_;
     sim::SimTime looked_;  ///< the last call of find_dropped
     std::uint64_t losses_ = 0;
-    bool opposed_ = false;  ///< see Effect::HoldsUnopposed
-    std::optional<Loss> violation_;
+    bool opposed_ = false;           ///< see Effect::HoldsUnopposed
+    bool is_idleness_told_ = false;  ///< an idle holder would be found again at each event
+    properties::LedgerPage& page_;
 };
 
 }  // namespace lockstep::harness
