@@ -61,7 +61,7 @@ bool aim_at_violation(Breakpoint& point, const Outcome& outcome,
                 world::is_objection(line->note) && first->evidence.ends_with(line->text))
                 point.note = line->text;
     for (const WorkerFailure& failure : outcome.worker_failures)
-        if (failure.id == first->id) point.note = failure.notes.back().text;
+        if (failure.explains(*first)) point.note = failure.notes.back().text;
     return true;
 }
 

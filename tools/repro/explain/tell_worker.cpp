@@ -47,7 +47,8 @@ Place show_last_hold(Telling& t, Place before) {
 
 const WorkerFailure* tell_worker(Telling& t) {
     const std::vector<WorkerFailure>& all = t.log.outcome().worker_failures;
-    const auto failure = std::ranges::find(all, t.violation.id, &WorkerFailure::id);
+    const auto failure = std::ranges::find_if(
+        all, [&](const WorkerFailure& one) { return one.explains(t.violation); });
     if (failure == all.end()) return nullptr;
     const Place last = place_of_note(t.log, failure->notes.back());
     if (last == nowhere) return nullptr;

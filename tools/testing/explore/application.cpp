@@ -4,7 +4,6 @@
 #include "harness/effects.hpp"
 #include "harness/meters/marks.hpp"
 #include "harness/own_worker.hpp"
-#include "harness/services.hpp"
 #include "harness/worker_run.hpp"
 #include "properties/facts/excuses.hpp"
 #include "properties/facts/ledger.hpp"
@@ -32,6 +31,10 @@ using properties::PropertyId;
 constexpr std::size_t most_simulated_locks = 4'096;
 constexpr std::array properties_of_rules{PropertyId::Fence1, PropertyId::Fence2, PropertyId::Own1,
                                          PropertyId::Live4};
+
+PropertyId property_of(Rule rule) {
+    return properties_of_rules.at(static_cast<std::size_t>(rule));
+}
 
 class StoreProgram final : public sim::Program {
 public:
@@ -163,8 +166,21 @@ void Application::on_line(const Line& line) {
     recorder_.note(process_of(line.actor), "{}", text);
 }
 
-void Application::on_objection(const Objection& /*objection*/) {
-    moments_.push_back({world.now(), recorder_.events()});
+void Application::on_objection(const Objection& objection) {
+    page_of(objection.rule)
+        .violated(property_of(objection.rule), kind_of(objection),
+                  {world.now(), {}, recorder_.events()}, [&] { return objection.harm; });
+}
+
+properties::LedgerPage& Application::page_of(Rule rule) {
+    properties::LedgerPage*& page = pages_[rule];
+    if (page != nullptr) return *page;
+    properties::PageTerms terms{.assumes_nothing = true, .comes_last = true};
+    // A user's service has its own promises, too. For the other rules, no event is evidence.
+    if (rule != Rule::Own) terms.takes_over.add(property_of(rule));
+    page = &recorder_.ledger().open(terms);
+    page->checked(property_of(rule));
+    return *page;
 }
 
 // The store
@@ -220,31 +236,6 @@ bool Application::has_judged(PropertyId id) const {
            has_judged(static_cast<Rule>(found - properties_of_rules.begin()));
 }
 
-void Application::report_objections(harness::Outcome& outcome) {
-    for (const Rule rule : {Rule::Exclusion, Rule::Update, Rule::Own, Rule::Deadlock}) {
-        const PropertyId id = properties_of_rules.at(static_cast<std::size_t>(rule));
-        // A user's service has its own promises, too.
-        const bool has_service_failed =
-            recorder_.page().is_violated(id) &&
-            harness::has_evidence(*harness::find_service(settings.service), id);
-        if (has_service_failed || !has_judged(rule) || (recorded_ & only(rule)) != 0) continue;
-        recorded_ |= only(rule);
-        properties::LedgerPage& page =
-            recorder_.ledger().open({.takes_over = {id}, .assumes_nothing = true});
-        page.checked(id);
-        const auto found = std::ranges::find(objections(), rule, &Objection::rule);
-        if (found == objections().end()) continue;
-        const Moment& moment = moments_.at(static_cast<std::size_t>(found - objections().begin()));
-        page.violated(id, kind_of(*found), {moment.at, {}, moment.events},
-                      [&] { return found->harm; });
-        harness::WorkerFailure failure{id, found->cause, {}, kind_of(*found)};
-        for (const Note note : found->notes)
-            failure.notes.push_back({sim::SimTime() + line(note).at, process_of(line(note).actor),
-                                     line(note).text(), line(note).tells_loss});
-        outcome.worker_failures.push_back(std::move(failure));
-    }
-}
-
 void Application::name_locks(harness::Outcome& outcome) const {
     outcome.lock_names.assign(locks.size(), "");
     for (const auto& [name, lock] : locks) outcome.lock_names[lock.number - 1] = name;
@@ -259,7 +250,15 @@ void Application::report(harness::Outcome& outcome) {
     add_marks(*this,
               job_->demands.empty() || (rules_behind(job_->demands) & only(Rule::Exclusion)) != 0,
               outcome);
-    report_objections(outcome);
+    for (const Rule rule : {Rule::Exclusion, Rule::Update, Rule::Own, Rule::Deadlock})
+        if (has_judged(rule)) page_of(rule);
+    for (const Objection& one : objections()) {
+        harness::WorkerFailure failure{property_of(one.rule), one.cause, {}, kind_of(one)};
+        for (const Note note : one.notes)
+            failure.notes.push_back({sim::SimTime() + line(note).at, process_of(line(note).actor),
+                                     line(note).text(), line(note).tells_loss});
+        outcome.worker_failures.push_back(std::move(failure));
+    }
     const bool has_deadlock = std::ranges::any_of(objections(), [](const Objection& one) {
         return one.rule == Rule::Deadlock && kind_of(one) == "deadlock";
     });

@@ -47,20 +47,15 @@ public:
     bool is_silent = false;
 
 private:
-    struct Moment {
-        sim::SimTime at;
-        std::uint64_t events;
-    };
-
     void on_line(const Line& line) override;
     void on_objection(const Objection& objection) override;
     bool has_judged(Rule rule) const;
-    void report_objections(harness::Outcome& outcome);
+    /// Counts the one check of the rule, unless it is counted.
+    properties::LedgerPage& page_of(Rule rule);
 
     const std::shared_ptr<Job> job_;
     world::Recorder& recorder_;
-    std::vector<Moment> moments_;  ///< of the objections
-    Rules recorded_ = 0;           ///< the rules that have a page of the ledger
+    std::map<Rule, properties::LedgerPage*> pages_;
     /// The number of the last write, by sender and key.
     std::map<std::pair<std::uint32_t, const Key*>, std::uint32_t> last_writes_;
     std::uint32_t late_requests_ = 0;
