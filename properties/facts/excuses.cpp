@@ -2,8 +2,6 @@
 
 #include "core/base/assert.hpp"
 #include "properties/facts/property_traits.hpp"
-#include "properties/locks/orphans.hpp"
-#include "properties/progress/availability.hpp"
 
 #include <algorithm>
 #include <array>
@@ -42,7 +40,7 @@ bool needs(PropertyId id, std::string_view /*kind*/) {
 
 /// The one part of LOCK-5 that is a time limit.
 bool is_slow_release(PropertyId id, std::string_view kind) {
-    return kinds::release_not_applied.describes(id, kind);
+    return id == Lock5 && kind == "release-not-applied";
 }
 
 bool waits_for_leader(PropertyId id, std::string_view kind) {
@@ -59,8 +57,7 @@ bool needs_progress(PropertyId id, std::string_view kind) {
 }
 
 bool awaits_refusal(PropertyId id, std::string_view kind) {
-    return kinds::release_unanswered.describes(id, kind) ||
-           kinds::acquire_unanswered.describes(id, kind);
+    return id == Avail1 && (kind == "release-unanswered" || kind == "acquire-unanswered");
 }
 
 /// What clients believe and do, and what resources accept, must be right whatever replicas say.

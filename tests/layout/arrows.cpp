@@ -38,7 +38,7 @@ const std::vector<Arrows>& arrows() {
         {"support/input", {"support/text"}},
         {"scenarios/format",
          {"support/input", "core/server", "core/client", "core/resource", "sim"}},
-        {"scenarios/audit", {"core/server", "core/client", "core/resource"}},
+        {"scenarios/audit", {"core/server", "core/client", "core/resource", "properties/facts"}},
         {"scenarios/world", {"scenarios/format", "scenarios/audit", "properties/facts"}},
         {"scenarios/services/kv", {"scenarios/world"}},
         {"scenarios/services", {"scenarios/services/kv"}},

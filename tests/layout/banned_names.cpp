@@ -287,8 +287,6 @@ const std::vector<Exception>& exceptions() {
         {"properties/facts/margins.hpp", "static-state", "no run reads the margins"},
         {"properties/facts/mentions.cpp", "thread",
          "it points somewhere only while a sentence is written"},
-        {"properties/facts/violation_kind.cpp", "static-state",
-         "kinds are added before anything runs"},
         {"scenarios/format/operations.cpp", "static-state",
          "services are added before anything runs"},
         {"scenarios/format/scenario_toml.cpp", "sort",

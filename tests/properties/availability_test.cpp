@@ -176,7 +176,7 @@ TEST_CASE("properties: AVAIL-1 asks nothing while no majority is steady") {
 TEST_CASE("properties: AVAIL-1 goes on whatever happens to a minority that is cut off") {
     Story story = served();
     const std::vector<sim::ProcessId> others{n1, n2};
-    const auto asks = [&](Duration span) {
+    const auto asks = [&](Duration span) -> Verdict {
         story.by(alice, acquires(5, 2, Duration())).at(seconds(120) + span);
         return story.end(Avail1).verdict;
     };

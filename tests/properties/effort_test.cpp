@@ -157,7 +157,8 @@ TEST_CASE("properties: COST-2 expects a snapshot only from a server that runs") 
 }
 
 TEST_CASE("properties: COST-2 allows a large table one entry for each session and lock") {
-    const auto verdict = [](std::size_t locks, std::uint64_t entries, std::int64_t wait = 3) {
+    const auto verdict = [](std::size_t locks, std::uint64_t entries,
+                            std::int64_t wait = 3) -> Verdict {
         Setup setup = cast();
         setup.snapshot_every = 10;
         setup.locks.resize(locks);

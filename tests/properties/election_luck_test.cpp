@@ -126,7 +126,7 @@ TEST_CASE("luck: only a leader excuses the other time limits") {
 }
 
 TEST_CASE("luck: a round is not forgiven if nothing stood in the candidate's way") {
-    const auto verdict = [](const std::function<void(Election&)>& spoil) {
+    const auto verdict = [](const std::function<void(Election&)>& spoil) -> Verdict {
         Election election;
         for (int i = 0; i < 8; ++i) {
             election.now += tick * 6;
@@ -158,7 +158,7 @@ TEST_CASE("luck: a tie excuses one timeout, and no sleep after it") {
 }
 
 TEST_CASE("properties: LIVE-4 objects if the fresh client gets no session") {
-    const auto verdict = [](Duration end, const auto&... answer) {
+    const auto verdict = [](Duration end, const auto&... answer) -> Verdict {
         Story story;
         story.healed().by({}, sim::Probing{}).by(carol, opens(5));
         (story.by(carol, answer), ...);

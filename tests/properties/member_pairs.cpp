@@ -57,7 +57,7 @@ void removes_n3(Story& story, bool too_early) {
 }
 
 TEST_CASE("properties: COST-1 does not take a removed server for a steady one") {
-    const auto verdict = [](sim::ProcessId from, sim::ProcessId to) {
+    const auto verdict = [](sim::ProcessId from, sim::ProcessId to) -> Verdict {
         Setup setup = changing();
         setup.tail_entries = 10'000;
         Story story(setup);
@@ -75,7 +75,7 @@ TEST_CASE("properties: COST-1 does not take a removed server for a steady one") 
 
 TEST_CASE("properties: AVAIL-1 lets a removed server cause an election only if it was asked to") {
     const auto verdict = [](sim::ProcessId asked, std::uint64_t campaigns_in, Duration wait,
-                            bool has_rival = false) {
+                            bool has_rival = false) -> Verdict {
         Story story(changing());
         for (const sim::ProcessId process : {n1, n2, n3, alice})
             story.by(process, sim::ProcessStarted{1});

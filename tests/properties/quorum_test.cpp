@@ -19,7 +19,7 @@ RenewalAnswered renews(std::uint64_t session, std::uint64_t sending, std::uint64
 TEST_CASE("properties: QUORUM-1 counts entries of the leader's own term, at or above the index") {
     Story story;
     story.by(n1, leads(3)).by(n1, durable(10, 3));
-    const auto verdict = [&] { return story.by(n1, answer).end(Quorum1).verdict; };
+    const auto verdict = [&]() -> Verdict { return story.by(n1, answer).end(Quorum1).verdict; };
     SECTION("at the index") {
         story.by(n2, durable(9, 3));
         CHECK(verdict() == Verdict::Held);

@@ -12,7 +12,7 @@ std::string objection_to(auto&& check) {
         check();
         return "";
     } catch (const Objection& objection) {
-        return objection.promise();
+        return std::string(objection.kind().name);
     }
 }
 

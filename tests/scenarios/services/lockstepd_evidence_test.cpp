@@ -68,11 +68,12 @@ public:
         scene_.evidence.on_answer(process_, call, {.status = status}, world_.now());
     }
 
-    /// Returns "GRANT-2/false-held", or "".
+    /// Returns "GRANT-2/false-held", or "". Leaves out the audits, which have not seen the call.
     std::string violations() const {
         std::string all;
         for (const properties::Report& each : decide(recorder_.ledger()))
-            if (each.first) all += std::string(code_of(each.id)) + "/" + each.first->kind;
+            if (each.first && judged_by_events(each.id))
+                all += std::string(code_of(each.id)) + "/" + each.first->kind;
         return all;
     }
 
