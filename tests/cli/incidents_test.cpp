@@ -325,6 +325,13 @@ TEST_CASE("incidents: must_survive fails if a holder keeps its lock and stays id
     }
 }
 
+TEST_CASE("incidents: a long wait does not hide the idle holder that causes it") {
+    Incidents().expect(
+        "run consul-idle-holder.toml --set workload.must_survive=true --set 'fault[1].aim=servers' "
+        "--set 'fault[1].for=1s' --set workload.served_within=5s",
+        1, {"LIVE-5/wait-too-long", "LIVE-5/holder-stays-idle"});
+}
+
 TEST_CASE("incidents: the output says why must_survive could not fail") {
     const Incidents in;
     const char* untested = "warning .*must_survive was not tested";

@@ -42,6 +42,13 @@ TEST_CASE("excuses: a property that does not apply is not judged, and the report
     cases.gate("s.toml", 0, {"LOCK-3 does not apply"});
 }
 
+TEST_CASE("excuses: --verbose shows the violations of a property that does not apply") {
+    const Cases cases;
+    const std::string run = "run calm --set service=postgres --set cluster.servers=1";
+    cases.expect(run + " --verbose", 0, {"LIVE-1/no-leader"});
+    cases.expect(run, 0, {"!LIVE-1/no-leader"});
+}
+
 TEST_CASE("excuses: a missed limit under tight settings is inconclusive, and keeps its evidence") {
     const Cases cases;
     const auto is_in_doubt = [&](const std::string& run, const std::string& property,

@@ -1,5 +1,6 @@
 // A user's program whose worker writes without a token, unless REPAIRED is set. Without arguments,
 // it is a test without a framework.
+#include "tests/guest/post.hpp"
 #include "tests/testing/workers.hpp"
 
 #include <cstdlib>
@@ -17,6 +18,15 @@ int main(int argc, char** argv) {
         if (!me.locks().acquire("account", std::chrono::seconds(0))) me.call("busy " + me.new_id());
         me.sleep(std::chrono::seconds(1));
     });
+    if (std::getenv("OWN_SERVICE") != nullptr) {
+        lockstep::test::post::add();
+        lockstep::add_workload("bank", test.workers(3, [](lockstep::Worker& me) {
+            const auto lock = me.locks().acquire("account");
+            me.sleep(std::chrono::seconds(20));
+            me.check("never-wakes", false);
+        }));
+        return lockstep::cli_main(argc, argv);
+    }
     if (argc > 1) {
         if (const char* name = std::getenv("HARMLESS"))
             lockstep::add_workload("bank", reporting.harmless(name), lockstep::MutualExclusion());

@@ -55,6 +55,14 @@ TEST_CASE("commands: a call that is not judged makes the runs inconclusive") {
     }
 }
 
+TEST_CASE("commands: a broken promise of the service does not hide one of the worker") {
+    const std::string report = Bank().expect(
+        1, "OWN_SERVICE=1",
+        "run calm --set service=post --set cluster.servers=1 --set service_settings.twice=true",
+        "OWN-1/one-holder-v2");
+    CHECK(report.find("OWN-1/never-wakes") != std::string::npos);
+}
+
 TEST_CASE("commands: lease compares leases with the program's worker") {
     const Bank bank;
     const std::string sweep = "lease four-faults --lease 2s,60s --seeds 6";
