@@ -126,12 +126,6 @@ std::optional<std::uint32_t> trigger_number(const std::string& service, sim::Tri
     LOCKSTEP_ASSERT(false, "trigger {}", static_cast<int>(on));
 }
 
-/// Audits follow a single cluster.
-scenario::Resolved with_possible_audits(scenario::Resolved settings) {
-    if (restores(settings)) settings.audits = false;
-    return settings;
-}
-
 bool suspends_holds(const world::Service& service) {
     const auto* grace = dynamic_cast<const world::GracePeriods*>(&service);
     return grace != nullptr && grace->suspends_holds();
@@ -147,7 +141,7 @@ sim::FaultInjector::Groups groups_of(const scenario::Resolved& settings) {
 }  // namespace
 
 Simulation::Simulation(scenario::Resolved settings, const RunOptions& options)
-    : settings_(with_possible_audits(std::move(settings))),
+    : settings_(std::move(settings)),
       options_(options),
       stacks_(sim::StackPool::usual_size,
               settings_.workload.worker.empty() ? 1 : sim::StackPool::wide_guard),

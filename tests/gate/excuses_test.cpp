@@ -42,6 +42,14 @@ TEST_CASE("excuses: a property that does not apply is not judged, and the report
     cases.gate("s.toml", 0, {"LOCK-3 does not apply"});
 }
 
+TEST_CASE("excuses: audits run until the cluster is lost") {
+    const Cases cases;
+    for (const char* property : {"AUDIT-1", "HTTP-1"})
+        CHECK(property_in(cases, "lockstepd-restore", 0, property).at("verdict") == "held");
+    // Before the loss, a server with a lower --lease-max rightly refuses the crowd's acquire.
+    cases.expect("run lockstepd-crowds --seed 4 --set service_settings.lost_at=12s", 0, {});
+}
+
 TEST_CASE("excuses: --verbose shows the violations of a property that does not apply") {
     const Cases cases;
     const std::string run = "run calm --set service=postgres --set cluster.servers=1";

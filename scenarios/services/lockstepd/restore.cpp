@@ -191,6 +191,7 @@ void Restore::check_backup(const node::Backup& backup, sim::SimTime asked) const
 /// A power loss may bring a removed log back, so this looks for old logs at each start.
 void Restore::begin_new_life(sim::Process& process) {
     renewed_.emplace(process.id(), process.true_now());
+    scene_.is_audited = false;
     if (!plan_) {
         plan_ = plan(process);
         for (std::uint32_t group = 0; group < scene_.groups.size(); ++group)

@@ -46,6 +46,8 @@ struct Scene {
 
     const scenario::Resolved& settings;
     world::Recorder& recorder;
+    /// With run.audits, until the cluster is lost. Audits follow a single cluster.
+    bool is_audited = settings.audits;
     const Times times;
     Groups groups;
     const node::Config config;         ///< for all servers, without id and address

@@ -121,7 +121,7 @@ bool VersionAudit::names_clusters() const {
 /// one.
 template <class Checks>
 void VersionAudit::judge(sim::ProcessId process, const Checks& checks) {
-    if (scene_.settings.audits)
+    if (scene_.is_audited)
         world::audited(scene_.recorder, properties::PropertyId::Audit1, process, checks);
 }
 
