@@ -6,6 +6,7 @@
 #include "properties/facts/property_traits.hpp"
 
 #include <algorithm>
+#include <cstdlib>
 
 namespace lockstep::harness {
 namespace {
@@ -32,6 +33,14 @@ std::string_view never_heals(const Scenario& s) {
 }
 bool tests_node(const Scenario& s) {
     return is_lockstepd(s.service);
+}
+
+/// In parts per million, if all listed drifts coincide.
+std::int64_t total_drift(const Scenario& s) {
+    std::int64_t sum = 0;
+    for (const sim::Fault& fault : s.faults)
+        if (fault.kind == sim::FaultKind::ClockDrift) sum += std::abs(fault.ppm);
+    return sum;
 }
 
 }  // namespace
@@ -107,6 +116,13 @@ std::string_view missing_setting(Mark mark, const Scenario& s) {
             return without_waiters(s);
         case Mark::HttpBadRequest:
             return unless(s.cluster.rude_clients > 0, "cluster.rude_clients above 0");
+        case Mark::ClockRateBroken:
+            return unless(s.swarm || total_drift(s) > s.lease.drift_bound.value,
+                          "a clock-drift beyond lease.drift_bound");
+        case Mark::ClockStopped:
+            return unless(s.swarm || std::ranges::count(s.faults, sim::ClockMode::Frozen,
+                                                        &sim::Fault::clock) > 0,
+                          "a pause with clock = \"frozen\"");
         case Mark::LockProbed:
             return never_heals(s);
         default:

@@ -43,7 +43,7 @@ std::map<std::string, std::string> needs() {
         {"crash or cut", "connection-reset"},
         {"pause", "deadline-passed-while-paused worker-stalled"},
         {"bad disk", "disk-hung storage-failed disk-was-full disk-dishonest"},
-        {"bad clock", "clock-rate-broken"},
+        {"bad clock", "clock-rate-broken clock-stopped"},
         {"operation",
          "learner-added learner-promoted member-removed leader-removed all-servers-replaced "
          "change-refused change-undone elected-during-change members-from-snapshot "
@@ -56,7 +56,7 @@ std::map<std::string, std::string> needs() {
          "long-queue granted-beside-stopped-group http-overloaded http-quiet http-bad-request "
          "server-left dial-misdirected both-ends-moved link-busy restored-after-lower-limit "
          "granted-after-restore http-lock-revoked http-large-answer http-bystander-served "
-         "http-watch-woken LIVE-5 "
+         "http-watch-woken no-work-done LIVE-5 "
          "TIME-2 TIME-3 TIME-7 OWN-1"}};
     std::map<std::string, std::string> by_name;
     for (const auto& [cause, names] : by_cause) {
