@@ -1,0 +1,157 @@
+// An excuse needs its cause, and exit code 0 means that the test took place.
+#include "tests/gate/verdict_cases.hpp"
+
+#include <filesystem>
+#include <string>
+
+namespace lockstep::test::true_verdicts {
+namespace {
+
+/// Curator tells a holder that is cut off too late. That has nothing to do with `first_faults`.
+std::string late_notice_after(const std::string& first_faults) {
+    return R"(service = "zookeeper"
+        workload = { kind = "election", hold = "10m" }
+        fault = [)" +
+           first_faults + R"(,
+          { kind = "partition", aim = "holder", peers = ["servers"], at = "10s", for = "90s" }]
+        )";
+}
+
+const std::string slight_drift =
+    R"({ kind = "clock-drift", aim = "n1", at = "1s", for = "1s", rate = "2%" })";
+const std::string late_write =
+    R"({ kind = "pause", aim = "holder", when.point = "before-write", for = "30s")";
+
+}  // namespace
+
+TEST_CASE("took-place: an unrelated fault excuses no failure, and the repro lacks it") {
+    const Cases cases;
+    cases.write("s.toml", late_notice_after(slight_drift + R"(,
+        { kind = "clock-drift", aim = "n2", at = "3s", for = "1s", rate = "-3%" },
+        { kind = "pause", aim = "n3", at = "5s", for = "1ms", clock = "frozen" })"));
+    cases.gate("s.toml --out found", 1, {"BELIEF-1", "also fails without"});
+    const std::string repro = "found/s-BELIEF-1-1.toml";
+    CHECK(cases.read(repro).find("clock-drift") == std::string::npos);
+    cases.expect("replay " + repro, 1, {"FAILS AGAIN"});
+    cases.expect("run s.toml --seed 1", 1, {"also fails without", "FAILED"});
+    cases.expect("explore s.toml --seeds 2 --no-out --shrink-for 1ms", 1, {"also fails without"});
+    cases.expect("shrink s.toml --seed 1 --for 1ms --out shrunk.toml", 0, {"also fails without"});
+    cases.expect("lease s.toml --lease 30s --seeds 2", 1, {});
+
+    // A repro that gets such a fault by hand fails all the same.
+    const std::string edited = cases.read(repro);
+    cases.write(
+        "edited.toml",
+        edited +
+            "\n[[fault]]\nkind = 'clock-drift'\naim = 'n1'\nat = '1s'\nfor = '1s'\nrate = '2%'\n");
+    cases.expect("replay edited.toml", 1, {"FAILS AGAIN", "also fails without"});
+    cases.expect("confirm edited.toml --seeds 2", 1, {});
+}
+
+TEST_CASE("took-place: the run without the fault is judged with [[expect]] and known.toml") {
+    const Cases cases;
+    const std::string harmless =
+        slight_drift.substr(0, slight_drift.size() - 1) + ", may_be_harmless = true }";
+    cases.write("s.toml", late_notice_after(harmless));
+    cases.write("k.toml",
+                "['BELIEF-1/two-believers']\nlink = 'x'\nowner = 'y'\nexpires = 2999-01-01\n");
+    cases.gate("s.toml --known k.toml", 0, {"known"});
+    cases.write("s.toml", late_notice_after(harmless) + "[[expect]]\nviolated = 'BELIEF-1'");
+    cases.expect("explore s.toml --seeds 2 --no-out", 4, {"!FAIL", "no run violated BELIEF-1"});
+}
+
+TEST_CASE("took-place: a fault that causes its violation still excuses it, if that is intended") {
+    const Cases cases;
+    const std::string frozen = "fault = [" + late_write + ", clock = 'frozen' }]\n";
+    cases.write("s.toml", frozen);
+    cases.gate("s.toml", 4, {"a clock stopped", "add \"clock-stopped\" to marks.required"});
+    cases.write("s.toml", frozen + "marks.required = ['clock-stopped']");
+    cases.gate("s.toml", 0, {"excused"});
+    cases.gate("s.toml --set 'fault[1].clock=runs'", 0, {"!excused"});
+}
+
+TEST_CASE("took-place: a broken assumption must leave a promise to judge") {
+    const Cases cases;
+    const std::string rot =
+        R"(fault = [{ kind = "disk-rot", aim = "n3", at = "2s" }, { kind = "failover", at = "20s", for = "5s" }]
+        )";
+    cases.write("s.toml", rot);
+    cases.gate("s.toml", 4, {"no run could judge", "disk-dishonest"});
+    cases.write("s.toml", rot + "marks.required = ['disk-dishonest']");
+    cases.gate("s.toml", 0, {});
+    cases.write("s.toml", "swarm.kinds = ['disk-rot']");
+    cases.gate("s.toml --min-random-runs 0", 0, {});
+}
+
+TEST_CASE("took-place: a listed fault must fire and change something") {
+    const Cases cases;
+    const std::string idle = R"({ kind = "disk-stall", aim = "holder", at = "5s", for = "3s")";
+    const std::string unfired =
+        R"({ kind = "pause", aim = "holder", when = { point = "before-write", nth = 500 }, for = "3s")";
+    for (const std::string& fault : {idle, unfired}) {
+        const std::string start =
+            "run.faults_for = '10s'\nfault = [{ kind = 'pause', aim = 'leader', at = '2s', for = "
+            "'1s' }, " +
+            fault;
+        cases.write("s.toml", start + " }]");
+        cases.gate("s.toml", 4, {"fault[2]", "may_be_harmless = true", "!fault[1]"});
+        cases.write("s.toml", start + ", may_be_harmless = true }]");
+        cases.gate("s.toml", 0, {});
+        cases.expect("explore s.toml --seeds 25 --no-out", 0, {});
+    }
+    cases.write("s.toml",
+                R"(fault = [{ kind = "clock-step", aim = "leader", at = "5s", step = "1h" }])");
+    cases.gate("s.toml", 0, {});
+    cases.write("s.toml", "");
+    cases.gate("s.toml", 0, {});
+}
+
+TEST_CASE("took-place: a further seed in which a rare fault fires counts as a run") {
+    const Cases cases;
+    // Only a seed with short breaks has so many writes.
+    const std::string rare = R"(run.faults_for = "40s"
+        draw.workload.think = ["5s", "5s", "5s", "5s", "5s", "5s", "5s", "10ms"]
+        fault = [{ kind = "pause", aim = "holder", when = { point = "before-write", nth = 30 }, for = "20s" }]
+        )";
+    cases.write("s.toml", rare);
+    cases.expect("run s.toml --seed 1", 0, {"no fault fired"});
+    cases.expect("explore s.toml --seeds 1 --no-out", 0, {"2 runs"});
+    cases.write("s.toml", rare + "resource.fencing = 'none'");
+    cases.expect("explore s.toml --seeds 1 --no-out --no-shrink", 1, {"seed 1000"});
+    cases.expect("gate s.toml --corpus 1 --seeds 0 --base x --no-shrink", 1, {"seed 1000"});
+}
+
+TEST_CASE("took-place: merge judges the parts, also without the scenario's file") {
+    const Cases cases;
+    cases.write("s.toml",
+                R"(fault = [{ kind = "disk-stall", aim = "holder", at = "5s", for = "3s" }])");
+    for (const std::string part : {"1", "2"})
+        cases.expect("explore s.toml --seeds 4 --shard " + part + "/2 --out parts/" + part, 0, {});
+    std::filesystem::remove(cases.path() + "/s.toml");
+    cases.expect("merge parts", 4, {"touched nothing"});
+}
+
+TEST_CASE("took-place: some worker must finish its work") {
+    const Cases cases;
+    const std::string short_holds = "lease.hold_max = '1s'\nworkload.hold = '2s..3s'\n";
+    cases.write("s.toml", short_holds);
+    cases.gate("s.toml", 4, {"no worker finished its work", "no-work-done"});
+    cases.write("s.toml", short_holds + "marks.required = ['no-work-done']");
+    cases.gate("s.toml", 0, {});
+}
+
+TEST_CASE("took-place: each built-in scenario obeys the rules as a user's file", "[long]") {
+    const Cases cases;
+    for (const char* folder : {"catalogue", "claims", "incidents"})
+        for (const auto& file : std::filesystem::directory_iterator(
+                 std::string(places::source_dir) + "/scenarios/" + folder)) {
+            if (file.path().extension() != ".toml") continue;
+            const Answer answer = cases.lockstep_says("explore --seeds 10 --no-out --no-shrink " +
+                                                      file.path().string());
+            INFO(answer.out);
+            CHECK(says(answer, "runs: "));
+            CHECK_FALSE(says(answer, "If that is intended"));
+        }
+}
+
+}  // namespace lockstep::test::true_verdicts
