@@ -30,7 +30,7 @@ struct JudgedInput {
 void write_input(const Cases& cases, const std::string& scenario) {
     cases.write("s.toml", scenario);
     cases.write("r.toml",
-                scenario + "\n[repro]\nseed = 2\nfingerprint = 'BELIEF-1/two-believers'\n" +
+                scenario + "\n[repro]\nseed = 2\nfingerprint = 'BELIEF-1/two-clients-believe'\n" +
                     "digest = '0000000000000000'\ncontent = '0000000000000000'\nbuild = ''\n" +
                     "plan_epoch = " + std::to_string(scenario::plan_epoch) + "\nversion = '" +
                     harness::own_version() + "'\n");

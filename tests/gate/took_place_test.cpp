@@ -54,7 +54,7 @@ TEST_CASE("took-place: the run without the fault is judged with [[expect]] and k
         slight_drift.substr(0, slight_drift.size() - 1) + ", may_be_harmless = true }";
     cases.write("s.toml", late_notice_after(harmless));
     cases.write("k.toml",
-                "['BELIEF-1/two-believers']\nlink = 'x'\nowner = 'y'\nexpires = 2999-01-01\n");
+                "['BELIEF-1/two-clients-believe']\nlink = 'x'\nowner = 'y'\nexpires = 2999-01-01\n");
     cases.gate("s.toml --known k.toml", 0, {"known"});
     cases.write("s.toml", late_notice_after(harmless) + "[[expect]]\nviolated = 'BELIEF-1'");
     cases.expect("explore s.toml --seeds 2 --no-out", 4, {"!FAIL", "no run violated BELIEF-1"});
