@@ -64,7 +64,10 @@ TEST_CASE("released: merged results count each property as their release did") {
         const auto then = nlohmann::json::parse(files.read("explore.json")).at("properties");
         const auto now = nlohmann::json::parse(files.read("now.json")).at("properties");
         REQUIRE(then.size() > 20);
-        for (const auto& property : then) {
+        for (nlohmann::json property : then) {
+            // The first release had only this name for the count, and later ones had both.
+            if (property.contains("idle")) property.emplace("not_exercised", property.at("idle"));
+            property.erase("idle");
             INFO(release << " " << property.dump());
             CHECK(std::any_of(now.begin(), now.end(), [&](const nlohmann::json& one) {
                 nlohmann::json both = one;
