@@ -39,7 +39,9 @@ bool tests_node(const Scenario& s) {
 std::int64_t total_drift(const Scenario& s) {
     std::int64_t sum = 0;
     for (const sim::Fault& fault : s.faults)
-        if (fault.kind == sim::FaultKind::ClockDrift) sum += std::abs(fault.ppm);
+        sum += fault.kind == sim::FaultKind::ClockFreeze  ? million
+               : fault.kind == sim::FaultKind::ClockDrift ? std::abs(fault.ppm)
+                                                          : 0;
     return sum;
 }
 

@@ -1,12 +1,15 @@
 #include "harness/meters/break_meter.hpp"
 
+#include "sim/fault_traits.hpp"
+
 #include <variant>
 
 namespace lockstep::harness {
 
 std::optional<sim::Assumption> assumption_at_risk(const sim::Fault& fault) {
     using enum sim::FaultKind;
-    if (fault.kind == ClockDrift) return sim::Assumption::ClockRate;
+    if (sim::effect_of(fault.kind) == sim::FaultEffect::ClockRate)
+        return sim::Assumption::ClockRate;
     if (fault.kind == DiskRot || fault.kind == DiskLies) return sim::Assumption::DiskHonest;
     if (fault.clock == sim::ClockMode::Frozen) return sim::Assumption::ClockRuns;
     return std::nullopt;

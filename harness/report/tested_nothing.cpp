@@ -26,7 +26,7 @@ Mark mark_of_break(sim::Assumption assumption) {
 
 std::string_view how_to_keep(sim::Assumption assumption) {
     if (assumption == sim::Assumption::ClockRate)
-        return "Lower the rate of the clock-drift, or raise lease.drift_bound";
+        return "Keep the clocks within lease.drift_bound, or raise that";
     return assumption == sim::Assumption::ClockRuns ? "Leave out clock = \"frozen\""
                                                     : "Leave out the disk-rot or disk-lies";
 }
