@@ -186,7 +186,7 @@ TEST_CASE("exercise: a harmless fault gets its warning, whatever its kind is cal
     const Answer answer = with_file(
         "service='redis'\ncluster={servers=1, clients=3, zones=1}\nresource.fencing='none'\n"
         "fault=[{" +
-            fault + "}]",
+            fault + ", may_be_harmless=true}]",
         "explore s.toml --jobs 1 --seeds " + seeds);
     CHECK(answer.code == 0);
     CHECK(says(answer, warning));

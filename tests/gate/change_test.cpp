@@ -93,7 +93,7 @@ TEST_CASE("change: adjacent statements that never ran are one annotation, and bl
     CHECK(says(said, "4 statements in core/; 3 never ran: core/a.cpp:11-12, core/a.cpp:20"));
     CHECK(says(said, "not measured: core/a.hpp:3 (a header)"));
     CHECK(says(said, "::warning file=core/a.cpp,line=11,endLine=12,title=never ran::"));
-    CHECK(exit_code(harness::verdict_of(report)) == exit_code(harness::GateReport()));
+    CHECK(exit_code(harness::verdict_of(report)) == exit_code(verdict_of(harness::GateReport())));
 
     if (report.change.changed) harness::forget_never_ran(*report.change.changed);
     const program::Answer early{0, gate_text(report, {}) + gate_annotations(report)};
@@ -135,7 +135,7 @@ TEST_CASE("change: an equal core is no second version") {
     CHECK(says(said, "no second version"));
     CHECK_FALSE(says(said, "both versions"));
     CHECK(harness::verdict_of(report).texts(harness::Status::Inconclusive) ==
-          harness::verdict_of({}).texts(harness::Status::Inconclusive));
+          harness::verdict_of(harness::GateReport()).texts(harness::Status::Inconclusive));
 }
 
 TEST_CASE("change: if mixed runs use up the budget, the advice goes by their speed") {

@@ -193,7 +193,8 @@ TEST_CASE("verdicts: a wait goes on while its client opens a new session") {
     // A worker that rests after it has lost its session does not wait.
     cases.expect(
         "explore waiter-cut-off.toml --seeds 5 --set 'fault[1].for=20s' "
-        "--set workload.think=40s --set workload.hold=5s --set 'fault[1].aim=next-waiter'",
+        "--set workload.think=40s --set workload.hold=5s --set 'fault[1].aim=next-waiter' "
+        "--set 'fault[1].may_be_harmless=true'",
         0, {});
 }
 
@@ -202,11 +203,14 @@ TEST_CASE("verdicts: a lock that is dropped by design is a lost grant, also befo
     for (const std::string at : {"3s", "14s"})
         cases.gate("evicted.toml --set 'fault[1].at=" + at + "'", 1,
                    {"broken     no lost grant", "because its agent failed the health check"});
-    cases.gate("evicted.toml --set service_settings.agent_fails_too=false", 0, {"no lost grant"});
+    cases.gate(
+        "evicted.toml --set service_settings.agent_fails_too=false --set "
+        "'fault[1].may_be_harmless=true'",
+        0, {"no lost grant"});
 }
 
 TEST_CASE("verdicts: an answer belongs to the copy of a renewal that it answers") {
-    Cases().gate("renewal-copies.toml", 0, {"!broken"});
+    Cases().gate("renewal-copies.toml --set marks.required=no-work-done", 0, {"!broken"});
 }
 
 TEST_CASE("verdicts: no line says that late writes are refused if one was accepted") {

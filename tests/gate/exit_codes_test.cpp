@@ -13,7 +13,7 @@ namespace {
 constexpr std::array judging_commands{
     "run s.toml --seed 2",
     "explore s.toml --seeds 4 --no-shrink --no-out",
-    "explore s.toml --seeds 4 --no-shrink --shard 1/1 --out part",
+    "explore s.toml --seeds 4 --no-shrink --shard 1/2 --out part",
     "merge part",
     "gate s.toml --corpus 2 --seeds 2 --base x --no-shrink",
     "replay r.toml",
@@ -57,6 +57,7 @@ TEST_CASE("exit-codes: each command has its code for each kind of input") {
         INFO(input.name);
         const Cases cases;
         write_input(cases, input.scenario);
+        cases.lockstep_says("explore s.toml --seeds 4 --no-shrink --shard 2/2 --out part");
         for (std::size_t i = 0; i < judging_commands.size(); ++i)
             cases.expect(judging_commands.at(i), input.codes.at(i), {});
     }
@@ -64,7 +65,7 @@ TEST_CASE("exit-codes: each command has its code for each kind of input") {
 
 TEST_CASE("exit-codes: each command is undecided if it runs out of time") {
     const Cases cases;
-    write_input(cases, "run = { faults_for = '20d', budget = 'unlimited' }\n");
+    write_input(cases, "run = { faults_for = '7d', budget = 'unlimited' }\n");
     for (const std::string command : judging_commands) {
         if (command.starts_with("merge")) continue;
         INFO(command);

@@ -1,8 +1,14 @@
 // An excuse needs its cause, and exit code 0 means that the test took place.
+#include "harness/catalogue.hpp"
+#include "harness/run.hpp"
+#include "harness/services.hpp"
 #include "tests/gate/verdict_cases.hpp"
 
+#include <algorithm>
 #include <filesystem>
+#include <set>
 #include <string>
+#include <variant>
 
 namespace lockstep::test::true_verdicts {
 namespace {
@@ -28,10 +34,11 @@ TEST_CASE("took-place: an unrelated fault excuses no failure, and the repro lack
     const Cases cases;
     cases.write("s.toml", late_notice_after(slight_drift + R"(,
         { kind = "clock-drift", aim = "n2", at = "3s", for = "1s", rate = "-3%" },
+        { kind = "clock-freeze", aim = "n1", at = "4s", for = "1ms" },
         { kind = "pause", aim = "n3", at = "5s", for = "1ms", clock = "frozen" })"));
     cases.gate("s.toml --out found", 1, {"BELIEF-1", "also fails without"});
     const std::string repro = "found/s-BELIEF-1-1.toml";
-    CHECK(cases.read(repro).find("clock-drift") == std::string::npos);
+    CHECK(cases.read(repro).find("kind = \"clock-") == std::string::npos);
     cases.expect("replay " + repro, 1, {"FAILS AGAIN"});
     cases.expect("run s.toml --seed 1", 1, {"also fails without", "FAILED"});
     cases.expect("explore s.toml --seeds 2 --no-out --shrink-for 1ms", 1, {"also fails without"});
@@ -48,13 +55,32 @@ TEST_CASE("took-place: an unrelated fault excuses no failure, and the repro lack
     cases.expect("confirm edited.toml --seeds 2", 1, {});
 }
 
+TEST_CASE("took-place: each broken assumption of safety is traced to a fault") {
+    const auto scenario = harness::load_scenario("storm", {"run.faults_for=20s"}).value();
+    std::set<sim::FaultKind> kinds;
+    for (std::uint64_t seed = 1; seed <= few_or_all(40U, 200U); ++seed) {
+        const harness::Outcome outcome = harness::run(scenario, seed, {.keep_log = true});
+        const auto is_break = [](const harness::LoggedEvent& logged) {
+            const auto* broken =
+                std::get_if<sim::AssumptionBroken>(std::get_if<sim::WorldEvent>(&logged.what));
+            return broken != nullptr && broken->assumption != sim::Assumption::MajorityLives;
+        };
+        INFO(seed);
+        CHECK(std::ssize(outcome.breaks) == std::ranges::count_if(outcome.log, is_break));
+        for (const harness::AssumptionBreak& one : outcome.breaks)
+            kinds.insert(harness::resolve(scenario, seed).plan.at(one.fault).kind);
+    }
+    CHECK(kinds.size() >= few_or_all(3U, 4U));
+}
+
 TEST_CASE("took-place: the run without the fault is judged with [[expect]] and known.toml") {
     const Cases cases;
     const std::string harmless =
         slight_drift.substr(0, slight_drift.size() - 1) + ", may_be_harmless = true }";
     cases.write("s.toml", late_notice_after(harmless));
-    cases.write("k.toml",
-                "['BELIEF-1/two-clients-believe']\nlink = 'x'\nowner = 'y'\nexpires = 2999-01-01\n");
+    cases.write(
+        "k.toml",
+        "['BELIEF-1/two-clients-believe']\nlink = 'x'\nowner = 'y'\nexpires = 2999-01-01\n");
     cases.gate("s.toml --known k.toml", 0, {"known"});
     cases.write("s.toml", late_notice_after(harmless) + "[[expect]]\nviolated = 'BELIEF-1'");
     cases.expect("explore s.toml --seeds 2 --no-out", 4, {"!FAIL", "no run violated BELIEF-1"});
@@ -99,10 +125,11 @@ TEST_CASE("took-place: a listed fault must fire and change something") {
         cases.gate("s.toml", 0, {});
         cases.expect("explore s.toml --seeds 25 --no-out", 0, {});
     }
-    cases.write("s.toml",
-                R"(fault = [{ kind = "clock-step", aim = "leader", at = "5s", step = "1h" }])");
+    cases.write(
+        "s.toml",
+        R"(fault = [{ kind = "clock-step", aim = "leader", at = "5s", for = "9s", step = "1h" }])");
     cases.gate("s.toml", 0, {});
-    cases.write("s.toml", "");
+    cases.write("s.toml", "cluster.servers = 3");
     cases.gate("s.toml", 0, {});
 }
 
@@ -126,7 +153,7 @@ TEST_CASE("took-place: merge judges the parts, also without the scenario's file"
     cases.write("s.toml",
                 R"(fault = [{ kind = "disk-stall", aim = "holder", at = "5s", for = "3s" }])");
     for (const std::string part : {"1", "2"})
-        cases.expect("explore s.toml --seeds 4 --shard " + part + "/2 --out parts/" + part, 0, {});
+        cases.expect("explore s.toml --seeds 4 --shard " + part + "/2 --out parts", 0, {});
     std::filesystem::remove(cases.path() + "/s.toml");
     cases.expect("merge parts", 4, {"touched nothing"});
 }

@@ -45,21 +45,22 @@ TEST_CASE("verdicts: the elected worker is not the leader") {
                  {"!no fault hit a worker"});
 }
 
-TEST_CASE("verdicts: a fault that touches nothing gets a warning, and is not counted") {
+TEST_CASE("verdicts: a fault that touches nothing is named, and is not counted") {
     const Cases cases;
     const std::string warning = "fault[1] (disk-stall) touched nothing";
-    cases.gate("disk-of-a-worker.toml", 0, {warning, "workers use no disk", "injected   none"});
+    cases.gate("disk-of-a-worker.toml", 4, {warning, "workers use no disk", "injected   none"});
     cases.expect("run disk-of-a-worker.toml", 0, {warning, "faults     none"});
     cases.expect("run disk-of-a-worker.toml --set 'fault[1].aim=leader'", 0,
                  {"!touched nothing", "1 disk fault"});
-    cases.expect("explore disk-of-a-worker.toml --seeds 2 --json e.json", 0, {warning});
-    CHECK(nlohmann::json::parse(cases.read("e.json")).at("scenario_warnings").size() == 1);
+    cases.expect("explore disk-of-a-worker.toml --seeds 2 --json e.json", 4, {warning});
+    CHECK(nlohmann::json::parse(cases.read("e.json")).at("scenarios").at(0).at("doubts").size() ==
+          1);
 
     cases.write("twice.toml", R"(run.exact_times = true
         swarm.kinds = ["duplicate"]
         fault = [{ kind = "pause", aim = "worker-a", at = "5s", for = "20s" },
                  { kind = "pause", aim = "worker-a", at = "5s", for = "20s" }])");
-    cases.expect("explore twice.toml --seeds 4", 0,
+    cases.expect("explore twice.toml --seeds 4", 4,
                  {"fault[1] (pause) touched nothing", "!fault[2] (pause)", "faults     4 pauses;",
                   "swarm.kinds (duplicate) touched nothing", "\"datagram\""});
 }

@@ -29,16 +29,15 @@ TEST_CASE("unfired: a kind of fault that fires in no further seed makes the gate
     const Answer gate = folder.lockstep_says("gate " + scenario);
     INFO(gate.out);
     CHECK(gate.code == 4);
-    CHECK(says(gate, "fault crash-kill was planned 1,070 times and never fired"));
-    CHECK(says(gate, "fault[1] (crash-kill) never fired"));
+    CHECK(says(gate, "fault[1] (crash-kill) never fired in 1,070 runs"));
     CHECK_FALSE(says(gate, "fault[2]"));
 
     const Answer small = folder.lockstep_says("gate --corpus 19 --seeds 0 " + quick);
-    CHECK(small.code == 0);
-    CHECK(says(small, "fault[1] (crash-kill) never fired in 19 runs"));
+    CHECK(small.code == 4);
+    CHECK(says(small, "fault[1] (crash-kill) never fired in 1,019 runs"));
 }
 
-TEST_CASE("unfired: one fault of a kind that fires elsewhere gets a warning") {
+TEST_CASE("unfired: one fault of a kind that fires elsewhere is enough for that") {
     const Folder folder;
     folder.write("s.toml", std::string(short_run) + R"(fault = [
         {kind = "pause", aim = "clients", at = "3s", for = "100ms"},
@@ -47,7 +46,7 @@ TEST_CASE("unfired: one fault of a kind that fires elsewhere gets a warning") {
     for (const char* command : {"gate s.toml", "explore s.toml --seeds 30 --out r", "merge r"}) {
         const Answer answer = folder.lockstep_says(command);
         INFO(answer.out);
-        CHECK(answer.code == 0);
+        CHECK(answer.code == 4);
         CHECK(says(answer, "fault[2] (pause) never fired"));
         CHECK_FALSE(says(answer, "fault[1]"));
         CHECK_FALSE(says(answer, "fault[3]"));
