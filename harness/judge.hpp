@@ -2,7 +2,7 @@
 
 #include "core/base/result.hpp"
 #include "harness/run.hpp"
-#include "harness/verdict/verdict.hpp"
+#include "harness/verdict.hpp"
 
 #include <optional>
 #include <string>

@@ -1,7 +1,7 @@
 #pragma once
 
+#include "harness/verdict.hpp"
 #include "harness/verdict/tally.hpp"
-#include "harness/verdict/verdict.hpp"
 
 /// Exit code 0 means that the test took place. These are the reasons why it may not have, although
 /// all runs went as expected. A scenario declares that it intends one by requiring its mark.

@@ -1,7 +1,7 @@
 #pragma once
 
+#include "harness/verdict.hpp"
 #include "harness/verdict/tally.hpp"
-#include "harness/verdict/verdict.hpp"
 
 #include <string_view>
 

@@ -1,4 +1,4 @@
-#include "harness/verdict/verdict.hpp"
+#include "harness/verdict.hpp"
 
 #include <algorithm>
 #include <utility>
