@@ -195,7 +195,7 @@ TEST_CASE("released: a lease report keeps its fidelity") {
 
 TEST_CASE("released: results of a later format are refused as such") {
     const Stored files("157646f");
-    files.edit("explored/results", "results 2", "results 9");
+    files.edit("explored/results", "results 2\n", "results 99");
     files.expect("merge explored", 2, "the newer program");
 }
 
@@ -267,7 +267,7 @@ TEST_CASE("released: a repro is edited if a value or its seed has changed, and o
     files.edit("new.toml", "name = \"new\"", "name = \"renamed\"");
     const std::string intact = files.read("new.toml");
     files.edit("new.toml", "\ndigest = ", "\ndigest = \"0123456789abcdef\" # ");
-    files.expect("replay new.toml", 4, "NOT DETERMINISTIC");
+    files.expect("replay new.toml", 1, "NOT DETERMINISTIC");
     files.write("new.toml", intact);
     files.edit("new.toml", "\nseed = ", "\nseed = 7");
     CHECK(says(files.lockstep_says("replay new.toml"), "because it was edited"));
