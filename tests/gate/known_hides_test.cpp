@@ -34,6 +34,17 @@ TEST_CASE("known: each kind of violation of a property needs its own entry") {
     cases.gate("s.toml", 0, {});
 }
 
+TEST_CASE("known: the calls that met one kind of outage are one failure") {
+    const auto of = [](const char* text) { return harness::parse_fingerprint(text).value(); };
+    const std::vector<harness::KnownFailure> known{
+        {of("AVAIL-1/release-unanswered/delay"), "", "", 0, 0}};
+    const auto reason = [&](const char* second) {
+        return to_string(harness::reason_of({known[0].fingerprint, of(second)}, known)->why);
+    };
+    CHECK(reason("AVAIL-1/renewal-unanswered/delay") == "AVAIL-1/release-unanswered/delay");
+    CHECK(reason("AVAIL-1/renewal-unanswered/failover") == "AVAIL-1/renewal-unanswered/failover");
+}
+
 TEST_CASE("known: a late run shows an early warning and a second kind beside a known failure") {
     using enum properties::PropertyId;
     const auto violated = [](properties::PropertyId id, const char* kind) {

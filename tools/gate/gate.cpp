@@ -303,7 +303,7 @@ void set_standings(GateReport& report, const std::vector<KnownFailure>& all_know
         if (!failed(regression) && regression.result != Replayed::InDoubt) continue;
         // The regression passes only if all reasons for its failure are known.
         regression.standing = Standing::Blocks;
-        for (const auto& why : regression.found) {
+        for (const auto& why : needing_entries(regression.found)) {
             const KnownFailure* found = find_known(known, why);
             regression.standing = standing_of(found, today, false);
             regression.known = found == nullptr ? "" : about(*found);

@@ -150,8 +150,9 @@ private:
 
 }  // namespace
 
-std::optional<Reason> reason_of(const std::vector<Fingerprint>& found,
+std::optional<Reason> reason_of(const std::vector<Fingerprint>& of_run,
                                 const std::vector<KnownFailure>& known) {
+    const std::vector<Fingerprint> found = needing_entries(of_run);
     if (found.empty()) return std::nullopt;
     const auto is_new = [&](const Fingerprint& why) { return find_known(known, why) == nullptr; };
     const auto first = std::find_if(found.begin(), found.end(), is_new);

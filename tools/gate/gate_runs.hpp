@@ -74,7 +74,7 @@ struct Reason {
 /// Returns why a run failed, given everything that was found in it. The reason is the first
 /// fingerprint that is not known; `also` lists the other unknown ones. If all are known, the reason
 /// is the first one. Returns std::nullopt if nothing was found.
-std::optional<Reason> reason_of(const std::vector<Fingerprint>& found,
+std::optional<Reason> reason_of(const std::vector<Fingerprint>& of_run,
                                 const std::vector<KnownFailure>& known);
 
 /// Runs failing seeds again to find out why they fail, and groups them by reason. A failure in

@@ -159,6 +159,18 @@ std::vector<KnownFailure> known_of_base(std::vector<KnownFailure> known, std::st
     return known;
 }
 
+std::vector<Fingerprint> needing_entries(const std::vector<Fingerprint>& of_run) {
+    std::vector<Fingerprint> all;
+    for (const Fingerprint& why : of_run) {
+        const auto is_same_outage = [&](const Fingerprint& earlier) {
+            return why.property == properties::PropertyId::Avail1 &&
+                   earlier.property == why.property && earlier.cause == why.cause;
+        };
+        if (std::ranges::none_of(all, is_same_outage)) all.push_back(why);
+    }
+    return all;
+}
+
 const KnownFailure* find_known(const std::vector<KnownFailure>& known,
                                const Fingerprint& fingerprint) {
     // An entry with a cause wins over one without. Of equal entries, the later date wins.

@@ -39,6 +39,9 @@ Result<std::vector<KnownFailure>> load_known(const std::string& path);
 /// Returns the known failures that are tolerated in an upgrade from `commit`. If `commit` is empty,
 /// returns the known failures that name no commit.
 std::vector<KnownFailure> known_of_base(std::vector<KnownFailure> known, std::string_view commit);
+/// Returns the failures of a run that each need an entry. The kinds of AVAIL-1 only say which call
+/// met an outage, so its first kind stands for the others with the same fault class.
+std::vector<Fingerprint> needing_entries(const std::vector<Fingerprint>& of_run);
 /// Returns the known failure with this fingerprint, or null. An entry without a cause stands for
 /// failures with any cause. An entry with the same cause comes before it.
 const KnownFailure* find_known(const std::vector<KnownFailure>& known,
