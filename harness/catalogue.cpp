@@ -380,7 +380,11 @@ Result<scenario::Scenario> load_scenario(const std::string& name_or_path,
         const auto original = load(source, {"raft", nullptr});
         if (original && scenario.service != original.value().service &&
             !(original.value().service == "raft" && is_lockstepd(scenario.service))) {
-            scenario.required_marks.clear();
+            // These two say what the faults are meant to do to the clocks, on any service.
+            if (!is_replaced("marks.required", sets))
+                std::erase_if(scenario.required_marks, [](const std::string& mark) {
+                    return mark != "clock-rate-broken" && mark != "clock-stopped";
+                });
             scenario.minimum_share.clear();
         }
     }

@@ -33,6 +33,10 @@ std::set<std::size_t, std::greater<>> faults_that_broke(
 
 }  // namespace
 
+bool ControlRun::lacks_failure_of(std::optional<properties::PropertyId> id) const {
+    return id && std::ranges::count(lacks, *id, &properties::Report::id) > 0;
+}
+
 bool may_need_control(const scenario::Scenario& scenario, std::uint64_t seed) {
     return std::ranges::any_of(harness::resolve(scenario, seed).plan, [](const sim::Fault& fault) {
         return assumption_at_risk(fault).has_value();
@@ -44,6 +48,8 @@ std::optional<ControlRun> control_of(const scenario::Scenario& scenario, const O
     if (outcome.end != End::Finished || outcome.breaks.empty()) return std::nullopt;
     std::set<sim::Assumption> assumptions;
     add_excuses_of_safety(outcome, assumptions);
+    for (const AssumptionBreak& one : outcome.breaks)
+        if (one.is_listed && !scenario.repro) assumptions.insert(one.assumption);
     auto faults = faults_that_broke(outcome, assumptions);
     if (faults.empty()) return std::nullopt;
     ControlRun control{
@@ -70,8 +76,12 @@ std::optional<ControlRun> failing_control_of(const scenario::Scenario& scenario,
     const Demands demands = demands_of(scenario, outcome.seed).value();
     const Judgement own = judge(demands, outcome);
     const Judgement other = judge(demands, control->outcome);
-    const bool has_more = other.ended_badly || other.unexpected.size() > own.unexpected.size();
-    if (!has_more || !std::ranges::includes(other.unexpected, own.unexpected)) return std::nullopt;
+    if (!other.ended_badly && std::ranges::includes(own.unexpected, other.unexpected))
+        return std::nullopt;
+    for (const properties::Report& report : outcome.reports)
+        if (std::ranges::count(own.unexpected, report.id) >
+            std::ranges::count(other.unexpected, report.id))
+            control->lacks.push_back(report);
     return control;
 }
 
@@ -85,6 +95,11 @@ Outcome judged_run(const scenario::Scenario& scenario, std::uint64_t seed,
     // The control numbers its faults differently.
     control->outcome.written_faults = std::move(outcome.written_faults);
     control->outcome.breaks.clear();
+    std::vector<properties::Report>& reports = control->outcome.reports;
+    for (const properties::Report& own : control->lacks) {
+        const auto same = std::ranges::find(reports, own.id, &properties::Report::id);
+        if (same != reports.end()) *same = own;
+    }
     return std::move(control->outcome);
 }
 

@@ -10,8 +10,12 @@
 
 namespace lockstep::harness {
 
-/// Returns the control that judged_run() takes in place of the seed's own run. Whoever explains or
-/// shrinks the seed's failure must use its scenario. All runs happen in child processes.
+/// Returns the control that judged_run() takes in place of the seed's own run, unless only that run
+/// violates `failed`. Whoever explains or shrinks this failure must use its scenario. All runs
+/// happen in child processes.
+std::optional<ControlRun> control_with(std::optional<properties::PropertyId> failed,
+                                       const scenario::Scenario& scenario, std::uint64_t seed);
+/// The same for all failures of the seed.
 std::optional<ControlRun> failing_control(const scenario::Scenario& scenario, std::uint64_t seed,
                                           const std::function<bool()>& stop = StopSignals::caught);
 

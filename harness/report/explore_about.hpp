@@ -16,7 +16,7 @@ struct ExplorationAbout {
     std::vector<Repeat> repeats;
     std::vector<Demands> demands;
     bool whole_catalogue = false;
-    /// Each scenario as it ran, or "" if it is built in. `merge` repeats runs of it.
+    /// Each scenario as it ran, or "" if the user has named none. `merge` repeats runs of it.
     std::vector<std::string> texts = {};
 };
 

@@ -214,9 +214,10 @@ std::pair<Review, std::vector<std::uint64_t>> review_of(const scenario::Scenario
                                                         bool judges, const OutOfTime& out_of_time) {
     Review review;
     std::vector<std::uint64_t> seeds;
-    if (scenario.repro || tally.effects()[Effect::Runs] == 0 || !is_users_scenario(repeat))
+    if (scenario.repro || tally.effects()[Effect::Runs] == 0 ||
+        !(judges || is_users_scenario(repeat)))
         return {};
-    if (tally.failed() == 0 && tally.intended_runs() == 0)
+    if (is_users_scenario(repeat) && tally.failed() == 0 && tally.intended_runs() == 0)
         review.warnings.push_back(scenario::short_run_warning(scenario));
     if (judges || has_users_faults(repeat))
         seeds = add_idle_faults(scenario, tally, judges, out_of_time, review);
@@ -232,22 +233,68 @@ std::pair<Review, std::vector<std::uint64_t>> review_of(const scenario::Scenario
     return {review, seeds};
 }
 
-void add_doubts_of_tally(const scenario::Scenario& scenario, const Repeat& repeat,
-                         const Tally& tally, Review& review) {
-    // A built-in scenario declares its intent only for the service that it was written for.
-    const bool is_users = is_users_scenario(repeat);
-    if (scenario.repro || !(is_users || (tests_only_lockstep() && repeat.sets.empty()))) return;
-    review.verdict.merge(doubts_of_assumptions(tally));
-    // Among random faults and in the catalogue, a few runs may all have no work by chance.
-    if ((is_users && !scenario.swarm) || tally.runs() >= enough_to_see)
+/// True for a file, and for a built-in scenario that the user has changed.
+bool is_changed(const Repeat& repeat) {
+    return is_users_scenario(repeat) || !repeat.sets.empty();
+}
+
+/// Without runs, it only shows that a fault never fired.
+Review review_stored(const scenario::Scenario& scenario, const Tally& tally) {
+    Review review;
+    for (std::size_t i = 0; i < std::min(scenario.faults.size(), tally.written_faults().size());
+         ++i) {
+        const FaultCount& count = tally.written_faults()[i];
+        review.judged_kinds.insert(count.kind);
+        if (count.started == 0 && !scenario.faults[i].may_be_harmless)
+            review.verdict.add(Status::Inconclusive,
+                               unfired_text(i, count.kind, tally.runs()) + std::string(or_declare));
+    }
+    if (!scenario.faults.empty())
+        review.warnings.emplace_back(
+            "another program made these runs, so only it can check that each fault had an effect");
+    return review;
+}
+
+/// Returns false if a signal came.
+bool add_run(const scenario::Scenario& scenario, std::uint64_t seed,
+             const std::function<void(const Outcome&)>& add) {
+    Outcome outcome = IsolatedJobs([&](std::size_t) {
+                          return judged_run(scenario, seed);
+                      }).run(0, StopSignals::caught);
+    outcome.seed = seed;
+    if (outcome.end != End::OutOfTime) add(outcome);
+    return outcome.end != End::OutOfTime;
+}
+
+Review judging_review(const scenario::Scenario& scenario, const Repeat& repeat, const Tally& tally,
+                      Reviewing how, const OutOfTime& out_of_time,
+                      const std::function<void(const Outcome&)>& add) {
+    const bool repeats_runs = how != Reviewing::JudgesStored;
+    const bool demands_effects = how != Reviewing::JudgesCatalogue && is_changed(repeat);
+    auto [review, seeds] =
+        repeats_runs ? review_of(scenario, repeat, tally, demands_effects, out_of_time)
+                     : std::pair(demands_effects ? review_stored(scenario, tally) : Review(),
+                                 std::vector<std::uint64_t>());
+    bool is_whole = true;
+    for (const std::uint64_t seed : seeds) is_whole = is_whole && add_run(scenario, seed, add);
+    // In another program, a built-in scenario runs on a service for which it declares nothing.
+    if (demands_effects || (tests_only_lockstep() && repeat.sets.empty())) {
+        // A few runs may all have no work by chance.
+        constexpr std::uint64_t first_seed_for_work = 2'000'001;
+        while (is_whole && repeats_runs && tally.runs() < enough_to_see &&
+               !doubts_of_work(tally).has_passed())
+            is_whole = add_run(scenario, first_seed_for_work + tally.runs(), add);
+        review.verdict.merge(doubts_of_assumptions(tally));
         review.verdict.merge(doubts_of_work(tally));
+    }
+    if (!is_whole) review.verdict.add(Status::Undecided, "interrupted");
+    return review;
 }
 
 }  // namespace
 
 bool review_takes_time(const scenario::Scenario& scenario, const Repeat& repeat) {
-    return !scenario.repro && is_users_scenario(repeat) &&
-           (scenario.swarm || !scenario.faults.empty());
+    return !scenario.repro && is_changed(repeat) && (scenario.swarm || !scenario.faults.empty());
 }
 
 Review review_runs(const scenario::Scenario& scenario, const Repeat& repeat, const Tally& tally,
@@ -255,30 +302,20 @@ Review review_runs(const scenario::Scenario& scenario, const Repeat& repeat, con
     return review_of(scenario, repeat, tally, false, out_of_time).first;
 }
 
-void review_runs(std::span<const scenario::Scenario> scenarios, Batch& batch, bool has_failed,
+void review_runs(std::span<const scenario::Scenario> scenarios, Batch& batch, Reviewing how,
                  const OutOfTime& out_of_time, const OnFurtherRun& on_run) {
     const std::size_t count =
         std::min({scenarios.size(), batch.repeats.size(), batch.tallies.size()});
     for (std::size_t i = 0; i < count; ++i) {
-        const scenario::Scenario& scenario = scenarios[i];
         Tally& tally = batch.tallies[i];
-        // One --set cannot suit the faults of each scenario in the catalogue.
-        auto [review, seeds] = review_of(scenario, batch.repeats[i], tally,
-                                         !has_failed && !batch.whole_catalogue, out_of_time);
-        for (const std::uint64_t seed : seeds) {
-            Outcome outcome = IsolatedJobs([&](std::size_t) {
-                                  return judged_run(scenario, seed);
-                              }).run(0, StopSignals::caught);
-            outcome.seed = seed;
-            if (outcome.end == End::OutOfTime) {
-                review.verdict.add(Status::Undecided, "interrupted");
-                break;
-            }
+        const auto add = [&](const Outcome& outcome) {
             tally.add(outcome);
             if (on_run) on_run(i, outcome);
-        }
-        if (!has_failed) add_doubts_of_tally(scenario, batch.repeats[i], tally, review);
-        tally.set_review(std::move(review));
+        };
+        tally.set_review(
+            how == Reviewing::Warns || scenarios[i].repro
+                ? review_runs(scenarios[i], batch.repeats[i], tally, out_of_time)
+                : judging_review(scenarios[i], batch.repeats[i], tally, how, out_of_time, add));
     }
 }
 

@@ -26,10 +26,19 @@ Review review_runs(const scenario::Scenario& scenario, const Repeat& repeat, con
 /// Hears of each run that a review adds to the tally of a subject.
 using OnFurtherRun = std::function<void(std::size_t subject, const Outcome&)>;
 
-/// Reviews all runs of a gate or an exploration, and stores the review of `scenarios[i]` in
-/// `batch.tallies[i]`. Unless `has_failed`, the reviews judge whether the tests took place, and may
-/// add runs for that.
-void review_runs(std::span<const scenario::Scenario> scenarios, Batch& batch, bool has_failed,
+/// How far the review of a gate or an exploration goes.
+enum class Reviewing : std::uint8_t {
+    Warns,  ///< the verdict is settled already
+    /// Judges what needs no further runs. One --set cannot suit the faults of each scenario in the
+    /// catalogue.
+    JudgesCatalogue,
+    JudgesNamed,   ///< the user has named the scenarios, so their faults must have an effect
+    JudgesStored,  ///< the same, but another program made the runs, so none can be repeated
+};
+
+/// Reviews each scenario, and stores the review of `scenarios[i]` in `batch.tallies[i]`. May add
+/// runs, to judge whether the tests took place.
+void review_runs(std::span<const scenario::Scenario> scenarios, Batch& batch, Reviewing how,
                  const OutOfTime& out_of_time = {}, const OnFurtherRun& on_run = {});
 
 /// Returns the warnings of all reviews. Each warning begins with the name of its scenario.

@@ -86,6 +86,36 @@ TEST_CASE("took-place: the run without the fault is judged with [[expect]] and k
     cases.expect("explore s.toml --seeds 2 --no-out", 4, {"!FAIL", "no run violated BELIEF-1"});
 }
 
+TEST_CASE("took-place: neither a known failure nor a check that has ended hides the control's") {
+    const Cases cases;
+    const std::string cut_off =
+        R"({ kind = "partition", aim = "holder", peers = ["servers"], at = "40s", for = "20s" }])";
+    const std::string start =
+        "workload = { kind = 'election', hold = '10m', must_survive = true }\n";
+    cases.write(
+        "s.toml",
+        start +
+            R"(fault = [{ kind = "clock-drift", aim = "holder", at = "2s", for = "1s", rate = "2%" }, )" +
+            cut_off);
+    cases.gate("s.toml", 1, {"LIVE-5", "also fails without"});
+
+    cases.write(
+        "s.toml",
+        start + "resource.fencing = 'none'\nfault = [" + late_write + ", clock = 'frozen' }, " +
+            R"({ kind = "clock-drift", aim = "clients", at = "1s", for = "1s", rate = "3%" }, )" +
+            cut_off);
+    cases.write("k.toml",
+                "['FENCE-2/lost-update']\nlink = 'x'\nowner = 'y'\nexpires = 2999-01-01\n");
+    cases.gate("s.toml --known k.toml", 1, {"LIVE-5"});
+    cases.gate("s.toml", 1, {"FENCE-2", "LIVE-5"});
+}
+
+TEST_CASE("took-place: a built-in scenario that the user names is judged on each service") {
+    const Cases cases;
+    cases.gate("lost-notification --set service=redis --set cluster.servers=1", 4, {"never fired"});
+    cases.gate("frozen-clock --set service=lockstepd", 0, {});
+}
+
 TEST_CASE("took-place: a fault that causes its violation still excuses it, if that is intended") {
     const Cases cases;
     const std::string frozen = "fault = [" + late_write + ", clock = 'frozen' }]\n";
@@ -163,6 +193,9 @@ TEST_CASE("took-place: some worker must finish its work") {
     const std::string short_holds = "lease.hold_max = '1s'\nworkload.hold = '2s..3s'\n";
     cases.write("s.toml", short_holds);
     cases.gate("s.toml", 4, {"no worker finished its work", "no-work-done"});
+    cases.write("s.toml", short_holds + "swarm.kinds = ['pause']");
+    cases.expect("explore s.toml --seeds 2 --no-out", 4,
+                 {"no worker finished its work", "20 runs"});
     cases.write("s.toml", short_holds + "marks.required = ['no-work-done']");
     cases.gate("s.toml", 0, {});
 }

@@ -187,7 +187,7 @@ void write_failure(const scenario::Scenario& scenario, const std::string& name,
     // budget.
     shrinking.budget = options.shrink ? options.shrink_for : std::chrono::milliseconds(1);
     shrinking.stop = options.stop;
-    const auto control = failing_control(scenario, failure.seed);
+    const auto control = control_with(failure.why.property, scenario, failure.seed);
     const FailureToTell original{
         control ? &control->scenario : &scenario, {name, {}}, failure.seed, failure.why};
     auto told = shrink_and_explain(original, shrinking);

@@ -32,13 +32,26 @@ std::string found_in(const FailedRun& run) {
     const auto run_seed = [seed](const scenario::Scenario& one) { return harness::run(one, seed); };
     const Outcome own = run_seed(*run.scenario);
     const auto control = failing_control_of(*run.scenario, own, run_seed);
-    auto found = all_fingerprints(control ? control->outcome : own);
-    const auto& violated = run.failure->violated;
-    std::erase_if(found, [&](const Fingerprint& why) {  // expected violations
-        return std::none_of(violated.begin(), violated.end(),
-                            [&](const auto& report) { return why.property == report.id; });
+    const auto failures_in = [&](const scenario::Scenario& scenario, const Outcome& outcome,
+                                 const auto& counts) {
+        auto found = all_fingerprints(outcome);
+        // Expected violations are not among those of the failure.
+        std::erase_if(found, [&](const Fingerprint& why) {
+            return !counts(why) ||
+                   std::ranges::none_of(run.failure->violated, [&](const auto& report) {
+                       return why.property == report.id;
+                   });
+        });
+        add_causes(found, scenario, seed);
+        return found;
+    };
+    auto found = failures_in(*run.scenario, own, [&](const Fingerprint& why) {
+        return !control || control->lacks_failure_of(why.property);
     });
-    add_causes(found, control ? control->scenario : *run.scenario, seed);
+    if (control)
+        for (Fingerprint& why : failures_in(control->scenario, control->outcome,
+                                            [](const Fingerprint&) { return true; }))
+            found.push_back(std::move(why));
     std::string text;
     for (const Fingerprint& why : found) text += to_string(why) + "\n";
     return text;

@@ -98,10 +98,9 @@ Result<ExploreStore::Opened> open_store(const ExploreArguments& arguments,
     harness::ExplorationAbout about;
     about.repeats = batch.repeats;
     for (const auto& tally : batch.tallies) about.demands.push_back(tally.demands());
-    for (std::size_t i = 0; i < scenarios.size(); ++i)
-        about.texts.push_back(harness::is_scenario_path(batch.repeats[i].scenario)
-                                  ? scenario::to_toml(scenarios[i])
-                                  : "");
+    if (!arguments.scenarios.empty())
+        for (const scenario::Scenario& one : scenarios)
+            about.texts.push_back(scenario::to_toml(one));
     about.whole_catalogue = batch.whole_catalogue;
     const std::string directory = directory_of(arguments, batch.shard);
     auto opened = ExploreStore::open(directory, identity_of(arguments, scenarios, batch.shard),
@@ -195,9 +194,13 @@ ExitCode explore(const ExploreArguments& arguments) {
     progress.finish();
     say_trouble(plan.store, arguments, said);
 
+    using enum harness::Reviewing;
+    const auto reviewing = failed                        ? Warns
+                           : arguments.scenarios.empty() ? JudgesCatalogue
+                                                         : JudgesNamed;
     const harness::StopSignals signals;
     if (!batch.shard && !batch.exploration.interrupted)
-        harness::review_runs(scenarios, batch, harness::totals(batch).failed > 0, [&] {
+        harness::review_runs(scenarios, batch, reviewing, [&] {
             return budget.count() > 0 && std::chrono::steady_clock::now() >= begin + budget;
         });
     files.value().name_subject(batch, scenarios);

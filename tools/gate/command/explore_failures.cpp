@@ -183,7 +183,7 @@ std::string tell(const ExploreArguments& arguments, const harness::Batch& batch,
     const Tally& tally = batch.tallies[kind.subject];
     const bool all_examined =
         kind.failed > 0 && (!kind.why.property || tally.failed() <= examined_of_each(batch));
-    const auto control = harness::failing_control(scenario, kind.seed);
+    const auto control = harness::control_with(kind.why.property, scenario, kind.seed);
     const harness::FailureToTell failure{control ? &control->scenario : &scenario,
                                          batch.repeats[kind.subject],
                                          kind.seed,

@@ -309,8 +309,8 @@ void ask_baseline(const GateArguments& arguments, const harness::GatePlan& plan,
                                 "no time was left; increase --budget"};
             continue;
         }
-        const auto control =
-            harness::failing_control(plan.scenarios[failure.subject], failure.seed);
+        const auto control = harness::control_with(failure.why.property,
+                                                   plan.scenarios[failure.subject], failure.seed);
         const auto& scenario = control ? control->scenario : plan.scenarios[failure.subject];
         harness::BaselineQuestion question;
         question.program = arguments.baseline;
@@ -349,11 +349,17 @@ void write_repros(const GateArguments& arguments, const Inputs& in, GateTime beg
     }
 }
 
-void review(const harness::GatePlan& plan, GateTime begin, harness::GateReport& report) {
+void review(const harness::GatePlan& plan, bool has_named, GateTime begin,
+            harness::GateReport& report) {
+    using enum harness::Reviewing;
     const bool has_failed = report.stopped_at_failure || plan.has_failed ||
                             (plan.every_failure_blocks && harness::totals(report.all).failed > 0);
     harness::review_runs(
-        plan.scenarios, report.all, has_failed, [&] { return out_of_budget(plan, begin); },
+        plan.scenarios, report.all,
+        has_failed  ? Warns
+        : has_named ? JudgesNamed
+                    : JudgesCatalogue,
+        [&] { return out_of_budget(plan, begin); },
         [&](std::size_t subject, const harness::Outcome& outcome) {
             harness::Tally& tally = report.corpus.tallies[subject];
             tally.add(outcome);
@@ -428,7 +434,7 @@ ExitCode gate(const GateArguments& arguments) {
     report.base_from = in.base_from;
     report.unused_settings = harness::unused_warnings(in.plan.scenarios, arguments.sets);
     report.reproduce_needs = in.reproduce_needs;
-    review(in.plan, begin, report);
+    review(in.plan, !arguments.scenarios.empty(), begin, report);
     report.interrupted = report.interrupted || harness::StopSignals::caught();
     harness::find_reasons(in.plan, harness::known_of_base(known_still, ""), report, show);
     progress.finish();

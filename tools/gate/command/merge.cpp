@@ -16,15 +16,12 @@ namespace lockstep::cli {
 
 namespace {
 
-/// Returns none for the results of another program, whose runs this one cannot repeat.
-std::vector<scenario::Scenario> scenarios_of(const harness::Merged& merged) {
-    const auto& hashes = merged.identity.scenarios;
-    if (merged.identity.build != harness::build_id() ||
-        hashes.size() != merged.batch.repeats.size())
-        return {};
+/// Returns none if one cannot be loaded. Only this program's own built-in scenarios are known.
+std::vector<scenario::Scenario> scenarios_of(const harness::Merged& merged, bool is_own) {
     std::vector<scenario::Scenario> all;
     for (const harness::Repeat& repeat : merged.batch.repeats) {
         const std::string& text = merged.texts[all.size()];
+        if (text.empty() && !is_own) return {};
         auto loaded = text.empty() ? harness::load_scenario(repeat.scenario, repeat.sets)
                                    : scenario::parse_scenario(text, repeat.scenario);
         if (!loaded) return {};
@@ -45,10 +42,19 @@ ExitCode merge(const MergeArguments& arguments) {
         fmt::print(stderr, "merge: {} of {} runs are missing, so their results are unknown\n",
                    harness::grouped(merged.value().missing),
                    harness::grouped(batch.exploration.total));
-    const std::vector<scenario::Scenario> scenarios = scenarios_of(merged.value());
+    const bool is_own = merged.value().identity.build == harness::build_id();
+    const std::vector<scenario::Scenario> scenarios = scenarios_of(merged.value(), is_own);
     // Missing runs may have what the others lack.
     const bool is_settled = harness::totals(batch).failed > 0 || merged.value().missing > 0;
-    harness::review_runs(scenarios, batch, is_settled);
+    using enum harness::Reviewing;
+    const bool has_named = !scenarios.empty() && !merged.value().texts.front().empty();
+    if (is_own)
+        harness::review_runs(scenarios, batch,
+                             is_settled  ? Warns
+                             : has_named ? JudgesNamed
+                                         : JudgesCatalogue);
+    else if (!is_settled)
+        harness::review_runs(scenarios, batch, JudgesStored);
     files.value().name_subject(batch, scenarios);
     return files.value().write(batch, merged.value().identity.build, arguments.verbose,
                                merged.value().identity.plan_epoch);

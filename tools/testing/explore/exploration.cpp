@@ -341,9 +341,10 @@ std::string Exploration::tell(const Failure& failure) const {
     const auto run_seed = [&](const scenario::Scenario& one) {
         return harness::run(one, failure.seed);
     };
-    const auto control = harness::may_need_control(scenario_, failure.seed)
-                             ? harness::failing_control_of(scenario_, run_seed(scenario_), run_seed)
-                             : std::nullopt;
+    auto control = harness::may_need_control(scenario_, failure.seed)
+                       ? harness::failing_control_of(scenario_, run_seed(scenario_), run_seed)
+                       : std::nullopt;
+    if (control && control->lacks_failure_of(failure.why.property)) control.reset();
     const harness::FailureToTell asked{
         control ? &control->scenario : &scenario_, {}, failure.seed, failure.why};
     harness::ShrunkFailure told;
