@@ -17,6 +17,12 @@ TEST_CASE("red-runs: a restored cluster has the members that its clients know") 
     cases.expect("explore s.toml --seeds 3 --no-shrink", 0, {});
 }
 
+TEST_CASE("red-runs: a restore after a revocation has time to serve") {
+    const Cases cases;
+    for (const std::string run : {"lockstepd-library --seed 2", "lockstepd-promises --seed 5"})
+        cases.expect("run " + run + " --set service_settings.lost_at=12s", 0, {});
+}
+
 TEST_CASE("red-runs: an operator without a leader is judged like all other progress") {
     const Cases cases;
     const std::string operation = "\n[[operation]]\naim = 'n2'\nkind = 'replace'\n";

@@ -215,7 +215,8 @@ node::RestorePlan Restore::plan(const sim::Process& process) {
     for (const auto& [server, answer] : backups_)
         backup.lease_max = std::max(backup.lease_max, answer.lease_max);
     node::RestoreWishes wishes;
-    if (backups_.size() < scene_.groups[0].known.members.size()) {
+    // A backup counts the long record of a revocation as a lease, so the operator knows better.
+    if (backups_.size() < scene_.groups[0].known.members.size() || revokes.in(scene_.settings)) {
         wishes.quiet = scene_.times.lease + scene_.settings.lock_delay;
     } else if (std::ranges::all_of(limits_, [this](const auto& limit) {
                    return limit.second < scene_.times.lease;
