@@ -100,8 +100,8 @@ class Operating(Case):
     def test_a_member_that_is_behind_is_not_healthy(self):
         def view(member, index):
             members = [{"id": number, "address": url, "voter": True} for number, url in enumerate(urls, 1)]
-            group = {"group": 0, "leader": 1, "commitIndex": index, "appliedIndex": index, "locks": 0,
-                     "quiet": False, "members": members}
+            group = {"group": 0, "leader": 1, "commitIndex": index, "appliedIndex": index, "storedIndex": index,
+                     "locks": 0, "quiet": False, "members": members}
             return json.dumps({"cluster": "c", "member": member, "shards": 1, "groups": [group]})
 
         indexes = iter(())
@@ -114,8 +114,8 @@ class Operating(Case):
 
     def test_status_shows_the_end_of_the_quiet_time(self):
         def view():
-            group = {"group": 0, "leader": 1, "commitIndex": 1, "appliedIndex": 1, "locks": 0, "quiet": True,
-                     "members": [{"id": 1, "address": url, "voter": True}]}
+            group = {"group": 0, "leader": 1, "commitIndex": 1, "appliedIndex": 1, "storedIndex": 1, "locks": 0,
+                     "quiet": True, "members": [{"id": 1, "address": url, "voter": True}]}
             return json.dumps({"cluster": "c", "member": 1, "shards": 1, "groups": [group]} | more)
 
         url = self.impostor(view)

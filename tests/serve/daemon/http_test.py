@@ -259,9 +259,10 @@ class HttpTest(unittest.TestCase):
         def hello(version=1, of=cluster, member=2):
             return struct.pack("<IIQIBB", 18, version, of, 1, member, 0)
 
+        to_member_1 = struct.pack("<IIQIBBB", 19, 2, cluster, 1, 2, 0, 1)
         for frames, words in ((hello(version=2), "version 2"), (hello(of=cluster ^ 1), "belongs to cluster"),
                               (hello(member=1), "like this server"), (b"\xff\xff\xff\x00", "expected at most 1024"),
-                              (hello() + b"\x01\0\0\0x\xff\xff\xff\xff", "lost the connection with member 2")):
+                              (to_member_1 + b"\x01\0\0\0x\xff\xff\xff\xff", "lost the connection with member 2")):
             read_all(self.send(b"GET /peer HTTP/1.1\r\nHost: x\r\nUpgrade: lockstep-peer\r\n\r\n" + frames))
             until(lambda: words in self.server.log(), words)
         self.assertIn("refused a message of member 2", self.server.log())
