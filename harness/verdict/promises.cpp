@@ -75,6 +75,13 @@ std::uint64_t runs_that_broke(const Tally& tally, PropertyId id) {
     return verdicts_on(tally, id).violated + verdicts_on(tally, id).excused;
 }
 
+/// Leaves out the runs in which one part of the promise could not have failed.
+std::uint64_t runs_that_judged(const Tally& tally, properties::PromiseId id) {
+    if (std::ranges::count(counted_promises, id) == 0) return tally.runs();
+    const PromiseCounts& counts = tally.promise(id);
+    return tally.runs() - counts[PromiseResult::WouldBeExcused] - counts[PromiseResult::Unjudged];
+}
+
 bool is_spoilt(const Tally& tally, const properties::NamedPromise& promise) {
     const auto broke = [&](PropertyId id) { return runs_that_broke(tally, id) > 0; };
     if (promise.shown_by == PropertyId::Fence1 &&
@@ -121,15 +128,17 @@ std::string_view promise_words(PropertyId id) {
 
 std::vector<HeldPromise> held_promises(const Tally& tally) {
     std::vector<HeldPromise> held;
-    const auto add = [&](PropertyId id, std::string_view words) {
-        const std::uint64_t runs = verdicts_on(tally, id).shown;
+    const auto add = [&](PropertyId id, std::string_view words, std::uint64_t most) {
+        const std::uint64_t runs = std::min(verdicts_on(tally, id).shown, most);
         if (runs > 0 && runs_that_broke(tally, id) == 0 &&
             std::ranges::count(held, id, &HeldPromise::id) == 0)
             held.push_back({id, words, runs});
     };
     for (const properties::NamedPromise& promise : main_promises())
-        if (!is_spoilt(tally, promise)) add(promise.shown_by, promise.words);
-    for (const PropertyId id : tally.demands().held) add(id, properties::describe(id).name);
+        if (!is_spoilt(tally, promise))
+            add(promise.shown_by, promise.words, runs_that_judged(tally, promise.id));
+    for (const PropertyId id : tally.demands().held)
+        add(id, properties::describe(id).name, tally.runs());
     return held;
 }
 

@@ -145,6 +145,20 @@ TEST_CASE("run-summary: a property that was expected to hold fails and shrinks l
     expect(folder.lockstep_says("replay r.toml"), 1, {"FENCE-2"});
 }
 
+TEST_CASE("run-summary: JSON keeps no promise of which one part could not be judged") {
+    const Folder folder;
+    const auto keeps_grants = [&](const std::string& rate) {
+        folder.write(
+            "s.toml",
+            "workload.hold = '8s'\nfault = [{ kind = 'failover', at = '5s', for = '5s' },\n"
+            "  { kind = 'clock-drift', aim = 'servers', for = '9s', rate = '" +
+                rate + "' }]");
+        return says(folder.lockstep_says("run s.toml --json -"), R"("promise": "no lost grant")");
+    };
+    CHECK(keeps_grants("0.5%"));
+    CHECK_FALSE(keeps_grants("50%"));
+}
+
 TEST_CASE("run-summary: workers and shards give the same figures") {
     const Folder folder;
     const auto figures = [&](const std::string& command) {
