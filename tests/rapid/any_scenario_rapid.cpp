@@ -370,6 +370,18 @@ private:
     program::Folder folder_;
 };
 
+/// Few files show a planted bug, so each of them is also tried with a harmless break.
+bool fails_with_break(const Bench& bench, rapid::FileDrawer& drawer, ScenarioFile file,
+                      const Trial& without, std::uint64_t seed) {
+    const auto shows = [](const Trial& trial, std::size_t flag) {
+        return flag < trial.flags.size() && trial.flags[flag] != 0;
+    };
+    if (!has_planted_bug() || !shows(without, shows_bug) || shows(without, shows_bug_despite_break))
+        return false;
+    drawer.add_harmless_break(file);
+    return shows(bench.try_file(file, seed), shows_bug_despite_break);
+}
+
 /// Generates and runs random scenario files until `count` valid files have run. If the parser
 /// rejects a value, tries a new value for that key. Returns the keys and values that the valid
 /// files used, in the format of table_entries().
@@ -406,6 +418,7 @@ std::set<std::string> check_files(std::uint64_t count) {
         ++accepted;
         whole += trial.is_whole ? 1 : 0;
         for (std::size_t i = 0; i < trial.flags.size(); ++i) counts.at(i) += trial.flags[i];
+        counts[shows_bug_despite_break] += fails_with_break(bench, drawer, file, trial, n) ? 1 : 0;
         used.merge(rapid::entries_in(file));
         if (const char* folder = std::getenv("LOCKSTEP_KEEP_SCENARIOS"))
             std::ofstream(fmt::format("{}/{}.toml", folder, n)) << file.text();

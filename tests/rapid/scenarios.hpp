@@ -37,13 +37,13 @@ public:
     /// Draws a new value for `key`, for example after the parser rejected the old value. Does
     /// nothing if the key is unknown.
     void redraw(ScenarioFile& file, const std::string& key);
+    /// Adds an early fault that breaks an assumption, and is too weak to do harm.
+    void add_harmless_break(ScenarioFile& file);
 
 private:
     void add_fault(ScenarioFile& file, const std::string& table);
     void add_operation(ScenarioFile& file, const std::string& table);
     void add_risky_settings(ScenarioFile& file);
-    /// Adds an early fault that breaks an assumption, and is too weak to do harm.
-    void add_harmless_break(ScenarioFile& file);
     void add_risky_fault(ScenarioFile& file, const std::string& table, std::uint64_t at_ms);
 
     Prng luck_;
