@@ -18,7 +18,7 @@ enum class Status : std::uint8_t {
 };
 
 /// The program's exit codes (docs/command-line.md).
-enum class ExitCode : int {
+enum class ExitCode : std::uint8_t {
     AsExpected = 0,
     Violated = 1,
     BadInput = 2,

@@ -60,6 +60,7 @@ struct Broken : std::runtime_error {
 };
 
 namespace kinds {
+// NOLINTNEXTLINE(google-build-using-namespace): the adversary adds to the simulator's kinds
 using namespace lockstep::kinds;
 }
 

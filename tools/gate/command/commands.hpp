@@ -15,9 +15,9 @@ void add_merge(CommandLine& line);
 void add_confirm(CommandLine& line);
 void add_accept(CommandLine& line);
 
-// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): programs rely on this order
 inline constexpr const char* default_regressions = "scenarios/regressions";
 
+// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): it exists once
 struct GateArguments {
     std::vector<std::string> scenarios;  ///< empty: the whole catalogue
     bool pr = false;

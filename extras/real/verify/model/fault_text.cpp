@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "core/base/strings.hpp"
+#include "sim/fault.hpp"
 #include "support/text/lengths.hpp"
 
 #include <algorithm>
