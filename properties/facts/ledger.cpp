@@ -1,6 +1,7 @@
 #include "properties/facts/ledger.hpp"
 
 #include "core/base/format.hpp"
+#include "properties/facts/design.hpp"
 #include "properties/facts/property_traits.hpp"
 
 #include <algorithm>
@@ -60,6 +61,10 @@ std::optional<Need> Ledger::broken_by(const Stamp& stamp, PropertyId id, bool de
             std::ranges::count(needs, need) > 0 && !(despite_disks && need == server_disks))
             return need;
     return std::nullopt;
+}
+
+bool Ledger::waives(const KindTraits& kind) const {
+    return design_ != nullptr && design_->waives(kind.rule);
 }
 
 bool Ledger::is_violated(PropertyId id) const {

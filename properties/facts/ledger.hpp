@@ -17,6 +17,7 @@
 
 namespace lockstep::properties {
 
+class Design;
 class Ledger;
 
 class PropertySet {
@@ -107,6 +108,13 @@ public:
     Ledger(const Ledger&) = delete;
     Ledger& operator=(const Ledger&) = delete;
 
+    /// The run tests Lockstep's own core, which has this design. Call it before the first check.
+    void follow(const Design& design) { design_ = &design; }
+    /// Null for any other service.
+    const Design* design() const { return design_; }
+    /// True if the kind is a rule that the design waives. Such a check records nothing.
+    bool waives(const KindTraits& kind) const;
+
     /// The page lives as long as the ledger.
     LedgerPage& open(const PageTerms& terms = {}) { return pages_.emplace_back(*this, terms); }
     void broken(const Stamp& stamp, Need need);
@@ -136,6 +144,7 @@ private:
 
     std::list<LedgerPage> pages_;
     std::vector<Break> breaks_;
+    const Design* design_ = nullptr;
     std::vector<Excuse> excuses_;
 };
 

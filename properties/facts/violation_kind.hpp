@@ -2,10 +2,13 @@
 
 #include "properties/facts/property.hpp"
 
+#include <cstdint>
 #include <span>
 #include <string_view>
 
 namespace lockstep::properties {
+
+enum class Rule : std::uint8_t;
 
 struct KindTraits {
     /// The kind of bug, for the reports of audits and of the adversary. The words must be true
@@ -25,6 +28,8 @@ struct KindTraits {
     /// An audit holds a reader against a writer of another version. Either may be the wrong one.
     bool is_between_versions = false;
     bool is_of_adversary = false;
+    /// Set if a correct design of the core could fail the check. See properties/facts/design.hpp.
+    Rule rule = {};
 };
 
 /// One way to violate a property. Define it as a constant in the namespace `kinds`, beside its

@@ -1,0 +1,62 @@
+// One row for each rule of today's design.
+#include "core/base/format.hpp"
+#include "properties/facts/design.hpp"
+#include "properties/facts/property.hpp"
+
+namespace lockstep::properties {
+namespace design_rules {
+namespace {
+
+using enum PropertyId;
+
+struct Row {
+    Rule rule;
+    std::string_view name;
+    std::string_view demand;
+    PropertyId promise;
+};
+
+#define LOCKSTEP_RULE(name, demand, promise) \
+    Row {                                    \
+        Rule::name, #name, demand, promise   \
+    }
+constexpr std::array rows{
+    LOCKSTEP_RULE(OneChangeAtATime, "one voter changes at a time", Raft4),
+    LOCKSTEP_RULE(MembersFollowTheLog, "a change of members counts once it is appended", Raft4),
+    LOCKSTEP_RULE(QuorumsAreMajorities, "each quorum is a majority of the voters", Raft4),
+    LOCKSTEP_RULE(OnlyLeadersAnswer, "only the leader answers clients", Lin1),
+    LOCKSTEP_RULE(WaitingMeansARound, "a leader that waits before it confirms waits for a majority",
+                  Quorum1),
+    LOCKSTEP_RULE(CommitsOnlyOwnTerm, "a leader commits only up to an entry of its own term",
+                  Raft4),
+    LOCKSTEP_RULE(PreVotesCompareLogs, "a pre-vote needs a log as new as the voter's", Avail2),
+    LOCKSTEP_RULE(OfferedLogIsDurable, "a request for votes survives a loss of power", Raft4),
+    LOCKSTEP_RULE(WritesInTheSameStep, "each step writes what it has changed", Raft7),
+    LOCKSTEP_RULE(RoundsAreNumbered, "a question waits for the leader's next round", Quorum1),
+    LOCKSTEP_RULE(LeasesHaveOneEnd, "the leader keeps the end of each lease", Lock3),
+    LOCKSTEP_RULE(CopiesStayInTheirTerm, "a forwarded call acts only in its term", Lock6),
+    LOCKSTEP_RULE(LeadersKeepBeating, "an idle leader goes on sending heartbeats", Live2),
+    LOCKSTEP_RULE(LeadersStay, "a healthy leader is not replaced unasked", Avail1),
+};
+#undef LOCKSTEP_RULE
+static_assert(rows.size() == static_cast<std::size_t>(Rule::LeadersStay), "each rule needs a row");
+
+}  // namespace
+}  // namespace design_rules
+
+std::vector<std::string> Design::statements() const {
+    std::vector<std::string> all;
+    for (const design_rules::Row& row : design_rules::rows)
+        if (waives(row.rule))
+            all.push_back(fmt::format("the rule {} is waived: {}", row.name,
+                                      waivers_[static_cast<std::size_t>(row.rule)]));
+    if (relies_on_clocks())
+        all.push_back(fmt::format("the design needs running clocks: {}", running_clocks_));
+    return all;
+}
+
+std::string note_on(Rule rule) {
+    return std::string(design_rules::rows.at(static_cast<std::size_t>(rule) - 1).name);
+}
+
+}  // namespace lockstep::properties
