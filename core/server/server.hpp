@@ -127,8 +127,6 @@ public:
     /// The latest time for the next Tick. An earlier Tick does no harm.
     LocalTime wake_at() const;
 
-    /// Grows whenever the server asks its replica whether it still leads.
-    std::uint64_t last_confirmation() const { return last_context_; }
     const raft::Replica& replica() const { return replica_; }
     const lock::Table& table() const { return table_; }
     /// True if this server leads and has applied an entry of its own term.
