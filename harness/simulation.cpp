@@ -12,6 +12,7 @@
 #include "harness/own_worker.hpp"
 #include "harness/services.hpp"
 #include "properties/facts/decide.hpp"
+#include "properties/facts/design.hpp"
 #include "properties/facts/excuses.hpp"
 #include "properties/facts/hindrances.hpp"
 #include "scenarios/format/age.hpp"
@@ -155,6 +156,8 @@ Simulation::Simulation(scenario::Resolved settings, const RunOptions& options)
     world_.keep_checkpoints(options_.checkpoints);
     service_ = make_service(settings_, recorder_);
     scheduler_ = dynamic_cast<services::adversary::Scheduler*>(service_.get());
+    if (scheduler_ != nullptr || settings_.service == "raft" || is_lockstepd(settings_.service))
+        ledger().follow(properties::core_design());
     roles_ = std::make_unique<ServiceRoles>(*service_);
     if (!settings_.workload.worker.empty()) {
         const OwnWorker* worker = own_worker(settings_.workload.worker);

@@ -1,6 +1,7 @@
 #include "properties/facts/decide.hpp"
 
 #include "core/base/codec.hpp"
+#include "properties/facts/design.hpp"
 #include "properties/facts/excuses.hpp"
 
 #include <algorithm>
@@ -56,6 +57,9 @@ Report sum_up(PropertyId id, const Ledger& ledger, std::span<const Excuse> excus
     const Description& property = describe(id);
     if (assumes)
         report.needs = {property.needs.begin(), property.needs.begin() + property.need_count};
+    if (assumes && ledger.design() != nullptr)
+        for (const Need need : ledger.design()->further_needs(id))
+            if (std::ranges::count(report.needs, need) == 0) report.needs.push_back(need);
     if (report.not_judged) {
         report.unjudged = violations_of(id, ledger, excuses);
         return report;

@@ -1,8 +1,11 @@
 #pragma once
 
+#include "properties/facts/property.hpp"
+
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -46,6 +49,8 @@ public:
 
     bool waives(Rule rule) const { return !waivers_[static_cast<std::size_t>(rule)].empty(); }
     bool relies_on_clocks() const { return !running_clocks_.empty(); }
+    /// The assumptions that a property needs with this design, beside those of its own row.
+    std::span<const Need> further_needs(PropertyId id) const;
     /// One sentence for each waiver and declaration.
     std::vector<std::string> statements() const;
 

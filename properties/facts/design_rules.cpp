@@ -3,6 +3,9 @@
 #include "properties/facts/design.hpp"
 #include "properties/facts/property.hpp"
 
+#include <algorithm>
+#include <array>
+
 namespace lockstep::properties {
 namespace design_rules {
 namespace {
@@ -40,9 +43,23 @@ constexpr std::array rows{
 };
 #undef LOCKSTEP_RULE
 static_assert(rows.size() == static_cast<std::size_t>(Rule::LeadersStay), "each rule needs a row");
+static_assert(std::ranges::is_sorted(rows, {}, &Row::rule));
 
 }  // namespace
 }  // namespace design_rules
+
+/// Clocks can only replace the confirmation of a leader. So the log, its tokens and the resources
+/// must be right whatever the clocks do.
+std::span<const Need> Design::further_needs(PropertyId id) const {
+    using enum PropertyId;
+    static constexpr std::array server_clocks{
+        Need{Assumption::ClockRate, sim::ProcessKind::Server},
+        Need{Assumption::ClockRuns, sim::ProcessKind::Server}};
+    constexpr std::array confirmed{Quorum1, Lock3, Lock6, Grant2, Keep1,
+                                   Belief1, Time6, Lin1,  Http1};
+    if (!relies_on_clocks() || std::ranges::count(confirmed, id) == 0) return {};
+    return server_clocks;
+}
 
 std::vector<std::string> Design::statements() const {
     std::vector<std::string> all;
@@ -56,7 +73,12 @@ std::vector<std::string> Design::statements() const {
 }
 
 std::string note_on(Rule rule) {
-    return std::string(design_rules::rows.at(static_cast<std::size_t>(rule) - 1).name);
+    const design_rules::Row& row = design_rules::rows.at(static_cast<std::size_t>(rule) - 1);
+    const Description& promise = describe(row.promise);
+    return fmt::format(
+        "a rule of today's design, that {}; the promise behind it is {} {}; to waive it, add "
+        "design.waive(Rule::{}, \"REASON\"); to properties/facts/design.cpp",
+        row.demand, promise.code, promise.name, row.name);
 }
 
 }  // namespace lockstep::properties

@@ -24,6 +24,7 @@ void LedgerPage::record(PropertyId id, std::string_view kind, const KindTraits& 
                         const Stamp& stamp, const std::function<std::string()>& evidence) {
     constexpr std::ptrdiff_t kept_of_a_kind = 32;
     constexpr std::ptrdiff_t kept_of_a_property = 1'024;  // a user may give each another name
+    if (ledger_.waives(traits)) return;
     const std::optional<Need> broken =
         terms.assumes_nothing ? std::nullopt : ledger_.broken_by(stamp, id, traits.despite_disks);
     if (violations_[index(id)]++ > 0 && broken) return;
@@ -41,6 +42,8 @@ void LedgerPage::record(PropertyId id, std::string_view kind, const KindTraits& 
         const Citing citing(violation.mentions);
         violation.evidence = evidence();
     }
+    if (traits.rule != Rule::None && ledger_.design() != nullptr)
+        violation.evidence += fmt::format(" ({})", note_on(traits.rule));
     if (terms.group && is_about_one_group(id)) {
         violation.group = terms.group;
         violation.evidence = fmt::format("in group {}, {}", *terms.group, violation.evidence);
@@ -56,9 +59,11 @@ std::optional<Need> Ledger::broken_by(const Stamp& stamp, PropertyId id, bool de
     constexpr Need server_disks{Assumption::DiskHonest, sim::ProcessKind::Server};
     const Description& property = describe(id);
     const auto needs = std::span(property.needs).first(property.need_count);
+    const auto further = design_ != nullptr ? design_->further_needs(id) : std::span<const Need>();
     for (const auto& [need, since] : breaks_)
         if (std::tie(since.at, since.ordinal) <= std::tie(stamp.at, stamp.ordinal) &&
-            std::ranges::count(needs, need) > 0 && !(despite_disks && need == server_disks))
+            std::ranges::count(needs, need) + std::ranges::count(further, need) > 0 &&
+            !(despite_disks && need == server_disks))
             return need;
     return std::nullopt;
 }

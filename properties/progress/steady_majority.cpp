@@ -1,5 +1,6 @@
 #include "properties/progress/steady_majority.hpp"
 
+#include "properties/facts/design.hpp"
 #include "properties/facts/transfers.hpp"
 
 #include <algorithm>
@@ -7,7 +8,7 @@
 
 namespace lockstep::kinds {
 const ViolationKind healthy_leader_replaced{
-    Avail2, "healthy-leader-replaced", {.fits_topic = true}};
+    Avail2, "healthy-leader-replaced", {.fits_topic = true, .rule = properties::Rule::LeadersStay}};
 const ViolationKind elections_too_long{Avail3, "elections-too-long", {.fits_topic = true}};
 const ViolationKind follower_not_repaired{
     Avail4, "follower-not-repaired", {.fits_topic = true, .despite_disks = true}};

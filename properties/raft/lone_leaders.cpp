@@ -1,9 +1,14 @@
 #include "properties/raft/lone_leaders.hpp"
 
+#include "properties/facts/design.hpp"
+
 #include <algorithm>
 
 namespace lockstep::kinds {
-const ViolationKind leads_without_majority{Time8, "leads-without-majority", {.fits_topic = true}};
+const ViolationKind leads_without_majority{
+    Time8,
+    "leads-without-majority",
+    {.fits_topic = true, .rule = properties::Rule::LeadersKeepBeating}};
 const ViolationKind leads_without_disk{Time8, "leads-without-disk", {.fits_topic = true}};
 }  // namespace lockstep::kinds
 

@@ -70,8 +70,9 @@ void MemberChanges::judge_change(const Stamp& stamp, const Members::View& before
     else if (std::popcount(now.voters.value ^ before.voters.value) > 1 ||
              (new_voters & ~before.learners.value) != 0)
         object(kinds::voters_jump, "although only one voter may leave, or one learner be promoted");
-    else if (((now.voters.value | now.learners.value) &
-              context_.members.removed_by(committed).value) != 0)
+    // These hold even if the rule above is waived.
+    if (((now.voters.value | now.learners.value) & context_.members.removed_by(committed).value) !=
+        0)
         object(kinds::removed_server_returns, "although one of them had been removed before");
     else if (leaves_no_majority(stamp, now.voters))
         object(kinds::change_without_majority, "although no majority of them was running");

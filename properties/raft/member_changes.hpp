@@ -1,14 +1,19 @@
 #pragma once
 
 #include "properties/facts/context.hpp"
+#include "properties/facts/design.hpp"
 
 #include <string>
 
 namespace lockstep::kinds {
-inline const ViolationKind members_not_in_log{Raft9, "members-not-in-log"};
-inline const ViolationKind change_before_own_commit{Raft9, "change-before-own-commit"};
-inline const ViolationKind two_changes_at_once{Raft9, "two-changes-at-once"};
-inline const ViolationKind voters_jump{Raft9, "voters-jump"};
+inline const ViolationKind members_not_in_log{
+    Raft9, "members-not-in-log", {.rule = properties::Rule::MembersFollowTheLog}};
+inline const ViolationKind change_before_own_commit{
+    Raft9, "change-before-own-commit", {.rule = properties::Rule::OneChangeAtATime}};
+inline const ViolationKind two_changes_at_once{
+    Raft9, "two-changes-at-once", {.rule = properties::Rule::OneChangeAtATime}};
+inline const ViolationKind voters_jump{
+    Raft9, "voters-jump", {.rule = properties::Rule::OneChangeAtATime}};
 }  // namespace lockstep::kinds
 
 namespace lockstep::properties {

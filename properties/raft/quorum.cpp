@@ -1,14 +1,19 @@
 #include "properties/raft/quorum.hpp"
 
 #include "core/events/event.hpp"
+#include "properties/facts/design.hpp"
 
 #include <algorithm>
 
 namespace lockstep::kinds {
-const ViolationKind answer_without_quorum{Quorum1, "answer-without-quorum", {.fits_topic = true}};
+const ViolationKind answer_without_quorum{
+    Quorum1,
+    "answer-without-quorum",
+    {.fits_topic = true, .rule = properties::Rule::QuorumsAreMajorities}};
 const ViolationKind renewed_by_deposed_leader{
     Quorum1, "renewed-by-deposed-leader", {.fits_topic = true}};
-const ViolationKind answer_without_leading{Quorum1, "answer-without-leading"};
+const ViolationKind answer_without_leading{
+    Quorum1, "answer-without-leading", {.rule = properties::Rule::OnlyLeadersAnswer}};
 }  // namespace lockstep::kinds
 
 namespace lockstep::properties {
@@ -122,7 +127,7 @@ void Quorum::on(const Stamp& stamp, const events::RenewalAnswered& e) {
         return r.sending == e.sending && r.session == e.session;
     });
     if (judged(servers_[stamp.process]) && !servers_[stamp.process].leads)
-        return answers_without_leading(stamp, "renewal");
+        answers_without_leading(stamp, "renewal");
     if (receipt == receipts.end()) return;
     const Receipt received = *receipt;
     receipts.erase(receipt);

@@ -2,10 +2,13 @@
 
 #include "core/events/raft_events.hpp"
 #include "properties/facts/context.hpp"
+#include "properties/facts/design.hpp"
 
 namespace lockstep::kinds {
 inline const ViolationKind leader_without_votes{
-    Raft8, "leader-without-votes", {.fits_topic = true}};
+    Raft8,
+    "leader-without-votes",
+    {.fits_topic = true, .rule = properties::Rule::QuorumsAreMajorities}};
 }  // namespace lockstep::kinds
 
 namespace lockstep::properties {

@@ -1,5 +1,6 @@
 #include "scenarios/audit/replica_audit.hpp"
 
+#include "properties/facts/design.hpp"
 #include "scenarios/audit/objection.hpp"
 
 #include <algorithm>
@@ -11,7 +12,8 @@ namespace lockstep::kinds {
 const ViolationKind pre_vote_needs_complete_log{
     Audit1,
     "pre-vote-needs-complete-log",
-    {.looks_like = "a pre-vote that does not compare the candidate's log with all of the voter's"}};
+    {.looks_like = "a pre-vote that does not compare the candidate's log with all of the voter's",
+     .rule = properties::Rule::PreVotesCompareLogs}};
 const ViolationKind vote_needs_complete_log{
     Audit1,
     "vote-needs-complete-log",
@@ -19,11 +21,13 @@ const ViolationKind vote_needs_complete_log{
 const ViolationKind commit_needs_own_term{
     Audit1,
     "commit-needs-own-term",
-    {.looks_like = "a leader that commits an entry of an earlier term by counting its copies"}};
+    {.looks_like = "a leader that commits an entry of an earlier term by counting its copies",
+     .rule = properties::Rule::CommitsOnlyOwnTerm}};
 const ViolationKind round_follows_request{
     Audit1,
     "round-follows-request",
-    {.looks_like = "a request that is confirmed by answers to messages from before it"}};
+    {.looks_like = "a request that is confirmed by answers to messages from before it",
+     .rule = properties::Rule::RoundsAreNumbered}};
 const ViolationKind ids_are_used_once{
     Audit1,
     "ids-are-used-once",

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/raft/replica.hpp"
+#include "properties/facts/design.hpp"
 #include "properties/facts/violation_kind.hpp"
 
 #include <cstdint>
@@ -11,11 +12,13 @@ namespace lockstep::kinds {
 inline const ViolationKind disk_and_memory_agree{
     Audit1,
     "disk-and-memory-agree",
-    {.looks_like = "a state that is not stored, or not read back, as it is in memory"}};
+    {.looks_like = "a state that is not stored, or not read back, as it is in memory",
+     .rule = properties::Rule::WritesInTheSameStep}};
 inline const ViolationKind round_needs_majority{
     Audit1,
     "round-needs-majority",
-    {.looks_like = "a leader that answers without hearing from a majority after the request"}};
+    {.looks_like = "a leader that answers without hearing from a majority after the request",
+     .rule = properties::Rule::QuorumsAreMajorities}};
 }  // namespace lockstep::kinds
 
 namespace lockstep::audit {

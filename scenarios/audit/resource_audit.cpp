@@ -3,10 +3,16 @@
 #include "core/wire/codec.hpp"
 #include "scenarios/audit/event_audit.hpp"
 #include "scenarios/audit/objection.hpp"
-#include "scenarios/audit/replica_audit.hpp"
 
 #include <algorithm>
 #include <bit>
+
+namespace lockstep::kinds {
+const ViolationKind resource_stores_its_state{
+    Audit1,
+    "resource-stores-its-state",
+    {.looks_like = "a state that is not stored, or not read back, as it is in memory"}};
+}  // namespace lockstep::kinds
 
 namespace lockstep::audit {
 namespace {
@@ -76,10 +82,10 @@ void ResourceAudit::step(resource::Machine& machine, const resource::Input& inpu
         durable_ = std::get<resource::Persisted>(input).id;
     }
     resource::step(machine, resource::Input(input), effects);
-    LOCKSTEP_DEMAND(kinds::disk_and_memory_agree,
+    LOCKSTEP_DEMAND(kinds::resource_stores_its_state,
                     machine.index() == static_cast<std::size_t>(kind_),
                     "the resource was recovered as kind {}", machine.index());
-    LOCKSTEP_DEMAND(kinds::disk_and_memory_agree, !changes || !effects.persist.empty(),
+    LOCKSTEP_DEMAND(kinds::resource_stores_its_state, !changes || !effects.persist.empty(),
                     "the resource does not store a change");
     for (const resource::Persist& persist : effects.persist) {
         resource::encode(persist.entry, file_);
@@ -148,14 +154,14 @@ void ResourceAudit::check_file(const resource::Machine& machine) {
     std::vector damaged(file_.bytes().begin(), file_.bytes().end());
     const std::size_t at = written_ * 13 % damaged.size();
     damaged[at] ^= std::byte{1};
-    LOCKSTEP_DEMAND(kinds::disk_and_memory_agree,
+    LOCKSTEP_DEMAND(kinds::resource_stores_its_state,
                     resource::recover(kind_, fencing_, damaged).valid_bytes <= at,
                     "recovery would overlook damage at byte {}", at);
     Writer restored;
     resource::encode_file(recovered.machine, restored);
     file_.clear();
     resource::encode_file(machine, file_);
-    LOCKSTEP_DEMAND(kinds::disk_and_memory_agree,
+    LOCKSTEP_DEMAND(kinds::resource_stores_its_state,
                     whole && std::ranges::equal(file_.bytes(), restored.bytes()),
                     "after {} writes, a restart would change the resource", written_);
 }

@@ -5,6 +5,7 @@
 #include "extras/history/server_events/event_reader.hpp"
 #include "extras/history/server_events/group_judge.hpp"
 #include "properties/facts/decide.hpp"
+#include "properties/facts/design.hpp"
 #include "properties/facts/property_traits.hpp"
 #include "support/text/text.hpp"
 
@@ -132,6 +133,7 @@ Result<EventVerdict> judge_events(const std::vector<std::string>& paths) {
     if (merged.earliest() == nullptr) return Error{"found no file with events", {}};
     const ServerEvent first = merged.earliest()->current();
     properties::Ledger ledger;
+    ledger.follow(properties::core_design());
     std::vector<GroupJudge> groups;
     while (groups.size() < first.life.groups)
         groups.emplace_back(merged.members(), first.at, ledger);

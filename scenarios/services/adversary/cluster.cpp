@@ -5,6 +5,7 @@
 #include "scenarios/format/age.hpp"
 #include "scenarios/services/adversary/decisions.hpp"
 #include "scenarios/services/adversary/scale.hpp"
+#include "scenarios/services/adversary/sent_kinds.hpp"
 #include "scenarios/services/raft/server_settings.hpp"
 
 #include <algorithm>
@@ -153,7 +154,7 @@ void Cluster::tell_event(const Host& host, std::uint32_t group, const events::Ev
 void Cluster::send(Packet packet) {
     if (packet.message) {
         packet.kind = packet.message->index();
-        judge(packet.group).on_send(packet.from, packet.to, *packet.message);
+        judge_sent(judge(packet.group), packet.from, packet.to, *packet.message);
     }
     packet.sent = stage.now.step;
     stage.add_to_digest(packet.to.value, packet.kind);

@@ -10,7 +10,12 @@ namespace lockstep::services::adversary::kinds {
 const Promise needless_election{
     Avail2, "needless-election", harms::no_locks,
     "a server that deposes a healthy leader, or a leader that steps down without "
-    "a reason"};
+    "a reason",
+    properties::Rule::LeadersStay};
+const Promise leader_not_answered{
+    Live1, "leader-not-answered", harms::no_locks,
+    "a leader that sends no heartbeats, or whose followers do not answer them",
+    properties::Rule::LeadersKeepBeating};
 const Promise no_recovery{
     Live1, "no-recovery", harms::no_locks,
     "an election or a replication that is stuck, and that no timer gets going again"};
@@ -83,6 +88,7 @@ Servers Cluster::members() const {
 /// Returns what the group still lacks, or nothing. The servers in `down` may lag.
 std::string Cluster::unsettled(std::uint32_t group, std::uint64_t since, Servers down) {
     std::string lack = "has no leader that a majority answers";
+    if (stage.waives(kinds::leader_not_answered)) since = 0;
     for (const Host& host : hosts_) {
         if (!host.up || (paused_ & only(host.id)) != 0) continue;
         const raft::Replica& own = replica(host, group);
@@ -149,8 +155,10 @@ void Cluster::demand_progress(Servers down) {
         const Duration limit = stage.settings.election_max * timeouts_to_recover;
         run_for(limit, [&] { return lack().empty(); });
         properties::Margins::note("adversary: recovery", stage.now.time - from, limit);
+        const bool is_only_idle = !lack().empty() && unsettled(group, 0, down).empty();
+        const Promise& stuck = down == 0 ? kinds::no_recovery : kinds::majority_stuck;
         LOCKSTEP_PROMISE_WITH(
-            stage, down == 0 ? kinds::no_recovery : kinds::majority_stuck, lack().empty(),
+            stage, is_only_idle ? kinds::leader_not_answered : stuck, lack().empty(),
             Clue({states_text(group), healed}),
             "{} election timeouts after the last fault, {} {}{}", timeouts_to_recover,
             down == 0 ? "the cluster" : "the healthy majority", lack(), stage.in_shard(group));

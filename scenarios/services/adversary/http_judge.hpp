@@ -19,9 +19,6 @@ namespace lockstep::services::adversary::kinds {
 inline const Promise one_answer{
     Http1, "one-answer", harms::misled,
     "a server that answers a call twice, or mixes up the numbers of its calls"};
-inline const Promise confirmed_without_majority{
-    Quorum1, "confirmed-without-majority", harms::stale,
-    "a leader that answers without hearing from a majority after the request"};
 inline const Promise names_ended_grant{
     Lin1, "names-ended-grant", harms::misled,
     "an answer from a state that was out of date when the call began, or that "

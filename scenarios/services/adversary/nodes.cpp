@@ -5,13 +5,15 @@
 #include "scenarios/audit/backup_audit.hpp"
 #include "scenarios/services/adversary/http_judge.hpp"
 #include "scenarios/services/adversary/scale.hpp"
+#include "scenarios/services/adversary/sent_kinds.hpp"
 
 #include <algorithm>
 #include <utility>
 
 namespace lockstep::services::adversary::kinds {
 const Promise lease_not_timed{Lock3, "lease-not-timed", harms::ends_early,
-                              "an answer that promises more time than the leader's timer has left"};
+                              "an answer that promises more time than the leader's timer has left",
+                              properties::Rule::LeasesHaveOneEnd};
 const Promise frame_unreadable{Audit1, "frame-unreadable", harms::no_locks,
                                "a message between servers that is not decoded as it was encoded"};
 }  // namespace lockstep::services::adversary::kinds
@@ -54,6 +56,7 @@ void Nodes::start(Host& host, std::vector<raft::Stored> logs) {
     program.node = std::make_unique<node::Node>(std::move(config), std::move(logs), prng_of(host),
                                                 node::Now{host.clock}, effects_);
     program.calls.clear();
+    program.renewals.clear();
     program.stopping = false;
     http().on_start(host.id);
     collect(host);
@@ -142,6 +145,7 @@ void Nodes::collect(Host& host) {
         stepped(host, group, writes_);
         http().follow(host.id, group, node.server(group).table(), host.clock);
     }
+    check_renewals(host);
     for (node::Effects::Frame& frame : effects_.frames) post(host, std::move(frame));
     const std::vector<std::size_t>& own = programs_[host.id.value - 1].calls;
     for (const node::Effects::Answer& answer : effects_.answers) {
@@ -158,6 +162,20 @@ void Nodes::collect(Host& host) {
     }
     effects_.clear();
     http().check_times(host.id, node, host.clock);
+}
+
+/// Judges each confirmation, as the layer `server` does. HttpJudge demands one behind each answer.
+void Nodes::check_renewals(const Host& host) {
+    auto& renewals = programs_[host.id.value - 1].renewals;
+    for (const auto& [group, event] : effects_.reports) {
+        if (const auto* got = std::get_if<events::RenewalReceived>(&event); got && got->session)
+            renewals[{group, got->sending}] = stage.now.step;
+        if (const auto* answered = std::get_if<events::RenewalAnswered>(&event))
+            if (const auto asked = renewals.extract({group, answered->sending}))
+                judge(group).check_confirmation(
+                    host.id, asked.mapped(),
+                    asked.mapped() < stage.now.step && !stage.relies_on_clocks(), "renews a lease");
+    }
 }
 
 /// Checks that the leader's timer runs at least as long as the lease that the answer promises. A
@@ -206,6 +224,7 @@ void Nodes::post(const Host& host, node::Effects::Frame frame) {
     LOCKSTEP_PROMISE(stage, kinds::frame_unreadable, letter, "n{} cannot read a frame of n{}: {}",
                      frame.to.value, host.id.value, letter.error().message);
     node::Content& content = letter.value().content;
+    judge_sent(*this, host.id, frame.to, content);
     Packet packet{.from = host.id, .to = frame.to, .group = letter.value().group};
     packet.frame = std::move(frame.bytes);
     if (auto* message = std::get_if<raft::Message>(&content)) packet.message = std::move(*message);

@@ -6,8 +6,10 @@
 #include "scenarios/services/adversary/http_judge.hpp"
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace lockstep::services::adversary {
@@ -38,6 +40,8 @@ private:
         /// The calls to this life. As in lockstepd, each life counts its node::CallId anew.
         std::vector<std::size_t> calls;
         bool stopping = false;
+        /// The step in which each unanswered renewal came, by group and sending.
+        std::map<std::pair<std::uint32_t, SendingNo>, std::uint64_t> renewals;
     };
 
     node::Node& node_of(const Host& host) const { return *programs_[host.id.value - 1].node; }
@@ -64,6 +68,7 @@ private:
     void check_leftovers() override;
 
     void collect(Host& host);
+    void check_renewals(const Host& host);
     void check_timer(const HttpCall& call, const HttpAnswer& answer);
     void check_backup(const Host& host, const HttpCall& call, const HttpAnswer& answer);
     void post(const Host& host, node::Effects::Frame frame);

@@ -3,6 +3,7 @@
 #include "core/base/format.hpp"
 #include "core/base/hash.hpp"
 #include "core/base/prng.hpp"
+#include "properties/facts/design.hpp"
 #include "properties/facts/harms.hpp"
 #include "properties/facts/ledger.hpp"
 #include "properties/facts/margins.hpp"
@@ -45,6 +46,12 @@ struct Promise : properties::ViolationKind {
                          .harm = its_harm,
                          .is_early_warning = warns,
                          .is_of_adversary = true}) {}
+    /// A rule of today's design.
+    Promise(properties::PropertyId id, std::string_view its_name, std::string_view its_harm,
+            std::string_view bug, properties::Rule its_rule)
+        : Promise(id, its_name, its_harm, bug) {
+        rule = its_rule;
+    }
 };
 
 /// Ends a run at its first broken promise. Its catchers add to the clue, and the last records it.
@@ -62,7 +69,7 @@ struct Broken : std::runtime_error {
 namespace kinds {
 // NOLINTNEXTLINE(google-build-using-namespace): the adversary adds to the simulator's kinds
 using namespace lockstep::kinds;
-}
+}  // namespace kinds
 
 /// Returns the time as a story shows it: "1.250".
 std::string time_text(sim::SimTime time);
@@ -91,6 +98,14 @@ struct Stage {
     void note_violation(const properties::ViolationKind& kind, const std::string& evidence) {
         if (page.is_violated(kind.property)) return;
         page.violated(kind, {now.time, {}, now.note}, [&] { return evidence; });
+    }
+
+    bool waives(const properties::ViolationKind& kind) const {
+        return recorder.ledger().waives(kind);
+    }
+    bool relies_on_clocks() const {
+        const properties::Design* design = recorder.ledger().design();
+        return design != nullptr && design->relies_on_clocks();
     }
 
     bool is_calm() const { return calm_since <= now.time; }
@@ -168,8 +183,8 @@ inline constexpr world::Setting<std::uint64_t> shards{
 
 }  // namespace lockstep::services::adversary
 
-/// Counts a check of the kind's property, and ends the run unless `condition` holds. The other
-/// arguments are evaluated only then.
+/// Counts a check of the kind's property, and ends the run unless `condition` holds, or the kind is
+/// a waived rule. The other arguments are evaluated only then.
 #define LOCKSTEP_PROMISE(stage, kind, condition, ...) \
     LOCKSTEP_PROMISE_WITH(stage, kind, condition, {}, __VA_ARGS__)
 
@@ -178,6 +193,6 @@ inline constexpr world::Setting<std::uint64_t> shards{
 #define LOCKSTEP_PROMISE_WITH(stage, kind, condition, clue, ...)                                   \
     do {                                                                                           \
         (stage).page.checked((kind).property);                                                     \
-        if (!(condition)) [[unlikely]]                                                             \
+        if (!(condition) && !(stage).waives(kind)) [[unlikely]]                                    \
             throw ::lockstep::services::adversary::Broken(kind, ::fmt::format(__VA_ARGS__), clue); \
     } while (false)

@@ -27,7 +27,8 @@ public:
     void synced(std::uint32_t group, PersistId id) { groups_[group].audit.synced(id); }
     /// Call this last in each step, with the effects of that step.
     void after(std::span<const node::Effects::Frame> frames,
-               std::span<const node::Effects::Write> writes);
+               std::span<const node::Effects::Write> writes,
+               std::span<const node::Effects::Report> reports);
     /// Call this when the process ends. It got its SIGTERM at `asked`.
     void check_exit(sim::SimTime asked) const;
 
