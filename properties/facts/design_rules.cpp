@@ -33,12 +33,14 @@ constexpr std::array rows{
     LOCKSTEP_RULE(CommitsOnlyOwnTerm, "a leader commits only up to an entry of its own term",
                   Raft4),
     LOCKSTEP_RULE(PreVotesCompareLogs, "a pre-vote needs a log as new as the voter's", Avail2),
-    LOCKSTEP_RULE(OfferedLogIsDurable, "a request for votes survives a loss of power", Raft4),
+    LOCKSTEP_RULE(OfferedLogIsDurable,
+                  "a candidate's term or log is on its disk before it asks for votes", Raft4),
     LOCKSTEP_RULE(WritesInTheSameStep, "each step writes what it has changed", Raft7),
     LOCKSTEP_RULE(RoundsAreNumbered, "a question waits for the leader's next round", Quorum1),
     LOCKSTEP_RULE(LeasesHaveOneEnd, "the leader keeps the end of each lease", Lock3),
     LOCKSTEP_RULE(CopiesStayInTheirTerm, "a forwarded call acts only in its term", Lock6),
-    LOCKSTEP_RULE(LeadersKeepBeating, "an idle leader goes on sending heartbeats", Live2),
+    LOCKSTEP_RULE(LeadersKeepBeating,
+                  "an idle leader sends heartbeats, and stops leading without answers", Live2),
     LOCKSTEP_RULE(LeadersStay, "a healthy leader is not replaced unasked", Avail1),
 };
 #undef LOCKSTEP_RULE

@@ -34,6 +34,12 @@ TEST_CASE("mutants: the bugs for the second judge fit the source") {
     CHECK(answer.code == 0);
 }
 
+TEST_CASE("mutants: the changes of design fit the source") {
+    const Answer answer = shell(std::string(places::source_dir) + "/script/design-changes --check");
+    INFO(answer.out);
+    CHECK(answer.code == 0);
+}
+
 TEST_CASE("mutants: a file that no longer fits the source is refused") {
     const Folder folder;
     const auto refused = [&](const std::string& text, const std::string& because) {

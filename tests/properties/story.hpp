@@ -38,6 +38,10 @@ class Story {
 public:
     explicit Story(Setup setup = cast()) : suite_(setup, *ledger_) {}
 
+    Story& follows(const Design& design) {
+        ledger_->follow(design);
+        return *this;
+    }
     /// Simulated time since the start; never goes back.
     Story& at(Duration since_start) {
         now_ = sim::SimTime{since_start.ns};
