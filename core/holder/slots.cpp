@@ -127,6 +127,7 @@ void Session::on_slot_answer(Slot& slot, const Answer& answer, LocalTime now, Ef
         slot.in_doubt = has_doubts_ = true;
     if (!setback && !answer.decides()) return;
     if (slot.state == State::Withdrawing && answer.kind == Kind::Yes) {
+        LOCKSTEP_SOMETIMES(true, "a request that was given up has got the lock");
         slot.token = answer.token;
         enter(slot, State::Releasing, effects);
     } else if (slot.gives_back()) {
@@ -186,6 +187,7 @@ void Session::on_listing(Slot& slot, FencingToken listed, const Schedule& schedu
 }
 
 void Session::on_late_grant(Slot& slot, LocalTime now, Effects& effects) {
+    LOCKSTEP_SOMETIMES(true, "a renewal shows the grant of a late acquire");
     if (slot.state == State::Free) return enter(slot, State::Releasing, effects);
     // A session with a single request knows whose grant it is, and a repeat gets it.
     if (terms().one_lock && !std::exchange(slot.has_claimed, true))

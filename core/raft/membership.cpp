@@ -46,6 +46,7 @@ void Replica::follow_members(Step& s) {
     // The pre-votes were counted by the places of other voters.
     if (const auto* asking = std::get_if<PreCandidate>(&role_))
         role_ = Follower{NodeId(), s.now, draw_timeout(), asking->deadline};
+    LOCKSTEP_SOMETIMES(leads() && !votes_, "a leader removes itself");
     if (auto* leader = std::get_if<Leader>(&role_)) choose_peers(*leader, s.now);
 }
 

@@ -17,6 +17,7 @@ void Replica::send_piece(const Leader& leader, Peer& peer, Step& s) {
     SnapshotRequest request{term(), leader.round, peer.sending()};
     const Delivered* delivered = delivered_to(peer);
     const bool of_earlier_term = delivered != nullptr && delivered->term < term();
+    LOCKSTEP_SOMETIMES(of_earlier_term, "a leader continues a snapshot of its earlier term");
     request.offset = of_earlier_term ? delivered->bytes : peer.bytes_taken();
     const auto whole = peer.sending().state.bytes();
     const auto rest = whole.subspan(request.offset);
@@ -55,6 +56,7 @@ bool Replica::take_piece(NodeId from, SnapshotRequest& request, Step& s) {
     const LogIndex index = request.snapshot.index;
     // Two leaders may encode one state differently. Copies of old pieces must not undo progress.
     const std::pair source(request.term, index);
+    LOCKSTEP_SOMETIMES(source < incoming_.source, "a piece of an older snapshot comes late");
     if (source < incoming_.source) return false;
     // A leader begins a term beyond byte 0 only if it still has the bytes that it sent before.
     if (request.offset > 0 && from == incoming_.sender && index == incoming_.source.second)

@@ -111,6 +111,8 @@ void Server::restore(LocalTime now) {
     LOCKSTEP_ASSERT(snapshot.index > table_.applied(), "index={} applied={}", snapshot.index.value,
                     table_.applied().value);
     LOCKSTEP_ASSERT(!leading_, "term={}", leading_->term.value);
+    LOCKSTEP_SOMETIMES(taking_.has_value(),
+                       "a leader's snapshot overtakes the one that a server is writing");
     taking_.reset();
     applied_bytes_ = 0;
     discard(std::move(table_));

@@ -164,6 +164,16 @@ def lines_of(source: Source) -> dict[int, str]:
     return lines
 
 
+def changed_probes(source: Source, changed: set[int]) -> Iterator[dict[str, object]]:
+    """Yields each probe that has one of the changed tokens."""
+    for at, word in enumerate(source.words):
+        if word == "LOCKSTEP_SOMETIMES" and not changed.isdisjoint(range(at, source.partner[at + 1])):
+            end = source.partner[at + 1]
+            comma = max(place for place in range(at, end) if source.words[place] == ",")
+            yield {"file": str(source.path), "first": source.line(at), "last": source.line(end),
+                   "text": "".join(part.strip('"') for part in source.words[comma + 1:end])}
+
+
 def places(path: Path, lines: list[int]) -> str:
     """Formats a path and its line numbers, for example as "core/a.cpp:3-5,9"."""
     spans: list[list[int]] = []
@@ -190,12 +200,13 @@ def take_origin(file: Path, base: Path, deleted: list[Path]) -> Path | None:
 class Changes:
     """The changes in core/ between two source trees, `base` (old) and `tree` (new).
 
-    tools/gate/changed_code.cpp reads `statements` and `not_measured` as JSON.
+    tools/gate/changed_code.cpp reads `statements`, `not_measured` and `probes` as JSON.
     """
 
     def __init__(self, base: Path, tree: Path) -> None:
         self.statements: list[dict[str, object]] = []
         self.not_measured: list[str] = []
+        self.probes: list[dict[str, object]] = []  # those that were added or edited
         self.counted: dict[Path, str] = {}  # each file's source code with counters inserted
         files = {file.relative_to(top) for top in (base, tree) for file in top.glob("core/**/*.[ch]pp")}
         deleted = [path for path in sorted(files) if not (tree / path).is_file()]
@@ -212,6 +223,7 @@ class Changes:
         path = source.path
         old = list(lines_of(before).values()) if before else []
         changed = list(changed_words(old, source))
+        self.probes += changed_probes(source, {word for word, follows_deletion in changed if not follows_deletion})
         if changed and path.suffix == ".hpp":
             # Do not measure coverage in headers. Only core/ is recompiled with counters, so a call
             # from elsewhere would not be counted. An inline function that ran could then be

@@ -68,10 +68,10 @@ class Source:
         return bool(PRINTER.fullmatch(name) or scope and self.words[scope - 1].endswith("Printer"))
 
     def assertions(self) -> Iterator[tuple[int, int]]:
-        """Yields the first and last word of each assertion, and of functions that only assert."""
+        """Yields the first and last word of each assertion and probe, and of functions that only assert."""
         for name, brace in self.functions():
             if name == "check_invariants":
                 yield brace, self.partner[brace]
         for at, word in enumerate(self.words):
-            if word in ("LOCKSTEP_ASSERT", "static_assert"):
+            if word in ("LOCKSTEP_ASSERT", "LOCKSTEP_SOMETIMES", "static_assert"):
                 yield at, self.partner[at + 1]

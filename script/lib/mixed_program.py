@@ -127,8 +127,10 @@ def sealed_core(folder: Path, commit: str) -> Path:
 
     def symbols(*options: str) -> list[str]:
         return [line.split()[-1] for line in output_of([tool(build, "NM"), *options, part]).splitlines()]
+    # Nothing defines the new names of the probes' weak functions, so the old probes do not count.
     renames.write_text("".join(f"{name} {name}.base\n" for name in symbols("--defined-only", "--extern-only")
-                               if not name.startswith("lockstep_base_")))
+                               if not name.startswith("lockstep_base_"))
+                       + "".join(f"lockstep_probe_{name} unheard_probe_{name}\n" for name in ("declare", "reach")))
     output_of([tool(build, "OBJCOPY"), f"--redefine-syms={renames}", part])
     if missing := [name for name in symbols("--undefined-only") if "lockstep" in name]:
         refuse(f"the core of commit {commit} lacks {missing[0]}, and would get today's code for it")
@@ -194,6 +196,7 @@ def counting_objects(checkout: Checkout, base: Path, commit: str) -> list[Path]:
             changes.give_up(path, "it could not be compiled with counters")
 
     listing = json.dumps({"statements": changes.statements, "not_measured": changes.not_measured,
+                          "probes": changes.probes,
                           "files": [name for name in files if name.startswith(("core/", "serve/"))]})
     list_source = checkout.work / "changed_statements.cpp"
     list_object = list_source.with_suffix(".o")

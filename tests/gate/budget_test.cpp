@@ -93,11 +93,11 @@ TEST_CASE("gate: swarms of the service under test get more seeds, unless --seeds
 
 TEST_CASE("gate: a stage runs each seed once, in ascending order") {
     for (std::uint64_t seeds = 0; seeds < 12; ++seeds) {
-        const harness::SeedOrder order{{0, 2}, 100, seeds, {1}};
-        std::vector<std::uint64_t> runs(3);
+        const harness::SeedOrder order{{0, 2}, 100, seeds, {1}, {3}};
+        std::vector<std::uint64_t> runs(4);
         for (std::uint64_t place = 0; place < order.size(); ++place)
             CHECK(order[place].seed == 100 + runs.at(order[place].subject)++);
-        CHECK(runs == std::vector<std::uint64_t>{seeds, (seeds + 1) / 2, seeds});
+        CHECK(runs == std::vector<std::uint64_t>{seeds, (seeds + 1) / 2, seeds, (seeds + 3) / 4});
     }
 }
 

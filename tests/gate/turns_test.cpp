@@ -1,35 +1,45 @@
 #include "tools/gate/turns.hpp"
 
-#include "tests/support/catch.hpp"
+#include "tests/cli/program.hpp"
 
-#include <algorithm>
+#include <nlohmann/json.hpp>
+
 #include <array>
 #include <chrono>
+#include <map>
+#include <string>
 
 namespace lockstep::test::gate_turns {
 namespace {
 
 using namespace std::chrono_literals;
-using harness::AdversaryUse;
 
-TEST_CASE("gate: adversaries get equal time, which delays their required runs by at most 10%") {
-    constexpr std::array costs{28ms, 21ms, 4ms, 4ms};
-    constexpr std::uint64_t required = 1'000;
-    std::array<AdversaryUse, costs.size()> uses{};
-    std::chrono::microseconds all{0};
-    const auto take_turn = [&] {
-        const auto [next, most] = harness::next_adversary(uses, required);
-        const auto runs = std::min<std::uint64_t>(most, 1s / costs.at(next));
-        REQUIRE(runs > 0);
-        uses.at(next).runs += runs;
-        uses.at(next).time += costs.at(next) * runs;
-        all += costs.at(next) * runs;
-    };
-    while (std::ranges::min(uses, {}, &AdversaryUse::runs).runs < required) take_turn();
-    CHECK(all <= 57'000ms * 11 / 10 + 1ms);
-    while (all < 200s) take_turn();
-    const auto [least, most] = std::ranges::minmax(uses, {}, &AdversaryUse::time);
-    CHECK(most.time - least.time <= 1s);
+TEST_CASE("gate: the early runs of the swarms get twice the adversary's time") {
+    using harness::Lane;
+    using enum harness::Turns::Work;
+    const harness::Turns::Open open{Optional, Early, Needed};
+    harness::Turns turns(0s);
+    std::array<int, harness::lane_count> taken{};
+    for (int turn = 0; turn < 130; ++turn) {
+        const Lane lane = turns.next(open).value_or(Lane::Fixed);
+        turns.took(lane, open, 6s);
+        ++taken.at(static_cast<std::size_t>(lane));
+    }
+    CHECK(taken == std::array{30, 60, 40});
+}
+
+TEST_CASE("gate: the default plan gives the cheap adversaries more runs") {
+    const program::Folder folder;
+    folder.lockstep_says("gate --budget 1ms --twice 0 --json g.json");
+    const auto report = nlohmann::json::parse(folder.read("g.json"));
+    std::map<std::string, int> least;
+    for (const auto& search : report.at("summary").at("random_search"))
+        least[search.at("of")] = search.at("least");
+    CHECK(least == std::map<std::string, int>{{"adversary-client", 500},
+                                              {"adversary-node", 700},
+                                              {"adversary-raft", 2'000},
+                                              {"adversary-server", 2'000},
+                                              {"the swarms", 1'000}});
 }
 
 TEST_CASE("gate: further seeds of a scenario that draws nothing wait for all other work") {

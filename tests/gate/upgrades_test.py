@@ -105,6 +105,25 @@ class Harmless(Changed):
                          ["changed, but left out: serve/daemon/main.cpp (the real server and clients)"])
 
 
+class Probes(Changed):
+    def test_a_new_probe_must_be_reached(self) -> None:
+        self.addCleanup(run, "git", "checkout", ".")
+        file = CLONE / "core/raft/transfer.cpp"
+        head = "void Replica::take_over(LogIndex leaders_last, Step& s) {\n"
+        file.write_text(file.read_text().replace(head, head + '    LOCKSTEP_SOMETIMES(votes_, "often");\n'
+                                                 '    LOCKSTEP_SOMETIMES(leads(), "never");\n'))
+        said, report, _ = gate("--mixed-runs", "20", code=4, scenarios=SHORT[1:])
+        self.assertIn('INCONCLUSIVE no run reached the new probe "never"', said)
+        self.assertEqual(len(report["doubts"]), 1)
+        self.assertEqual({one["text"]: one["runs"] > 0 for one in report["probes"] if one["is_new"]},
+                         {"often": True, "never": False})
+
+    def test_mixed_runs_do_not_count(self) -> None:
+        _, report, _ = gate()
+        self.assertGreater(report["upgrades"]["runs"], 0)
+        self.assertLessEqual(max(one["runs"] for one in report["probes"]), 2)
+
+
 class Breaks(Changed):
     def blocked(self, name: str) -> str:
         """Returns the report, with single blanks."""

@@ -26,6 +26,7 @@ REPORTS = {
                   "run failing.toml --json -"],
     "One run": ["run scenario.toml --json -", "run failing.toml --json -"],
     "A change and its base": [f"gate calm --corpus 1 --seeds 1 --baseline {BUILD}/lockstep --json -"],
+    "Probes and design": ["gate calm --corpus 1 --seeds 1 --json -"],
     "Logs": ["data probe.txt --json"],
     "Figures": ["run scenario.toml --json -"],
     "Comparisons": ["compare redis --faults paused-holder,no-faults --seeds 2 --shrink-for 100ms --json -"],

@@ -141,6 +141,18 @@ class ChangedStatements(Scratch):
             self.assertEqual([one["first"] for one in changes.statements], lines)
             self.assertEqual(changes.not_measured, ["core/gone.cpp (deleted)"])
 
+    def test_a_probe_is_new_if_it_was_added_or_edited(self) -> None:
+        def probes(old: str, new: str, name: str = "core/a.cpp") -> list[dict[str, object]]:
+            for tree, text in (("old", old), ("new", new)):
+                self.write(f"{tree}/{name}", OLD.replace("    sum += 1;\n", text))
+            return Changes(self.folder / "old", self.folder / "new").probes
+        probe = '    LOCKSTEP_SOMETIMES(g(x, 1),\n        "one, " "two");\n'
+        self.assertEqual(probes("", probe), [{"file": "core/a.cpp", "first": 6, "last": 7, "text": "one, two"}])
+        self.assertEqual(len(probes(probe, probe.replace("1", "2"))), 1)
+        self.assertEqual(probes("    ++x;\n" + probe, probe + "    --x;\n"), [])
+        self.assertEqual(probes(probe, "    // LOCKSTEP_SOMETIMES(x, y);\n"), [])
+        self.assertEqual(len(probes("", probe, "core/a.hpp")), 1)
+
     def test_what_has_no_counter_is_named(self):
         self.assertEqual(self.changes("limit = 3", "limit = 4").not_measured, ["core/a.cpp:2 (no statement)"])
         self.assertEqual(self.changes("    sum += 1;", "    // Only serve/ runs this.\n    sum += 5;").not_measured,

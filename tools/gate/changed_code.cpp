@@ -49,6 +49,15 @@ std::optional<std::vector<std::string>> changed_files() {
         .get<std::vector<std::string>>();
 }
 
+std::vector<NewProbe> new_probes() {
+    if (lockstep_changed_statements == nullptr) return {};
+    const auto json = nlohmann::json::parse(lockstep_changed_statements());
+    std::vector<NewProbe> all;
+    for (const auto& probe : json.at("probes"))
+        all.push_back({probe.at("file"), probe.at("first"), probe.at("last"), probe.at("text")});
+    return all;
+}
+
 ChangedCode changed_code(std::string_view list, std::span<const unsigned char> ran) {
     const auto json = nlohmann::json::parse(list);
     ChangedCode code{.not_measured = json.at("not_measured")};

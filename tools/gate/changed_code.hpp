@@ -1,6 +1,7 @@
 #pragma once
 
 #include "tools/gate/change.hpp"
+#include "tools/gate/probes.hpp"
 
 #include <optional>
 #include <span>
@@ -22,6 +23,9 @@ std::optional<ChangedCode> changed_code();
 /// Returns the files in core/ and serve/ that differ from the base's, or std::nullopt if
 /// script/gate has not listed them.
 std::optional<std::vector<std::string>> changed_files();
+
+/// Returns the probes that the change adds or edits, or none if script/gate has not listed them.
+std::vector<NewProbe> new_probes();
 
 /// For tests. `list` has the changed statements, as JSON from script/lib/changed_statements.py.
 /// `ran[i]` is nonzero if a run has executed statement i.

@@ -167,6 +167,9 @@ std::vector<std::string> own_doubts(const GateReport& report) {
         if (fault.has_tried_all) all.push_back(unfired_text(report, fault));
     if (std::string doubt = doubt_about_upgrades(report); !doubt.empty())
         all.push_back(std::move(doubt));
+    if (judges_probes(report))
+        for (std::string& doubt : doubts_about_probes(report.probes))
+            all.push_back(std::move(doubt));
     for (const Minimum& minimum : report.minimums)
         if (!minimum.met()) all.push_back(missed_text(minimum));
     return all;
@@ -310,6 +313,11 @@ void set_standings(GateReport& report, const std::vector<KnownFailure>& all_know
             if (blocks(regression.standing)) break;
         }
     }
+}
+
+bool judges_probes(const GateReport& report) {
+    return report.all.whole_catalogue && !report.stopped_at_failure && !report.interrupted &&
+           missing_runs(report).empty();
 }
 
 std::vector<const Minimum*> not_demanded(const GateReport& report) {

@@ -4,6 +4,7 @@
 #include "tools/gate/change.hpp"
 #include "tools/gate/known.hpp"
 #include "tools/gate/minimums.hpp"
+#include "tools/gate/probes.hpp"
 #include "tools/gate/run_counts.hpp"
 #include "tools/repro/fingerprint.hpp"
 
@@ -197,6 +198,9 @@ struct GateReport {
     ChangeReport change = {};
     /// The fingerprints in Tally::doubtful() that known.toml accepts, each with its entry's text.
     std::map<std::string, std::string> accepted_doubts = {};
+    /// Counts the runs of `corpus` and `fresh`. So it leaves out those with the code of the base.
+    std::vector<Probe> probes = {};
+    std::vector<std::string> design = {};  ///< see design_statements()
 
     /// Returns the number of scenarios without the upgrade tests, which come last in `all.tallies`.
     std::size_t own_scenarios() const { return (change.upgrades ? corpus : all).tallies.size(); }
@@ -205,6 +209,9 @@ struct GateReport {
 /// Failures that block, runs that are missing, and doubts such as differing digests or missed
 /// minimums.
 Verdict verdict_of(const GateReport& report);
+/// True for a gate of the default scenarios that has done its required runs. Only such a gate says
+/// that the search cannot reach a probe.
+bool judges_probes(const GateReport& report);
 /// Returns the minimums that are not checked, because the event is too rare in so few runs.
 std::vector<const Minimum*> not_demanded(const GateReport& report);
 

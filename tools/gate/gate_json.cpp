@@ -63,6 +63,14 @@ Json minimum_json(const Minimum& one) {
             {"met", one.met()},         {"checked", one.least > 0}};
 }
 
+Json probe_json(const Probe& one) {
+    return {{"text", one.text},
+            {"file", one.file},
+            {"line", one.line},
+            {"runs", one.runs},
+            {"is_new", one.is_new}};
+}
+
 Json stage_json(const Batch& batch, std::uint64_t first, std::uint64_t seeds) {
     const Totals sum = totals(batch);
     return {{"first_seed", first},
@@ -206,6 +214,10 @@ std::string gate_json(const GateReport& report, const Provenance& provenance) {
     Json minimums = Json::array();
     for (const auto& one : report.minimums) minimums.push_back(minimum_json(one));
     json["minimums"] = std::move(minimums);
+    Json probes = Json::array();
+    for (const Probe& one : report.probes) probes.push_back(probe_json(one));
+    json["probes"] = std::move(probes);
+    json["design"] = report.design;
     add_change(report.change, json);
     json["not_checked"] = unchecked_demands(report);
     json["unused_settings"] = report.unused_settings;

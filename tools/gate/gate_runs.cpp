@@ -7,6 +7,8 @@
 #include "harness/own_worker.hpp"
 #include "harness/services.hpp"
 #include "harness/verdict/failure_kinds.hpp"
+#include "tools/gate/plan_weights.hpp"
+#include "tools/gate/probes.hpp"
 #include "tools/gate/seed_order.hpp"
 #include "tools/gate/turns.hpp"
 #include "tools/gate/unfired_kinds.hpp"
@@ -42,7 +44,9 @@ constexpr std::chrono::milliseconds longest_turn{5'000};
 constexpr std::uint64_t runs_for_a_cause = 20;
 
 constexpr std::uint64_t most_swarm_seeds = 5'000;
-constexpr std::uint64_t catalogue_swarm_runs = 16'000;
+constexpr std::uint64_t catalogue_swarm_runs = 15'000;
+/// Each swarm of the catalogue gets this many further seeds before their weights count.
+constexpr std::uint64_t early_swarm_seeds = 10;
 constexpr std::uint64_t least_random_runs = 1'000;
 constexpr std::uint64_t least_runs_of_one = 100;
 
@@ -53,11 +57,15 @@ bool is_own(const std::string& service) {
     return std::ranges::count(models(), service, &ServiceEntry::name) == 0;
 }
 
-/// Puts the microseconds of processor time that the run took into Outcome::measured.
+/// Outcome::measured gets the microseconds of processor time that the run took, and then the places
+/// of the probes that it reached.
 Outcome timed_run(const scenario::Scenario& scenario, std::uint64_t seed) {
     const std::clock_t before = std::clock();
+    const ProbeWatch probes;
     Outcome outcome = judged_run(scenario, seed);
     outcome.measured = {std::int64_t{std::clock() - before} * 1'000'000 / CLOCKS_PER_SEC};
+    for (const std::size_t place : probes.reached())
+        outcome.measured.push_back(static_cast<std::int64_t>(place));
     return outcome;
 }
 
@@ -72,12 +80,16 @@ std::vector<std::size_t> swarm_subjects(const GatePlan& plan) {
     return own.empty() ? others : own;
 }
 
-/// A run behind HTTP costs about twice as much, and finds fewer bugs in a second. With half of the
-/// seeds, these swarms still get most of the time.
-SeedOrder swarm_order(const GatePlan& plan, std::uint64_t first_seed) {
-    SeedOrder order{{}, first_seed, plan.swarm_seeds};
-    for (const std::size_t i : swarm_subjects(plan))
-        (plan.scenarios[i].service == "lockstepd" ? order.minor : order.major).push_back(i);
+/// A run behind HTTP costs about twice as much, and finds fewer bugs in a second.
+SeedOrder swarm_order(const GatePlan& plan, std::uint64_t first_seed, std::uint64_t seeds) {
+    SeedOrder order{{}, first_seed, seeds};
+    for (const std::size_t i : swarm_subjects(plan)) {
+        const scenario::Scenario& swarm = plan.scenarios[i];
+        if (plan.whole_catalogue && is_repeated_swarm(swarm.name))
+            order.rare.push_back(i);
+        else
+            (swarm.service == "lockstepd" ? order.minor : order.major).push_back(i);
+    }
     if (order.major.empty()) std::swap(order.major, order.minor);
     return order;
 }
@@ -137,6 +149,7 @@ public:
         report_.min_seeds = plan_.min_seeds;
         report_.pr = plan_.pr;
         report_.budget = plan_.budget;
+        report_.probes = declared_probes();
         for (Batch* batch : {&report_.corpus, &report_.fresh, &report_.all})
             if (const auto error = begin_batch(*batch)) return *error;
         plan_stages();
@@ -209,6 +222,11 @@ private:
             report_.swarm_scenarios.push_back(plan_.scenarios[i].name);
         std::vector<std::size_t> all(plan_.scenarios.size());
         std::iota(all.begin(), all.end(), 0);
+        const auto dear = [this](std::size_t i) {
+            return plan_.whole_catalogue && plan_.swarm_seeds > 0 &&
+                   is_dear(plan_.scenarios[i].name);
+        };
+        std::ranges::stable_partition(all, std::not_fn(dear));
         add_stage(Lane::Fixed, {"corpus", {all, 1, plan_.corpus}, &report_.corpus, true});
         std::array<std::vector<std::size_t>, lane_count> subjects;
         for (const std::size_t i : all)
@@ -222,21 +240,42 @@ private:
                 Stage further{
                     "fresh seeds", {own, from + needed, plan_.seeds - needed}, &report_.fresh};
                 std::erase_if(further.order.major, [&](std::size_t i) {
-                    return draws_nothing(plan_.scenarios[i]) != last;
+                    return draws_nothing(plan_.scenarios[i]) != last || dear(i);
                 });
                 further.comes_last = last;
                 add_stage(lane, std::move(further));
             }
         }
-        for (const std::size_t i : subjects.front())
+        plan_extra_stages(subjects.front(), from + plan_.seeds);
+    }
+
+    void plan_extra_stages(const std::vector<std::size_t>& adversaries, std::uint64_t from) {
+        for (const std::size_t i : adversaries)
             add_stage(Lane::Adversary, {"adversary",
-                                        {{i}, from + plan_.seeds, plan_.adversary_seeds},
+                                        {{i}, from, share_of(i, plan_.adversary_seeds)},
                                         &report_.fresh,
                                         false,
                                         &report_.adversary,
                                         &report_.adversary_failed});
-        add_stage(Lane::Swarms, {"swarm seeds", swarm_order(plan_, from + plan_.seeds),
-                                 &report_.fresh, false, &report_.swarm, &report_.swarm_failed});
+        const std::uint64_t early =
+            plan_.whole_catalogue ? std::min(early_swarm_seeds, plan_.swarm_seeds) : 0;
+        for (const SeedOrder& order : {SeedOrder{swarms_, from, early},
+                                       swarm_order(plan_, from + early, plan_.swarm_seeds - early)})
+            add_stage(Lane::Swarms, {"swarm seeds", order, &report_.fresh, false, &report_.swarm,
+                                     &report_.swarm_failed});
+    }
+
+    /// Returns an adversary's share of the runs, rounded up.
+    std::uint64_t share_of(std::size_t adversary, std::uint64_t runs) const {
+        if (!plan_.whole_catalogue) return runs;
+        const std::uint64_t percent = adversary_percent(plan_.scenarios[adversary].name);
+        return runs / 100 * percent + (runs % 100 * percent + 99) / 100;
+    }
+
+    std::uint64_t runs_of_swarms() const {
+        std::uint64_t runs = 0;
+        for (const std::size_t i : swarms_) runs += report_.fresh.tallies[i].runs();
+        return runs;
     }
 
     Lane lane_of(std::size_t subject) const {
@@ -249,14 +288,16 @@ private:
     /// True if the swarms have their required runs, and an adversary has not. More runs of the
     /// swarms would then only delay the moment from which the gate can pass.
     bool waits_only_for_adversary() const {
-        std::uint64_t of_swarms = 0;
-        for (const std::size_t i : swarms_) of_swarms += report_.fresh.tallies[i].runs();
-        return of_swarms >= plan_.min_random_runs &&
-               std::ranges::any_of(
-                   queues_[static_cast<std::size_t>(Lane::Adversary)], [&](const Stage& stage) {
-                       return report_.fresh.tallies[stage.order.major.front()].runs() <
-                              plan_.min_random_runs;
-                   });
+        return runs_of_swarms() >= plan_.min_random_runs &&
+               std::ranges::any_of(queues_[static_cast<std::size_t>(Lane::Adversary)],
+                                   [&](const Stage& stage) { return missing_runs_of(stage) > 0; });
+    }
+
+    /// Returns how many of its required runs the stage's first adversary lacks.
+    std::uint64_t missing_runs_of(const Stage& stage) const {
+        const std::size_t adversary = stage.order.major.front();
+        const std::uint64_t required = share_of(adversary, plan_.min_random_runs);
+        return required - std::min(required, report_.fresh.tallies[adversary].runs());
     }
 
     /// Drops the stages that are over, and returns what each lane has left.
@@ -276,9 +317,11 @@ private:
             open[lane] = stages.front().needed ? Work::Needed : Work::Optional;
             if (stages.front().comes_last) open[lane] = Work::Last;
         }
-        if (Work& swarms = open[static_cast<std::size_t>(Lane::Swarms)];
-            swarms == Work::Optional && waits_only_for_adversary())
-            swarms = Work::Last;
+        Work& swarms = open[static_cast<std::size_t>(Lane::Swarms)];
+        if (swarms == Work::Optional && waits_only_for_adversary()) swarms = Work::Last;
+        if (swarms == Work::Optional && plan_.whole_catalogue && plan_.min_random_runs > 0 &&
+            runs_of_swarms() < swarms_.size() * (plan_.seeds + early_swarm_seeds))
+            swarms = Work::Early;
         if (plan_.min_random_runs == 0 && std::ranges::count(open, Work::Needed) > 0)
             std::ranges::replace(open, Work::Optional, Work::None);
         return open;
@@ -299,17 +342,16 @@ private:
                           least, std::max(least, 4 * stage.done));
     }
 
-    /// Each of the stages has one adversary. Moves the next to the front, and returns how many runs
-    /// it may have.
+    /// Each of the stages has one adversary. Moves the one that has had the least of its share to
+    /// the front, and returns how many runs it may have. The required runs of all come first.
     std::uint64_t choose_adversary(Queue& stages) const {
-        std::vector<AdversaryUse> uses;
-        for (const Stage& stage : stages) {
-            const std::size_t subject = stage.order.major.front();
-            uses.push_back({report_.fresh.tallies[subject].runs(), fresh_times_[subject]});
-        }
-        const AdversaryTurn turn = next_adversary(uses, plan_.min_random_runs);
-        if (turn.adversary > 0) std::swap(stages.front(), stages[turn.adversary]);
-        return turn.most_runs;
+        const auto next = std::ranges::min_element(stages, {}, [&](const Stage& stage) {
+            const std::size_t adversary = stage.order.major.front();
+            return report_.fresh.tallies[adversary].runs() * 10'000 / share_of(adversary, 100);
+        });
+        if (next != stages.begin()) std::swap(stages.front(), *next);
+        const std::uint64_t missing = missing_runs_of(stages.front());
+        return missing > 0 ? missing : UINT64_MAX;
     }
 
     void take_turns() {
@@ -381,7 +423,8 @@ private:
             if (is_adversary(plan_.scenarios[i].service)) {
                 report_.searches.push_back(
                     {plan_.scenarios[i].name, runs,
-                     std::min(plan_.min_random_runs, plan_.seeds + plan_.adversary_seeds),
+                     std::min(share_of(i, plan_.min_random_runs),
+                              plan_.seeds + share_of(i, plan_.adversary_seeds)),
                      fresh_times_[i]});
             } else if (std::ranges::binary_search(swarms_, i)) {
                 swarms.runs += runs;
@@ -437,6 +480,8 @@ private:
         harness::count_run(report_.run_counts, plan_.scenarios, subject, tally.demands(), outcome);
         sampler_.offer(subject, outcome);
         count_time(subject, outcome);
+        for (std::size_t i = 1; i < outcome.measured.size(); ++i)
+            ++report_.probes.at(static_cast<std::size_t>(outcome.measured[i])).runs;
         if (stage.batch == &report_.fresh && !outcome.measured.empty())
             fresh_times_[subject] += std::chrono::microseconds(outcome.measured.front());
         if (stage.extra != nullptr) *stage.extra_failed += tally.failed() - failed_before;
@@ -533,8 +578,7 @@ private:
 
 std::uint64_t usual_swarm_seeds(const GatePlan& plan) {
     if (!plan.whole_catalogue) return most_swarm_seeds;
-    SeedOrder round = swarm_order(plan, 0);
-    round.seeds = SeedOrder::major_weight;
+    const SeedOrder round = swarm_order(plan, 0, SeedOrder::round_seeds);
     const std::uint64_t rounds = catalogue_swarm_runs / std::max<std::uint64_t>(round.size(), 1);
     return std::min(most_swarm_seeds, rounds * round.seeds);
 }

@@ -26,7 +26,8 @@ struct GatePlan {
     bool pr = false;
     /// More fresh seeds for each scenario that draws random faults for the service under test, as
     /// far as the budget allows. These scenarios find the bugs that nobody wrote a scenario for.
-    /// Beside others, those of the service `lockstepd` get half of this number.
+    /// Beside others, those of the service `lockstepd` get half of this number. The whole catalogue
+    /// has further weights, also for the adversaries (plan_weights.hpp).
     std::uint64_t swarm_seeds = 0;
     /// Neither known.toml nor a baseline can let a failure pass. A gate with swarm seeds then ends
     /// at its first failure; without `min_random_runs`, after the corpus and `min_seeds`.

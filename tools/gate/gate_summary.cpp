@@ -130,8 +130,11 @@ std::string gate_markdown(const GateReport& report) {
         out += "**Warning:** " + markdown_escaped(warning) + "\n\n";
     if (const auto verdict = verdict_sentences(report); !verdict.empty())
         out += markdown_block(joined(verdict, "\n") + "\n") + "\n";
+    else
+        for (const std::string& statement : report.design)
+            out += "**Design:** " + markdown_escaped(statement) + "\n\n";
     std::string change;
-    for (const ResultLine& line : change_lines(report.change, true))
+    for (const ResultLine& line : change_and_probe_lines(report, true))
         change += fmt::format("- **{}:** {}\n", line.label, markdown_escaped(line.text));
     if (!change.empty()) out += change + "\n";
     out += fmt::format("After {}.\n\n", runs_sentence(report));

@@ -46,7 +46,7 @@ std::string summary_line(std::string_view label, const std::string& text, std::s
 /// The verdict, and the way to repeat the seeds.
 std::string verdict_block(const GateReport& report, const Printing& how) {
     std::vector<ResultLine> lines = verdict_lines(report);
-    for (ResultLine& line : change_lines(report.change, how.verbose))
+    for (ResultLine& line : change_and_probe_lines(report, how.verbose))
         lines.push_back(std::move(line));
     if (report.further_fixed_runs > 0)
         lines.push_back({"note", "A kind of fault had not fired, so the gate added fixed seeds."});

@@ -180,7 +180,18 @@ std::vector<ResultLine> verdict_lines(const GateReport& report) {
                          fmt::format("{} was violated under settings that may be too tight ({})",
                                      fingerprint, entry),
                          Tone::Warn});
+    for (const std::string& statement : report.design)
+        lines.push_back({"design", statement, Tone::Warn});
     std::erase_if(lines, [](const ResultLine& line) { return line.text.empty(); });
+    return lines;
+}
+
+std::vector<ResultLine> change_and_probe_lines(const GateReport& report, bool is_whole) {
+    std::vector<ResultLine> lines = change_lines(report.change, is_whole);
+    // The runs that a failure has prevented might have reached any probe.
+    if (report.stopped_at_failure) return lines;
+    for (ResultLine& line : probe_lines(report.probes, judges_probes(report)))
+        lines.push_back(std::move(line));
     return lines;
 }
 

@@ -18,6 +18,9 @@ std::string verdict_headline(const GateReport& report);
 /// reported separately.
 std::vector<ResultLine> verdict_lines(const GateReport& report);
 
+/// Returns the lines that follow those: see change_lines() and probe_lines().
+std::vector<ResultLine> change_and_probe_lines(const GateReport& report, bool is_whole);
+
 /// Returns verdict_headline() and verdict_lines() as plain text. Returns an empty list for a gate
 /// without a clear result, such as one that ran out of time.
 std::vector<std::string> verdict_sentences(const GateReport& report);

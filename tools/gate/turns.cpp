@@ -1,6 +1,5 @@
 #include "tools/gate/turns.hpp"
 
-#include <algorithm>
 #include <utility>
 
 namespace lockstep::harness {
@@ -18,6 +17,7 @@ std::int64_t weight_of(Lane lane, const Turns::Open& open) {
     const auto work = [&](Lane which) { return open.at(static_cast<std::size_t>(which)); };
     if (lane == Lane::Fixed)
         return work(lane) == Turns::Work::Needed ? needed_weight : optional_weight;
+    if (work(lane) == Turns::Work::Early) return random_weight;
     if (work(Lane::Adversary) == Turns::Work::None || work(Lane::Swarms) == Turns::Work::None)
         return random_weight;
     return lane == Lane::Adversary ? adversary_weight : random_weight - adversary_weight;
@@ -40,33 +40,6 @@ void Turns::took(Lane lane, const Open& open, std::chrono::microseconds time) {
         head_start_ -= time;
     else
         used_.at(static_cast<std::size_t>(lane)) += 1 + time.count() / weight_of(lane, open);
-}
-
-AdversaryTurn next_adversary(std::span<const AdversaryUse> uses, std::uint64_t required) {
-    const auto cost_of_run = [](const AdversaryUse& use) {
-        return 1 +
-               static_cast<std::uint64_t>(use.time.count()) / std::max<std::uint64_t>(use.runs, 1);
-    };
-    std::uint64_t allowed = 0;  // microseconds that further runs may take
-    std::uint64_t spent = 0;    // microseconds that they have taken
-    bool all_have_enough = true;
-    for (const AdversaryUse& use : uses) {
-        const std::uint64_t needed = std::min(use.runs, required);
-        allowed += needed * cost_of_run(use) / 10;
-        spent += (use.runs - needed) * cost_of_run(use);
-        all_have_enough = all_have_enough && use.runs >= required;
-    }
-    AdversaryTurn next{0, 0};
-    for (std::size_t i = 0; i < uses.size(); ++i) {
-        std::uint64_t runs = UINT64_MAX;
-        if (uses[i].runs < required)
-            runs = required - uses[i].runs;
-        else if (!all_have_enough)
-            runs = (allowed - std::min(spent, allowed)) / cost_of_run(uses[i]);
-        if (runs > 0 && (next.most_runs == 0 || uses[i].time < uses[next.adversary].time))
-            next = {i, runs};
-    }
-    return next;
 }
 
 }  // namespace lockstep::harness

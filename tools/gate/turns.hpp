@@ -5,7 +5,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <span>
 
 namespace lockstep::harness {
 
@@ -25,6 +24,7 @@ public:
         None,
         Optional,
         Needed,  ///< without it, the gate is undecided
+        Early,   ///< the first runs of each swarm, which find what only that swarm can find
         Last,    ///< it waits until no lane has other work
     };
     using Open = std::array<Work, lane_count>;  ///< by Lane
@@ -41,21 +41,5 @@ private:
     std::chrono::microseconds head_start_;         ///< what is left of it
     std::array<std::int64_t, lane_count> used_{};  ///< time, divided by the lane's weight then
 };
-
-/// The runs that one adversary has had so far.
-struct AdversaryUse {
-    std::uint64_t runs = 0;
-    std::chrono::microseconds time{0};  ///< processor time
-};
-
-struct AdversaryTurn {
-    std::size_t adversary = 0;  ///< a place in the list of uses
-    std::uint64_t most_runs = UINT64_MAX;
-};
-
-/// Chooses the adversary that has had the least time, because a run of one costs several runs of
-/// another. The gate cannot pass before each has its `required` runs. Until then, further runs may
-/// take only a tenth of the time that the required ones have taken. `uses` must not be empty.
-AdversaryTurn next_adversary(std::span<const AdversaryUse> uses, std::uint64_t required);
 
 }  // namespace lockstep::harness

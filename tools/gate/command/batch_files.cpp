@@ -5,6 +5,7 @@
 #include "harness/services.hpp"
 #include "harness/verdict/result_lines.hpp"
 #include "support/text/text.hpp"
+#include "tools/gate/design_statements.hpp"
 #include "tools/gate/junit.hpp"
 #include "tools/gate/minimums.hpp"
 
@@ -24,8 +25,11 @@ Result<BatchFiles> BatchFiles::open(const std::string& json, const std::string& 
 }
 
 void BatchFiles::name_subject(const harness::Batch& batch,
-                              const std::vector<scenario::Scenario>& scenarios) {
-    subject_ = harness::subject_and_client(harness::those_that_ran(scenarios, batch.tallies));
+                              const std::vector<scenario::Scenario>& scenarios,
+                              const properties::Design& design) {
+    const auto ran = harness::those_that_ran(scenarios, batch.tallies);
+    subject_ = harness::subject_and_client(ran);
+    design_ = harness::design_statements(ran, design);
 }
 
 ExitCode BatchFiles::write(const harness::Batch& batch, const std::string& build, bool verbose,
@@ -39,9 +43,12 @@ ExitCode BatchFiles::write(const harness::Batch& batch, const std::string& build
     harness::Verdict verdict = harness::verdict_of(batch);
     if (!close_outputs({&json_, &junit_, &rates_}))
         verdict.add(harness::Status::Undecided, "a report was not written");
-    if (wants_table)
-        fmt::print("{}", harness::batch_text(batch, harness::printing_for(STDOUT_FILENO, verbose),
-                                             subject_));
+    if (!wants_table) return exit_code(verdict);
+    const harness::Printing how = harness::printing_for(STDOUT_FILENO, verbose);
+    fmt::print("{}", harness::batch_text(batch, how, subject_));
+    for (const std::string& statement : design_)
+        fmt::print("{}{}\n", how.paint(harness::Tone::Warn, "design   "),
+                   harness::wrapped(statement, 9, how.width));
     return exit_code(verdict);
 }
 

@@ -2,12 +2,14 @@
 
 #include "core/base/result.hpp"
 #include "harness/report/batch.hpp"
+#include "properties/facts/design.hpp"
 #include "scenarios/format/resolve.hpp"
 #include "scenarios/format/scenario.hpp"
 #include "tools/cli/output.hpp"
 #include "tools/gate/command/commands.hpp"
 
 #include <string>
+#include <vector>
 
 namespace lockstep::cli {
 
@@ -21,12 +23,13 @@ public:
     ExitCode write(const harness::Batch& batch, const std::string& build, bool verbose,
                    std::uint32_t plan_epoch = scenario::plan_epoch);
 
-    /// Lets write() say which code these scenarios tested.
-    void name_subject(const harness::Batch& batch,
-                      const std::vector<scenario::Scenario>& scenarios);
+    /// Lets write() say which code these scenarios tested, and what its design asks of the checks.
+    void name_subject(const harness::Batch& batch, const std::vector<scenario::Scenario>& scenarios,
+                      const properties::Design& design);
 
 private:
     std::string subject_;
+    std::vector<std::string> design_;
     OutputFile json_;
     OutputFile junit_;
     OutputFile rates_;

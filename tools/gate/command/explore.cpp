@@ -11,6 +11,7 @@
 #include "harness/report/review.hpp"
 #include "harness/run.hpp"
 #include "harness/services.hpp"
+#include "properties/facts/design.hpp"
 #include "scenarios/format/resolve.hpp"
 #include "scenarios/format/scenario_toml.hpp"
 #include "tools/cli/input.hpp"
@@ -203,7 +204,7 @@ ExitCode explore(const ExploreArguments& arguments) {
         harness::review_runs(scenarios, batch, reviewing, [&] {
             return budget.count() > 0 && std::chrono::steady_clock::now() >= begin + budget;
         });
-    files.value().name_subject(batch, scenarios);
+    files.value().name_subject(batch, scenarios, properties::core_design());
     const ExitCode code = files.value().write(batch, harness::build_id(), arguments.verbose);
     const bool quiet = arguments.json == "-" || arguments.junit == "-";
     if (!quiet && !arguments.no_shrink && !batch.exploration.interrupted) {

@@ -10,6 +10,7 @@
 #include "harness/services.hpp"
 #include "harness/unused_settings.hpp"
 #include "harness/verdict/result_lines.hpp"
+#include "properties/facts/design.hpp"
 #include "scenarios/format/scenario_values.hpp"
 #include "scenarios/world/upgrade_plan.hpp"
 #include "support/text/program_word.hpp"
@@ -22,6 +23,7 @@
 #include "tools/gate/command/commands.hpp"
 #include "tools/gate/command/gate_files.hpp"
 #include "tools/gate/comparison.hpp"
+#include "tools/gate/design_statements.hpp"
 #include "tools/gate/failure_files.hpp"
 #include "tools/gate/gate_runs.hpp"
 #include "tools/gate/gate_totals.hpp"
@@ -440,10 +442,12 @@ ExitCode gate(const GateArguments& arguments) {
     progress.finish();
     report.change.changed = harness::changed_code();
     report.change.compared = std::move(compared);
+    harness::mark_new_probes(report.probes, harness::new_probes());
     ask_baseline(arguments, in.plan, begin, report);
     if (mixed.value()) harness::add_mixed_runs(*std::move(mixed).value(), in.plan, report);
     const auto tested = harness::those_that_ran(in.plan.scenarios, report.all.tallies);
     report.subject = harness::subject_text(tested);
+    report.design = harness::design_statements(tested, properties::core_design());
     const auto is_users = [](const harness::RunCounts& counts) {
         return counts.code == harness::TestedCode::Worker ||
                counts.code == harness::TestedCode::Service;

@@ -4,6 +4,7 @@
 #include "harness/catalogue.hpp"
 #include "harness/explore/explore_store.hpp"
 #include "harness/report/review.hpp"
+#include "properties/facts/design.hpp"
 #include "scenarios/format/scenario_toml.hpp"
 #include "support/text/text.hpp"
 #include "tools/cli/input.hpp"
@@ -55,7 +56,9 @@ ExitCode merge(const MergeArguments& arguments) {
                                          : JudgesCatalogue);
     else if (!is_settled)
         harness::review_runs(scenarios, batch, JudgesStored);
-    files.value().name_subject(batch, scenarios);
+    // Results do not store the design, so it is unknown for those of another program.
+    files.value().name_subject(batch, scenarios,
+                               is_own ? properties::core_design() : properties::Design());
     return files.value().write(batch, merged.value().identity.build, arguments.verbose,
                                merged.value().identity.plan_epoch);
 }
