@@ -103,10 +103,39 @@ TEST_CASE("adversary: a transfer stops half-way, and a majority must recover bef
     CHECK(out.find("installs a snapshot") != std::string::npos);
 }
 
+std::string story_of(const std::string& moves) {
+    const program::Folder folder;
+    folder.write("coup.toml",
+                 "service = \"adversary\"\ncluster.servers = 3\n[service_settings]\nmoves = \"" +
+                     moves + "\"\n");
+    const auto played = folder.lockstep_says("run coup.toml --verbose");
+    INFO(played.out);
+    CHECK(played.code == 0);
+    return played.out;
+}
+
+TEST_CASE("adversary: in a coup, the old leader is asked after its successor was elected") {
+    const std::string out = story_of("win n1 all 0; strand leader all 0; usurp leader all 0");
+    INFO(out);
+    const std::size_t asked = out.find("is asked whether it still leads");
+    REQUIRE(asked != std::string::npos);
+    CHECK(out.find("is cut off") < out.find("leads term 2"));
+    CHECK(out.find("leads term 2") < asked);
+}
+
+TEST_CASE("adversary: a server that is elected again gets the messages of its first term") {
+    const std::string out = story_of("win n1 all 0; win n1 all 0; echo n1 all 0");
+    INFO(out);
+    const std::size_t again = out.find("leads term 2");
+    REQUIRE(again != std::string::npos);
+    CHECK(out.find("receives an old message from n2: append-reply term=1", again) !=
+          std::string::npos);
+}
+
 TEST_CASE("adversary: drawn moves can be written down and read back") {
     for (const auto layer :
          {scenario::Layer::Raft, scenario::Layer::Node, scenario::Layer::Client}) {
-        const auto moves = scenario::draw_moves(7, layer, 3, 200);
+        const auto moves = scenario::draw_moves(7, layer, 3, 200, true);
         CHECK(scenario::parse_moves(scenario::moves_text(moves)).value() == moves);
     }
     CHECK(scenario::parse_moves("none").value().empty());

@@ -140,7 +140,9 @@ TEST_CASE("scale: a client whose clock is slow may end a long watch late") {
 
 TEST_CASE("scale: a long queue of calls is worked off without an alarm") {
     const Outcome outcome =
-        passing_run("adversary-node", 700'114'048, {}, {.keep_log = true, .keep_messages = true});
+        passing_run("adversary-node", 700'114'048,
+                    {"service_settings.coups=false", "service_settings.mixed_options=false"},
+                    {.keep_log = true, .keep_messages = true});
     std::map<sim::SimTime, int> releases_at;
     int most_at_once = 0;
     for (const LoggedEvent& event : outcome.log)

@@ -2,6 +2,7 @@
 
 #include "scenarios/services/adversary/client_judge.hpp"
 #include "scenarios/services/adversary/cluster.hpp"
+#include "scenarios/services/adversary/mixed_options.hpp"
 #include "scenarios/services/adversary/scale.hpp"
 
 #include <optional>
@@ -96,6 +97,8 @@ world::ServiceFace adversary_face() {
     face.about = "Lockstep's own core, under a scheduler that owns each message, sync and clock";
     face.settings = {adversary::layer,
                      adversary::length,
+                     adversary::coups,
+                     adversary::mixed_options,
                      adversary::joiners,
                      adversary::shards,
                      adversary::pre_vote,

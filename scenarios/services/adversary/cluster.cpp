@@ -4,6 +4,7 @@
 #include "core/wire/codec.hpp"
 #include "scenarios/format/age.hpp"
 #include "scenarios/services/adversary/decisions.hpp"
+#include "scenarios/services/adversary/mixed_options.hpp"
 #include "scenarios/services/adversary/scale.hpp"
 #include "scenarios/services/adversary/sent_kinds.hpp"
 #include "scenarios/services/raft/server_settings.hpp"
@@ -58,7 +59,7 @@ void Cluster::play(const std::vector<Move>& moves, const Scheduler::Advance& adv
     recover(choices);
     on_end();
     run_for(stage.settings.ttl * leases_to_end + stage.settings.election_max * 4 +
-                stage.settings.lock_delay,
+                longest_lock_delay(stage.settings),
             [this] { return is_idle(); });
     check_leftovers();
 }
@@ -113,6 +114,10 @@ server::Config Cluster::settings_of(const Host& host) const {
     config.raft.self = host.id;
     config.raft.counters_from = scenario::Age(stage.settings).counters(host.id, host.lives);
     config.raft.pre_vote = pre_vote.in(stage.settings);
+    if (table_bytes.in(stage.settings) > 0 && layer.in(stage.settings) == scenario::Layer::Node)
+        config.text_bytes = table_bytes.in(stage.settings);
+    mix_options(config, stage.settings,
+                Prng(hash_words(prng_of(host).next(), hash_name("adversary/options"))));
     return config;
 }
 
@@ -288,11 +293,20 @@ void Cluster::flow(std::uint32_t steps, Choices& choices) {
 void Cluster::pass(Duration span, Servers frozen) {
     stage.now.time = stage.now.time + span;
     if (!(*advance_)(stage.now.time)) throw CutOff();
+    // Rounding must not take a clock beyond the bound.
+    const Duration lost = shrink(span, Ppm{million - stage.settings.drift_bound.value});
     for (Host& host : hosts_)
-        if ((frozen & only(host.id)) == 0) host.clock = host.clock + span;
+        if ((frozen & only(host.id)) == 0)
+            host.clock = host.clock + ((slow_ & only(host.id)) != 0 ? span - lost : span);
 }
 
-void Cluster::run_for(Duration span, const std::function<bool()>& done) {
+Duration Cluster::time_until(const Host& host, LocalTime due) const {
+    const Duration wait = std::max(due, host.clock) - host.clock;
+    if ((slow_ & only(host.id)) == 0 || due == LocalTime::never()) return wait;
+    return stretch(wait, stage.settings.drift_bound);
+}
+
+void Cluster::run_for(Duration span, const std::function<bool()>& done, Servers asleep) {
     const sim::SimTime end = stage.now.time + span;
     Choices plain(0);
     for (flow(Move::all, plain); stage.now.time < end && !done(); flow(Move::all, plain)) {
@@ -300,8 +314,8 @@ void Cluster::run_for(Duration span, const std::function<bool()>& done) {
         Duration soonest = std::clamp(others_due(), stage.now.time, end) - stage.now.time;
         Host* first = nullptr;
         for (Host& host : hosts_) {
-            if (!host.up || (paused_ & only(host.id)) != 0) continue;
-            const Duration wait = std::max(wake_at(host), host.clock) - host.clock;
+            if (!runs(host) || (asleep & only(host.id)) != 0) continue;
+            const Duration wait = time_until(host, wake_at(host));
             if (wait >= soonest) continue;
             soonest = wait;
             first = &host;

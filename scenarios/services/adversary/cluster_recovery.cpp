@@ -55,7 +55,8 @@ void Cluster::notice_changes(const Host& host, std::uint32_t group) {
 }
 
 void Cluster::notice_calm() {
-    if (stage.calm_since != sim::SimTime::never() || (stalled_ | failing_ | paused_) != 0) return;
+    if (stage.calm_since != sim::SimTime::never() || (stalled_ | failing_ | paused_ | slow_) != 0)
+        return;
     const auto is_set = [](Servers servers) { return servers != 0; };
     const auto is_away = [this](const Host& host) { return !host.up || is_stopping(host); };
     if (std::ranges::any_of(deaf_, is_set) || std::ranges::any_of(muted_, is_set) ||

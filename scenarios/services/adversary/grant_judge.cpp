@@ -4,6 +4,7 @@
 #include "core/base/joined.hpp"
 #include "scenarios/audit/objection.hpp"
 #include "scenarios/services/adversary/call_model.hpp"
+#include "scenarios/services/adversary/mixed_options.hpp"
 #include "scenarios/services/adversary/queue_order.hpp"
 #include "scenarios/services/adversary/scale.hpp"
 
@@ -26,9 +27,9 @@ const Promise granted_twice{Lock6, "granted-twice", harms::as_evidence,
                             "a repeated acquire that the service takes for a new one"};
 const Promise time2_ended_early{Time2, "ended-early", harms::as_evidence,
                                 "a lock delay that is skipped or cut short"};
-const Promise time3_ended_early{
-    Time3, "ended-early", harms::as_evidence,
-    "a limit on holds that is counted from too early, or for the wrong grant"};
+const Promise time3_ended_early{Time3, "ended-early", harms::as_evidence,
+                                "a limit on holds that is counted from too early or for the wrong "
+                                "grant, or that is not the session's own"};
 const Promise expired_early{
     Lock3, "expired-early", harms::as_evidence,
     "a leader that ends a lease without counting all the time that an answer has "
@@ -242,6 +243,11 @@ void GrantJudge::follow_lock(std::size_t lock) {
             const auto* ended = std::get_if<events::HoldEnded>(&event);
             return ended != nullptr && ended->token == last.token;
         });
+        // The leader that ends a lease chooses the delay, but only from its own settings.
+        for (const lock::Delay& delay : outcome_.delayed)
+            if (delay.after.token == last.token) last.delay = delay.span;
+        last.delay = std::clamp(last.delay, shortest_lock_delay(stage_.settings),
+                                longest_lock_delay(stage_.settings));
         if (stage_.tells()) stage_.tell(NoteKind::Answer, {}, "the log ends {}", text_of(last));
         check_end(last);
     }
@@ -270,7 +276,7 @@ void GrantJudge::check_new(const Grant& grant) {
     };
     LOCKSTEP_PROMISE(stage_, kinds::granted_twice, std::ranges::none_of(earlier, same_request),
                      "{} is the second one for the same acquire", text_of(grant));
-    const Duration delay = stage_.settings.lock_delay;
+    const Duration delay = last.delay;
     if (!last.expired || !last.ended || delay.ns == 0) return;
     LOCKSTEP_PROMISE(stage_, kinds::time2_ended_early, grant.began.time - last.ended->time >= delay,
                      "{} comes {} after its holder's lease expired; the lock delay is {}",
@@ -281,12 +287,15 @@ void GrantJudge::check_new(const Grant& grant) {
 /// Either may come first: the end of the grant, or the answer that names it.
 void GrantJudge::check_end(const Grant& grant) {
     if (!grant.ended) return;
-    if (grant.hold_ended)
-        LOCKSTEP_PROMISE(stage_, kinds::time3_ended_early,
-                         stage_.settings.hold_max.ns > 0 &&
-                             grant.ended->time - grant.began.time >= stage_.settings.hold_max,
-                         "{} is ended after {}, before lease.hold_max is over", text_of(grant),
-                         span_in_seconds(grant.ended->time - grant.began.time));
+    if (grant.hold_ended) {
+        const Duration limit = std::max(stage_.settings.hold_max, leases_[grant.session].hold_max);
+        const Duration lasted = grant.ended->time - grant.began.time;
+        LOCKSTEP_PROMISE(
+            stage_, kinds::time3_ended_early, limit.ns > 0 && lasted >= limit,
+            "{} is ended after {}, but the session's limit on holds is {}", text_of(grant),
+            span_in_seconds(lasted),
+            limit.ns == 0 || limit == Duration::max() ? "off" : span_in_seconds(limit));
+    }
     if (!grant.named || grant.hold_ended) return;
     const Consent consent = consent_(grant);
     LOCKSTEP_PROMISE_WITH(

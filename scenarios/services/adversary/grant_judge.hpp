@@ -32,6 +32,7 @@ struct Grant {
     std::optional<Moment> ended{};
     bool expired = false;         ///< it ended because its session expired
     bool hold_ended = false;      ///< it ended because of lease.hold_max
+    Duration delay{};             ///< the lock delay that followed its expiry
     bool named = false;           ///< some answer has named it
     sim::SimTime promised{};      ///< an answer has promised it until then
     Moment promised_at{};         ///< of that answer
@@ -49,6 +50,7 @@ struct Lease {
     sim::SimTime promised{};
     std::string label{};   ///< the clientId, if the session was opened for an HTTP call
     Moment promised_at{};  ///< of the answer that gave `promised`
+    Duration hold_max{};   ///< the longest limit on holds that an answer has named
 };
 
 /// What callers have asked for that could end a grant.

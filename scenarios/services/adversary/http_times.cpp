@@ -170,14 +170,12 @@ void HttpJudge::check_overdue(std::size_t lock, NodeId leader, LocalTime clock) 
     const GrantJudge& grants = grants_[group_of(lock)];
     if (grant == nullptr) {
         if (!state.taken) return;
-        const sim::SimTime from = std::max(
-            grants.grants_of(lock).back().ended.value_or(stage_.now).time, stage_.calm_since);
-        LOCKSTEP_PROMISE_WITH(stage_, kinds::ended_late,
-                              now <= from + stage_.settings.lock_delay + stage_.soon(),
+        const Grant& last = grants.grants_of(lock).back();
+        const sim::SimTime from = std::max(last.ended.value_or(stage_.now).time, stage_.calm_since);
+        LOCKSTEP_PROMISE_WITH(stage_, kinds::ended_late, now <= from + last.delay + stage_.soon(),
                               Clue({fmt::format("It should last {}, after the expiry of token {}.",
-                                                span_in_seconds(stage_.settings.lock_delay),
-                                                grants.grants_of(lock).back().token.value),
-                                    grants.grants_of(lock).back().ended.value_or(Moment())}),
+                                                span_in_seconds(last.delay), last.token.value),
+                                    last.ended.value_or(Moment())}),
                               "the lock delay of {} has lasted {} in a healthy cluster",
                               name_of(lock), span_in_seconds(now - from));
         return;

@@ -4,6 +4,7 @@
 #include "core/node/ask.hpp"
 #include "scenarios/audit/backup_audit.hpp"
 #include "scenarios/services/adversary/http_judge.hpp"
+#include "scenarios/services/adversary/mixed_options.hpp"
 #include "scenarios/services/adversary/scale.hpp"
 #include "scenarios/services/adversary/sent_kinds.hpp"
 
@@ -49,8 +50,6 @@ void Nodes::start(Host& host, std::vector<raft::Stored> logs) {
     config.self = host.id;
     config.address = HttpCallers::address_of(host.id);
     config.server = settings_of(host);
-    if (table_bytes.in(stage.settings) > 0 && layer.in(stage.settings) == scenario::Layer::Node)
-        config.server.text_bytes = table_bytes.in(stage.settings);
     config.call_timeout = config.change_timeout = stage.settings.election_max * 2;
     Program& program = programs_[host.id.value - 1];
     program.node = std::make_unique<node::Node>(std::move(config), std::move(logs), prng_of(host),
@@ -212,7 +211,7 @@ void Nodes::check_backup(const Host& host, const HttpCall& call, const HttpAnswe
     for (std::uint32_t group = 0; group < groups(); ++group)
         longest = std::max(longest, http().grants(group).longest_lease_since(call.fate.sent.step));
     try {
-        audit::check_backup_covers(answer.lease_max, longest, stage.settings.lock_delay);
+        audit::check_backup_covers(answer.lease_max, longest, shortest_lock_delay(stage.settings));
     } catch (const audit::Objection& objection) {
         stage.note_violation(objection.kind(), objection.what());
     }

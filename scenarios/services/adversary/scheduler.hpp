@@ -23,6 +23,8 @@ inline constexpr world::Choice<scenario::Layer, 4> layer{
     {"raft", "server", "node", "client"}};
 inline constexpr world::Setting<std::uint64_t> length{"length", 400, "how many moves a seed draws",
                                                       1, 100'000};
+inline constexpr world::Setting<bool> coups{
+    "coups", false, "a seed also draws chains of moves that replace a leader as fast as possible"};
 
 /// Returns the moves that the scenario lists, or else those that the seed draws.
 inline std::vector<scenario::Move> moves_of(const scenario::Resolved& settings) {
@@ -30,7 +32,7 @@ inline std::vector<scenario::Move> moves_of(const scenario::Resolved& settings) 
         if (key == scenario::moves_setting && text != scenario::drawn_moves)
             return scenario::parse_moves(text).value();
     return scenario::draw_moves(settings.seed, layer.in(settings), settings.first_servers(),
-                                length.in(settings));
+                                length.in(settings), coups.in(settings));
 }
 
 /// A service that schedules its own messages, syncs and clocks, and judges its own run. Of the

@@ -114,7 +114,7 @@ Explanation tell_last_moves(const Outcome& outcome) {
 std::string faults_of_moves(const Outcome& outcome, const scenario::Resolved& settings,
                             bool is_minimal) {
     using enum scenario::Move::Kind;
-    constexpr std::array<std::pair<scenario::Move::Kind, std::string_view>, 15> words{
+    constexpr std::array<std::pair<scenario::Move::Kind, std::string_view>, 20> words{
         {{PowerLoss, "a power loss"},
          {Kill, "a killed server"},
          {Stop, "a SIGTERM"},
@@ -129,7 +129,12 @@ std::string faults_of_moves(const Outcome& outcome, const scenario::Resolved& se
          {Members, "a change of members"},
          {Transfer, "a transfer of leadership"},
          {Forget, "connections that fail"},
-         {Slow, "servers that clients reach slowly or not at all"}}};
+         {Slow, "servers that clients reach slowly or not at all"},
+         {Split, "links that fail in one direction"},
+         {Strand, "a leader that is cut off"},
+         {Echo, "old messages that arrive"},
+         {Usurp, "a quick election of its successor"},
+         {Win, "timers that fire late"}}};
     const std::vector<scenario::Move> moves = services::adversary::moves_of(settings);
     std::vector<std::string> faults;
     for (const auto& [kind, text] : words)
