@@ -250,7 +250,7 @@ IdleFaults read_findings(const std::string& bytes, const std::vector<Suspect>& s
         fault.compared_runs = in.varint();
         fault.fired = in.varint();
         const bool never_fired =
-            fault.is_demanded && tally.written_faults()[*fault.listed].started == 0;
+            fault.is_demanded && fault.listed && tally.written_faults()[*fault.listed].started == 0;
         if (is_cleared || (fault.compared_runs == 0 && !never_fired)) continue;
         if (fault.compared_runs > 0) fault.fired = fired_in_all_runs(fault, tally);
         found.faults.push_back(fault);

@@ -114,7 +114,7 @@ std::vector<std::uint64_t> add_idle_faults(const scenario::Scenario& scenario, c
         if (idle.is_demanded)
             review.verdict.add(
                 Status::Inconclusive,
-                (idle.compared_runs == 0
+                (idle.listed && idle.compared_runs == 0
                      ? unfired_text(*idle.listed, kind, tally.runs() + found->further_seeds)
                      : idle_text(scenario, tally, idle)) +
                     std::string(or_declare));

@@ -58,10 +58,13 @@ TEST_CASE("known: a late run shows an early warning and a second kind beside a k
     harness::Tally tally("", {});
     for (; outcome.seed < 200; ++outcome.seed) tally.add(outcome);
     const bool is_warning = GENERATE(true, false);
+    const properties::Report other = violated(is_warning ? Audit1 : Live5, "hidden");
+    properties::Violation hidden = other.first.value_or(properties::Violation());
+    hidden.gives_way = is_warning;
     if (is_warning)
-        outcome.reports.emplace_back(violated(Audit1, "hidden")).first->gives_way = true;
+        outcome.reports.emplace_back(other).first = hidden;
     else
-        outcome.reports[0].others = {*violated(Live5, "hidden").first};
+        outcome.reports[0].others = {hidden};
     Writer sent;
     encode_summary(outcome, sent);
     harness::Outcome received;
@@ -71,7 +74,8 @@ TEST_CASE("known: a late run shows an early warning and a second kind beside a k
     const auto found = harness::examine({{nullptr, &tally.failures().back()}}, 1).front();
     const auto reason = harness::reason_of(
         found, {{{{}, "stuck"}, "", "", 0, 0}, {{Live5, "first"}, "", "", 0, 0}});
-    CHECK(to_string(reason.value().why) == (is_warning ? "AUDIT-1/hidden" : "LIVE-5/hidden"));
+    CHECK((reason ? to_string(reason->why) : "") ==
+          (is_warning ? "AUDIT-1/hidden" : "LIVE-5/hidden"));
 }
 
 }  // namespace lockstep::test::true_verdicts

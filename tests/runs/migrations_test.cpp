@@ -87,7 +87,7 @@ TEST_CASE("migrations: run.counted_nonces is accepted, and changes nothing") {
 TEST_CASE("migrations: the original run of a repro draws crash-kill in place of failover") {
     const std::string note =
         "original = 'chaos'\noriginal_sets = \"name=failover\\nswarm.kinds=cut,failover\"\n";
-    CHECK(repro_of("0.9.0", "", {}, note).repro.value().original_sets ==
+    CHECK(repro_of("0.9.0", "", {}, note).repro.value_or(scenario::ReproNote()).original_sets ==
           "name=failover\nswarm.kinds=cut,crash-kill");
 }
 
