@@ -6,6 +6,7 @@
 #include "tools/testing/rapidcheck.hpp"
 
 #include <chrono>
+#include <cstdlib>
 #include <string>
 
 namespace lockstep::test::two_promises {
@@ -40,6 +41,7 @@ void require_promises(const std::string& name, int cases, const Test& test,
         if (run.had_grant_at_risk()) ++grants_at_risk;
     };
     check_property(name, property, with_cases(cases));
+    if (std::getenv("LOCKSTEP_REPRO") != nullptr) return;  // one run took the place of all cases
     CHECK(late_writes * 3 >= cases);
     CHECK(grants_at_risk * 3 >= cases);
 }

@@ -2,12 +2,33 @@
 // it is a test without a framework.
 #include "tests/guest/post.hpp"
 #include "tests/testing/workers.hpp"
+#include "tools/testing/rapidcheck.hpp"
 
 #include <cstdlib>
 #include <iostream>
+#include <string_view>
+
+namespace {
+
+/// The scenario `calm` passes with each seed. Only what is drawn makes it fail.
+void drawn_property(std::string_view how, bool repaired) {
+    namespace gen = lockstep::gen;
+    lockstep::Test test("calm");
+    if (how == "built-in")
+        test = test.set("resource.fencing", repaired ? "fenced" : "none");
+    else
+        test = test.workers(3, lockstep::test::workers::write_without_token(repaired));
+    test = test.set("lease.ttl", "1s").set("run.faults_for", "16s").with(*gen::late_write());
+    gen::require(how == "explore" ? test.explore(3, *gen::seed()) : test.run(*gen::seed()),
+                 lockstep::NoLostUpdate());
+}
+
+}  // namespace
 
 int main(int argc, char** argv) {
     const bool repaired = std::getenv("REPAIRED") != nullptr;
+    if (const char* how = std::getenv("DRAWN"))
+        return rc::check([&] { drawn_property(how, repaired); }) ? 0 : 1;
     const std::int64_t goal = std::getenv("UNREACHABLE") != nullptr ? -1 : 3;
     const auto test = lockstep::Test("chaos")
                           .workers(3, lockstep::test::workers::write_without_token(repaired))

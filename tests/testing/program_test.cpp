@@ -31,6 +31,25 @@ TEST_CASE("commands: the printed line repeats a test's failure", "[long]") {
     bank.expect(1, "LOCKSTEP_SEED=x", "", "expected a whole number");
 }
 
+TEST_CASE("commands: a failing property writes one repro, and its command fails again") {
+    const std::string how = GENERATE("built-in", "run", "explore");
+    const Bank bank;
+    const std::string drawn = "DRAWN=" + how + " ";
+    const std::string report = bank.expect(1, drawn + "RC_PARAMS=seed=1", "", "\nLOCKSTEP_REPRO=");
+    CHECK(report.find("FAIL calm seed") == std::string::npos);
+    CHECK(shell("ls " + bank.path() + "/.lockstep/repros | wc -l").out == "1\n");
+    const std::size_t begin = report.rfind("LOCKSTEP_REPRO=");
+    const std::string line = report.substr(begin, report.find('\n', begin) - begin);
+    const std::string one_case = drawn + "RC_PARAMS='seed=2 max_success=1' ";
+    const Answer again = shell(one_case + line);
+    INFO(again.out);
+    CHECK(again.code == 1);
+    CHECK(says(again, "FENCE-2"));
+    CHECK(says(again, line));
+    if (how != "built-in") CHECK(shell("REPAIRED=1 " + one_case + line).code == 0);
+    bank.expect(1, drawn + "LOCKSTEP_REPRO=missing.toml", "", "INVALID: LOCKSTEP_REPRO");
+}
+
 TEST_CASE("commands: the gate names what held, and what the matcher leaves out") {
     const Bank bank;
     const std::string gate = "gate --corpus 4 --seeds 0 --twice 0";

@@ -217,13 +217,27 @@ inline rc::Gen<Changes> troubles(std::chrono::milliseconds latest = std::chrono:
     });
 }
 
-/// Fails the property with Lockstep's report. Discards a case that did not exercise the promise.
-/// RapidCheck fails a property if it must discard too many.
+namespace detail {
+
+/// RapidCheck shrinks what was drawn last only when it cannot shrink anything else. So a last draw
+/// tells a failing case that it is the one which RapidCheck will report.
+inline bool is_final_case() {
+    if (rc::detail::configuration().testParams.disableShrinking) return true;
+    const auto shrinks = [](bool is_final) {
+        return is_final ? rc::Seq<bool>() : rc::seq::just(true);
+    };
+    return *rc::gen::shrink(rc::gen::just(false), shrinks).as("is shrunk");
+}
+
+}  // namespace detail
+
+/// Fails the property with Lockstep's report, and writes a repro of the shrunk case. Discards a
+/// case that did not exercise the promise. RapidCheck fails a property if it must discard too many.
 inline void require(const Runs& runs, const Promise& promise) {
     const CheckResult result = runs.check(promise);
     if (result.kind() == CheckResult::Kind::NotExercised && !result.is_in_doubt())
         RC_DISCARD(result.text());
-    if (!result) RC_FAIL(result.text());
+    if (!result) RC_FAIL(detail::is_final_case() ? runs.report_with_repro(promise) : result.text());
 }
 
 }  // namespace lockstep::gen

@@ -59,6 +59,9 @@ public:
     explicit Runs(std::shared_ptr<own::Search> search);
     /// Also demands your own promises, and that no worker has thrown or ended in a deadlock.
     [[nodiscard]] CheckResult check(const Promise& promise) const;
+    /// Returns the report of a check that has failed, for runs whose scenario was drawn. Writes the
+    /// failing run to .lockstep/repros, and ends with a command that runs the test with that file.
+    std::string report_with_repro(const Promise& promise) const;
     /// True if any run had a late write: a former holder's write reached the store after a request
     /// from a newer holder. Use this on the results of explore() and run(). On the result of
     /// verify(), it throws std::logic_error.

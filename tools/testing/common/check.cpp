@@ -14,6 +14,18 @@
 
 namespace lockstep {
 namespace own {
+namespace {
+
+/// Catch2 would break a long command into lines that cannot be pasted.
+void repeat_long_command(const std::string& report) {
+    const std::size_t line = report.rfind("\nLOCKSTEP_");
+    if (line == std::string::npos || report.size() - line <= report_width) return;
+    static std::string last;  // RapidCheck runs its final case several times
+    if (std::exchange(last, report.substr(line)) != report.substr(line))
+        fmt::print(stderr, "{}", last);
+}
+
+}  // namespace
 
 Rules rules_behind(const std::vector<std::string>& names) {
     Rules rules = only(Rule::Own) | only(Rule::Deadlock);
@@ -115,6 +127,12 @@ CheckResult Runs::check(const Promise& promise) const {
     return search_->check(promise.names_);
 }
 
+std::string Runs::report_with_repro(const Promise& promise) const {
+    std::string report = search_->report_with_repro(promise.names_);
+    own::repeat_long_command(report);
+    return report;
+}
+
 bool Runs::had_late_write() const {
     return search_->risks().late_write;
 }
@@ -162,10 +180,7 @@ bool Promise::match(const Runs& runs) const {
 std::string Promise::toString() const {
     if (!matched_) return joined(names_);
     const std::string report = matched_->text();
-    // Catch2 would break a long command into lines that cannot be pasted.
-    const std::size_t line = report.rfind("\nLOCKSTEP_");
-    if (line != std::string::npos && report.size() - line > own::report_width)
-        fmt::print(stderr, "{}", report.substr(line));
+    own::repeat_long_command(report);
     return "\n" + report;
 }
 

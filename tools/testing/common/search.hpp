@@ -27,6 +27,9 @@ public:
     virtual ~Search() = default;
     /// `names` are those of matchers, properties and the user's promises.
     virtual CheckResult check(std::vector<std::string> names) = 0;
+    virtual std::string report_with_repro(const std::vector<std::string>& names) {
+        return check(names).text();
+    }
     virtual std::string summary() const = 0;
 
     struct Risks {

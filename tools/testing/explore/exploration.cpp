@@ -14,6 +14,7 @@
 #include "scenarios/format/scenario_values.hpp"
 #include "support/text/text.hpp"
 #include "tools/repro/fingerprint.hpp"
+#include "tools/repro/repro.hpp"
 #include "tools/repro/shrink/end_promises.hpp"
 #include "tools/repro/shrink/shrunk_failure.hpp"
 #include "tools/testing/common/last_words.hpp"
@@ -26,7 +27,9 @@
 #include <algorithm>
 #include <cstdio>
 #include <deque>
+#include <filesystem>
 #include <functional>
+#include <mutex>
 #include <optional>
 #include <set>
 #include <utility>
@@ -50,6 +53,7 @@ public:
                 bool shrinks);
 
     CheckResult check(std::vector<std::string> names) override;
+    std::string report_with_repro(const std::vector<std::string>& names) override;
     std::string summary() const override {
         return fmt::format("{} run{} of {}", runs_, runs_ == 1 ? "" : "s", plan_.scenario);
     }
@@ -64,9 +68,11 @@ private:
         /// A store without full fencing has accepted a late write. That violates no property,
         /// because the store has promised nothing else. But it breaks MutualExclusion().
         bool is_unfenced_write = false;
+        std::optional<harness::Repro> shrunk = {};
     };
 
     void take_seed_from_environment();
+    void take_repro_from_environment();
     /// Runs further seeds until one fails as `counts` says. Returns that failure, or null.
     Failure* find(const std::function<bool(const Failure&)>& counts);
     void run_next();
@@ -76,7 +82,7 @@ private:
     std::string doubt(const std::string& name) const;
     std::string doubt_about_faults(const std::vector<std::string>& names) const;
     const std::string& report_of(Failure& failure);
-    std::string tell(const Failure& failure) const;
+    std::string tell(Failure& failure) const;
     std::string lack_of_time(const Failure& failure) const;
     std::string repeat_line(std::uint64_t seed) const;
     std::string last_words(std::uint64_t seed) const;
@@ -87,14 +93,17 @@ private:
     const Plan& plan_ = *job_->plan;
     std::uint64_t first_seed_;
     std::uint64_t seeds_;
-    const bool shrinks_;
+    bool shrinks_;
     const std::string command_ = command_of_this_test();
     scenario::Scenario scenario_;
     std::string invalid_;                ///< why the runs mean nothing; usually empty
     std::vector<PropertyId> must_hold_;  ///< as the scenario expects
     bool seed_was_given_ = false;
-    std::uint64_t first_digest_ = 0;
+    std::string repro_path_;              ///< if its run takes the place of the test's
+    std::vector<std::uint64_t> digests_;  ///< of the runs so far
     std::deque<Failure> failures_;
+    std::optional<Failure> doubtful_;  ///< the run that left the last check in doubt
+    Failure* blamed_ = nullptr;        ///< by the last check
 
     // What the runs so far have exercised.
     std::uint64_t runs_ = 0;
@@ -117,6 +126,7 @@ Exploration::Exploration(std::shared_ptr<const Plan> test, std::uint64_t first_s
     if (auto loaded = KnownPlan(job_).load(last_words(first_seed_))) {
         scenario_ = std::move(loaded).value();
         const KnownPlan known(job_);
+        take_repro_from_environment();
         must_hold_ = harness::demands_of(scenario_, first_seed).value().held;
     } else {
         invalid_ = harness::error_text(loaded.error());
@@ -139,6 +149,32 @@ void Exploration::take_seed_from_environment() {
     fmt::print(stderr, "lockstep: LOCKSTEP_SEED is set, so only seed {} runs\n", first_seed_);
 }
 
+/// A test may have several scenarios or sets of workers. The repro is for those that can run it.
+void Exploration::take_repro_from_environment() {
+    const std::string path = variable("LOCKSTEP_REPRO");
+    if (path.empty()) return;
+    const auto repro = harness::load_repro(path);
+    if (!repro) {
+        invalid_ = "LOCKSTEP_REPRO: " + harness::error_text(repro.error());
+        return;
+    }
+    const scenario::Scenario& kept = repro.value().scenario;
+    if (kept.name != scenario_.name || kept.workload.worker != scenario_.workload.worker) return;
+    if (!plan_.turns.empty() &&
+        harness::resolve(kept, repro.value().seed).clients.size() > plan_.turns.size())
+        return;
+    scenario_ = kept;
+    repro_path_ = path;
+    first_seed_ = repro.value().seed;
+    seeds_ = 1;
+    seed_was_given_ = true;
+    shrinks_ = false;
+    static std::once_flag told;
+    std::call_once(told, [] {
+        fmt::print(stderr, "lockstep: LOCKSTEP_REPRO is set, so only that repro runs\n");
+    });
+}
+
 // Runs
 
 Exploration::Failure* Exploration::find(const std::function<bool(const Failure&)>& counts) {
@@ -159,6 +195,7 @@ void Exploration::run_next() {
     job_->story_of_assertion.clear();
     const harness::Outcome outcome = harness::judged_run(scenario_, seed);
     count(outcome);
+    digests_.push_back(outcome.digest);
     const std::size_t known = failures_.size();
     for (const harness::Fingerprint& why : harness::fingerprints(outcome)) {
         const bool expected =
@@ -182,11 +219,10 @@ void Exploration::run_next() {
     // Only a user's code can keep a run from repeating.
     if (plan_.turns.empty() && !harness::find_service(scenario_.service)->built_in_as.empty())
         return;
-    if (runs_ == 1) first_digest_ = outcome.digest;
     const bool news = failures_.size() > known;
     if (news || runs_ % seeds_for_a_repeat == 2) require_repeat(seed, outcome.digest);
     // Shows whether the runs in between have left anything behind.
-    if (news || runs_ == seeds_) require_repeat(first_seed_, first_digest_);
+    if (news || runs_ == seeds_) require_repeat(first_seed_, digests_.front());
 }
 
 void Exploration::count(const harness::Outcome& outcome) {
@@ -231,12 +267,15 @@ CheckResult Exploration::check(std::vector<std::string> names) {
         const KnownPlan known(job_);
         invalid_ = stop_if_asked(scenario_, first_seed_, {});
     }
+    blamed_ = invalid_.empty() ? failure : nullptr;
     if (!invalid_.empty()) return saying(Invalid, "INVALID: " + invalid_);
     harness::Verdict verdict;
     if (failure != nullptr) verdict.add(Status::Failed, to_string(failure->why));
     for (const auto& [id, of_run, seed] : doubts_)
-        if (is_demanded(names, id, "", evidence_))
+        if (is_demanded(names, id, "", evidence_)) {
             verdict.merge(of_run, fmt::format("INCONCLUSIVE: seed {}: ", seed));
+            if (blamed_ == nullptr) blamed_ = &doubtful_.emplace(Failure{{id, ""}, seed});
+        }
     const bool is_in_doubt = verdict.status() == Status::Inconclusive;
     if (const std::string why = verdict.has_passed() ? doubt(names) : ""; !why.empty())
         verdict.add(Status::Inconclusive, "NOT EXERCISED: " + why);
@@ -337,7 +376,7 @@ std::string Exploration::lack_of_time(const Failure& failure) const {
                        line.empty() ? "" : "reproduce\n" + line);
 }
 
-std::string Exploration::tell(const Failure& failure) const {
+std::string Exploration::tell(Failure& failure) const {
     const auto run_seed = [&](const scenario::Scenario& one) {
         return harness::run(one, failure.seed);
     };
@@ -353,6 +392,7 @@ std::string Exploration::tell(const Failure& failure) const {
         options.budget = std::chrono::minutes(2);
         options.most_tries = most_shrinking_tries;
         told = harness::shrink_and_explain(asked, options);
+        if (told.facts.doubt.empty()) failure.shrunk = told.repro;
     } else {
         told.shrunk.scenario = *asked.scenario;
         told.shrunk.seed = told.facts.seed = failure.seed;
@@ -381,6 +421,35 @@ const std::string& Exploration::report_of(Failure& failure) {
     if (failure.report.empty()) failure.report = lack_of_time(failure);
     if (failure.report.empty()) failure.report = tell(failure);
     return failure.report;
+}
+
+std::string Exploration::report_with_repro(const std::vector<std::string>& names) {
+    std::string report = check(names).text();
+    if (blamed_ == nullptr) return report;
+    const KnownPlan known(job_);
+    harness::Outcome outcome;
+    outcome.seed = blamed_->seed;
+    outcome.digest = digests_.at(outcome.seed - first_seed_);
+    // A failed assertion of the test framework has no fingerprint.
+    const harness::Fingerprint why = blamed_->why == harness::Fingerprint()
+                                         ? harness::Fingerprint{PropertyId::Own1, ""}
+                                         : blamed_->why;
+    const harness::Repro repro = blamed_->shrunk.value_or(harness::make_repro(
+        scenario::pinned(scenario_, harness::resolve(scenario_, outcome.seed)), outcome, why));
+    const Result<std::string> path =
+        !repro_path_.empty()
+            ? repro_path_
+            : harness::keep_repro(repro, std::filesystem::absolute(".lockstep/repros"),
+                                  harness::repro_name(scenario_.name, why, outcome.seed));
+    if (!report.ends_with('\n')) report += '\n';
+    if (!path) return report + harness::error_text(path.error()) + "\n";
+    // The scenario's name and a seed do not say what was drawn, so the file takes their place.
+    if (const std::size_t end = report.find("  ");
+        report.starts_with("FAIL ") && end != std::string::npos)
+        report.replace(0, end, "FAIL " + std::filesystem::path(path.value()).filename().string());
+    report.erase(std::min(report.rfind("reproduce\nLOCKSTEP_SEED="), report.size()));
+    return fmt::format("{}reproduce\nLOCKSTEP_REPRO={} {}\n", report,
+                       harness::shell_word(path.value()), command_);
 }
 
 }  // namespace
