@@ -3,11 +3,13 @@
 #include "core/raft/log_file.hpp"
 #include "scenarios/audit/log_audit.hpp"
 #include "scenarios/world/audited.hpp"
+#include "scenarios/world/made_records.hpp"
 #include "sim/disk.hpp"
 
 #include <algorithm>
 #include <bit>
 #include <span>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -34,7 +36,6 @@ public:
 
     void open(std::optional<raft::Stored> first);
     void write(std::span<const raft::Persist> requests);
-    std::optional<std::vector<std::byte>> durable_log();
 
     raft::LogFile log;
     std::function<void(raft::Stored)> ready;
@@ -42,6 +43,7 @@ public:
     bool ideal = false;
     audit::LogAudit* audit = nullptr;
     Recorder* recorder = nullptr;  ///< for the objections of `audit`
+    Recorder* listener = nullptr;  ///< for notes
 
 private:
     using Sync = raft::LogFile::Sync;
@@ -94,7 +96,10 @@ private:
         disk().sync_dir([this, purpose](bool ok) { log.on_synced(purpose, ok); });
     }
 
-    void on_opened(raft::Stored stored) override { std::exchange(ready, {})(std::move(stored)); }
+    void on_opened(raft::Stored stored) override {
+        if (listener != nullptr && listener->keeps_notes()) made_.begin(stored);
+        std::exchange(ready, {})(std::move(stored));
+    }
     void on_durable(PersistId id, bool rewritten) override;
     void on_records(std::span<const std::byte> bytes) override {
         if (audit != nullptr) audit->on_append(log.name(), bytes, witnessed_);
@@ -110,12 +115,15 @@ private:
     // If these were inlined, each append or sync would be slower, also where they are not called.
     [[gnu::noinline]] void sync_audited(const std::string& file);
     [[gnu::noinline]] void look_at_disk();
-    bool refuses_gap(std::span<const std::byte> durable);
+    std::string_view refusal_of_gap(std::span<const std::byte> durable);
+    void note_refusal(std::string_view reason);
+    std::optional<std::vector<std::byte>> durable_log();
     std::vector<std::byte> whole_log();
 
     sim::Process& process_;
     const Report report_;
     const OnDurable on_durable_;
+    MadeRecords made_;
     std::uint32_t syncs_ = 0;                     ///< of the current file
     std::optional<std::uint64_t> timed_renames_;  ///< `renames_` at the last write of the tail
     // For the audit.
@@ -160,15 +168,27 @@ std::optional<std::vector<std::byte>> RaftLog::Adapter::durable_log() {
     return content;
 }
 
+void RaftLog::Adapter::note_refusal(std::string_view reason) {
+    if (listener != nullptr && !reason.empty())
+        listener->note(process_.id(), "cannot read its log file: {}", reason);
+}
+
 void RaftLog::Adapter::on_event(const events::Event& event) {
     if (const auto* cut = std::get_if<events::TornTailCut>(&event)) kept_ = cut->offset;
-    if (std::holds_alternative<events::StorageRefused>(event)) kept_.reset();
+    if (std::holds_alternative<events::StorageRefused>(event)) {
+        kept_.reset();
+        note_refusal(log.refusal());
+    }
     report_(event);
 }
 
 /// Only records that join the log during this call count as witnesses. A record that waits for a
 /// rewrite is encoded now and appended later, so it does not show the syncs in between.
 void RaftLog::Adapter::write(std::span<const raft::Persist> requests) {
+    if (listener != nullptr && listener->keeps_notes())
+        for (const raft::Persist& request : requests)
+            if (const std::string step = made_.add(request); !step.empty())
+                listener->note_as(NoteKind::Breach, process_.id(), "{}", step);
     witnessed_ = synced_;
     log.write(requests);
     witnessed_ = 0;
@@ -195,18 +215,21 @@ void RaftLog::Adapter::look_at_disk() {
     const auto content = durable_log();
     if (!content || log.failed()) return;
     const raft::wal::Promises found = raft::wal::promises(*content);
+    const std::string_view refusal =
+        found.refused ? raft::wal::recover(*content).reason : refusal_of_gap(*content);
+    note_refusal(refusal);
     report_(events::WouldRecover{found.hard.term, found.hard.vote, found.last_index,
-                                 found.last_term, found.refused || refuses_gap(*content)});
+                                 found.last_term, found.refused || !refusal.empty()});
 }
 
 /// A power loss may keep a later page of the unsynced records, and lose an earlier one.
-bool RaftLog::Adapter::refuses_gap(std::span<const std::byte> durable) {
-    if (syncs_ != first_look || log.rewriting() || log.size() <= durable.size()) return false;
+std::string_view RaftLog::Adapter::refusal_of_gap(std::span<const std::byte> durable) {
+    if (syncs_ != first_look || log.rewriting() || log.size() <= durable.size()) return {};
     std::vector<std::byte> file = whole_log();
-    if (file.size() <= durable.size()) return false;
-    if (!std::ranges::equal(durable, std::span(file).first(durable.size()))) return false;
+    if (file.size() <= durable.size()) return {};
+    if (!std::ranges::equal(durable, std::span(file).first(durable.size()))) return {};
     file[durable.size()] = ~file[durable.size()];
-    return raft::wal::promises(file).refused;
+    return raft::wal::promises(file).refused ? raft::wal::recover(file).reason : "";
 }
 
 RaftLog::RaftLog(sim::Process& process, Report report, OnDurable on_durable,
@@ -239,10 +262,8 @@ void RaftLog::close(std::function<void()> closed) {
     adapter_->log.close();
 }
 
-std::string RaftLog::refusal() const {
-    if (!adapter_->log.refusal().empty()) return adapter_->log.refusal();
-    const auto content = adapter_->durable_log();
-    return content ? std::string(raft::wal::recover(*content).reason) : "";
+void RaftLog::explain_to(Recorder& recorder) {
+    adapter_->listener = &recorder;
 }
 
 const std::string& RaftLog::file() const {

@@ -54,6 +54,9 @@ public:
     void use_ideal_disk();
     /// Each life of the process must pass the same audit, before open().
     void audit_with(audit::LogAudit& audit, Recorder& recorder);
+    /// If the recorder keeps notes, it learns why recovery refuses the file, and which step made
+    /// the refused record. Call this before open().
+    void explain_to(Recorder& recorder);
     /// Reads the file. Calls `ready` when everything that was read is durable. Never calls it if
     /// the file is refused because it is damaged. Call this once, at the start of the process.
     void open(std::function<void(raft::Stored)> ready);
@@ -61,8 +64,6 @@ public:
     void open(std::function<void(raft::Stored)> ready, std::optional<raft::Stored> first);
     /// See raft::LogFile::close. Call this at most once.
     void close(std::function<void()> closed);
-    /// Why open() has refused the file, or why it would after a power loss. Empty if neither holds.
-    std::string refusal() const;
     const std::string& file() const;
     void write(std::span<const raft::Persist> requests);
     /// True after the disk has failed. The process must then do nothing until it restarts.

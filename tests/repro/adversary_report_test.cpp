@@ -112,6 +112,26 @@ TEST_CASE("moves: a story has few steps, the decisive one, and a cause") {
     CHECK(why.story.at(1).decisive);
 }
 
+TEST_CASE("moves: a replaced leader's answer comes with its successor's election and votes") {
+    const bool has_stepped_down = GENERATE(false, true);
+    FailureLog log;
+    const auto note = [&](sim::ProcessId who, NoteKind kind, const std::string& text) {
+        log.outcome().log.push_back(
+            {{}, who, harness::MessageLine{.text = text, .is_note = true, .note = kind}});
+    };
+    note(n1, NoteKind::Leadership, "leads term 1");
+    note(n2, NoteKind::Restart, "FAULT: is killed, and starts again");
+    note(n2, NoteKind::Plain, "gives n3 its vote for term 2");
+    if (has_stepped_down) note(n1, NoteKind::Decision, "steps down as leader of term 1");
+    note(n3, NoteKind::Leadership, "leads term 2");
+    for (int i = 0; i < 20; ++i) note(n3, NoteKind::Fault, fmt::format("FAULT: number {} hits", i));
+    note(n1, NoteKind::Plain, "is asked whether it still leads");
+    const auto why = harness::tell_moves(
+        log.outcome(), {PropertyId::Quorum1, {}, 0, "n1 confirms", std::nullopt, "any"});
+    for (const char* words : {"is killed", "its vote for term 2", "leads term 2"})
+        CHECK(has_step(why, words) != has_stepped_down);
+}
+
 TEST_CASE("moves: no cause is guessed for an unknown kind, or for a crash") {
     OverdueGrant run;
     const auto why = run.explained(PropertyId::Live3, "of-a-later-release");

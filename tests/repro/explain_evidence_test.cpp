@@ -1,4 +1,5 @@
 // An explanation shows what the property relied on, and names no cause that the events do not show.
+#include "scenarios/world/made_records.hpp"
 #include "tests/repro/explain_logs.hpp"
 #include "tests/support/catch.hpp"
 
@@ -49,6 +50,35 @@ TEST_CASE("explain: a refused log file has the reason of recovery, and no culpri
     CHECK(contains(why.cause, "n2 finds a gap."));
     CHECK(shows_step(why, "from index 7 on"));
     CHECK(admits_ignorance(why));
+}
+
+TEST_CASE("explain: the step that made a refused record is decisive") {
+    raft::Persist rewrite;
+    rewrite.rewrite = true;
+    rewrite.hard.term = Term(1);
+    rewrite.snapshot.index = LogIndex(7);
+    rewrite.snapshot.term = Term(1);
+    world::MadeRecords made;
+    made.begin({});
+    CHECK(made.add(rewrite).empty());
+    rewrite.snapshot.term = Term(2);
+    const std::string step = made.add(rewrite);
+    CHECK(made.reason() == "snapshot has a later term than the replica");
+
+    FailureLog log;
+    const auto note = [&](Duration at, world::NoteKind kind, const std::string& text) {
+        log.outcome().log.push_back(
+            {sim::SimTime{} + at, n2,
+             harness::MessageLine{.text = text, .is_note = true, .note = kind}});
+    };
+    note(seconds(1), world::NoteKind::Breach, step);
+    note(seconds(2), world::NoteKind::Plain,
+         "cannot read its log file: " + std::string(made.reason()));
+    const auto why =
+        log.at(2'000, n2, events::StorageRefused{64}).why(PropertyId::Raft7, 0, "it is damaged");
+    CHECK(contains(decisive_step(why), "a snapshot up to entry 7"));
+    CHECK(contains(why.cause, "a later term than the replica. The file is intact"));
+    CHECK_FALSE(contains(why.cause, "damaged"));
 }
 
 TEST_CASE("explain: different states show the snapshot, and do not blame an unrelated power loss") {

@@ -24,6 +24,37 @@ TEST_CASE("explain: a renewal that a deposed leader answered") {
     CHECK(decisive_step(why) == "answers worker-a's renewal as leader of term 1");
 }
 
+TEST_CASE("explain: a deposed leader's answer comes with the votes for its successor") {
+    FailureLog log;
+    log.settings().election_max = seconds(2);
+    log.begin(n1).at(9'000, n2, sim::ProcessStopped{sim::CrashKind::Kill});
+    log.at(9'001, n2, sim::ProcessStarted{2}).at(9'002, n2, events::Recovered{});
+    log.at(9'100, n3, events::VoteCast{Term(2), n3}).at(9'102, n2, events::VoteCast{Term(2), n3});
+    log.election(9'103, n3, 2).renewal(9'242, n1, 5, 1);
+    const auto why = log.why(PropertyId::Quorum1, 0, "the evidence", "renewed-by-deposed-leader");
+    CHECK(shows_step(why, "votes for n3 in term 2, 0.100 s after its restart"));
+    CHECK(shows_step(why, "is elected leader, term 2"));
+    CHECK(contains(decisive_step(why), "killed"));
+    CHECK(why.cause.starts_with("The renewal that worker-a sent at 9.242"));
+}
+
+TEST_CASE("explain: a server that has read its vote back has not forgotten it") {
+    FailureLog log;
+    log.at(100, n3, events::VoteCast{Term(4), n1}).election(110, n1, 4);
+    log.at(200, n3, sim::ProcessStopped{sim::CrashKind::Power}).at(300, n3, sim::ProcessStarted{2});
+    log.at(310, n3, events::Recovered{Term(4), {}, {}, {}, 0, n1});
+    log.at(400, n3, events::VoteCast{Term(4), n2}).election(410, n2, 4);
+    const auto why = log.why(PropertyId::Raft1);
+    CHECK(why.looks_like == "a server that votes twice in one term");
+    CHECK(decisive_step(why) == "votes for n2 in term 4");
+}
+
+TEST_CASE("explain: a new leader that has renewed a lease has restarted its timer") {
+    FailureLog log;
+    log.begin(n1).election(9'000, n2, 2).renewal(10'000, n2, 5, 2).expiry(11'500, n2, 20, 2, 2);
+    CHECK(log.why(PropertyId::Lock3).looks_like == "a lease that the leader ended too early");
+}
+
 TEST_CASE("explain: a renewal that its leader answers before it is deposed is no flaw") {
     FailureLog log;
     log.begin(n1).renewal(8'000, n1, 5, 1).election(9'000, n2, 2);

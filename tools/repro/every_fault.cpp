@@ -46,10 +46,13 @@ ExplainedStep* step_of_fault(Explanation& told, const Chronicle& log, const Span
     return found == told.story.end() ? nullptr : &*found;
 }
 
-/// Until the last needed fault has begun, the violation can still be avoided.
-void decide_no_earlier(Explanation& told, ExplainedStep* last_fault) {
+/// Until the last needed fault has begun, the violation can still be avoided. But if a check
+/// has caught a process in the act, a later fault only brings that to light.
+void decide_no_earlier(Explanation& told, const Chronicle& log, ExplainedStep* last_fault) {
     const auto marked = std::ranges::find(told.story, true, &ExplainedStep::decisive);
     if (last_fault == nullptr || marked == told.story.end() || &*marked >= last_fault) return;
+    const auto* note = std::get_if<MessageLine>(&log.at(marked->position).what);
+    if (note != nullptr && note->note == world::NoteKind::Breach) return;
     marked->decisive = false;
     last_fault->decisive = true;
 }
@@ -112,7 +115,8 @@ ToldFaults tell_faults(Explanation& told, const Chronicle& log, const scenario::
     }
     result.left_out = untold.size() - std::min(untold.size(), most_added_faults);
     for (std::size_t i = result.left_out; i < untold.size(); ++i) insert_step(told, untold[i]);
-    if (last != nullptr) decide_no_earlier(told, step_of_fault(told, log, *last, settings.plan));
+    if (last != nullptr)
+        decide_no_earlier(told, log, step_of_fault(told, log, *last, settings.plan));
     told.begins = told.story.front().at;
     name_in_cause(told, names, is_proven);
     return result;

@@ -439,6 +439,7 @@ bool tell_service(Telling& t, const Causality& causes) {
         tell_lagging_inbox(t);
     if (concern != properties::Concern::Safety) tell_overload(t);
     show_relied_on(t);
+    tell_successor(t, causes);
     tell_excuse(t);
     fill_up(t, causes);
     return false;

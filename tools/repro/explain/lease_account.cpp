@@ -114,11 +114,10 @@ private:
             account_.looks_like = "a lease that was renewed without confirmation by a quorum";
             account_.pivot = fmt::format(
                 "The renewal that {} sent at {} was answered at {} by {} as leader of term {}. But "
-                "{} had been elected for term {} at {}. So {} cannot have asked a quorum whether "
-                "it was still the leader.",
+                "{} had been elected for term {} at {}.",
                 client(), when(renewal.sent), when(renewal.answered), t_.name(renewal.server),
                 renewal.term.value, t_.name(successor->server), successor->term.value,
-                when(successor->from), t_.name(renewal.server));
+                when(successor->from));
             t_.step(renewal.sent, Rank::Linked);
             t_.step(successor->from, Rank::Needed);
             for (const LeaderTale& leader : log_.leaders())
@@ -215,6 +214,8 @@ private:
         const LeaderTale* leader = leadership(proposal_->server, proposal_->at);
         if (leader == nullptr || session_.opened == nowhere || session_.opened > leader->from)
             return false;
+        if (anchor_ != nullptr && anchor_->sent > leader->from)
+            return false;  // it was renewed since
         const Duration led = log_.time(proposal_->at) - log_.time(leader->from);
         if (led >= promised() || inherited(leader->server, leader->from)) return false;
         account_.flawed = true;

@@ -2,12 +2,16 @@
 // it names what the judge or the decisive step names.
 #include "tools/repro/explain/main_notes.hpp"
 
+#include "core/base/format.hpp"
 #include "tools/repro/explain/note_words.hpp"
 #include "tools/repro/explain/phrases.hpp"
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
+#include <string>
+#include <string_view>
 #include <utility>
 
 namespace lockstep::harness {
@@ -17,6 +21,7 @@ namespace {
 using world::NoteKind;
 using Names = std::set<std::string>;  // see numbered_names()
 
+constexpr std::string_view leads = "leads term ";
 constexpr std::size_t most_told = 12;
 /// A lighter note is not told even if there is room.
 constexpr int least_told = 50;
@@ -81,6 +86,61 @@ std::size_t input_of(const std::vector<MoveNote>& notes, std::size_t place) {
     return place;
 }
 
+/// Returns the election that had replaced this server by `place`, if the server still led then.
+/// Sets `began` to the server's own election.
+std::optional<std::size_t> successor_by(const std::vector<MoveNote>& notes, std::size_t place,
+                                        std::size_t& began) {
+    const sim::ProcessId server = notes[place].step.process;
+    const auto shard_of = [](const std::string& text) {
+        return text.substr(std::min(text.find(" in shard"), text.size()));
+    };
+    std::map<std::string, std::size_t> elections;  // by shard, the earliest so far
+    std::set<std::string> given_up;
+    for (began = place; began-- > 0;) {
+        const ExplainedStep& step = notes[began].step;
+        if (step.process == server && notes[began].kind == NoteKind::Restart) break;
+        if (step.process == server && step.text.starts_with("steps down"))
+            given_up.insert(shard_of(step.text));
+        if (!step.text.starts_with(leads)) continue;
+        const std::string shard = shard_of(step.text);
+        if (step.process != server)
+            elections[shard] = began;
+        else if (given_up.insert(shard).second && elections.contains(shard))
+            return elections[shard];
+    }
+    return std::nullopt;
+}
+
+/// If a replaced leader acts in the last instant, or gives an answer that is told, the story needs
+/// its successor's election, the votes, and the restarts of the voters before them.
+void weigh_successor(const std::vector<MoveNote>& notes, const Outcome& outcome,
+                     std::vector<int>& weights) {
+    for (std::size_t place = notes.size(); place-- > 0;) {
+        const ExplainedStep& step = notes[place].step;
+        const bool matters =
+            step.at == notes.back().step.at ||
+            (notes[place].kind == NoteKind::Answer && weights[place] >= least_told);
+        std::size_t began = 0;
+        const auto elected =
+            matters && !step.is_trouble ? successor_by(notes, place, began) : std::nullopt;
+        if (!elected) continue;
+        const ExplainedStep& election = notes[*elected].step;
+        const std::string vote = fmt::format("gives {} its vote for term {}",
+                                             outcome.process_names.at(election.process.value - 1),
+                                             election.text.substr(leads.size()));
+        std::set<sim::ProcessId> voters;
+        for (std::size_t i = *elected; i-- > began;) {
+            const sim::ProcessId server = notes[i].step.process;
+            if (notes[i].step.text == vote
+                    ? voters.insert(server).second
+                    : notes[i].kind == NoteKind::Restart && voters.erase(server) > 0)
+                weights[i] = if_indispensable;
+        }
+        weights[began] = weights[*elected] = if_indispensable;
+        return;
+    }
+}
+
 std::vector<int> weights_of(const std::vector<MoveNote>& notes, const Outcome& outcome,
                             const std::string& finding) {
     Names named = names_in(finding);
@@ -111,6 +171,7 @@ std::vector<int> weights_of(const std::vector<MoveNote>& notes, const Outcome& o
             std::ranges::find_first_of(own, locks) != own.end())
             weights[i] += if_about_its_lock;
     }
+    weigh_successor(notes, outcome, weights);
     const auto decisive =
         std::ranges::find(notes, true, [](const MoveNote& note) { return note.step.decisive; });
     if (decisive == notes.end()) return weights;

@@ -53,8 +53,9 @@ bool blame_timers(Telling& t, const HoldTale& hold) {
         changed ? fmt::format(" {} was elected at {}, after that renewal.", t.name(leader->server),
                               t.words.when(leader->from))
                 : "");
-    t.looks_like = changed ? "a new leader that did not restart the lease timers"
-                           : "a lease for which no leader runs a timer";
+    const bool took_over = show_checkpoint(t, hold.session) != nowhere;
+    t.looks_like = changed && !took_over ? "a new leader that did not restart the lease timers"
+                                         : "a lease whose timer is missing, late or without effect";
     t.decide(changed ? leader->from : wanted);
     return true;
 }

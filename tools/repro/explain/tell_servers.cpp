@@ -63,8 +63,12 @@ bool blame_voter(Telling& t, Term term) {
             ? ""
             : fmt::format(" It stopped at {} and started again.", t.words.when(stopped)),
         t.name(second->candidate), t.words.when(votes.second));
-    t.looks_like = stopped == nowhere ? "a server that votes twice in one term"
-                                      : "a server that forgot its vote";
+    const auto* found =
+        t.log.event<events::Recovered>(last_of<events::Recovered>(t, votes.voter, votes.second));
+    const bool forgot = stopped != nowhere && (found == nullptr || found->term != term ||
+                                               found->vote != first->candidate);
+    t.looks_like =
+        forgot ? "a server that forgot its vote" : "a server that votes twice in one term";
     const Place transfer = last_of<events::TransferBegan>(t, votes.voter, votes.second);
     if (const auto* began = t.log.event<events::TransferBegan>(transfer);
         began != nullptr && began->successor == second->candidate && stopped == nowhere) {
@@ -72,7 +76,7 @@ bool blame_voter(Telling& t, Term term) {
         add_fact(t, fmt::format("It had begun to hand leadership to {} at {}.",
                                 t.name(began->successor), t.words.when(transfer)));
     }
-    t.decide(stopped != nowhere ? stopped : votes.second);
+    t.decide(forgot ? stopped : votes.second);
     return true;
 }
 
@@ -134,16 +138,40 @@ std::string about_snapshot(Telling& t, sim::ProcessId server, Place from) {
                        t.words.when(loaded));
 }
 
+/// Returns where the server made the record that recovery refuses with this note, or `nowhere`.
+/// Both notes end with recovery's reason (world::MadeRecords).
+Place refused_record(const Telling& t, sim::ProcessId server, const std::string& refusal) {
+    const std::size_t reason = refusal.find(": ");
+    for (Place place = t.at; reason != std::string::npos && place-- > 0;) {
+        const auto* note = std::get_if<MessageLine>(&t.log.at(place).what);
+        if (note != nullptr && note->note == world::NoteKind::Breach &&
+            t.log.process(place) == server && note->text.ends_with(refusal.substr(reason)))
+            return place;
+    }
+    return nowhere;
+}
+
 /// Either the file or the recovery is wrong. Events cannot tell which.
 void tell_refusal(Telling& t, sim::ProcessId server, bool restarted) {
     t.broke = t.harm = fmt::format("{} {} start again: its recovery refuses its log file",
                                    t.name(server), restarted ? "cannot" : "could not");
-    if (restarted) t.broke = t.violation.evidence;
     const auto* note = t.at > 0 ? std::get_if<MessageLine>(&t.log.at(t.at - 1).what) : nullptr;
     if (note != nullptr && note->is_note && t.log.process(t.at - 1) == server) {
         t.step(t.at - 1, Rank::Needed);
         t.pivot = fmt::format("{} {}. ", t.name(server), note->text);
+        if (const Place made = refused_record(t, server, note->text); made != nowhere) {
+            t.decide(made);
+            t.pivot += fmt::format(
+                "The file is intact: recovery refuses a record as the server made it at {}. Either "
+                "that record is wrong, or recovery is.",
+                t.words.when(made));
+            if (!t.violation.excused_by)
+                t.looks_like = "a server that writes what its own recovery refuses";
+            return;
+        }
     }
+    // The evidence calls the file damaged, which an intact one is not.
+    if (restarted) t.broke = t.violation.evidence;
     if (!t.violation.excused_by)
         t.pivot += "Either the file is wrong, or recovery refuses a good file.";
     else if (!t.pivot.empty())
@@ -388,6 +416,7 @@ void tell_quorum(Telling& t) {
         const SessionTale* session = t.log.session(renewal->session);
         if (session == nullptr) return;
         const LeaseAccount account = account_for(t, *session);
+        if (account.flawed) t.broke = t.harm;  // the account has all facts of the evidence
         t.pivot = account.pivot;
         t.looks_like = account.looks_like;
         return;

@@ -8,6 +8,8 @@
 /// Follows one log entry, request or process through the log of a run.
 namespace lockstep::harness {
 
+class Causality;
+
 /// Returns the process's last event of type E before the place, or `nowhere`.
 template <class E>
 Place last_of(const Telling& t, sim::ProcessId process, Place before) {
@@ -62,6 +64,8 @@ bool blame_loss_of(Telling& t, const LostCommit& lost, LogIndex preferred);
 /// Shows the first commit that a later leader lacks. Returns true if it finds the cause.
 bool blame_lost_commit(Telling& t);
 
+/// If a replaced leader answers in the story, shows its successor's election, and the votes.
+void tell_successor(Telling& t, const Causality& causes);
 /// Blames the last server that began to lead as the only voter, in a term that had had a leader.
 bool blame_unelected_leader(Telling& t);
 

@@ -1,0 +1,41 @@
+#include "scenarios/world/made_records.hpp"
+
+#include "core/base/format.hpp"
+#include "core/raft/wal.hpp"
+
+#include <cstddef>
+
+namespace lockstep::world {
+
+void MadeRecords::begin(const raft::Stored& stored) {
+    *this = {};
+    raft::wal::encode_file({}, stored.hard, stored.snapshot, stored.entries, file_);
+}
+
+std::string MadeRecords::add(const raft::Persist& request) {
+    if (file_.size() == 0 || !reason_.empty()) return "";
+    // To read the file after each append would take too long. Most only continue the last one.
+    bool continues = !request.rewrite && !request.has_hard && !request.truncate_from;
+    for (const raft::Entry& entry : request.entries) {
+        continues = continues && entry.kind == raft::EntryKind::Command &&
+                    entry.index.prev() == last_index_ && entry.term == last_term_;
+        last_index_ = entry.index;
+        last_term_ = entry.term;
+    }
+    const std::size_t before = request.rewrite ? 0 : file_.size();
+    if (request.rewrite)
+        begin({request.hard, request.snapshot, request.entries});
+    else
+        raft::wal::encode_append(request, file_, 0, 0);
+    if (continues) return "";
+    const raft::wal::Recovery found = raft::wal::recover(file_.bytes());
+    if (!found.refused || found.valid_bytes < before) return "";
+    reason_ = found.reason;
+    if (!request.rewrite)
+        return fmt::format("adds a record to its log that recovery would refuse: {}", reason_);
+    return fmt::format(
+        "makes a log file with a snapshot up to entry {}, which recovery would refuse: {}",
+        request.snapshot.index.value, reason_);
+}
+
+}  // namespace lockstep::world

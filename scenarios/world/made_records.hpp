@@ -1,0 +1,31 @@
+#pragma once
+
+#include "core/base/codec.hpp"
+#include "core/raft/types.hpp"
+
+#include <string>
+#include <string_view>
+
+namespace lockstep::world {
+
+/// Finds the step in which a replica makes a record that recovery would refuse. It keeps a copy of
+/// the log that no crash and no missing sync can touch. Only reports need that, so it does nothing
+/// until begin() is called.
+class MadeRecords {
+public:
+    /// Call this whenever a log file has been opened.
+    void begin(const raft::Stored& stored);
+    /// Returns the step of a story if this is the first request whose record is refused, or else
+    /// "". The step ends with the reason.
+    std::string add(const raft::Persist& request);
+    /// Why recovery refuses that record. Empty if there is none.
+    std::string_view reason() const { return reason_; }
+
+private:
+    Writer file_;
+    LogIndex last_index_;
+    Term last_term_;
+    std::string_view reason_;
+};
+
+}  // namespace lockstep::world
