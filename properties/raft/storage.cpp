@@ -51,13 +51,13 @@ void Storage::on(const Stamp& stamp, const events::Recovered& e) {
 }
 
 void Storage::on(const Stamp& stamp, const events::WouldRecover& e) {
-    const Promised& p = promised_[stamp.process];
-    compare(stamp, p, e, false);
-    if (!e.refused) return;
+    // A refused file has no term and no entries that could be compared.
+    if (!e.refused) return compare(stamp, promised_[stamp.process], e, false);
+    context_.ledger.checked(PropertyId::Raft7);
     context_.ledger.violated(kinds::log_would_be_damaged, stamp, [&] {
         return fmt::format(
-            "server {} would refuse to restart if it lost power now: it would find its log file "
-            "damaged",
+            "server {} would refuse to restart if it lost power now: its recovery would not accept "
+            "its log file",
             context_.name(stamp.process));
     });
 }
@@ -107,8 +107,9 @@ void Storage::on(const Stamp& stamp, const events::StorageRefused& e) {
     refused_[stamp.process].made = true;
     context_.ledger.checked(PropertyId::Raft7);
     context_.ledger.violated(kinds::log_damaged, stamp, [&] {
-        return fmt::format("server {} refuses to start: it finds its log file damaged at byte {}",
-                           context_.name(stamp.process), e.offset);
+        return fmt::format(
+            "server {} refuses to start: its recovery does not accept its log file at byte {}",
+            context_.name(stamp.process), e.offset);
     });
 }
 

@@ -184,7 +184,13 @@ TEST_CASE("properties: RAFT-7 objects to a forgotten vote and to a server that r
         Story story;
         story.by(n1, StorageRefused{4'096});
         CHECK(story.end(Raft7).first->evidence ==
-              "server n1 refuses to start: it finds its log file damaged at byte 4096");
+              "server n1 refuses to start: its recovery does not accept its log file at byte 4096");
+    }
+    SECTION("would refuse to start, and so finds no term at all") {
+        Story story;
+        story.by(n1, VoteCast{Term(7), n2});
+        story.by(n1, WouldRecover{{}, {}, {}, {}, true});
+        CHECK(story.end(Raft7).first->kind == "log-would-be-damaged");
     }
     SECTION("refuses to start on a disk that rots") {
         Story story;

@@ -170,7 +170,6 @@ void tell_refusal(Telling& t, sim::ProcessId server, bool restarted) {
             return;
         }
     }
-    // The evidence calls the file damaged, which an intact one is not.
     if (restarted) t.broke = t.violation.evidence;
     if (!t.violation.excused_by)
         t.pivot += "Either the file is wrong, or recovery refuses a good file.";
