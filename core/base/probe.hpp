@@ -2,13 +2,13 @@
 
 // The build includes this header in each source file of core/.
 
-/// The core keeps neither a list of probes nor counters. A program that counts them defines these
-/// two functions (tools/gate/probes.cpp). In others, such as lockstepd, they are null.
-extern "C" {
+// The core keeps neither a list of probes nor counters. A program that counts them defines these
+// two functions (tools/gate/probes.cpp). In others, such as lockstepd, they are null.
+
 /// Returns the probe's number, from 1.
-[[gnu::weak]] unsigned lockstep_probe_declare(const char* file, int line, const char* text);
-[[gnu::weak]] void lockstep_probe_reach(unsigned number);
-}
+extern "C" [[gnu::weak]] unsigned lockstep_probe_declare(const char* file, int line,
+                                                         const char* text);
+extern "C" [[gnu::weak]] void lockstep_probe_reach(unsigned number);
 
 namespace lockstep::probe {
 

@@ -95,8 +95,9 @@ std::vector<std::string> doubts_about_probes(const std::vector<Probe>& probes) {
 /// Each instance of a template declares its probes again. So does each file that script/gate has
 /// compiled a second time.
 unsigned lockstep_probe_declare(const char* file, int line, const char* text) {
-    using namespace lockstep::harness;
-    std::vector<Probe>& all = probe_list();
+    using lockstep::harness::Probe;
+    using lockstep::harness::probe_key;
+    std::vector<Probe>& all = lockstep::harness::probe_list();
     const Probe probe{file, line, text};
     auto same = std::ranges::find(all, probe_key(probe), probe_key);
     if (same == all.end()) same = all.insert(same, probe);
