@@ -66,19 +66,32 @@ TEST_CASE("two promises: under pauses, drift, partitions and failovers", "[rapid
     require_promises("faults", few_or_all(300, 2'000), Test("calm"), gen::workload());
 }
 
+TEST_CASE("two promises: while a leader is replaced and clients still reach it", "[rapid]") {
+    const auto property = [] {
+        Test test = Test("calm").with(*gen::options());
+        test = test.with(*gen::coup());
+        gen::require(test.run(*gen::seed()), NoLostGrant() && NoViolation());
+    };
+    check_property("coups", property, with_cases(few_or_all(30, 200)));
+}
+
 TEST_CASE("two promises: against an adversary that orders each message and sync", "[rapid]") {
     // Each layer adds a part: the lock table, the HTTP service, and its real client.
     const Layer layer =
         GENERATE(Layer{"raft", 10}, Layer{"server", 25}, Layer{"node", 7}, Layer{"client", 2});
+    // In a coup, the leader is cut off, replaced as fast as possible, and then asked.
+    const std::string coups = GENERATE("false", "true");
+    const Test test = Test("adversary-" + layer.name).set("service_settings.coups", coups);
     const int cases = layer.cases * few_or_all(1, 7);
     int drawn = 0;
     const auto property = [&] {
         ++drawn;
         // Lockstep shrinks the adversary's moves itself. Raft alone has no locks.
-        const Runs runs = Test("adversary-" + layer.name).explore(10, *gen::seed());
+        const Runs runs = test.explore(10, *gen::seed());
         gen::require(runs, layer.name == "raft" ? NoViolation() : the_promises());
     };
-    check_property("adversary " + layer.name, property, with_cases(cases));
+    check_property("adversary " + layer.name + (coups == "true" ? " with coups" : ""), property,
+                   with_cases(cases));
     CHECK(drawn <= cases * 2);  // RapidCheck draws again if a case has not tested a promise
 }
 

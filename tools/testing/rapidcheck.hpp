@@ -217,6 +217,26 @@ inline rc::Gen<Changes> troubles(std::chrono::milliseconds latest = std::chrono:
     });
 }
 
+/// A coup on three servers. n3 has not heard the leader for a while. Then the leader is cut off
+/// from all servers, and n2 has a short fault in that instant. Clients still reach all three.
+/// Apply this after options().
+inline rc::Gen<Changes> coup() {
+    return rc::gen::exec([] {
+        const std::int64_t at = *between(2'000, 11'000);
+        const std::string earlier = detail::some_ms(at - 1'000, at);
+        const std::string time = std::to_string(at) + "ms";
+        const detail::Trouble fault{{"crash-kill", "crash-power", "pause"}, {"n2"}, {""}, {"5ms"}};
+        // The log seldom grows, so that n3 can win. Clients renew often, so that one of them asks
+        // the old leader in time. n2 and n3 start late, so that n1 is likely to lead.
+        return Changes{
+            {"cluster.servers=3", "workload.hold=6s", "workload.wait_max=10s", "lease.hold_max=off",
+             "lease.checkpoint_every=off", "lease.renew_every=50ms"},
+            {"kind=crash-kill aim=n2 at=0s for=400ms", "kind=crash-kill aim=n3 at=0s for=400ms",
+             "kind=cut aim=n3 peers=leader for=4s at=" + earlier,
+             "kind=cut aim=leader peers=servers for=3s at=" + time, fault.at(time)}};
+    });
+}
+
 namespace detail {
 
 /// RapidCheck shrinks what was drawn last only when it cannot shrink anything else. So a last draw
