@@ -116,7 +116,7 @@ server::Config Cluster::settings_of(const Host& host) const {
     config.raft.pre_vote = pre_vote.in(stage.settings);
     if (table_bytes.in(stage.settings) > 0 && layer.in(stage.settings) == scenario::Layer::Node)
         config.text_bytes = table_bytes.in(stage.settings);
-    mix_options(config, stage.settings,
+    mix_options(config, stage,
                 Prng(hash_words(prng_of(host).next(), hash_name("adversary/options"))));
     return config;
 }

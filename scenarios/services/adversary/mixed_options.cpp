@@ -1,7 +1,5 @@
 #include "scenarios/services/adversary/mixed_options.hpp"
 
-#include "properties/facts/design.hpp"
-
 #include <cstdint>
 
 namespace lockstep::services::adversary {
@@ -13,8 +11,8 @@ constexpr std::int64_t most_times = 3;
 
 // `pre_vote` must be the same on all servers. A server that asks for pre-votes starts its timer
 // anew with each higher term, so a hopeless candidate that does not ask can keep it from leading.
-void mix_options(server::Config& config, const scenario::Resolved& settings, Prng luck) {
-    if (!mixed_options.in(settings)) return;
+void mix_options(server::Config& config, const Stage& stage, Prng luck) {
+    if (!mixed_options.in(stage.settings)) return;
     // Zero switches the option off.
     const auto times = [&luck] { return luck.between(std::int64_t{0}, most_times); };
     config.hold_max = config.hold_max * times();
@@ -31,9 +29,7 @@ void mix_options(server::Config& config, const scenario::Resolved& settings, Prn
     // the slowest heartbeat must fit into the shortest timeout.
     const std::int64_t eighths = luck.between(std::int64_t{4}, std::int64_t{8});
     raft::Config& raft = config.raft;
-    if (properties::core_design().relies_on_clocks() ||
-        raft.election_min * eighths / 8 < raft.heartbeat * 2)
-        return;
+    if (stage.relies_on_clocks() || raft.election_min * eighths / 8 < raft.heartbeat * 2) return;
     for (Duration* time : {&raft.election_min, &raft.election_max, &raft.heartbeat})
         *time = *time * eighths / 8;
 }

@@ -4,6 +4,7 @@
 #include "core/base/time.hpp"
 #include "core/server/config.hpp"
 #include "scenarios/format/resolve.hpp"
+#include "scenarios/services/adversary/stage.hpp"
 #include "scenarios/world/guest_settings.hpp"
 
 /// Servers whose times differ, as while an operator changes an option on one after the other.
@@ -15,7 +16,7 @@ inline constexpr world::Setting<bool> mixed_options{
 
 /// Does nothing without `mixed_options`. No limit on holds gets shorter than the scenario's, and
 /// no timeout longer.
-void mix_options(server::Config& config, const scenario::Resolved& settings, Prng luck);
+void mix_options(server::Config& config, const Stage& stage, Prng luck);
 
 /// No server has a lock delay outside of these two.
 Duration shortest_lock_delay(const scenario::Resolved& settings);
