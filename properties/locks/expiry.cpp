@@ -11,14 +11,16 @@ const ViolationKind renewal_late{Time5, "renewal-late", {.fits_topic = true}};
 namespace lockstep::properties {
 
 void Expiry::on(const Stamp& stamp, const events::OpenSent& e) {
+    std::vector<Opening>& openings = clients_[stamp.process].openings;
     if (!e.first) {
+        for (Opening& opening : openings)
+            if (opening.nonce == e.nonce) opening.repeats.push_back({e.sending, stamp.at});
         for (Session& session : sessions_)
             if (session.client == stamp.process && session.nonce == e.nonce)
-                session.reopening = {e.sending, stamp.at};
+                session.repeats.push_back({e.sending, stamp.at});
         return;
     }
     static constexpr std::size_t openings_kept = 512;
-    std::vector<Opening>& openings = clients_[stamp.process].openings;
     if (openings.size() == openings_kept) openings.erase(openings.begin());
     openings.push_back({e.nonce, stamp.at});
 }
@@ -35,7 +37,8 @@ void Expiry::on(const Stamp& stamp, const events::RenewalSent& e) {
 void Expiry::on(const Stamp&, const events::RenewalAnswered& e) {
     Session* session = find(e.session);
     if (!session || session->client != e.client) return;
-    if (session->reopening.number == e.sending) session->reopened = session->reopening.at;
+    for (const Sending& repeat : session->repeats)
+        if (repeat.number == e.sending) session->reopened = std::max(session->reopened, repeat.at);
     const std::size_t kept = std::min(session->sent, Session::kept);
     for (std::size_t back = 1; back <= kept; ++back) {
         Sending& sending = session->sendings[(session->sent - back) % Session::kept];
@@ -54,6 +57,7 @@ void Expiry::on(const Stamp&, const events::SessionOpened& e) {
     session.nonce = e.nonce;
     if (opening == openings.end()) return;
     session.anchor = opening->sent;
+    session.repeats = std::move(opening->repeats);
     openings.erase(opening);
 }
 
@@ -73,7 +77,7 @@ Expiry::Session& Expiry::begin(SessionId id, NodeId client, Duration ttl) {
     session.ttl = ttl;
     session.anchor.reset();
     session.sent = 0;
-    session.reopening = {};
+    session.repeats.clear();
     session.reopened = {};
     session.asked.reset();
     return session;
@@ -176,7 +180,9 @@ void Expiry::on(const Stamp& stamp, const events::SessionTold& e) {
     Session* session = find(e.session);
     if (!session || session->client != stamp.process || !session->anchor) return;
     session->asked = stamp.at;
-    session->rests_on_earliest = session->rests_on_latest = *session->anchor;
+    // The client may count from any sending of its request that was answered.
+    session->rests_on_earliest = *session->anchor;
+    session->rests_on_latest = std::max(*session->anchor, session->reopened);
 }
 
 /// The client received an answer. The answer belongs to one of the renewals that servers have
@@ -193,7 +199,7 @@ void Expiry::on(const Stamp& stamp, const events::DeadlineMoved& e) {
         if (sending.answered) earliest = std::min(earliest, sending.at);
     }
     session->rests_on_earliest = earliest;
-    session->rests_on_latest = *session->anchor;
+    session->rests_on_latest = std::max(*session->anchor, session->reopened);
 }
 
 void Expiry::left(SessionId id) {

@@ -55,14 +55,15 @@ public:
     void forget(SessionId);
 
 private:
-    struct Opening {
-        Nonce nonce;
-        sim::SimTime sent;
-    };
     struct Sending {
         SendingNo number;
         sim::SimTime at;
         bool answered = false;
+    };
+    struct Opening {
+        Nonce nonce;
+        sim::SimTime sent;
+        std::vector<Sending> repeats{};
     };
     /// One open session with its latest renewals. Older renewals are dropped: an answer to them
     /// would not change the anchor in a way that matters. Each client numbers its own sendings, and
@@ -75,8 +76,8 @@ private:
         std::array<Sending, kept> sendings;  ///< the latest renewals, as a ring buffer
         std::size_t sent = 0;
         Nonce nonce;
-        Sending reopening;      ///< the last repetition of the Open request, which renews, too
-        sim::SimTime reopened;  ///< when the last answered one was sent
+        std::vector<Sending> repeats;  ///< of the Open request, which renew, too
+        sim::SimTime reopened;         ///< when the last answered one was sent
         /// When the client last sent a renewal, or learned that its session was opened.
         /// std::nullopt if the client does not have the session.
         std::optional<sim::SimTime> asked;

@@ -155,6 +155,21 @@ TEST_CASE("properties: TIME-5 asks nothing of a client that gave its session up"
     }
 }
 
+TEST_CASE("properties: TIME-6 lets a new lease count from any sending that was answered") {
+    const bool is_repeat_answered = GENERATE(true, false);
+    const Duration promised = shrink(cast().ttl, drift) - cast().margin;
+    constexpr SessionId session(5);
+    constexpr Nonce nonce(7);
+    Story story;
+    story.at(seconds(1)).by(alice, OpenSent{nonce, SendingNo(1), true});
+    story.at(seconds(2)).by(alice, OpenSent{nonce, SendingNo(2), false});
+    story.by(n1, SessionOpened{session, nonce, cast().ttl, alice});
+    story.by(n1, RenewalAnswered{session, SendingNo(is_repeat_answered ? 2 : 1), alice, Term(1)});
+    story.by(alice, SessionTold{session, nonce, LocalTime{1}});
+    story.at(seconds(2) + promised).by(alice, sim::DeadlinePassed{5});
+    CHECK(story.end(Time6).verdict == (is_repeat_answered ? Verdict::Held : Verdict::Violated));
+}
+
 TEST_CASE("properties: TIME-6 goes by the renewal that the deadline rests on") {
     const Duration promised = shrink(cast().ttl, drift) - cast().margin;
     const Duration least = promised * 3 / 4;
