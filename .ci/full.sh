@@ -132,6 +132,7 @@ stage_bugs() {
 
 stage_changes() {
     script/design-changes --base "$turn" || fail "script/design-changes --base $turn"
+    script/design-changes --promises leader-lease || fail "script/design-changes --promises leader-lease"
 }
 
 stage_promises() {

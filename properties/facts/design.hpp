@@ -28,6 +28,9 @@ enum class Rule : std::uint8_t {
     RoundsAreNumbered,
     LeasesHaveOneEnd,
     CopiesStayInTheirTerm,
+    TokensAreLogIndices,
+    OnlyRenewalsRenew,
+    ClientsUseTheirLease,
     LeadersKeepBeating,
     LeadersStay,
 };

@@ -26,7 +26,7 @@ void LedgerPage::record(PropertyId id, std::string_view kind, const KindTraits& 
     constexpr std::ptrdiff_t kept_of_a_property = 1'024;  // a user may give each another name
     if (ledger_.waives(traits)) return;
     const std::optional<Need> broken =
-        terms.assumes_nothing ? std::nullopt : ledger_.broken_by(stamp, id, traits.despite_disks);
+        terms.assumes_nothing ? std::nullopt : ledger_.broken_by(stamp, id, traits);
     if (violations_[index(id)]++ > 0 && broken) return;
     const auto is_full = [this](std::ptrdiff_t most, const auto& is_alike) {
         if (std::ranges::count_if(kept_, is_alike) < most) return false;
@@ -55,15 +55,18 @@ void Ledger::broken(const Stamp& stamp, Need need) {
     if (std::ranges::count(breaks_, need, &Break::need) == 0) breaks_.push_back({need, stamp});
 }
 
-std::optional<Need> Ledger::broken_by(const Stamp& stamp, PropertyId id, bool despite_disks) const {
+std::optional<Need> Ledger::broken_by(const Stamp& stamp, PropertyId id,
+                                      const KindTraits& kind) const {
     constexpr Need server_disks{Assumption::DiskHonest, sim::ProcessKind::Server};
     const Description& property = describe(id);
     const auto needs = std::span(property.needs).first(property.need_count);
-    const auto further = design_ != nullptr ? design_->further_needs(id) : std::span<const Need>();
+    // No rule of the design rests on clocks.
+    const auto further = design_ != nullptr && kind.rule == Rule::None ? design_->further_needs(id)
+                                                                       : std::span<const Need>();
     for (const auto& [need, since] : breaks_)
         if (std::tie(since.at, since.ordinal) <= std::tie(stamp.at, stamp.ordinal) &&
             std::ranges::count(needs, need) + std::ranges::count(further, need) > 0 &&
-            !(despite_disks && need == server_disks))
+            !(kind.despite_disks && need == server_disks))
             return need;
     return std::nullopt;
 }

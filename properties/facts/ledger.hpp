@@ -132,7 +132,7 @@ public:
     bool is_violated(PropertyId id) const;
     /// Returns the first need of the property that was broken at the stamp or before.
     std::optional<Need> broken_by(const Stamp& stamp, PropertyId id,
-                                  bool despite_disks = false) const;
+                                  const KindTraits& kind = {}) const;
     std::span<const Excuse> excuses() const { return excuses_; }
 
 private:

@@ -1,11 +1,19 @@
 #include "properties/locks/expiry.hpp"
 
+#include "properties/facts/design.hpp"
+
 #include <algorithm>
 
 namespace lockstep::kinds {
 const ViolationKind expiry_not_proposed{Lock3, "expiry-not-proposed", {.fits_topic = true}};
-const ViolationKind wrong_deadline{Time6, "wrong-deadline", {.fits_topic = true}};
-const ViolationKind renewal_late{Time5, "renewal-late", {.fits_topic = true}};
+const ViolationKind wrong_deadline{
+    Time6, "wrong-deadline", {.fits_topic = true, .rule = properties::Rule::OnlyRenewalsRenew}};
+const ViolationKind deadline_too_early{
+    Time6,
+    "deadline-too-early",
+    {.fits_topic = true, .rule = properties::Rule::ClientsUseTheirLease}};
+const ViolationKind renewal_late{
+    Time5, "renewal-late", {.fits_topic = true, .rule = properties::Rule::OnlyRenewalsRenew}};
 }  // namespace lockstep::kinds
 
 namespace lockstep::properties {
@@ -219,13 +227,14 @@ void Expiry::on(const Stamp& stamp, const sim::DeadlinePassed& e) {
     const sim::SimTime first = session->rests_on_earliest + promised * 3 / 4;
     const sim::SimTime last = session->rests_on_latest + stretch(promised, setup.drift_bound);
     if (first <= stamp.at && stamp.at <= later(last, prompt)) return;
-    context_.ledger.violated(kinds::wrong_deadline, stamp, [&] {
-        return fmt::format(
-            "client {} considered its session {} expired at {}; this should happen {} after it "
-            "sent its last answered renewal, which was at {}",
-            context_.name(session->client), cite(id), say(stamp.at), say(promised),
-            say(session->rests_on_latest));
-    });
+    context_.ledger.violated(
+        stamp.at < first ? kinds::deadline_too_early : kinds::wrong_deadline, stamp, [&] {
+            return fmt::format(
+                "client {} considered its session {} expired at {}; this should happen {} after it "
+                "sent its last answered renewal, which was at {}",
+                context_.name(session->client), cite(id), say(stamp.at), say(promised),
+                say(session->rests_on_latest));
+        });
 }
 
 /// The client repeats a renewal that was not answered, and repeats it at once when it learns who

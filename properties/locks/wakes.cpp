@@ -10,7 +10,8 @@ const ViolationKind wrong_waiter_woken{Wake1, "wrong-waiter-woken"};
 namespace lockstep::properties {
 
 void Wakes::on(const Stamp& stamp, const events::Granted& e) {
-    reached(stamp, LogIndex(e.token.value));
+    // The event has no index. If the service reports no entries, its tokens stand for them.
+    if (!told_applied_) reached(stamp, LogIndex(e.token.value));
     Lock& lock = locks_[e.lock];
     const Request request{e.session, e.seq};
     if (lock.owed) {

@@ -25,7 +25,10 @@ public:
     void on(const Stamp& stamp, const events::SessionOpened& e) {
         reached(stamp, LogIndex(e.session.value));
     }
-    void on(const Stamp& stamp, const events::Applied& e) { reached(stamp, e.index); }
+    void on(const Stamp& stamp, const events::Applied& e) {
+        told_applied_ = true;
+        reached(stamp, e.index);
+    }
     void on(const Stamp&, const events::Answered&);
     void finish(const Stamp&);
 
@@ -56,6 +59,7 @@ private:
     void paid(LockId id, Lock& lock);
 
     Context& context_;
+    bool told_applied_ = false;
     NodeMap<LockId, Lock> locks_;
     std::vector<LockId> owed_;
     LogIndex owed_at_;

@@ -1,5 +1,7 @@
 #include "properties/progress/service_timers.hpp"
 
+#include "properties/facts/design.hpp"
+
 #include <algorithm>
 
 namespace lockstep::kinds {
@@ -7,7 +9,8 @@ const ViolationKind time3_ended_early{Time3, "ended-early", {.fits_topic = true}
 const ViolationKind time2_ended_early{Time2, "ended-early", {.fits_topic = true}};
 const ViolationKind checkpoint_early{Time7, "checkpoint-early", {.fits_topic = true}};
 const ViolationKind checkpoint_late{Time7, "checkpoint-late", {.fits_topic = true}};
-const ViolationKind time1_ended_late{Time1, "ended-late", {.fits_topic = true}};
+const ViolationKind time1_ended_late{
+    Time1, "ended-late", {.fits_topic = true, .rule = properties::Rule::OnlyRenewalsRenew}};
 const ViolationKind time2_ended_late{Time2, "ended-late", {.fits_topic = true}};
 const ViolationKind time3_ended_late{Time3, "ended-late", {.fits_topic = true}};
 }  // namespace lockstep::kinds

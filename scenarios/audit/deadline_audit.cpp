@@ -12,7 +12,8 @@ const ViolationKind deadline_within_lease{
     "deadline-within-lease",
     {.looks_like = "a client that counts its lease from too late a sending, or leaves out its "
                    "drift or margin",
-     .is_early_warning = true}};
+     .is_early_warning = true,
+     .rule = properties::Rule::OnlyRenewalsRenew}};
 const ViolationKind deadline_within_hold{
     Audit1,
     "deadline-within-hold",

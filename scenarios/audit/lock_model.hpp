@@ -60,7 +60,11 @@ public:
         SessionId session{};
     };
 
-    Told apply(const lock::Command& command, LogIndex index, Term term) {
+    /// New grants get their tokens from `tokens_from`, which has applied the command already.
+    /// Without it, a token is the entry's index.
+    Told apply(const lock::Command& command, LogIndex index, Term term,
+               const lock::Table* tokens_from = nullptr) {
+        tokens_from_ = tokens_from;
         index_ = index;
         granted.clear();
         const Told told = std::visit(
@@ -153,7 +157,7 @@ private:
             hoards_releases(c.session))
             return {me, false, AnswerStatus::LimitReached, c.lock};
         if (hold == nullptr && delay_of(c.lock) == nullptr) {
-            holds.push_back({c.lock, me, FencingToken(index_.value)});
+            holds.push_back({c.lock, me, new_token(c.lock)});
             return {me, false, AnswerStatus::Granted, c.lock, holds.back().token};
         }
         if (c.try_only) return {me, false, AnswerStatus::Held, c.lock};
@@ -289,12 +293,15 @@ private:
         for (; idle.size() > limits_.idle_clients; idle.erase(idle.begin()))
             std::erase_if(ended, [&](const Session& s) { return s.client == idle.front(); });
     }
+    FencingToken new_token(LockId lock) const {
+        return tokens_from_ != nullptr ? tokens_from_->token_of(lock) : FencingToken(index_.value);
+    }
     void serve_waiters() {
         std::map<LockId, Wait> first;
         for (const Wait& w : waits)
             if (hold_of(w.lock) == nullptr && delay_of(w.lock) == nullptr) first.emplace(w.lock, w);
         for (const auto& [lock, w] : first) {
-            holds.push_back({lock, w.by, FencingToken(index_.value)});
+            holds.push_back({lock, w.by, new_token(lock)});
             granted.push_back(holds.back());
             std::erase_if(waits, [&](const Wait& o) { return o.lock == lock && o.by == w.by; });
             if (Answer* a = answer_to(w.by))
@@ -313,6 +320,7 @@ private:
 
     lock::Limits limits_;
     LogIndex index_;
+    const lock::Table* tokens_from_ = nullptr;
 };
 
 }  // namespace lockstep::audit

@@ -12,6 +12,12 @@ const ViolationKind table_follows_model{
     {.looks_like = "a lock table that applies a command, or restores a snapshot, differently "
                    "than the reference model",
      .harm = harms::wrong_table}};
+const ViolationKind token_is_log_index{
+    Audit1,
+    "token-is-log-index",
+    {.looks_like = "a grant whose token does not come from its own entry",
+     .harm = harms::wrong_table,
+     .rule = properties::Rule::TokensAreLogIndices}};
 }  // namespace lockstep::kinds
 
 namespace lockstep::audit {
@@ -138,7 +144,12 @@ void TableAudit::apply_command(const raft::Entry& entry) {
     LOCKSTEP_DEMAND(kinds::table_follows_model, intact, "entry {} cannot be read",
                     entry.index.value);
     table_.apply(command, entry.index, entry.term, outcome_);
-    compare_answers(command, outcome_, model_.apply(command, entry.index, entry.term), model_);
+    compare_answers(command, outcome_, model_.apply(command, entry.index, entry.term, &table_),
+                    model_);
+    for (const lock::Hold& hold : outcome_.granted)
+        LOCKSTEP_DEMAND(kinds::token_is_log_index, hold.token.value == entry.index.value,
+                        "entry {} grants a lock with token {}", entry.index.value,
+                        hold.token.value);
     std::visit(
         [&](const auto& c) {
             if constexpr (requires { c.name; }) check_name(table_, c.name, c.lock);

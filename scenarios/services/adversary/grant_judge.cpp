@@ -204,7 +204,7 @@ void GrantJudge::follow_queues() {
                         names.empty() ? "empty" : joined(names));
         }
         const SessionId holder = table_.holder(id);
-        const bool is_new = table_.token_of(id).value == table_.applied().value;
+        const bool is_new = std::ranges::count(outcome_.granted, id, &lock::Hold::lock) > 0;
         check_queue_order(name, queues_[lock], queue, is_new ? &holder : nullptr, name_of);
         queues_[lock] = queue;
     }

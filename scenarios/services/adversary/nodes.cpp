@@ -168,12 +168,15 @@ void Nodes::check_renewals(const Host& host) {
     auto& renewals = programs_[host.id.value - 1].renewals;
     for (const auto& [group, event] : effects_.reports) {
         if (const auto* got = std::get_if<events::RenewalReceived>(&event); got && got->session)
-            renewals[{group, got->sending}] = stage.now.step;
-        if (const auto* answered = std::get_if<events::RenewalAnswered>(&event))
-            if (const auto asked = renewals.extract({group, answered->sending}))
-                judge(group).check_confirmation(
-                    host.id, asked.mapped(),
-                    asked.mapped() < stage.now.step && !stage.relies_on_clocks(), "renews a lease");
+            renewals[{group, got->sending}] = {stage.now.step,
+                                               may_confirm_later(node_of(host).server(group))};
+        const auto* answered = std::get_if<events::RenewalAnswered>(&event);
+        if (answered == nullptr) continue;
+        if (const auto asked = renewals.extract({group, answered->sending})) {
+            const auto [step, is_held_back] = asked.mapped();
+            judge(group).check_confirmation(host.id, step, step < stage.now.step && !is_held_back,
+                                            "renews a lease");
+        }
     }
 }
 
@@ -207,10 +210,13 @@ void Nodes::check_timer(const HttpCall& call, const HttpAnswer& answer) {
 
 void Nodes::check_backup(const Host& host, const HttpCall& call, const HttpAnswer& answer) {
     if (call.verb != Verb::Backup) return;
-    Duration longest = node_of(host).config().server.ttl_max;
+    const server::Config& own = node_of(host).config().server;
+    Duration longest = own.ttl_max;
     for (std::uint32_t group = 0; group < groups(); ++group)
         longest = std::max(longest, http().grants(group).longest_lease_since(call.fate.sent.step));
     try {
+        audit::check_backup_covers(answer.lease_max, own.ttl_max, own.lock_delay);
+        // Whichever server leads then chooses the delay after a lease.
         audit::check_backup_covers(answer.lease_max, longest, shortest_lock_delay(stage.settings));
     } catch (const audit::Objection& objection) {
         stage.note_violation(objection.kind(), objection.what());

@@ -40,8 +40,8 @@ private:
         /// The calls to this life. As in lockstepd, each life counts its node::CallId anew.
         std::vector<std::size_t> calls;
         bool stopping = false;
-        /// The step in which each unanswered renewal came, by group and sending.
-        std::map<std::pair<std::uint32_t, SendingNo>, std::uint64_t> renewals;
+        /// By group and sending: when each unanswered renewal came, and if it was held back.
+        std::map<std::pair<std::uint32_t, SendingNo>, std::pair<std::uint64_t, bool>> renewals;
     };
 
     node::Node& node_of(const Host& host) const { return *programs_[host.id.value - 1].node; }

@@ -28,6 +28,10 @@ const Promise sends_uncommitted{
 const Promise confirmed_after_replacement{
     Quorum1, "confirmed-after-replacement", harms::stale,
     "a leader that still answers after another server has been elected"};
+const Promise confirmed_without_majority{
+    Quorum1, "confirmed-without-majority", harms::stale,
+    "a leader that answers without hearing from a majority after the request",
+    properties::Rule::WaitingMeansARound};
 const Promise confirmed_without_leading{Quorum1, "confirmed-without-leading", harms::stale,
                                         "a server that answers although it does not lead its term",
                                         properties::Rule::OnlyLeadersAnswer};

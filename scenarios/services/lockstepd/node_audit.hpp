@@ -55,6 +55,8 @@ private:
     std::vector<Group> groups_;
     std::optional<sim::SimTime> behind_since_;  ///< set when the run has healed
     bool caught_up_ = false;
+    std::uint32_t asked_group_ = 0;                     ///< of `unconfirmed_`
+    std::size_t questions_before_ = 0;                  ///< that waited for a round there
     std::optional<std::uint64_t> unconfirmed_;          ///< this step's ask for a change of members
     std::set<std::pair<NodeId, std::uint64_t>> stale_;  ///< unanswered asks of other terms
 };

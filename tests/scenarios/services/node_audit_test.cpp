@@ -36,14 +36,14 @@ std::string objection_after(const std::string& first, const std::string& second)
         effects.clear();
         const raft::Message append = frames::append_members(Term(leader), address);
         REQUIRE(frames::deliver(node, leader, append, {}, effects).empty());
-        audit.after(effects.frames, effects.writes);
+        audit.after(effects.frames, effects.writes, effects.reports);
     }
     events::BecameLeader elected{};
     elected.term = Term(3);
     scene.weather.on({sim::SimTime(), sim::ProcessId(3)}, events::Event(elected));
     world.run_until(sim::SimTime() + seconds(600));
     try {
-        audit.after({}, {});
+        audit.after({}, {}, {});
     } catch (const lockstep::audit::Objection& objection) {
         return std::string(objection.kind().name);
     }
