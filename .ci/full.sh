@@ -12,7 +12,7 @@ finds       lockstep verify finds the bugs of the libraries in examples/finds
 search      the default gate, with its random search
 upgrades    rolling upgrades from the last release, and a real break that script/gate must block
 bugs        the exploration finds planted bugs, and passes harmless changes (a quarter of them)
-changes     the gate passes six changes of the design, and blocks the natural bug of each
+changes     the gate passes real changes of the design, and blocks the natural bug of each
 promises    the property tests alone catch the planted bugs that break a promise
 verdicts    a second judge finds no wrong pass in drawn scenarios, with and without planted bugs
 growth      the work of a call does not grow with the table
