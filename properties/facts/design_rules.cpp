@@ -19,35 +19,39 @@ struct Row {
     PropertyId promise;
 };
 
-#define LOCKSTEP_RULE(name, demand, promise) \
-    Row {                                    \
-        Rule::name, #name, demand, promise   \
-    }
 constexpr std::array rows{
-    LOCKSTEP_RULE(OneChangeAtATime, "one voter changes at a time", Raft4),
-    LOCKSTEP_RULE(MembersFollowTheLog, "a change of members counts once it is appended", Raft4),
-    LOCKSTEP_RULE(QuorumsAreMajorities, "each quorum is a majority of the voters", Raft4),
-    LOCKSTEP_RULE(OnlyLeadersAnswer, "only the leader answers clients", Lin1),
-    LOCKSTEP_RULE(WaitingMeansARound, "a leader that waits before it confirms waits for a majority",
-                  Quorum1),
-    LOCKSTEP_RULE(CommitsOnlyOwnTerm, "a leader commits only up to an entry of its own term",
-                  Raft4),
-    LOCKSTEP_RULE(PreVotesCompareLogs, "a pre-vote needs a log as new as the voter's", Avail2),
-    LOCKSTEP_RULE(OfferedLogIsDurable,
-                  "a candidate's term or log is on its disk before it asks for votes", Raft4),
-    LOCKSTEP_RULE(WritesInTheSameStep, "each step writes what it has changed", Raft7),
-    LOCKSTEP_RULE(RoundsAreNumbered, "a question waits for the leader's next round", Quorum1),
-    LOCKSTEP_RULE(LeasesHaveOneEnd, "the leader keeps the end of each lease", Lock3),
-    LOCKSTEP_RULE(CopiesStayInTheirTerm, "a forwarded call acts only in its term", Lock6),
-    LOCKSTEP_RULE(TokensAreLogIndices, "a token is the index of the entry that grants it", Lock2),
-    LOCKSTEP_RULE(OnlyRenewalsRenew, "only an opening or a renewal extends a lease", Belief1),
-    LOCKSTEP_RULE(ClientsUseTheirLease, "a client uses at least three quarters of its lease",
-                  Live4),
-    LOCKSTEP_RULE(LeadersKeepBeating,
-                  "an idle leader sends heartbeats, and stops leading without answers", Live2),
-    LOCKSTEP_RULE(LeadersStay, "a healthy leader is not replaced unasked", Avail1),
+    Row{Rule::OneChangeAtATime, "OneChangeAtATime", "one voter changes at a time", Raft4},
+    Row{Rule::MembersFollowTheLog, "MembersFollowTheLog",
+        "a change of members counts once it is appended", Raft4},
+    Row{Rule::QuorumsAreMajorities, "QuorumsAreMajorities",
+        "each quorum is a majority of the voters", Raft4},
+    Row{Rule::OnlyLeadersAnswer, "OnlyLeadersAnswer", "only the leader answers clients", Lin1},
+    Row{Rule::WaitingMeansARound, "WaitingMeansARound",
+        "a leader that waits before it confirms waits for a majority", Quorum1},
+    Row{Rule::CommitsOnlyOwnTerm, "CommitsOnlyOwnTerm",
+        "a leader commits only up to an entry of its own term", Raft4},
+    Row{Rule::PreVotesCompareLogs, "PreVotesCompareLogs",
+        "a pre-vote needs a log as new as the voter's", Avail2},
+    Row{Rule::OfferedLogIsDurable, "OfferedLogIsDurable",
+        "a candidate's term or log is on its disk before it asks for votes", Raft4},
+    Row{Rule::WritesInTheSameStep, "WritesInTheSameStep", "each step writes what it has changed",
+        Raft7},
+    Row{Rule::RoundsAreNumbered, "RoundsAreNumbered",
+        "a question waits for the leader's next round", Quorum1},
+    Row{Rule::LeasesHaveOneEnd, "LeasesHaveOneEnd", "the leader keeps the end of each lease",
+        Lock3},
+    Row{Rule::CopiesStayInTheirTerm, "CopiesStayInTheirTerm",
+        "a forwarded call acts only in its term", Lock6},
+    Row{Rule::TokensAreLogIndices, "TokensAreLogIndices",
+        "a token is the index of the entry that grants it", Lock2},
+    Row{Rule::OnlyRenewalsRenew, "OnlyRenewalsRenew",
+        "only an opening or a renewal extends a lease", Belief1},
+    Row{Rule::ClientsUseTheirLease, "ClientsUseTheirLease",
+        "a client uses at least three quarters of its lease", Live4},
+    Row{Rule::LeadersKeepBeating, "LeadersKeepBeating",
+        "an idle leader sends heartbeats, and stops leading without answers", Live2},
+    Row{Rule::LeadersStay, "LeadersStay", "a healthy leader is not replaced unasked", Avail1},
 };
-#undef LOCKSTEP_RULE
 static_assert(rows.size() == static_cast<std::size_t>(Rule::LeadersStay), "each rule needs a row");
 static_assert(std::ranges::is_sorted(rows, {}, &Row::rule));
 
