@@ -179,6 +179,7 @@ AskId Claims::ask_of_entry() const {
 void Claims::on(const events::Applied& e) {
     source_.first = appliers_[source_.group].first(e);
     source_.entry = entries_[e.term][e.index];
+    source_.index = e.index;
     pass(e);
 }
 
@@ -245,7 +246,7 @@ void Claims::on(const events::Queued& e) {
 }
 
 void Claims::on(const events::Granted& e) {
-    const bool waited = e.seq.value != e.token.value;  // both are indices of entries
+    const bool waited = e.seq.value != source_.index.value;  // a request is named by its entry
     if (!waited && !source_.entry.lock) return;
     Claim* claim = waited ? find_claim(e.session, e.lock) : &add_claim(e.session, e.lock);
     if (claim == nullptr) return;

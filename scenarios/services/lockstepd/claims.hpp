@@ -157,6 +157,7 @@ private:
         sim::SimTime now;
         Entry entry;         ///< that was applied last
         bool first = false;  ///< no other replica has applied that entry before
+        LogIndex index{};    ///< of `entry`
     };
 
     void pass(const events::Event& event);
