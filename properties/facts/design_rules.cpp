@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
 
 namespace lockstep::properties {
 namespace design_rules {
@@ -53,7 +54,7 @@ constexpr std::array rows{
     Row{Rule::LeadersStay, "LeadersStay", "a healthy leader is not replaced unasked", Avail1},
 };
 static_assert(rows.size() == static_cast<std::size_t>(Rule::LeadersStay), "each rule needs a row");
-static_assert(std::ranges::is_sorted(rows, {}, &Row::rule));
+static_assert(std::ranges::is_sorted(rows, std::ranges::less(), &Row::rule));
 
 }  // namespace
 }  // namespace design_rules
