@@ -1,22 +1,38 @@
 """Measures Lockstep's client on three servers of etcd, beside Go's Mutex and `etcdctl lock` on the same servers."""
 import argparse
+import math
 import os
 import select
 import signal
 import subprocess
 import sys
+import threading
 import time
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from pathlib import Path
 from statistics import median
 
-from real_cluster import Etcd, Failure, call, metric, wait_for
+from real_cluster import Etcd, Failure, metric, wait_for
 
 ROOT = Path(__file__).resolve().parents[2]
 PAIRS, ROUNDS, WAITERS = 100, 15, 50
-HOLDERS, TRIALS, LEASE = 16, 3, 10
+HOLDERS, LEASE = 3, 10
 REQUESTS = r'grpc_server_started_total\{.*grpc_service="etcdserverpb\.(?:KV|Watch)".*'
 RENEWALS = r'grpc_server_started_total\{grpc_method="LeaseTimeToLive".*'  # each of ours also reads once
+
+
+class Belief:
+    """When a locker believed that it held its lock: from its first line until its output ends."""
+
+    def __init__(self, process: "subprocess.Popen[str]") -> None:
+        self.began = self.ended = math.inf
+        threading.Thread(target=self._follow, args=(process,), daemon=True).start()
+
+    def _follow(self, process: "subprocess.Popen[str]") -> None:
+        with suppress(ValueError):  # the trial is over, and has closed the pipe
+            for _ in process.stdout or ():
+                self.began = min(self.began, time.monotonic())
+        self.ended = time.monotonic()
 
 
 class Bench:
@@ -38,7 +54,7 @@ class Bench:
         return process
 
     def locker(self, stack: ExitStack, is_ours: bool, lock: str, first: int) -> "subprocess.Popen[str]":
-        """It prints a line when it has the lock, and exits when it has lost it."""
+        """It prints a line when it has the lock. Its output ends when it has lost it, and its job has stopped."""
         servers = ",".join(f"127.0.0.1:{self.etcd.servers[(first + step) % 3].port}" for step in range(3))
         if is_ours:
             return self.start(stack, servers, self.build / "lockstepctl", "lock", lock, f"--lease={LEASE}s", "--",
@@ -81,31 +97,38 @@ class Bench:
             notices = self.total("etcd_debugging_mvcc_events_total") - before
         return notices
 
-    def losses(self, trial: int) -> tuple[int, int]:
-        """Both kinds of holders meet the same hung leader. They start in turn, and so renew at different times."""
+    def pause_leader(self, trial: int) -> list[tuple[bool, bool]]:
+        """Returns for each side whether it has lost a lock, and whether two clients held one at once.
+
+        Each lock has a holder and a waiter. The pairs start in turn, and so renew at different times.
+        """
         with ExitStack() as stack:
-            sides: tuple[list["subprocess.Popen[str]"], ...] = ([], [])
+            sides: tuple[list[tuple[Belief, Belief]], ...] = ([], [])
             for number in range(HOLDERS):
-                for side, holders in enumerate(sides):
-                    holders.append(self.locker(stack, side == 0, f"job-{trial}-{side}-{number}", number))
-                    line_of(holders[-1])
+                for side, pairs in enumerate(sides):
+                    lock = f"job-{trial}-{side}-{number}"
+                    holder = Belief(self.locker(stack, side == 0, lock, number))
+                    wait_for("a holder", lambda: holder.began < math.inf)  # noqa: B023
+                    pairs.append((holder, Belief(self.locker(stack, side == 0, lock, number + 1))))
                 time.sleep(LEASE / 3 / HOLDERS)
             leader = self.etcd.leader()
             leader.send(signal.SIGSTOP)
-            time.sleep(LEASE + 4)
-            ours, theirs = (sum(holder.poll() is not None for holder in holders) for holders in sides)
-            leader.stop()
-            leader.start()
-            wait_for("the old leader", lambda: call(leader.port, "POST", "/v3/kv/put", {"key": "eA=="})[0] == 200)
-        return ours, theirs
+            time.sleep(LEASE + 2)
+            leader.send(signal.SIGCONT)
+            time.sleep(LEASE / 2)
+            now = time.monotonic()
+            return [(any(holder.ended < now for holder, _ in pairs),
+                     any(waiter.began < min(holder.ended, now) for holder, waiter in pairs)) for pairs in sides]
 
-    def run(self, peer: Path) -> None:
+    def run(self, peer: Path, pauses: int) -> None:
         self.pairs(peer)
         ours, theirs = self.woken(True), self.woken(False)
         self.row(f"{WAITERS} waiters, beside etcdctl: woken by a release", str(ours), str(theirs), ours == 1, "one")
-        ours, theirs = map(sum, zip(*(self.losses(trial) for trial in range(TRIALS))))
-        self.row(f"the leader hangs: lost of {HOLDERS * TRIALS} leases of {LEASE} s", str(ours), str(theirs),
-                 5 * ours <= theirs, "at most a fifth")
+        trials = [self.pause_leader(trial) for trial in range(pauses)]
+        lost, overlaps = ([sum(trial[side][figure] for trial in trials) for side in (0, 1)] for figure in (0, 1))
+        self.row(f"of {pauses} pauses of the leader: with two holders", str(overlaps[0]), str(overlaps[1]),
+                 overlaps[0] == 0, "none")
+        self.row("  with a lost lock", str(lost[0]), str(lost[1]), lost[0] <= lost[1], "no more")
 
 
 def line_of(process: "subprocess.Popen[str]") -> str:
@@ -119,6 +142,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="script/bench etcd", description=__doc__)
     parser.add_argument("--etcd", type=Path, default=Path("etcd"), help="the program")
     parser.add_argument("--build", type=Path, default=ROOT / "build/release", help="has lockstepctl and bench/")
+    parser.add_argument("--pauses", type=int, default=48, help="of the leader; each takes 21 s")
     arguments = parser.parse_args()
     build = arguments.build.resolve()
     peer, etcd = build / "bench/mutex_pairs", Etcd(arguments.etcd, build)
@@ -129,7 +153,7 @@ def main() -> int:
         print(f"{version.splitlines()[0]:<48}{'Lockstep':>10}{'peer':>10}")
         bench = Bench(build, etcd)
         with etcd:
-            bench.run(peer)
+            bench.run(peer, arguments.pauses)
     except (Failure, OSError, subprocess.CalledProcessError) as error:
         print(f"bench: {error}", file=sys.stderr)
         return 2
