@@ -46,6 +46,22 @@ void require_promises(const std::string& name, int cases, const Test& test,
     CHECK(grants_at_risk * 3 >= cases);
 }
 
+/// Lockstep's client on the model of etcd. Apply this after gen::options().
+rc::Gen<Changes> etcd_client() {
+    return rc::gen::exec([] {
+        Changes drawn{{"service=etcd", "service_settings.client=library", "cluster.clients=4",
+                       "lease.hold_max=off", "lease.lock_delay=off", "lease.checkpoint_every=off"},
+                      {}};
+        gen::detail::choose(drawn, "lease.ttl", {"2s", "1900ms"});
+        gen::detail::choose(drawn, "workload.kind", {"counter", "many_locks"});
+        gen::detail::choose(drawn, "workload.hold", {"20ms..200ms", "300ms..2s"});
+        gen::detail::choose(drawn, "cluster.locks", {"1", "3"});
+        gen::detail::choose(drawn, "service_settings.old_leader_revokes", {"false", "true"});
+        gen::detail::choose(drawn, "service_settings.key_deleted_at", {"0s", "5s"});
+        return drawn;
+    });
+}
+
 struct Layer {
     std::string name;
     int cases = 0;
@@ -93,6 +109,19 @@ TEST_CASE("two promises: against an adversary that orders each message and sync"
     check_property("adversary " + layer.name + (coups == "true" ? " with coups" : ""), property,
                    with_cases(cases));
     CHECK(drawn <= cases * 2);  // RapidCheck draws again if a case has not tested a promise
+}
+
+TEST_CASE("two promises: with the client for etcd", "[rapid]") {
+    const auto property = [] {
+        const Test test = Test("calm").with(*gen::options()).with(*etcd_client());
+        Changes troubles = *gen::troubles();
+        // The servers of this model report no renewals.
+        std::erase_if(troubles.faults, [](const std::string& fault) {
+            return fault.find("renewal-answered") != std::string::npos;
+        });
+        gen::require(test.with(troubles).run(*gen::seed()), NoLostGrant() && NoViolation());
+    };
+    check_property("etcd", property, with_cases(few_or_all(40, 300)));
 }
 
 TEST_CASE("two promises: with a worker of your own", "[rapid]") {

@@ -32,25 +32,52 @@ Json keys_with(std::string prefix) {
 
 Json json_of(const Range& range) {
     Json json = keys_with(range.prefix);
+    if (range.remembered != 0) {
+        json["revision"] = std::to_string(range.remembered);
+        json["count_only"] = true;
+        return json;
+    }
+    json["limit"] = std::to_string(range.limit);
+    if (!range.page_from.empty()) {
+        json["key"] = to_base64(range.page_from);
+        return json;
+    }
     json["sort_target"] = "CREATE";
     json["sort_order"] = range.newest_first ? "DESCEND" : "ASCEND";
-    json["limit"] = std::to_string(range.limit);
     json["max_create_revision"] = std::to_string(range.created_by);
     return json;
 }
 
-Json creation_of(const Request& request) {
-    Json is_absent = one_key(request.key);
-    is_absent["target"] = "CREATE";
-    is_absent["create_revision"] = "0";
-    Json put = one_key(request.key);
-    put["value"] = to_base64(request.value);
-    put["lease"] = std::to_string(request.lease);
+Json condition_of(const Put& put) {
+    Json json = one_key(put.key);
+    json["target"] = put.if_modified ? "MOD" : "VALUE";
+    if (put.if_modified)
+        json["mod_revision"] = std::to_string(*put.if_modified);
+    else
+        json["value"] = to_base64(put.value);
+    return json;
+}
+
+Json transaction_of(const Request& request) {
     Json json;
-    json["compare"][0] = std::move(is_absent);
-    json["success"][0]["request_put"] = std::move(put);
-    json["success"][1]["request_range"] = json_of(request.range);
-    json["failure"][0]["request_range"] = one_key(request.key);
+    const auto add = [&json](const char* branch, const char* step, Json body) {
+        json[branch].emplace_back()[step] = std::move(body);
+    };
+    for (const Put& put : request.puts) {
+        json["compare"].push_back(condition_of(put));
+        Json body = one_key(put.key);
+        body["value"] = to_base64(put.value);
+        body["lease"] = std::to_string(put.lease);
+        add("success", "request_put", std::move(body));
+    }
+    for (const std::string& key : request.keys)
+        add("success", "request_delete_range", one_key(key));
+    for (const Range& range : request.ranges) add("success", "request_range", json_of(range));
+    const bool may_fail = !request.puts.empty();
+    for (const std::string& key : request.gets)
+        add(may_fail ? "failure" : "success", "request_range", one_key(key));
+    add("success", "request_range", one_key(request.marker));
+    if (may_fail) add("failure", "request_range", one_key(request.marker));
     return json;
 }
 
@@ -69,15 +96,16 @@ std::pair<const char*, Json> call_of(const Request& request) {
         case Kind::Revoke:
             return {"lease/revoke", {{"ID", lease}}};
         case Kind::Create:
-            return {"kv/txn", creation_of(request)};
+        case Kind::Attach:
+            return {"kv/txn", transaction_of(request)};
         case Kind::Read:
-            return {"kv/range", json_of(request.range)};
+            if (request.marker.empty()) return {"kv/range", json_of(request.ranges.front())};
+            return {"kv/txn", transaction_of(request)};
         case Kind::Get:
             return {"kv/range", one_key(request.key)};
         case Kind::Delete:
-            for (const std::string& key : request.keys)
-                json["success"].push_back({{"request_delete_range", one_key(key)}});
-            return {"kv/txn", std::move(json)};
+            if (request.marker.empty()) return {"kv/deleterange", one_key(request.keys.front())};
+            return {"kv/txn", transaction_of(request)};
         case Kind::WatchDelete:
             json = one_key(request.key);
             json["filters"][0] = "NOPUT";
@@ -123,7 +151,8 @@ Response not_from_etcd(int status, std::string_view body) {
     if (status == 404)
         return {Problem::NoGateway,
                 "no JSON gateway of etcd answers here (status 404). If etcd runs with "
-                "--config-file, set enable-grpc-gateway: true there. `etcd grpc-proxy` has no "
+                "--config-file, set enable-grpc-gateway: true there. With "
+                "--listen-client-http-urls, name those ports. `etcd grpc-proxy` has no "
                 "gateway, so name the client ports of the members"};
     return {Problem::Silence, fmt::format("the answer (status {}) is not from etcd", status)};
 }
@@ -146,7 +175,9 @@ Response error_of(int code, const std::string& message) {
         Known{"permission denied", Problem::Denied,
               "; the user needs a role with readwrite on the keys of --etcd-prefix (default "
               "lockstep/)"},
-        Known{"database space exceeded", Problem::Unavailable,
+        Known{"required revision has been compacted", Problem::Compacted, ""},
+        Known{"required revision is a future revision", Problem::Compacted, ""},
+        Known{"database space exceeded", Problem::Full,
               "; etcd is full, so compact and defragment it, and then type: etcdctl alarm disarm"},
     };
     for (const Known& one : known)
@@ -182,12 +213,13 @@ void read_entries(const Json& range, Response& response) {
     for (const Json& entry : at(range, "kvs"))
         response.entries.push_back({bytes_in(at(entry, "key")), bytes_in(at(entry, "value")),
                                     number_in<Revision>(at(entry, "create_revision")),
-                                    number_in<LeaseId>(at(entry, "lease"))});
+                                    number_in<LeaseId>(at(entry, "lease")),
+                                    number_in<Revision>(at(entry, "mod_revision"))});
 }
 
 bool is_complete(const Response& response, const Request& request) {
     return std::ranges::count(response.entries, Revision{0}, &Entry::created) == 0 &&
-           (request.kind != Kind::Create || !response.entries.empty()) &&
+           (request.kind != Kind::Create || !response.has_created || !response.entries.empty()) &&
            (request.kind != Kind::Grant || response.lease != 0) &&
            (request.kind != Kind::Login ||
             (!response.login.empty() && is_plain_text(response.login))) &&

@@ -34,6 +34,50 @@ std::string key_in(const std::string& queue, LeaseId lease, std::uint64_t counte
     return fmt::format("{}{:x}-{}-{}", queue, static_cast<std::uint64_t>(lease), counter, client);
 }
 
+std::string marker_in(const std::string& prefix) {
+    return prefix + "~cluster%";
+}
+
+std::string records_in(const std::string& prefix) {
+    return prefix + "~records%/";
+}
+
+std::string record_of(const std::string& prefix, const std::string& key) {
+    return records_in(prefix) + key.substr(prefix.size());
+}
+
+std::string key_of(const std::string& prefix, const std::string& record) {
+    return prefix + record.substr(records_in(prefix).size());
+}
+
+std::string record_value(Duration lease) {
+    return std::to_string((lease.ns - 1) / milliseconds(1).ns + 1);
+}
+
+Duration length_in(const Entry& record, Duration fallback) {
+    constexpr std::int64_t longest = std::int64_t{366} * 86'400'000;
+    std::int64_t count = 0;
+    std::from_chars(record.value.data(), record.value.data() + record.value.size(), count);
+    return count > 0 && count <= longest ? milliseconds(count) : fallback;
+}
+
+Request grant_of(Duration length) {
+    const std::int64_t whole = (length.ns - 1) / seconds(1).ns + 1;
+    return {.kind = Request::Kind::Grant, .seconds = whole};
+}
+
+std::vector<Entry> entries_under(const std::string& prefix, const Response& response) {
+    std::vector<Entry> entries;
+    for (const Entry& entry : response.entries)
+        if (entry.key.starts_with(prefix)) entries.push_back(entry);
+    return entries;
+}
+
+const Entry* entry_of(const std::string& key, const Response& response) {
+    const auto found = std::ranges::find(response.entries, key, &Entry::key);
+    return found == response.entries.end() ? nullptr : &*found;
+}
+
 std::string client_of(const std::string& queue, const std::string& key) {
     std::string own = key.substr(std::min(queue.size(), key.size()));
     const std::size_t first = own.find_first_not_of("0123456789abcdef");

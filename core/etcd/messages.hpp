@@ -1,6 +1,9 @@
 #pragma once
 
+#include "core/base/strong.hpp"
+
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,6 +14,7 @@ namespace lockstep::etcd {
 using Revision = std::uint64_t;
 /// Zero stands for none.
 using LeaseId = std::int64_t;
+using RequestId = Strong<struct EtcdRequestTag, std::uint64_t>;
 
 /// The keys that begin with `prefix`, in the order of their creation.
 struct Range {
@@ -18,6 +22,19 @@ struct Range {
     bool newest_first = false;
     std::uint64_t limit = 1;
     Revision created_by = 0;  ///< unless zero, newer keys are left out
+    /// Unless empty, the keys come in the order of their names, from this name on.
+    std::string page_from{};
+    /// Unless zero, the range returns no key. It only fails if etcd has forgotten this revision.
+    Revision remembered = 0;
+};
+
+struct Put {
+    std::string key{};
+    std::string value{};
+    LeaseId lease = 0;
+    /// The key's last write must have this revision, or zero if the key must be absent. Without a
+    /// revision, the key must have `value` already.
+    std::optional<Revision> if_modified = 0;
 };
 
 struct Request {
@@ -27,11 +44,12 @@ struct Request {
         KeepAlive,  ///< of `lease`. Only the leader acts, and it asks no majority
         ListKeys,   ///< of `lease`; likewise
         Revoke,     ///< deletes `lease` with its keys
-        /// One transaction. If `key` is absent, it writes the key with `value` and `lease`, and
-        /// reads `range`. Otherwise it reads the key.
+        /// One transaction. If the conditions of all `puts` hold, it writes them, and reads
+        /// `ranges`. Otherwise it reads `gets`.
         Create,
-        Read,         ///< `range`; linearizable
-        Get,          ///< `key`; linearizable
+        Attach,       ///< likewise, for keys that exist and get another lease
+        Read,         ///< `ranges` and `gets`, at one instant
+        Get,          ///< `key`
         Delete,       ///< `keys`, in one transaction
         WatchDelete,  ///< of `key`, at the revision `from` or later
         WatchPrefix,  ///< any change of a key that begins with `key`; likewise
@@ -41,9 +59,12 @@ struct Request {
     LeaseId lease = 0;
     std::int64_t seconds = 0;
     std::string key{};
-    std::string value{};
-    Range range{};
+    std::vector<Put> puts{};
     std::vector<std::string> keys{};
+    std::vector<Range> ranges{};
+    std::vector<std::string> gets{};
+    /// A transaction reads this key last. Without it, a Read or Delete has a single step.
+    std::string marker{};
     Revision from = 0;
     std::string user{};
     std::string password{};
@@ -59,6 +80,7 @@ struct Entry {
     std::string value{};
     Revision created = 0;
     LeaseId lease = 0;
+    Revision modified = 0;
 };
 
 enum class Problem : std::uint8_t {
@@ -66,7 +88,9 @@ enum class Problem : std::uint8_t {
     NotSent,         ///< no connection
     BadCertificate,  ///< of either side
     Silence,         ///< no answer of etcd: the request may still take effect
-    Unavailable,     ///< likewise. Even a full etcd may write the key that it refuses
+    Unavailable,     ///< likewise
+    Full,            ///< likewise. Even a full etcd may write the key that it refuses
+    Compacted,       ///< see Range::remembered
     NoLease,
     NeedsLogin,
     HasNoLogins,  ///< the answer to a Login, if users are not enabled
@@ -84,13 +108,13 @@ struct Response {
     // Only without a problem:
     std::string cluster{};
     Revision revision = 0;
-    std::uint64_t term = 0;  ///< of the last log entry that the server has applied
-    std::string login{};     ///< Login: later requests carry it
-    LeaseId lease = 0;       ///< Grant
-    bool has_lease = false;  ///< KeepAlive
-    bool has_created = false;
+    std::uint64_t term = 0;           ///< of the last log entry that the server has applied
+    std::string login{};              ///< Login: later requests carry it
+    LeaseId lease = 0;                ///< Grant
+    bool has_lease = false;           ///< KeepAlive
+    bool has_created = false;         ///< Create and Attach: the conditions have held
     bool has_changes = false;         ///< a watch
-    std::vector<Entry> entries{};     ///< Create and Read
+    std::vector<Entry> entries{};     ///< all that the request has read, in its order
     std::vector<std::string> keys{};  ///< ListKeys
 };
 

@@ -1,4 +1,4 @@
-// What all calls share: requests, timeouts, logins and endings.
+// What all calls share: their start, their timeouts and their endings.
 #include "core/etcd/translator.hpp"
 
 #include "core/etcd/keys.hpp"
@@ -23,7 +23,7 @@ void Translator::start(holder::Call call, LocalTime now) {
             return close_session(task, now);
         case Verb::RenewSession:
         case Verb::Renew:
-            return send(task, {.kind = Kind::KeepAlive, .lease = lease_.id}, now);
+            return renew(task, now);
         case Verb::Acquire:
             return acquire(task, now);
         case Verb::Release:
@@ -41,11 +41,13 @@ void Translator::hang_up(holder::CallId id) {
 void Translator::tick(LocalTime now) {
     for (auto& [id, task] : tasks_) {
         if (now < task.due) continue;
-        if (task.open)
+        if (task.open) logins_.on_silence(task.login, task.sent, now);
+        if (task.is_busy())
             fail(task, {Problem::Silence, "the call timed out"});
         else
             look(task, now);
     }
+    for (const RequestId id : logins_.give_up(now)) end_request(id);
     std::erase_if(streams_, [&](const auto& item) {
         if (now < item.second.needed_until) return false;
         end_request(item.second.id);
@@ -54,61 +56,27 @@ void Translator::tick(LocalTime now) {
 }
 
 LocalTime Translator::wake_at() const {
-    LocalTime first = LocalTime::never();
+    LocalTime first = logins_.wake_at();
     for (const auto& [id, task] : tasks_) first = std::min(first, task.due);
-    for (const auto& [subject, stream] : streams_) first = std::min(first, stream.needed_until);
+    for (const auto& [key, stream] : streams_) first = std::min(first, stream.needed_until);
     return first;
 }
 
-// Requests
-
-void Translator::send(Task& task, Request request, LocalTime now) {
-    task.request = std::move(request);
-    task.has_logged_in = false;
-    transmit(task, now);
-}
-
-/// Sends the task's request, or the login that it needs first.
-void Translator::transmit(Task& task, LocalTime now) {
-    const Duration patience = task.call.patience - task.call.wait;
-    task.open = last_request_ = last_request_.next();
-    task.sent = now;
-    task.due = std::min(now + patience, task.began + task.call.patience);
-    task.known_revision = revision_;
-    task.login = login_.value_or("");
-    task.is_logging_in = !settings_.user.empty() && !login_;
-    traffic_.sendings.push_back(
-        {task.open, task.call.server,
-         task.is_logging_in
-             ? Request{.kind = Kind::Login, .user = settings_.user, .password = settings_.password}
-             : task.request,
-         task.login, patience, !std::exchange(task.has_sent, true) && task.call.fresh,
-         task.call.uses_session_connection()});
-}
-
-void Translator::end_request(RequestId id) {
-    const auto is_it = [id](const Sending& sending) { return sending.id == id; };
-    if (std::erase_if(traffic_.sendings, is_it) == 0) traffic_.hang_ups.push_back(id);
-}
-
-void Translator::on_response(RequestId id, const Response& response, LocalTime now) {
-    const auto found =
-        std::ranges::find_if(tasks_, [id](const auto& item) { return item.second.open == id; });
-    if (found == tasks_.end()) return on_stream(id, response, now);
-    Task& task = found->second;
-    task.open = {};
-    if (is_of_our_cluster(task, response) && !logs_in(task, response, now))
-        take(task, response, now);
-}
-
+/// Takes a response of our cluster.
 void Translator::take(Task& task, const Response& response, LocalTime now) {
-    if (response.problem != Problem::None) return fail(task, response);
+    const Kind kind = task.request.kind;
+    const bool has_way_out =
+        task.call.id != sweep_id &&
+        (response.problem == Problem::Compacted ||
+         (response.problem == Problem::Full && (kind == Kind::Grant || kind == Kind::Attach) &&
+          task.call.verb != Verb::OpenSession));
+    if (response.problem != Problem::None && !has_way_out) return fail(task, response);
+    if (task.call.id == sweep_id) return on_sweep(task, response, now);
     switch (task.call.verb) {
         case Verb::OpenSession:
-            return finish(task, {.kind = Answer::Kind::Yes,
-                                 .session = std::to_string(response.lease),
-                                 .cluster = response.cluster});
+            return on_opening(task, response, now);
         case Verb::CloseSession:
+            return on_closing(task, response, now);
         case Verb::Release:
             return finish(task, {.kind = Answer::Kind::Yes, .cluster = response.cluster});
         case Verb::RenewSession:
@@ -119,43 +87,6 @@ void Translator::take(Task& task, const Response& response, LocalTime now) {
         case Verb::Watch:
             return on_holder(task, response, now);
     }
-}
-
-/// Returns true if the response concerns the login, and has been dealt with.
-bool Translator::logs_in(Task& task, const Response& response, LocalTime now) {
-    if (task.is_logging_in) {
-        if (response.problem != Problem::None && response.problem != Problem::HasNoLogins)
-            return false;
-        login_ = response.login;
-        task.has_logged_in = true;
-    } else if (response.problem != Problem::NeedsLogin || settings_.user.empty()) {
-        return false;
-    } else {
-        if (login_ == task.login) login_.reset();  // otherwise another call has a newer one
-        if (task.has_logged_in) return false;
-    }
-    transmit(task, now);
-    return true;
-}
-
-/// Ends the call if it returns false. A restore keeps the cluster's id and may keep its term, so
-/// only a revision that goes back shows it.
-bool Translator::is_of_our_cluster(Task& task, const Response& response) {
-    if (response.problem != Problem::None) return true;
-    if (!task.call.cluster.empty() && response.cluster != task.call.cluster) {
-        finish(task, {.kind = Answer::Kind::NotSent, .is_of_other_cluster = true},
-               other_cluster_text);
-        return false;
-    }
-    if (task.is_logging_in || !task.request.is_linearizable()) return true;
-    if (std::exchange(cluster_, response.cluster) != response.cluster) {
-        revision_ = 0;  // the machine has not chosen its cluster yet
-        for (auto& [id, each] : tasks_) each.known_revision = 0;
-    }
-    is_restored_ = is_restored_ || response.revision < task.known_revision;
-    revision_ = std::max(revision_, response.revision);
-    if (is_restored_) refuse_after_restore(task);
-    return !is_restored_;
 }
 
 // Endings
@@ -172,7 +103,7 @@ void Translator::refuse_after_restore(Task& task) {
 
 void Translator::fail(Task& task, const Response& response) {
     using enum Answer::Kind;
-    if (response.problem == Problem::NeedsLogin && settings_.user.empty())
+    if (response.problem == Problem::NeedsLogin && !logins_.has_user())
         return finish(task, {Rejected},
                       "etcd demands a login; add --etcd-user and --etcd-password-file",
                       Problem::Denied);
@@ -212,6 +143,7 @@ void Translator::finish(Task& task, Answer answer, std::string reason, Problem p
     // etcd's errors name no cluster.
     if (answer.decides() && answer.cluster.empty()) answer.cluster = task.call.cluster;
     if (task.open) end_request(std::exchange(task.open, {}));
+    task.is_pending = false;
     task.due = LocalTime::never();
     task.watched = {};
     task.ending = {task.call, std::move(answer), problem, std::move(reason)};
@@ -220,16 +152,26 @@ void Translator::finish(Task& task, Answer answer, std::string reason, Problem p
 /// What an ending means for the state happens only here, because the machine never learns of the
 /// ending of a call that it has hung up on.
 std::optional<Ending> Translator::next_ending() {
-    const auto found = std::ranges::find_if(
-        tasks_, [](const auto& item) { return item.second.ending.has_value(); });
+    for (const holder::CallId chore : {cleanup_id, sweep_id})
+        if (const auto task = tasks_.find(chore); task != tasks_.end() && task->second.ending)
+            tasks_.erase(task);
+    const bool sweeps = tasks_.contains(sweep_id);
+    const auto found = std::ranges::find_if(tasks_, [sweeps](const auto& item) {
+        const Task& task = item.second;
+        return task.ending && !(sweeps && task.call.verb == Verb::CloseSession &&
+                                task.ending->answer.kind == Answer::Kind::Yes);
+    });
     if (found == tasks_.end()) return std::nullopt;
     Task task = std::move(tasks_.extract(found).mapped());
     const Answer& answer = task.ending->answer;  // NOLINT(bugprone-unchecked-optional-access)
     const bool is_yes = answer.kind == Answer::Kind::Yes;
     if (task.call.verb == Verb::OpenSession && is_yes)
-        lease_ = {lease_in(answer.session), task.call.lease, task.sent};
+        lease_ = {lease_in(answer.session), task.call.lease, task.call.lease, task.sent};
     if (task.call.verb == Verb::Acquire && is_yes) {
         if (Place* const place = place_of(task)) place->state = Place::State::Granted;
+    } else if (const auto place = places_.find(task.call.lock);
+               place != places_.end() && task.lacks_lease && !task.key.empty()) {
+        place->second.state = Place::State::Leaving;  // closing the session deletes its record
     } else if (!task.key.empty() && (answer.decides() || answer.kind == Answer::Kind::Rejected)) {
         // The machine will not come back for this lock, even if another attempt has made a key.
         places_.erase(task.call.lock);

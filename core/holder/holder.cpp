@@ -21,7 +21,11 @@ Holder::Holder(Terms terms, Wish wish, LocalTime now)
 }
 
 void Holder::tick(LocalTime now, Effects& effects) {
-    if (phase_ == Phase::Keeping && now >= keep_until_) close(terms().timeout, false, now, effects);
+    if (phase_ == Phase::Keeping && kept_ && now >= keep_until_) {
+        session_ = std::move(*kept_);
+        kept_.reset();
+        close(terms().timeout, false, now, effects);
+    }
     if (!stands_still()) session_.tick(now, effects);
     follow(now, effects);
     follow_failures(now, effects);
@@ -56,9 +60,7 @@ void Holder::follow(LocalTime now, Effects& effects) {
         kill_at_ = LocalTime::never();
         effects.notices.push_back(Notice::KillJob);
     }
-    if (!session_.is_closed()) return;
-    if (phase_ == Phase::Asking) return ask_for_longer_lease(now, effects);
-    phase_ = Phase::Done;
+    if (session_.is_closed()) phase_ = phase_after_closing();
 }
 
 void Holder::on(const News& news, LocalTime now, Effects& effects) {
@@ -73,11 +75,7 @@ void Holder::on(const News& news, LocalTime now, Effects& effects) {
             schedule_ = news.schedule;
             return effects.notices.push_back(Notice::Extended);
         case News::Kind::Refused:
-            if (news.setback != Setback::Unsupported || !servers_keep_time() ||
-                !wish_.value.empty())
-                return give_up(news.setback, now, effects);
-            session_.close(terms().timeout, false, now, effects);
-            return session_.tick(now, effects);
+            return give_up(news.setback, now, effects);
         case News::Kind::Lost:
             session_.hang_up_all(effects);
             phase_ = Phase::Stopping;
@@ -88,25 +86,12 @@ void Holder::on(const News& news, LocalTime now, Effects& effects) {
     }
 }
 
-/// etcd keeps no minimum time, so the lease stands in for it.
-void Holder::ask_for_longer_lease(LocalTime now, Effects& effects) {
-    Terms longer = terms();
-    longer.longer_lease = wish_.at_least;
-    session_ = Session(std::move(longer));
-    Wish rest{wish_.lock, wish_.wait};
-    if (rest.wait) rest.wait = std::max(*rest.wait - (now - began_), Duration());
-    session_.acquire(std::move(rest), now);
-    session_.tick(now, effects);
-}
-
 void Holder::on_job_end(LocalTime now, Effects& effects) {
     LOCKSTEP_ASSERT(phase_ == Phase::Holding || phase_ == Phase::Stopping, "phase={}",
                     static_cast<int>(phase_));
     session_.hang_up_all(effects);
-    if (now < keep_until_ && !servers_keep_time()) {
-        phase_ = Phase::Keeping;  // the lease alone would begin again with each election
-        return;
-    }
+    // The lease alone would begin again with each election.
+    if (now < keep_until_ && !terms().servers_keep_time) kept_ = session_;
     // Once the lease is over, only a late call could take the lock again.
     const Duration timeout = terms().timeout;
     close(session_.has_doubts() ? timeout : std::min(timeout, schedule_.end - now),
@@ -128,7 +113,7 @@ void Holder::give_up(Setback setback, LocalTime now, Effects& effects) {
 void Holder::close(Duration limit, bool after_at_least, LocalTime now, Effects& effects) {
     session_.close(limit, after_at_least, now, effects);
     session_.tick(now, effects);
-    phase_ = session_.is_closed() ? Phase::Done : Phase::Closing;
+    phase_ = session_.is_closed() ? phase_after_closing() : Phase::Closing;
 }
 
 }  // namespace lockstep::holder

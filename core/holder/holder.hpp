@@ -6,6 +6,7 @@
 #include "core/holder/terms.hpp"
 
 #include <cstdint>
+#include <optional>
 
 namespace lockstep::holder {
 
@@ -20,7 +21,7 @@ public:
         Asking,
         Holding,   ///< the job runs
         Stopping,  ///< the job must end
-        /// The job has ended before Wish::at_least, and the servers are too old to keep that time.
+        /// The job has ended before Wish::at_least, and the servers cannot keep that time.
         Keeping,
         Closing,
         Done,
@@ -46,15 +47,17 @@ public:
 
 private:
     bool stands_still() const { return phase_ == Phase::Stopping || phase_ == Phase::Keeping; }
-    bool servers_keep_time() const { return wish_.at_least.ns > 0 && terms().longer_lease.ns == 0; }
     void follow(LocalTime now, Effects& effects);
     void follow_failures(LocalTime now, Effects& effects);
     void on(const News& news, LocalTime now, Effects& effects);
-    void ask_for_longer_lease(LocalTime now, Effects& effects);
+    Phase phase_after_closing() const { return kept_ ? Phase::Keeping : Phase::Done; }
     void give_up(Setback setback, LocalTime now, Effects& effects);
     void close(Duration limit, bool after_at_least, LocalTime now, Effects& effects);
 
     Session session_;
+    /// While a session ends after Wish::at_least and the servers cannot see to that: as it was
+    /// before, for the call that really ends it.
+    std::optional<Session> kept_;
     Wish wish_;
     LocalTime began_;
     Phase phase_ = Phase::Asking;

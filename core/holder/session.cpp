@@ -149,7 +149,7 @@ void Session::make_own_call(LocalTime now, Effects& effects) {
     Call call{.verb = Call::Verb::RenewSession, .session = id_};
     if (id_.empty()) {
         // It has no key, because a late copy would then renew the session.
-        call = {.verb = Call::Verb::OpenSession, .lease = terms().session_lease()};
+        call = {.verb = Call::Verb::OpenSession, .lease = terms().lease};
     } else if (closing_) {
         call.verb = Call::Verb::CloseSession;
         call.after_at_least = after_at_least_;

@@ -68,7 +68,7 @@ LocalTime Session::time_due(const Slot& slot) {
 
 /// The lease counts from our sending. Whatever the answer says, it began before the answer came.
 Schedule Session::schedule_in(const Answer& answer, LocalTime sent, LocalTime now) const {
-    const Duration valid_for = std::min(answer.valid_for, now - sent + terms().session_lease());
+    const Duration valid_for = std::min(answer.valid_for, now - sent + terms().lease);
     return terms().schedule_until(sent + shrink(valid_for, terms().drift_bound));
 }
 
@@ -151,7 +151,7 @@ void Session::on_slot_answer(Slot& slot, const Answer& answer, LocalTime now, Ef
 void Session::on_grant(Slot& slot, const Answer& answer, LocalTime now, Effects& effects) {
     slot.token = answer.token;
     slot.schedule = schedule_in(answer, slot.line.sent, now);
-    if (slot.schedule.end - now < terms().session_lease() * 3 / 5) {
+    if (slot.schedule.end - now < terms().lease * 3 / 5) {
         // After a pause, a slow answer or a long wait, too little is certain. So we ask again.
         if (++slot.stale_grants >= most_stale) refuse(slot, Setback::TooSlow, effects);
         return;

@@ -25,7 +25,8 @@ struct Terms {
     /// The session serves a single request. So it renews only that grant, which needs one shard.
     /// Its wait ends with its connection, so that a killed wrapper gets no lock for Wish::at_least.
     bool one_lock = false;
-    Duration longer_lease{};          ///< stands in for Wish::at_least at etcd
+    /// False for etcd, which cannot be told to end a session after Wish::at_least.
+    bool servers_keep_time = true;
     Duration first_try = seconds(2);  ///< no server gets longer before the others have had a turn
     /// HOST:PORT of each given server. Unless this is empty, the client learns the members.
     std::vector<std::string> addresses{};
@@ -42,8 +43,6 @@ struct Terms {
                 std::min(schedule.renew, end - shrink(lease, drift_bound) + renew_every);
         return schedule;
     }
-    /// What the servers are asked for.
-    Duration session_lease() const { return std::max(lease, longer_lease); }
     /// A server gives up on its leader after 4 s.
     Duration answer_patience() const { return std::min(timeout, seconds(5)); }
     /// Short enough to get past two servers that hang.

@@ -42,6 +42,12 @@ public:
         recorder_.note_as(NoteKind::Milestone, process, "{}", text);
     }
 
+    /// For a note whose text is costly, or that stories must find by its kind.
+    bool keeps_notes() const { return recorder_.keeps_notes(); }
+    void note_as(NoteKind kind, sim::ProcessId process, std::string_view text) {
+        recorder_.note_as(kind, process, "{}", text);
+    }
+
     /// Call this just before expired() if the session ends for another reason than its lease. The
     /// story then gives this reason, such as "its agent failed the health check".
     void evicts(sim::ProcessId server, std::string_view reason);

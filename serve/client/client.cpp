@@ -34,7 +34,6 @@ ClientOptions completed(ClientOptions options) {
     complete(options.tls_ca, "LOCKSTEP_TLS_CA");
     complete(options.etcd_user, "LOCKSTEP_ETCD_USER");
     complete(options.etcd_password_file, "LOCKSTEP_ETCD_PASSWORD_FILE");
-    complete(options.etcd_prefix, "LOCKSTEP_ETCD_PREFIX");
     if (options.servers.empty()) options.servers = "127.0.0.1:7400";
     if (options.name.empty()) options.name = serve::default_client_id();
     if (!options.warn)
@@ -97,7 +96,8 @@ struct Client::Parts {
     const Duration overtime{options.overtime.count()};
     const serve::Destination destination = or_throw(serve::destination_of(
         options.servers, {options.tls_cert, options.tls_key, options.tls_ca},
-        {options.etcd_user, options.etcd_password_file, options.etcd_prefix}));
+        {options.etcd_user, options.etcd_password_file,
+         options.etcd_prefix.empty() ? std::nullopt : std::optional(options.etcd_prefix)}));
     const std::shared_ptr<serve::OwnCluster> cluster = std::make_shared<serve::OwnCluster>();
     const std::shared_ptr<serve::SharedSession> session =
         std::make_shared<serve::SharedSession>(terms(), new_courier(), options);

@@ -91,7 +91,8 @@ Courier::Courier(HttpClient client, const Destination& destination, std::string 
     if (!destination.etcd) return;
     etcd::Settings settings = *destination.etcd;
     settings.client = client_id_;
-    etcd_ = std::make_unique<EtcdLink>(std::move(settings), servers_);
+    settings.nonce = random_key();
+    etcd_ = std::make_unique<EtcdLink>(std::move(settings), destination);
 }
 
 /// A member is called with the scheme of the given servers, so its certificate is checked as
@@ -138,7 +139,7 @@ void Courier::send(holder::Effects& effects) {
     for (const holder::Call& call : std::exchange(effects.calls, {})) {
         open_.emplace(call.id, call);
         if (etcd_) {
-            etcd_->translator.start(call, boot_time());
+            etcd_->start(call);
             continue;
         }
         const holder::CallText text = holder::text_of(call, client_id_);

@@ -49,6 +49,9 @@ public:
     Courier(HttpClient client, const Destination& destination, std::string client_id,
             std::shared_ptr<OwnCluster> cluster = std::make_shared<OwnCluster>());
 
+    /// After a fork(), takes over what the parent's courier knows of its session at etcd.
+    void continue_from(Courier& inherited) { etcd_ = std::move(inherited.etcd_); }
+
     /// Takes the hang-ups and calls from `effects`. The notices stay.
     void send(holder::Effects& effects);
     /// Does not block.

@@ -7,7 +7,9 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdlib>
 #include <fcntl.h>
+#include <filesystem>
 #include <unistd.h>
 #include <utility>
 
@@ -15,6 +17,22 @@ namespace lockstep::serve {
 namespace {
 
 constexpr std::string_view etcd_scheme = "etcd://";
+
+Result<etcd::Settings> settings_in(const EtcdOptions& options) {
+    const Result<std::string> prefix = prefix_in(options);
+    if (!prefix) return prefix.error();
+    etcd::Settings settings{.prefix = prefix.value(), .user = options.user};
+    if (options.user.empty() != options.password_file.empty())
+        return failure(
+            "a login needs both --etcd-user, with the name alone, and --etcd-password-file");
+    if (options.user.empty()) return settings;
+    Result<std::string> password = password_in(options.password_file);
+    if (!password) return password.error();
+    settings.password = std::move(password).value();
+    return settings;
+}
+
+}  // namespace
 
 Result<std::string> password_in(const std::string& path) {
     constexpr std::size_t longest = 4'096;
@@ -37,23 +55,20 @@ Result<std::string> password_in(const std::string& path) {
     return text;
 }
 
-Result<etcd::Settings> settings_in(const EtcdOptions& options) {
-    etcd::Settings settings{.user = options.user};
-    if (!options.prefix.empty())
-        settings.prefix = options.prefix + (options.prefix.ends_with('/') ? "" : "/");
-    if (!etcd::is_plain_text(settings.prefix))
-        return failure("--etcd-prefix is invalid; expected UTF-8 without control characters");
-    if (options.user.empty() != options.password_file.empty())
+/// An empty prefix is refused. Its user means to share the locks of `etcdctl lock NAME`, or has
+/// forgotten to set a variable, and the default would give either a second holder.
+Result<std::string> prefix_in(const EtcdOptions& options) {
+    const char* const variable = secure_getenv("LOCKSTEP_ETCD_PREFIX");
+    const std::string prefix =
+        options.prefix.value_or(variable != nullptr ? variable : etcd::Settings().prefix);
+    if (prefix.empty())
         return failure(
-            "a login needs both --etcd-user, with the name alone, and --etcd-password-file");
-    if (options.user.empty()) return settings;
-    Result<std::string> password = password_in(options.password_file);
-    if (!password) return password.error();
-    settings.password = std::move(password).value();
-    return settings;
+            "--etcd-prefix or LOCKSTEP_ETCD_PREFIX is empty; expected a prefix such as lockstep/, "
+            "which `etcdctl lock` must put before each name, too");
+    if (!etcd::is_plain_text(prefix))
+        return failure("--etcd-prefix is invalid; expected UTF-8 without control characters");
+    return prefix.ends_with('/') ? prefix : prefix + '/';
 }
-
-}  // namespace
 
 bool names_etcd(std::string_view list) {
     return list.substr(std::min(list.find_first_not_of(' '), list.size())).starts_with(etcd_scheme);
@@ -77,6 +92,9 @@ Result<Destination> destination_of(std::string_view list, TlsFiles tls,
     Result<etcd::Settings> settings = settings_in(options);
     if (!settings) return settings.error();
     destination.etcd = std::move(settings).value();
+    // A pipe has no second password, and opening it again could block.
+    if (std::error_code error; std::filesystem::is_regular_file(options.password_file, error))
+        destination.password_file = std::filesystem::absolute(options.password_file, error);
     return destination;
 }
 

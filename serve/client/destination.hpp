@@ -15,7 +15,7 @@ namespace lockstep::serve {
 struct EtcdOptions {
     std::string user{};
     std::string password_file{};
-    std::string prefix{};
+    std::optional<std::string> prefix{};  ///< default: LOCKSTEP_ETCD_PREFIX
 };
 
 /// The servers of a client, and how it speaks to them.
@@ -23,10 +23,15 @@ struct Destination {
     std::vector<std::string> servers;  ///< as from parse_servers()
     TlsFiles tls;
     std::optional<etcd::Settings> etcd{};  ///< empty for lockstepd
+    std::string password_file{};  ///< an absolute path; empty unless the file can be read again
 };
 
 /// True if the list of servers begins with etcd://.
 bool names_etcd(std::string_view list);
+
+Result<std::string> password_in(const std::string& path);
+/// Returns the prefix of the keys, which ends in a slash.
+Result<std::string> prefix_in(const EtcdOptions& options);
 
 /// Reads the password file. No error shows a password, even one that was typed in the wrong place.
 Result<Destination> destination_of(std::string_view list, TlsFiles tls, const EtcdOptions& options);

@@ -26,14 +26,27 @@ etcd::Response failure_of(const HttpAnswer& http, std::string_view server, bool 
         response.reason += server.starts_with("https:")
                                ? "; if etcd demands a client certificate, check --tls-cert"
                                : "; if etcd uses TLS, add --tls-ca";
+        response.reason += "; if it runs with --listen-client-http-urls, name those ports";
     }
     return response;
 }
 
 }  // namespace
 
+/// A file that is being replaced can be missing or empty, and then the last password stays.
+void EtcdLink::read_password() {
+    if (password_file_.empty()) return;
+    if (Result<std::string> password = password_in(password_file_))
+        translator.set_password(std::move(password).value());
+}
+
+void EtcdLink::start(const holder::Call& call) {
+    if (translator.needs_login()) read_password();
+    translator.start(call, boot_time());
+}
+
 void EtcdLink::carry_out(HttpClient& client) {
-    etcd::Traffic traffic = translator.take_traffic();
+    etcd::Traffic traffic = translator.take_traffic(boot_time());
     for (const etcd::RequestId id : traffic.hang_ups) {
         client.hang_up(id.value);
         open_.erase(id);
@@ -71,6 +84,7 @@ void EtcdLink::take(HttpClient& client, etcd::RequestId id, const HttpAnswer& ht
         client.avoid(server, http, sending.uses_session_connection);
     if (sending.request.is_watch() && !http.goes_on) response.problem = etcd::Problem::Silence;
     if (!http.goes_on) open_.erase(id);
+    if (response.problem == etcd::Problem::NeedsLogin) read_password();
     translator.on_response(id, response, boot_time());
 }
 

@@ -70,7 +70,8 @@ void add_access_options(CLI::App& app, Options& options) {
         ->envname("LOCKSTEP_ETCD_USER");
     add("--etcd-password-file", options.etcd.password_file, "FILE", "Has that user's password")
         ->envname("LOCKSTEP_ETCD_PASSWORD_FILE");
-    add("--etcd-prefix", options.etcd.prefix, "TEXT", "Of the keys in etcd (default lockstep/)")
+    add_text(app, "--etcd-prefix", options.etcd.prefix, "Of the keys in etcd (default lockstep/)")
+        ->type_name("TEXT")
         ->envname("LOCKSTEP_ETCD_PREFIX");
     app.add_flag("--fixed-servers", options.fixed_servers,
                  "Use only the --server addresses, such as a proxy (LOCKSTEP_FIXED_SERVERS=1)");
@@ -145,13 +146,12 @@ void add_other_commands(CLI::App& app, Options& options) {
     backup.add_flag("--force", options.force, "Overwrite FILE if it exists");
 }
 
-void refuse_for_etcd(const std::string& command, std::string prefix) {
-    if (prefix.empty()) prefix = etcd::Settings().prefix;
-    if (!prefix.ends_with('/')) prefix += '/';
+void refuse_for_etcd(const std::string& command, const serve::EtcdOptions& options) {
+    const std::string prefix = valid(serve::prefix_in(options));
     const std::array<std::pair<std::string_view, std::string>, 6> instead = {{
         {"status", "etcdctl endpoint status --cluster"},
         {"locks", "etcdctl get --prefix " + harness::shell_word(prefix)},
-        {"release", "etcdctl del KEY, which lets the next holder start at once"},
+        {"release", "etcdctl del KEY, which lets the next holder start a lease later"},
         {"member", "etcdctl member --help"},
         {"leader", "etcdctl move-leader ID"},
         {"backup", "etcdctl snapshot save FILE"},
@@ -168,7 +168,7 @@ int run_command(const CLI::App& app, const Options& options) {
     if (app.got_subcommand("lock")) return run_under_lock(options);
     if (!options.command.empty()) throw Failure(Exit::Usage, "only `lock` takes -- COMMAND");
     if (serve::names_etcd(options.servers) && !app.get_subcommands().empty())
-        refuse_for_etcd(app.get_subcommands().front()->get_name(), options.etcd.prefix);
+        refuse_for_etcd(app.get_subcommands().front()->get_name(), options.etcd);
     if (app.got_subcommand("status")) return static_cast<int>(show_status(options));
     if (app.got_subcommand("locks"))
         show_locks(options);

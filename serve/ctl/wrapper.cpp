@@ -208,6 +208,7 @@ private:
             checked(sigprocmask(SIG_SETMASK, &none, nullptr), "sigprocmask");
             const Waker waker(none);
             serve::Courier courier(client_for(access_), access_, client_id_);
+            courier.continue_from(courier_);
             while (holder_.phase() != Phase::Done) advance(courier, waker);
             _exit(0);
         } catch (const std::exception&) {
@@ -278,8 +279,7 @@ private:
         const std::optional<LeaseLimits> limits = lease_limits_in(cause.reason);
         if (!limits) return cause.failure();
         const holder::Terms& terms = holder_.terms();
-        const bool at_least =
-            cause.reason.starts_with("atLeastMs") || terms.longer_lease > terms.lease;
+        const bool at_least = cause.reason.starts_with("atLeastMs");
         const std::string typed =
             at_least ? "--at-least " + options_.at_least.value_or("") : "--lease " + options_.lease;
         const std::string advice =
@@ -326,6 +326,7 @@ int run_under_lock(const Options& options) {
     const Access access = access_in(options);
     terms.servers = access.servers.size();
     terms.timeout = access.timeout;
+    terms.servers_keep_time = !access.etcd;
     terms.addresses = serve::addresses_to_follow(access, options.fixed_servers);
     if (const char* const outer = secure_getenv("LOCKSTEP_LOCK");
         outer != nullptr && outer == wish.lock && wish.wait != Duration())

@@ -179,6 +179,7 @@ const std::vector<Guest>& guests() {
          {"core/node/parse",
           "core/node/render",
           "core/node/json_members",
+          "scenarios/services/etcd/api_text",
           "harness/report/export_json",
           "tools/repro/timeline/",
           "tools/gate/gate_json",

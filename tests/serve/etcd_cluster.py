@@ -99,13 +99,13 @@ class Member:
     def resume(self) -> None:
         self.process.send_signal(signal.SIGCONT)
 
-    def call(self, path: str, body: Optional[Json] = None, timeout: float = 2) -> Json:
+    def call(self, path: str, body: Optional[Json] = None, timeout: float = 2, login: str = "") -> Json:
         """Returns an empty object if no answer of etcd came."""
         tls = self.cluster.tls
         connection = (http.client.HTTPSConnection("127.0.0.1", self.port, timeout=timeout, context=tls) if tls
                       else http.client.HTTPConnection("127.0.0.1", self.port, timeout=timeout))
         with contextlib.closing(connection), contextlib.suppress(OSError, ValueError, http.client.HTTPException):
-            connection.request("POST", "/v3/" + path, json.dumps(body or {}))
+            connection.request("POST", "/v3/" + path, json.dumps(body or {}), {"Authorization": login} if login else {})
             return dict(json.loads(connection.getresponse().read()))
         return {}
 
@@ -156,6 +156,9 @@ class Etcd:
         keys = self.call("kv/range", {"key": encoded(f"lockstep/{lock}/"), "range_end": encoded(f"lockstep/{lock}0"),
                                       "sort_target": "CREATE", "sort_order": "ASCEND"}).get("kvs", [])
         return [key | {"name": base64.b64decode(key["key"]).decode()} for key in keys]
+
+    def records(self) -> list[Json]:
+        return self.queue("~records%")
 
     def clients_are(self, lock: str, *names: str) -> list[Json]:
         def ask() -> Optional[list[list[Json]]]:

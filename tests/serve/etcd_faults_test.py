@@ -39,7 +39,7 @@ class Contract(unittest.TestCase):
         etcd = Etcd(self)
         for case in ("contract", "threads", "cancel", "election", "a revoked lock among many",
                      "a callback ends its client", "all servers hang", "a waiter's server hangs"):
-            # A case pauses the first server for a whole lease. As the leader, it could then revoke all leases.
+            # A case pauses the first server for a whole lease. As the leader, it could then end all grants.
             leader = etcd.leader()
             etcd.members = [*(one for one in etcd.members if one is not leader), leader]
             with self.subTest(case):

@@ -11,6 +11,7 @@
 #include <array>
 #include <cstdlib>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -32,11 +33,14 @@ public:
 
     void step() {
         const etcd::Request request = draw();
-        INFO(kv::to_string(model::transaction_for(request, election_timeout)));
+        const model::GatewayCall call(etcd::text_of(request, ""), election_timeout);
+        REQUIRE(call.complaint().empty());
+        INFO(kv::to_string(call.transaction()));
         std::vector<kv::Change> changes;
-        const kv::Result result =
-            table_.execute(model::transaction_for(request, election_timeout), {}, changes);
-        const etcd::Response ours = model::response_to(request, {0, result, 0, false, {}});
+        const kv::Result result = table_.execute(call.transaction(), {}, changes);
+        const model::GatewayAnswer text =
+            call.text_of(call.response_to({0, result, 0, false, {}, Term(1)}, {}));
+        const etcd::Response ours = etcd::read_response(request, text.status, text.body);
         const etcd::Response real = ask_real(request);
         REQUIRE(ours.problem == real.problem);
         seen.emplace(request.kind, real.problem == etcd::Problem::None &&
@@ -44,12 +48,13 @@ public:
         if (real.problem != etcd::Problem::None) return;
         if (request.kind == Kind::Grant) on_grant(ours, real, result);
         if (request.kind == Kind::KeepAlive) CHECK(ours.has_lease == real.has_lease);
-        if (request.kind == Kind::Create) CHECK(ours.has_created == real.has_created);
-        if (ours.has_created) revisions_[ours.revision] = real.revision;
+        if (!request.puts.empty()) CHECK(ours.has_created == real.has_created);
+        if (!request.puts.empty() && ours.has_created) revisions_[ours.revision] = real.revision;
         CHECK(std::ranges::is_permutation(ours.keys, real.keys));
         compare_entries(ours.entries, real.entries);
-        const bool changes_keys = std::ranges::any_of(
-            changes, [](const kv::Change& change) { return !change.item.record.owner.empty(); });
+        const bool changes_keys = std::ranges::any_of(changes, [](const kv::Change& change) {
+            return !change.item.key.starts_with("lease/");
+        });
         if (!request.is_linearizable() && request.kind != Kind::Revoke) return;
         if (last_revision_ != 0) CHECK(real.revision == last_revision_ + (changes_keys ? 1 : 0));
         last_revision_ = real.revision;
@@ -67,7 +72,8 @@ private:
     etcd::Request draw() {
         constexpr std::array kinds{Kind::Grant,  Kind::KeepAlive, Kind::ListKeys, Kind::Revoke,
                                    Kind::Create, Kind::Create,    Kind::Create,   Kind::Create,
-                                   Kind::Read,   Kind::Read,      Kind::Get,      Kind::Delete};
+                                   Kind::Read,   Kind::Read,      Kind::Get,      Kind::Delete,
+                                   Kind::Attach, Kind::Attach};
         constexpr std::array queues{"a/", "a%2Fb/", "a0/"};
         const std::string queue = prefix_ + queues.at(prng_.below(queues.size()));
         const auto key = [&] { return queue + std::to_string(prng_.below(6)); };
@@ -76,13 +82,33 @@ private:
         if (!leases_.empty()) request.lease = any_of(leases_);
         request.seconds = static_cast<std::int64_t>(600 + prng_.below(100));
         request.key = key();
-        for (std::uint64_t left = prng_.below(6); left > 0; --left)
-            request.value += static_cast<char>(prng_.below(256));
-        request.range = {queue, prng_.below(2) == 0, 1 + prng_.below(3)};
-        if (request.kind == Kind::Read && !revisions_.empty() && prng_.below(2) == 0)
-            request.range.created_by = any_of(revisions_);
-        const std::set<std::string> keys{key(), key()};
-        request.keys = {keys.begin(), keys.end()};
+        request.marker = key();
+        etcd::Range range{queue, prng_.below(2) == 0, 1 + prng_.below(3)};
+        if (request.kind == Kind::Delete) {
+            const std::set<std::string> keys{key(), key()};
+            request.keys = {keys.begin(), keys.end()};
+            if (prng_.below(2) == 0) request.marker.clear();
+            return request;
+        }
+        if (request.kind == Kind::Read) {
+            if (!revisions_.empty() && prng_.below(2) == 0) range.created_by = any_of(revisions_);
+            if (prng_.below(4) == 0) range.page_from = key();
+            if (prng_.below(4) == 0) request.marker.clear();
+        } else if (request.kind == Kind::Create || request.kind == Kind::Attach) {
+            etcd::Put put{request.key, "", request.lease};
+            for (std::uint64_t left = prng_.below(6); left > 0; --left)
+                put.value += static_cast<char>(prng_.below(256));
+            const auto old = table_.records().find(put.key);
+            if (request.kind == Kind::Attach && old != table_.records().end()) {
+                put.value = old->second.value;
+                put.if_modified =
+                    prng_.below(2) == 0 ? std::optional(old->second.created) : std::nullopt;
+            }
+            request.puts = {put};
+            if (prng_.below(4) == 0) request.puts.push_back({prefix_ + "record", "1"});
+        }
+        request.ranges = {range};
+        request.gets = {key()};
         return request;
     }
 
@@ -105,6 +131,7 @@ private:
             CHECK(ours[place].key == real[place].key);
             CHECK(ours[place].value == real[place].value);
             CHECK(revisions_.at(ours[place].created) == real[place].created);
+            CHECK(revisions_.at(ours[place].modified) == real[place].modified);
             CHECK(leases_.at(ours[place].lease) == real[place].lease);
         }
     }
@@ -112,8 +139,12 @@ private:
 public:
     etcd::Response ask_real(etcd::Request request) {
         if (request.lease != 0) request.lease = leases_.at(request.lease);
-        if (request.range.created_by != 0)
-            request.range.created_by = revisions_.at(request.range.created_by);
+        for (etcd::Range& range : request.ranges)
+            if (range.created_by != 0) range.created_by = revisions_.at(range.created_by);
+        for (etcd::Put& put : request.puts) {
+            if (put.lease != 0) put.lease = leases_.at(put.lease);
+            if (put.if_modified > 0) put.if_modified = revisions_.at(*put.if_modified);
+        }
         const etcd::RequestText text = etcd::text_of(request, "");
         const serve::HttpAnswer answer = http_.call(
             servers_.at(prng_.below(servers_.size())),
@@ -134,7 +165,7 @@ private:
     serve::HttpClient http_ = serve::HttpClient::open({}).value();
     kv::Table table_;
     std::map<etcd::LeaseId, etcd::LeaseId> leases_;
-    std::map<etcd::Revision, etcd::Revision> revisions_;  ///< that have created a key
+    std::map<etcd::Revision, etcd::Revision> revisions_;  ///< that have written a key
     etcd::Revision last_revision_ = 0;
     std::string body_;
 };

@@ -34,8 +34,8 @@ class Queues(unittest.TestCase):
         return relay, relay.url.replace("http", "etcd")
 
     def repeat(self, relay: Relay, part: bytes) -> None:
-        """Delivers a late copy of the first transaction that has this part."""
-        request = next(one for one in relay.requests if part in one)
+        """Delivers a late copy of the first acquire that has this part."""
+        request = next(one for one in relay.requests if part in one and b"VALUE" in one)
         self.etcd.call("kv/txn", json.loads(request[request.index(b"{"):]))
 
     def test_a_lease_is_rounded_up(self) -> None:
@@ -54,7 +54,7 @@ class Queues(unittest.TestCase):
 
     def test_a_lost_reply_leaves_one_key(self) -> None:
         relay, url = self.relayed()
-        relay.answers_to_lose, relay.only_to = 2, b"request_put"
+        relay.answers_to_lose, relay.only_to = 2, b"VALUE"
         token = line_of(self.etcd.job("a", "holder", LOCKSTEP_SERVER=url))
         self.assertEqual(relay.answers_to_lose, 0)
         self.assertEqual([key["create_revision"] for key in self.etcd.queue("a")], [token])
@@ -79,16 +79,17 @@ class Queues(unittest.TestCase):
         self.assertEqual(holder.wait(30), 76)
         self.assertIn("key has been deleted", ended(holder)[1])
 
-    def test_a_late_put_does_not_hide_that_the_key_was_deleted(self) -> None:
+    def test_a_late_put_does_not_hide_that_key_and_record_were_deleted(self) -> None:
         for lost_answers in 1, 0:  # the client has repeated its put, or a proxy has
             relay, url = self.relayed()
-            relay.answers_to_lose, relay.only_to = lost_answers, b"request_put"
+            relay.answers_to_lose, relay.only_to = lost_answers, b"VALUE"
             holder = self.etcd.job("a", "holder", "--lease", "6s", LOCKSTEP_SERVER=url)
             self.assertTrue(line_of(holder))
             waiter = self.etcd.job("a", "waiter")
             key = self.etcd.clients_are("a", "holder", "waiter")[0]["key"]
             relay.flowing.clear()  # no renewal may see the gap
-            self.etcd.call("kv/deleterange", {"key": key})
+            for gone in key, self.etcd.records()[0]["key"]:
+                self.etcd.call("kv/deleterange", {"key": gone})
             self.repeat(relay, b"request_put")
             self.etcd.clients_are("a", "waiter", "holder")
             relay.flowing.set()

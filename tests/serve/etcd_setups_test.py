@@ -60,6 +60,8 @@ class WithoutServers(Messages):
         for words in "--etcd-pass=s3cr watch a", "watch a --etcd-pass s3cr", "leader --etcd-pass s3cr", "-ps3cr locks":
             self.check(server, 2, "not expected: -", *words.split())
         self.check(server, 2, "expected one line", **self.login(""))
+        self.check(server, 2, "is empty; expected a prefix", "--etcd-prefix", "", "lock", "a", "--", "true")
+        self.check(server, 2, "is empty; expected a prefix", LOCKSTEP_ETCD_PREFIX="")
         self.check(server, 2, "--tls-ca alone", LOCKSTEP_TLS_CERT="cert.pem")
         self.check(server, 2, "expected at least 100ms", "lock", "a", "--lease", "10ms", "--", "true")
 

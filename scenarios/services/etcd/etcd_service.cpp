@@ -1,5 +1,7 @@
 #include "scenarios/services/etcd/etcd_service.hpp"
 
+#include "core/etcd/keys.hpp"
+#include "core/etcd/translator.hpp"
 #include "scenarios/format/known_systems.hpp"
 #include "scenarios/services/etcd/api.hpp"
 #include "scenarios/services/etcd/library_client.hpp"
@@ -9,6 +11,7 @@
 #include "scenarios/world/guest_settings.hpp"
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -167,33 +170,52 @@ public:
     }
 
 private:
+    /// A request stands in its queue from its key's creation until both key and record are gone.
     void on_change(sim::ProcessId server, const kv::Change& change) override {
-        const kv::Record& record = change.item.record;
-        if (record.owner.empty()) return;  // a lease
-        kv::Change reported = change;
-        const LockId lock = lock_in(record.value);
-        reported.item.key = kv::queue_of(lock);
-        if (change.removes()) {
-            scene_.keys.erase(record.created);
-        } else {
-            scene_.keys.emplace(record.created, change.item);
+        const kv::Item& item = change.item;
+        const std::string prefix = etcd::Settings().prefix;
+        if (!item.key.starts_with(prefix) || item.key == etcd::marker_in(prefix)) return;
+        const bool is_record = item.key.starts_with(etcd::records_in(prefix));
+        const std::uint64_t token = item.record.created;
+        if (!change.removes()) {
+            if (item.record.version > 1) return;
+            if (is_record) {
+                records_.insert(token);
+                return;
+            }
+            scene_.keys.emplace(token, item);
+            scene_.given_up.erase(item.key);
+            kv::Change& reported = requests_[token] = change;
+            const LockId lock = lock_in(item.record.value);
             // To etcd, a put that comes after its delete is a new request. The client must remove
             // it, which its check client-leaves-no-key demands.
-            if (!requests_.insert(record.value).second)
+            if (!values_.insert(item.record.value).second)
                 reported.item.record.value = stored_value(reporter().new_session(), lock);
+            reported.item.key = kv::queue_of(lock);
+            return queues_.on_change(server, reported);
         }
-        queues_.on_change(server, reported);
+        is_record ? records_.erase(token) : scene_.keys.erase(token);
+        if (records_.contains(token) || scene_.keys.contains(token)) return;
+        const auto request = requests_.extract(token);
+        if (!request) return;
+        const std::string key = is_record ? etcd::key_of(prefix, item.key) : item.key;
+        const bool is_own_wish =
+            change.how == kv::Change::How::Erased && scene_.given_up.erase(key) > 0;
+        request.mapped().how = is_own_wish ? kv::Change::How::Erased : kv::Change::How::Expired;
+        queues_.on_change(server, request.mapped());
     }
 
-    std::set<std::string> requests_;  ///< that have had a key
+    std::map<std::uint64_t, kv::Change> requests_;  ///< by token, as they were reported
+    std::set<std::uint64_t> records_;               ///< likewise
+    std::set<std::string> values_;                  ///< of all requests that have had a key
     kv::LockQueues queues_;
     LibraryScene scene_;
 };
 
-/// etcd rounds the library's lease up.
+/// etcd rounds the library's lease up, and the next holder waits one more lease for the orphan.
 Duration recovery(const scenario::Resolved& settings) {
     if (!has_library(settings)) return {};
-    return granted_ttl(settings.ttl, settings.election_min) - settings.ttl;
+    return granted_ttl(settings.ttl, settings.election_min) * 2 - settings.ttl;
 }
 
 void add_conditions(world::ServiceFace& face) {

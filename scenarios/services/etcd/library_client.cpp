@@ -91,7 +91,7 @@ private:
     void advance();
     void on_step() override;
     void on(LockId lock, Request& request, const holder::News& news);
-    std::string value_for(const etcd::Request& creation) override;
+    std::string value_for(const etcd::Put& creation) override;
     void on_renewed(etcd::LeaseId lease) override;
     void observe();
 
@@ -224,7 +224,7 @@ void LibraryClient::on(LockId lock, Request& request, const holder::News& news) 
 }
 
 /// The reports take each key for a request of its own.
-std::string LibraryClient::value_for(const etcd::Request& creation) {
+std::string LibraryClient::value_for(const etcd::Put& creation) {
     const LockId lock(static_cast<std::uint32_t>(std::stoul(creation.value)));
     auto& [key, session] = last_keys_[lock];
     if (std::exchange(key, creation.key) == creation.key) return stored_value(session, lock);
@@ -245,8 +245,10 @@ std::string LibraryClient::value_for(const etcd::Request& creation) {
 
 // What users are promised
 
-/// A renewal also keeps the keys that nobody wants, and they block their locks.
+/// A renewal also keeps the keys that nobody wants, and they block their locks. The client cannot
+/// help it if its deletes take long.
 void LibraryClient::on_renewed(etcd::LeaseId lease) {
+    if (link_.is_deleting()) return;
     const std::string owner = record_of(lease);
     std::map<std::uint64_t, int> leftovers;
     for (const auto& [token, item] : scene_.keys) {

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -17,7 +18,8 @@ inline constexpr world::Setting<bool> observes{
 inline constexpr world::Setting<bool> cancels{
     "cancels", true, "a client now and then cancels its wait, and asks again"};
 inline constexpr world::Setting<bool> compacts{
-    "compacts", true, "as after a compaction, some watches end, and some miss their change"};
+    "compacts", true,
+    "as after a compaction, some watches end or miss their change, and some reads fail"};
 inline constexpr world::Setting<Duration> login_lasts{
     "login_lasts", Duration{}, "clients must log in, and again after so long; 0s: no users",
     Duration{}, seconds(3'600)};
@@ -51,6 +53,9 @@ struct LibraryScene {
     Term term{};                               ///< of the latest leader
     sim::SimTime led_since{};                  ///< it has given each lease a whole TTL then
     bool has_operator = false;
+    std::uint64_t compacted = 0;  ///< older revisions are forgotten
+    /// The keys of all queues whose own client has sent a delete, until they are gone.
+    std::set<std::string> given_up{};
 };
 
 }  // namespace lockstep::services::etcd_model

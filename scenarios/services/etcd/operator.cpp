@@ -37,6 +37,7 @@ void Operator::restore(Duration at) {
     const std::uint64_t backup = call(kv::get("backup")).revision;
     sleep_until(at);
     scene_.reporter.milestone(process_.id(), "an operator restores etcd from a backup");
+    if (bumps_revision.in(scene_.settings)) scene_.compacted = backup + bump;
     call(kv::rewind(backup, bumps_revision.in(scene_.settings) ? backup + bump : backup));
 }
 

@@ -9,7 +9,7 @@ namespace lockstep::services::etcd_model {
 /// of the first client's process.
 class Operator {
 public:
-    Operator(sim::Process& process, const LibraryScene& scene, world::ClientSlot slot)
+    Operator(sim::Process& process, LibraryScene& scene, world::ClientSlot slot)
         : process_(process), scene_(scene), store_(process, slot, scene.servers, seconds(5)) {}
 
     /// A second call does nothing.
@@ -23,7 +23,7 @@ private:
     void restore(Duration at);
 
     sim::Process& process_;
-    const LibraryScene& scene_;
+    LibraryScene& scene_;
     kv::Client store_;
     bool has_begun_ = false;
 };

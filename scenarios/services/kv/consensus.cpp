@@ -171,6 +171,12 @@ void ConsensusMember::take(const Command& command) {
         std::vector<Change> none;
         return answer(command, {0, table_.execute(command.transaction, now(), none), 0, false, {}});
     }
+    if (!writes && !command.transaction.then.empty() &&
+        command.transaction.then.front().what == Operation::Do::Local) {
+        std::vector<Change> none;
+        return answer(command,
+                      reply_with(table_.execute(command.transaction, now(), none), applied_term_));
+    }
     if (answers_alone(command.transaction)) {
         std::vector<Change> refreshed;
         Result result = table_.execute(command.transaction, now(), refreshed);
@@ -260,6 +266,7 @@ void ConsensusMember::answer_confirmed(const raft::Confirmation& confirmation) {
 
 void ConsensusMember::apply(const raft::Entry& entry) {
     applied_ = entry.index;
+    applied_term_ = entry.term;
     if (entry.command.empty()) return;
     const auto command = decoded<Command>(entry.command);
     std::vector<Change> changes;

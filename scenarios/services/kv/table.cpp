@@ -19,8 +19,8 @@ std::string to_string(const Condition& condition) {
 }
 
 std::string to_string(const Operation& operation) {
-    constexpr std::array<const char*, 8> names{"put", "put-next", "refresh",    "erase",
-                                               "get", "list",     "list-owned", "rewind"};
+    constexpr std::array names{"put",  "put-next",   "refresh", "erase", "get",
+                               "list", "list-owned", "rewind",  "put",   "local"};
     std::string text =
         fmt::format("{}({}", names.at(static_cast<std::size_t>(operation.what)), operation.key);
     if (!operation.value.empty()) text += " = " + operation.value;
@@ -157,7 +157,10 @@ void Table::run(const Operation& operation, ServerTime now, Result& result,
     const std::string& key = operation.key;
     if (!has_owner(operation)) return;
     switch (operation.what) {
+        case Operation::Do::Local:
+            return;
         case Operation::Do::Put:
+        case Operation::Do::PutAlong:
             return write(key, operation, now, result, changes);
         case Operation::Do::PutNext:
             return write(fmt::format("{}{:010}", key, revision_ + 1), operation, now, result,
@@ -199,7 +202,7 @@ void Table::run(const Operation& operation, ServerTime now, Result& result,
 
 /// The newest record goes first, so that no waiter seems to get a lock on the way.
 void Table::rewind_to(std::uint64_t backup, ServerTime now, std::vector<Change>& changes) {
-    std::map<std::uint64_t, std::string> newer;
+    std::multimap<std::uint64_t, std::string> newer;
     for (const auto& [key, record] : records_)
         if (record.created > backup) newer.emplace(record.created, key);
     for (auto it = newer.rbegin(); it != newer.rend(); ++it)
@@ -208,7 +211,7 @@ void Table::rewind_to(std::uint64_t backup, ServerTime now, std::vector<Change>&
 
 void Table::write(const std::string& key, const Operation& operation, ServerTime now,
                   Result& result, std::vector<Change>& changes) {
-    ++revision_;
+    if (operation.what != Operation::Do::PutAlong) ++revision_;
     const auto before = records_.find(key);
     Record record;
     record.created = before == records_.end() ? revision_ : before->second.created;

@@ -87,6 +87,9 @@ struct Operation {
         /// As in a restore: erases the records that were created after the revision `key`, and
         /// sets the table's revision to `value`.
         Rewind,
+        PutAlong,  ///< like Put, but in the revision of the write before it
+        /// Does nothing. As the first step, it lets any server answer the reads from its own table.
+        Local,
     };
     Do what = Do::Get;
     std::string key;

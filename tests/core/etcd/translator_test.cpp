@@ -3,7 +3,7 @@
 
 #include "core/etcd/gateway.hpp"
 #include "core/etcd/keys.hpp"
-#include "tests/support/catch.hpp"
+#include "tests/core/etcd/rig.hpp"
 
 #include <optional>
 #include <string>
@@ -11,72 +11,8 @@
 #include <vector>
 
 namespace lockstep::test::etcd_translator {
-namespace {
 
-using etcd::Problem;
-using etcd::Response;
-using Kind = etcd::Request::Kind;
-using Verb = holder::Call::Verb;
-using Result = holder::Answer::Kind;
-
-/// A translator with an open session of 10 s. The test plays the machine and the servers.
-struct Rig {
-    explicit Rig(etcd::Settings settings = {.client = "me"}) : translator(std::move(settings)) {
-        start({.verb = Verb::OpenSession, .lease = seconds(10)});
-        if (last.request.kind == Kind::Login) respond({.login = "first"});
-        respond({.lease = 255});
-        REQUIRE(ending().kind == Result::Yes);
-    }
-    void collect() {
-        etcd::Traffic traffic = translator.take_traffic();
-        hang_ups += traffic.hang_ups.size();
-        for (etcd::Sending& sending : traffic.sendings) {
-            kinds.push_back(sending.request.kind);
-            last = std::move(sending);
-        }
-    }
-    holder::CallId start(holder::Call call) {
-        call.id = calls = calls.next();
-        call.patience = call.wait + seconds(5);
-        call.cluster = "7";
-        translator.start(std::move(call), now);
-        collect();
-        return calls;
-    }
-    holder::CallId acquire(Duration wait = {}, std::string lock = "a") {
-        return start({.verb = Verb::Acquire, .lock = std::move(lock), .wait = wait, .key = "k"});
-    }
-    void respond(Response response, std::optional<etcd::RequestId> id = {}) {
-        if (response.cluster.empty()) response.cluster = "7";
-        if (response.revision == 0) response.revision = 50;
-        translator.on_response(id.value_or(last.id), response, now);
-        collect();
-    }
-    /// The response to a Create or Read that shows this key, with the token 40.
-    void show(const std::string& key, bool is_first) {
-        Response response{.has_created = true, .entries = {{key, "", 40, 255}}};
-        if (!is_first) response.entries.push_back({"lockstep/a/other", "", 30, 9});
-        respond(std::move(response));
-    }
-    void pass(Duration time) {
-        now = now + time;
-        translator.tick(now);
-        collect();
-    }
-    holder::Answer ending() {
-        std::optional<etcd::Ending> ending = translator.next_ending();
-        return ending ? ending->answer : holder::Answer{.session = "no ending"};
-    }
-
-    etcd::Translator translator;
-    LocalTime now{1'000'000'000'000};
-    holder::CallId calls;
-    etcd::Sending last;
-    std::vector<Kind> kinds;
-    std::size_t hang_ups = 0;
-};
-
-}  // namespace
+using namespace etcd_rig;
 
 TEST_CASE("etcd: an acquire and its release take two requests, and any renewal three") {
     Rig rig;
@@ -84,7 +20,7 @@ TEST_CASE("etcd: an acquire and its release take two requests, and any renewal t
     std::vector<std::string> keys;
     for (int lock = 0; lock < 500; ++lock) {
         rig.acquire({}, std::to_string(lock));
-        rig.show(keys.emplace_back(rig.last.request.key), true);
+        rig.show(keys.emplace_back(rig.key()), true);
         REQUIRE(rig.ending().token == FencingToken(40));
     }
     CHECK(std::exchange(rig.kinds, {}) == std::vector(500, Kind::Create));
@@ -103,7 +39,7 @@ TEST_CASE("etcd: an acquire and its release take two requests, and any renewal t
 TEST_CASE("etcd: a waiter watches only the key before its own, and then only reads") {
     Rig rig;
     rig.acquire(seconds(60));
-    const std::string key = rig.last.request.key;
+    const std::string key = rig.key();
     rig.show(key, false);
     const etcd::Sending watch = rig.last;
     CHECK(watch.request.kind == Kind::WatchDelete);
@@ -137,39 +73,20 @@ TEST_CASE("etcd: a grant renews a lease that is too old for the machine") {
     Rig rig;
     rig.pass(seconds(5));
     rig.acquire();
-    const std::string key = rig.last.request.key;
+    const std::string key = rig.key();
     rig.show(key, true);
     REQUIRE(rig.last.request.kind == Kind::KeepAlive);
     const bool is_of_deposed_leader = GENERATE(false, true);
     rig.respond({.term = 3, .has_lease = true});
-    rig.respond({.term = is_of_deposed_leader ? 4U : 3U, .entries = {{key, "", 40, 255}}});
+    rig.show(key, true, {.term = is_of_deposed_leader ? 4U : 3U});
     const Duration valid_for = rig.ending().valid_for;
     CHECK((is_of_deposed_leader ? valid_for < seconds(5) : valid_for == seconds(10)));
-}
-
-TEST_CASE("etcd: a lease that stands in for a minimum time begins again after the grant") {
-    Rig rig;
-    rig.start({.verb = Verb::Acquire, .lock = "a", .at_least = seconds(10)});
-    REQUIRE(rig.ending().kind == Result::Unsupported);
-    rig.pass(seconds(1));
-    rig.acquire();
-    rig.show(rig.last.request.key, true);
-    REQUIRE(rig.last.request.kind == Kind::KeepAlive);
-    rig.respond({.term = 3, .has_lease = true});
-    rig.respond({});  // the key is gone, so this keepalive came before the grant
-    const std::string key = rig.last.request.key;
-    rig.show(key, true);
-    REQUIRE(rig.last.request.kind == Kind::KeepAlive);
-    const bool is_of_deposed_leader = GENERATE(false, true);
-    rig.respond({.term = 3, .has_lease = true});
-    rig.respond({.term = is_of_deposed_leader ? 4U : 3U, .entries = {{key, "", 40, 255}}});
-    CHECK(rig.ending().kind == (is_of_deposed_leader ? Result::Unknown : Result::Yes));
 }
 
 TEST_CASE("etcd: a read that hangs ends a long wait, in doubt") {
     Rig rig;
     rig.acquire(seconds(3'600));
-    rig.show(rig.last.request.key, false);
+    rig.show(rig.key(), false);
     rig.pass(seconds(3));
     const bool hangs = GENERATE(true, false);
     hangs ? rig.pass(seconds(5)) : rig.respond({Problem::NotSent});
@@ -180,18 +97,18 @@ TEST_CASE("etcd: a read that hangs ends a long wait, in doubt") {
 TEST_CASE("etcd: the refusal of a slow attempt also gives up the key of its retry") {
     Rig rig;
     rig.acquire();
-    rig.show(rig.last.request.key, false);
+    rig.show(rig.key(), false);
     const etcd::Sending leaving = rig.last;
     const holder::CallId retry = rig.acquire();
-    const std::string key = rig.last.request.key;
-    CHECK(key != leaving.request.keys.at(0));
+    const std::string key = rig.key();
+    CHECK(key != leaving.request.keys.back());
     rig.respond({}, leaving.id);
     CHECK(rig.ending().kind == Result::No);
     rig.translator.hang_up(retry);
     rig.start({.verb = Verb::RenewSession});
     rig.respond({.has_lease = true});
     rig.respond({.keys = {key, "another/program"}});
-    CHECK(rig.last.request.keys == std::vector{key});
+    CHECK(rig.last.request.keys == std::vector{record_of(key), key});
 }
 
 TEST_CASE("etcd: a grant is not reported once another attempt has sent its delete") {
@@ -199,9 +116,9 @@ TEST_CASE("etcd: a grant is not reported once another attempt has sent its delet
     rig.acquire();
     const etcd::Sending slow = rig.last;
     const holder::CallId retry = rig.acquire();
-    rig.show(slow.request.key, true);
+    rig.show(slow.request.puts[0].key, true);
     rig.last = slow;
-    rig.show(slow.request.key, false);
+    rig.show(slow.request.puts[0].key, false);
     REQUIRE(rig.last.request.kind == Kind::Delete);
     const std::optional<etcd::Ending> ending = rig.translator.next_ending();
     CHECK((ending && ending->call.id == retry && ending->answer.kind == Result::Unknown));
@@ -210,7 +127,7 @@ TEST_CASE("etcd: a grant is not reported once another attempt has sent its delet
 TEST_CASE("etcd: the wrapper's renewal fails without its key") {
     Rig rig;
     rig.acquire();
-    rig.show(rig.last.request.key, true);
+    rig.show(rig.key(), true);
     rig.ending();
     rig.start({.verb = Verb::Renew, .lock = "a", .token = FencingToken(40)});
     rig.respond({.has_lease = true});
@@ -225,7 +142,7 @@ TEST_CASE("etcd: a renewal does not take a key that a late put has made for the 
     for (const std::string lock : {"job-a", "job-b", "other"}) {
         if (lock != "other") rig.translator.hang_up(rig.acquire({}, lock));
         rig.acquire({}, lock);
-        rig.show(keys.emplace_back(rig.last.request.key), true);
+        rig.show(keys.emplace_back(rig.key()), true);
         REQUIRE(rig.ending().token == FencingToken(40));
     }
     const bool has_unwanted_key = GENERATE(false, true);
@@ -234,42 +151,12 @@ TEST_CASE("etcd: a renewal does not take a key that a late put has made for the 
     rig.start({.verb = Verb::RenewSession});
     rig.respond({.has_lease = true});
     rig.respond({.keys = keys});
-    if (has_unwanted_key) rig.respond({});
-    CHECK(rig.last.request.range.prefix == "lockstep/job-");
-    rig.respond({.entries = {{keys[0], "", 40, 255}, {keys[1], "", created, 255}}});
+    const etcd::Sending read = rig.last_of(Kind::Read);
+    CHECK(read.request.ranges.at(0).prefix == "lockstep/job-");
+    rig.respond({.entries = {{keys[0], "", 40, 255}, {keys[1], "", created, 255}}}, read.id);
     const holder::Answer answer = rig.ending();
     CHECK((answer.locks.contains("job-a") && answer.locks.contains("other")));
     CHECK(answer.locks.contains("job-b") == (created == 40));
-}
-
-TEST_CASE("etcd: only a later read of our cluster can show a restore") {
-    Rig rig;
-    const auto observe = [&](Response response, std::optional<etcd::RequestId> id = {}) {
-        if (!id) rig.start({.verb = Verb::Watch, .lock = "a"});
-        rig.respond(std::move(response), id);
-        return rig.ending();
-    };
-    rig.start({.verb = Verb::Watch, .lock = "a"});
-    const etcd::RequestId slow = rig.last.id;
-    CHECK(observe({.revision = 60}).kind == Result::Yes);
-    CHECK(observe({.revision = 59}, slow).kind == Result::Yes);
-    CHECK(observe({.cluster = "8", .revision = 2}).is_of_other_cluster);
-    CHECK(observe({.revision = 60}).kind == Result::Yes);
-    CHECK(observe({.revision = 59}).is_of_other_cluster);
-    CHECK(observe({.revision = 100}).is_of_other_cluster);
-}
-
-TEST_CASE("etcd: an expired login is renewed once for a request") {
-    Rig rig({.user = "u", .password = "p", .client = "me"});
-    rig.kinds.clear();
-    rig.start({.verb = Verb::Watch, .lock = "a"});
-    CHECK(rig.last.login == "first");
-    rig.respond({Problem::NeedsLogin});
-    rig.respond({.login = "second"});
-    CHECK(rig.last.login == "second");
-    rig.respond({Problem::NeedsLogin});
-    CHECK(rig.ending().kind == Result::Unknown);
-    CHECK(rig.kinds == std::vector{Kind::Read, Kind::Login, Kind::Read});
 }
 
 TEST_CASE("etcd: a key names its client") {
@@ -290,10 +177,11 @@ TEST_CASE("etcd: the gateway's errors are told apart, and other bodies decide no
     CHECK(problem(404, R"({"code":5,"message":"etcdserver: requested lease not found"})") ==
           Problem::NoLease);
     CHECK(problem(404, R"({"code":5,"message":"Not Found"})") == Problem::NoGateway);
-    for (const char* body :
-         {"", "[]", "{}", "null", "<html>", R"({"result":7})", R"({"header":{"cluster_id":7}})",
-          R"({"header":{"cluster_id":"7","revision":"5","raft_term":"2"},"responses":[3]})",
-          R"({"header":{"cluster_id":"7","revision":"5","raft_term":"2"},"kvs":[{}]})"})
+    for (
+        const char* body :
+        {"", "[]", "{}", "null", "<html>", R"({"result":7})", R"({"header":{"cluster_id":7}})",
+         R"({"header":{"cluster_id":"7","revision":"5","raft_term":"2"},"succeeded":true,"responses":[3]})",
+         R"({"header":{"cluster_id":"7","revision":"5","raft_term":"2"},"kvs":[{}]})"})
         CHECK(problem(200, body) == Problem::Silence);
     CHECK(problem(200, R"({"header":{"cluster_id":"7"},"token":"a\r\nb: c"})", Kind::Login) ==
           Problem::Silence);

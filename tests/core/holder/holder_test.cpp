@@ -19,7 +19,8 @@ using Phase = holder::Holder::Phase;
 using Verb = holder::Call::Verb;
 
 struct Bench {
-    explicit Bench(holder::Wish wish) : holder({}, std::move(wish), now) {
+    explicit Bench(holder::Wish wish, holder::Terms terms = {})
+        : holder(std::move(terms), std::move(wish), now) {
         holder.tick(now, effects);
     }
 
@@ -27,7 +28,7 @@ struct Bench {
     bool noticed(Notice notice) const { return std::ranges::count(effects.notices, notice) > 0; }
     void answer(Verb verb, Kind kind, FencingToken token = {}) {
         REQUIRE(last().verb == verb);
-        holder::Answer given{kind, "7", token, holder.terms().session_lease()};
+        holder::Answer given{kind, "7", token, holder.terms().lease};
         if (token) given.locks[""] = token;
         holder.on_answer(last().id, given, now, effects);
     }
@@ -151,27 +152,19 @@ TEST_CASE("holder: the servers keep at_least beside a short lease, but only afte
     CHECK(bench.holder.phase() == Phase::Done);
 }
 
-TEST_CASE("holder: at etcd, a long lease and a later release stand in for at_least") {
-    Bench bench({.at_least = seconds(300)});
-    bench.answer(Verb::OpenSession, Kind::Yes);
-    bench.answer(Verb::Acquire, Kind::Unsupported);
-    bench.answer(Verb::CloseSession, Kind::Yes);
-    CHECK(bench.last().lease == seconds(300));
+TEST_CASE("holder: at etcd, a later release stands in for at_least") {
+    Bench bench({.at_least = seconds(300)}, {.servers_keep_time = false});
     bench.grant();
-    SECTION("a short job") {
-        bench.holder.on_job_end(bench.now + seconds(1), bench.effects);
-        CHECK(bench.holder.phase() == Phase::Keeping);
-        CHECK(bench.wake() == 300'000);
-        CHECK(bench.last().verb == Verb::CloseSession);
-    }
-    SECTION("a job that ends just after the first renewal") {
-        CHECK(bench.wake() > 280'000);
-        bench.answer(Verb::Renew, Kind::Yes);
-        bench.holder.on_job_end(bench.now, bench.effects);
-        CHECK(bench.holder.phase() == Phase::Keeping);
-        CHECK(bench.wake() == 300'000);
-        CHECK(bench.last().verb == Verb::CloseSession);
-    }
+    CHECK(bench.wake() < 4'000);
+    bench.answer(Verb::Renew, Kind::Yes);
+    bench.holder.on_job_end(bench.now, bench.effects);
+    CHECK(bench.last().after_at_least);
+    bench.answer(Verb::CloseSession, Kind::Yes);
+    CHECK(bench.holder.phase() == Phase::Keeping);
+    CHECK(bench.wake() == 300'000);
+    CHECK(!bench.last().after_at_least);
+    bench.answer(Verb::CloseSession, Kind::Yes);
+    CHECK(bench.holder.phase() == Phase::Done);
 }
 
 }  // namespace lockstep::test::lock_holder

@@ -276,4 +276,18 @@ TEST_CASE("libraries: a primary that is deposed while its disk stalls does not a
     CHECK(runs.held(PropertyId::Belief1));
 }
 
+TEST_CASE("libraries: the text of etcd's requests means what their fields mean") {
+    const auto digests = [](const std::string& codec) {
+        return Runs("etcd",
+                    "{kind='crash-kill', aim='holder', at='2s', for='3s'},"
+                    "{kind='pause', aim='leader', at='9s', for='6s'}",
+                    "service_settings.client=library service_settings.observes=true "
+                    "service_settings.login_lasts=3s cluster.locks=2 lease.ttl=3s "
+                    "workload.hold=500ms run.faults_for=20s run.wire_codec=" +
+                        codec)
+            .digests();
+    };
+    CHECK(digests("on") == digests("off"));
+}
+
 }  // namespace lockstep::test::models

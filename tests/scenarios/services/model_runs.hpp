@@ -82,6 +82,13 @@ public:
         return all;
     }
 
+    std::vector<std::uint64_t> digests() const {
+        std::vector<std::uint64_t> all;
+        all.reserve(outcomes_.size());
+        for (const harness::Outcome& one : outcomes_) all.push_back(one.digest);
+        return all;
+    }
+
 private:
     static const properties::Report& report(const harness::Outcome& outcome, PropertyId id) {
         return outcome.reports.at(static_cast<std::size_t>(id));

@@ -434,6 +434,7 @@ bool tell_service(Telling& t, const Causality& causes) {
         return true;
     }
     tell_missing_renewal(t);
+    tell_requests(t);
     const properties::Concern concern = properties::traits_of(violation.id).concern;
     if (concern == properties::Concern::Availability || concern == properties::Concern::Liveness)
         tell_lagging_inbox(t);

@@ -49,6 +49,10 @@ void tell_objection(Telling& t) {
     for (Place place = note; place-- > 0 && shown < most_steps_before;) {
         const auto* line = std::get_if<MessageLine>(&t.log.at(place).what);
         if (t.log.process(place) != process || (line != nullptr && !line->is_note)) continue;
+        // The client for etcd notes each message in words.
+        if (t.settings.service == "etcd" &&
+            std::holds_alternative<MessageTaken>(t.log.at(place).what))
+            continue;
         t.step(place, Rank::Linked);
         ++shown;
     }

@@ -85,6 +85,8 @@ public:
 
 /// Tells the evidence, and what happened to the processes and locks in it. Blames nobody.
 void tell_facts(Telling& telling);
+/// For Lockstep's client on etcd, adds the requests that matter, with their answers.
+void tell_requests(Telling& telling);
 /// Adds the events that the property relied on to the story.
 void show_relied_on(Telling& telling);
 /// If the leader took the session's lease from a checkpoint, adds this to the story and returns
