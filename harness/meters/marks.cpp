@@ -226,8 +226,10 @@ void Marks::on(const world::Stamp& stamp, const events::Granted& e) {
     granted_in_group();
     Holding& lock = locks_[e.lock];
     if (lock.expired) hit(Mark::GrantedAfterExpiry);
-    if (lock.delay_ended && lock.delay_ended.value == e.token.value) hit(Mark::GrantedAfterDelay);
-    if (std::erase(waiters_, Waiter{e.lock, e.session, e.seq}) > 0) hit(Mark::WaiterGranted);
+    if (std::erase(waiters_, Waiter{e.lock, e.session, e.seq}) > 0) {
+        hit(Mark::WaiterGranted);
+        if (lock.delay_ended) hit(Mark::GrantedAfterDelay);
+    }
     lock = {e.session,     e.token,    group_of(stamp).highest_term, false, LogIndex(),
             stamp.process, stamp.group};
 }
