@@ -52,7 +52,8 @@ rc::Gen<Changes> etcd_client() {
         Changes drawn{{"service=etcd", "service_settings.client=library", "cluster.clients=4",
                        "lease.hold_max=off", "lease.lock_delay=off", "lease.checkpoint_every=off"},
                       {}};
-        gen::detail::choose(drawn, "lease.ttl", {"2s", "1900ms"});
+        gen::detail::choose(drawn, "lease.ttl", {"2s", "1900ms", "4s"});
+        gen::detail::choose(drawn, "run.wire_codec", {"off", "on"});
         gen::detail::choose(drawn, "workload.kind", {"counter", "many_locks"});
         gen::detail::choose(drawn, "workload.hold", {"20ms..200ms", "300ms..2s"});
         gen::detail::choose(drawn, "cluster.locks", {"1", "3"});
