@@ -103,7 +103,7 @@ void Translator::on_renewal(Task& task, const Response& response, LocalTime now)
         task.listed = {response.keys.begin(), response.keys.end()};
         task.doubted = doubted(task.listed);
         // A delete that fails or hangs must not cost the other locks, so it is a task of its own.
-        std::vector<std::string> keys = unwanted(task.listed);
+        const std::vector<std::string> keys = unwanted(task.listed);
         if (Task* const cleanup = keys.empty() ? nullptr : begin_chore(cleanup_id, task, now))
             send(*cleanup, removal_of(keys), now);
         return send(task, confirmation(task), now);

@@ -117,8 +117,8 @@ class Bench:
             leader.send(signal.SIGCONT)
             time.sleep(LEASE / 2)
             now = time.monotonic()
-            return [(any(holder.ended < now for holder, _ in pairs),
-                     any(waiter.began < min(holder.ended, now) for holder, waiter in pairs)) for pairs in sides]
+        return [(any(holder.ended < now for holder, _ in pairs),
+                 any(waiter.began < min(holder.ended, now) for holder, waiter in pairs)) for pairs in sides]
 
     def run(self, peer: Path, pauses: int) -> None:
         self.pairs(peer)
