@@ -112,7 +112,7 @@ Writer restore_table(lock::Table& table, const lock::Limits& limits) {
     LOCKSTEP_DEMAND(kinds::snapshot_restores_table,
                     restored && restored->state_hash() == table.state_hash(),
                     "a snapshot after entry {} would not restore the table", table.applied().value);
-    table = *std::move(restored);
+    if (restored) table = *std::move(restored);
     return snapshot;
 }
 

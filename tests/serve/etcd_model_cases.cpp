@@ -143,7 +143,8 @@ public:
             if (range.created_by != 0) range.created_by = revisions_.at(range.created_by);
         for (etcd::Put& put : request.puts) {
             if (put.lease != 0) put.lease = leases_.at(put.lease);
-            if (put.if_modified > 0) put.if_modified = revisions_.at(*put.if_modified);
+            if (const etcd::Revision ours = put.if_modified.value_or(0); ours != 0)
+                put.if_modified = revisions_.at(ours);
         }
         const etcd::RequestText text = etcd::text_of(request, "");
         const serve::HttpAnswer answer = http_.call(

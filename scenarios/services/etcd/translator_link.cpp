@@ -97,8 +97,8 @@ void TranslatorLink::send(etcd::Sending sending) {
     const bool lacks_login =
         login_lasts_.ns > 0 && request.kind != Kind::Login &&
         (sending.login.empty() || std::stoll(sending.login) <= process_.true_now().ns);
-    if (call.watch() && !lacks_login)
-        process_.send_value(server, kv::Watch{id, call.watch()->prefix, call.watch()->after});
+    if (const std::optional<kv::Watch>& watch = call.watch(); watch && !lacks_login)
+        process_.send_value(server, kv::Watch{id, watch->prefix, watch->after});
     else
         process_.send_value(
             server, kv::Request{id, lacks_login ? kv::Transaction{{}, {kv::get("login")}, {}}

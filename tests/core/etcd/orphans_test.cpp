@@ -4,10 +4,8 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::test::etcd_orphans {
+namespace lockstep::test::etcd_client {
 namespace {
-
-using namespace etcd_rig;
 
 /// Its client has asked for a lease of 20 s.
 etcd::Entry orphan(etcd::Revision created = 30, etcd::LeaseId lease = 0) {
@@ -162,4 +160,4 @@ TEST_CASE("etcd: a waiter that was away queues again if etcd has forgotten its l
     CHECK(rig.key() != key);
 }
 
-}  // namespace lockstep::test::etcd_orphans
+}  // namespace lockstep::test::etcd_client

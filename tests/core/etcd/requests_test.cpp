@@ -5,10 +5,8 @@
 #include <string>
 #include <vector>
 
-namespace lockstep::test::etcd_requests {
+namespace lockstep::test::etcd_client {
 namespace {
-
-using namespace etcd_rig;
 
 Rig with_user() {
     return Rig({.user = "u", .password = "p", .client = "me"});
@@ -135,4 +133,4 @@ TEST_CASE("etcd: a refused password is tried seldom, and a new one at once") {
     CHECK(rig.last.request.password == "new");
 }
 
-}  // namespace lockstep::test::etcd_requests
+}  // namespace lockstep::test::etcd_client

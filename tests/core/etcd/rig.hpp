@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::test::etcd_rig {
+namespace lockstep::test::etcd_client {
 
 using etcd::Problem;
 using etcd::Response;
@@ -114,4 +114,4 @@ struct Rig {
     std::size_t hang_ups = 0;
 };
 
-}  // namespace lockstep::test::etcd_rig
+}  // namespace lockstep::test::etcd_client

@@ -10,9 +10,7 @@
 #include <utility>
 #include <vector>
 
-namespace lockstep::test::etcd_translator {
-
-using namespace etcd_rig;
+namespace lockstep::test::etcd_client {
 
 TEST_CASE("etcd: an acquire and its release take two requests, and any renewal three") {
     Rig rig;
@@ -190,4 +188,4 @@ TEST_CASE("etcd: the gateway's errors are told apart, and other bodies decide no
     CHECK(echo.reason.find("hush") == std::string::npos);
 }
 
-}  // namespace lockstep::test::etcd_translator
+}  // namespace lockstep::test::etcd_client
