@@ -105,7 +105,7 @@ void Network::refresh(Link& link) {
 }
 
 void Network::refresh_all(ProcessId p) {
-    for (std::uint32_t q = 1; q <= count_; ++q) refresh(link(ProcessId(q), p));
+    for (std::uint32_t q = 1; q <= world_.processes(); ++q) refresh(link(ProcessId(q), p));
 }
 
 void Network::timeout(const QueueEntry& entry) {
@@ -130,12 +130,12 @@ void Network::timeout(const QueueEntry& entry) {
 
 void Network::on_freeze(ProcessId p) {
     refresh_all(p);
-    for (std::uint32_t q = 1; q <= count_; ++q) watch(link(ProcessId(q), p));
+    for (std::uint32_t q = 1; q <= world_.processes(); ++q) watch(link(ProcessId(q), p));
 }
 
 void Network::on_thaw(ProcessId p) {
     refresh_all(p);
-    for (std::uint32_t q = 1; q <= count_; ++q) watch(link(p, ProcessId(q)));
+    for (std::uint32_t q = 1; q <= world_.processes(); ++q) watch(link(p, ProcessId(q)));
 }
 
 // Resets.
@@ -246,7 +246,7 @@ void Network::on_start(ProcessId p) {
 }
 
 void Network::on_crash(ProcessId p, CrashKind how) {
-    for (std::uint32_t q = 1; q <= count_; ++q) {
+    for (std::uint32_t q = 1; q <= world_.processes(); ++q) {
         Link& to_peer = link(p, ProcessId(q));
         Link& from_peer = link(ProcessId(q), p);
         from_peer.notice = ResetNotice();

@@ -20,8 +20,12 @@ std::uint32_t sum(std::uint32_t model, std::int64_t trouble) {
 void Network::add_process() {
     LOCKSTEP_ASSERT(messages_.in_use() == 0, "a process is added while {} messages are in flight",
                     messages_.in_use());
+    if (world_.processes() <= count_) return;
+    // Each growth copies all links. With one process at a time, 256 locks would take a second.
+    constexpr std::uint32_t few = 16;
     std::vector<Link> before = std::exchange(links_, {});
-    const std::uint32_t had = count_++;
+    const std::uint32_t had = count_;
+    count_ += had < few ? 1 : had / 3;
     links_.resize(std::size_t{count_} * count_);
     for (std::uint32_t from = 0; from < count_; ++from)
         for (std::uint32_t to = 0; to < count_; ++to) {

@@ -299,7 +299,7 @@ private:
     void meet_new_connection(Link& link);
 
     World& world_;
-    std::uint32_t count_ = 0;
+    std::uint32_t count_ = 0;  ///< of the processes that have links; some may not exist yet
     std::vector<Link> links_;  ///< ordered by sender, then by receiver
     LinkModel default_;
     Slab<InFlight> messages_;
