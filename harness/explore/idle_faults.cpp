@@ -19,6 +19,7 @@ namespace {
 /// Limits the simulation steps spent on repeating one scenario's runs to find faults without
 /// effect. compare_sample() adds the steps of four average runs to this limit.
 constexpr std::uint64_t steps_to_compare = 5'000'000;
+constexpr std::size_t many_faults = 30;
 /// Before a listed fault makes a verdict inconclusive, it gets so many further seeds, or fewer if
 /// they take more than `steps_of_further_seeds`. It gets at least `enough_to_see`.
 constexpr std::uint64_t most_further_seeds = 1'000;
@@ -178,7 +179,10 @@ private:
 /// Repeats some runs of the tally without each suspect.
 void compare_sample(const scenario::Scenario& scenario, const Tally& tally,
                     std::vector<Suspect>& suspects) {
-    const std::uint64_t allowed = steps_to_compare + tally.steps() / tally.runs() * 4;
+    std::uint64_t allowed = steps_to_compare + tally.steps() / tally.runs() * 4;
+    // Each comparison repeats the run up to its fault. A single run only warns of idle faults, and
+    // with hundreds of faults that warning must not take far longer than the run.
+    if (tally.runs() == 1 && suspects.size() > many_faults) allowed = tally.steps() * 3 / 2;
     std::uint64_t steps = 0;
     const auto is_open = [&](const Suspect& suspect) {
         if (suspect.fault.listed && tally.written_faults()[*suspect.fault.listed].started == 0)
