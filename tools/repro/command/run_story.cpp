@@ -57,14 +57,14 @@ Result<ToldRun> run_with_story(const scenario::Scenario& scenario, std::uint64_t
     const Duration length =
         std::min(settings.faults_for + settings.quiet,
                  options.until.value_or(sim::SimTime::never()) - sim::SimTime());
+    const std::uint64_t most = options.keep_messages ? events_with_messages : events_exported;
     EventCounter counter;
     bool too_long = false;
     harness::RunOptions logged = options;
     logged.observer = &counter;
     logged.stop = [&] {
-        too_long =
-            counter.last.ordinal > events_logged && need != LogNeed::WithinBudget &&
-            (need == LogNeed::None || seconds(counter.seconds_for(events_exported)) < length);
+        too_long = counter.last.ordinal > events_logged && need != LogNeed::WithinBudget &&
+                   (need == LogNeed::None || seconds(counter.seconds_for(most)) < length);
         return too_long || options.stop();
     };
     harness::Outcome outcome = harness::run(scenario, seed, logged);
@@ -74,10 +74,11 @@ Result<ToldRun> run_with_story(const scenario::Scenario& scenario, std::uint64_t
     }
     if (need == LogNeed::Whole)
         return Error{fmt::format("this run would have more than {} events, which is the limit for "
-                                 "--verbose, --events, --history, --html and --perfetto; leave "
-                                 "these options out, or add --until {}s",
-                                 harness::grouped(events_exported),
-                                 counter.seconds_for(events_exported / 2)),
+                                 "{}; leave these options out, or add --until {}s",
+                                 harness::grouped(most),
+                                 options.keep_messages ? "--verbose, --html and --perfetto"
+                                                       : "--events and --history",
+                                 counter.seconds_for(most / 2)),
                      {}};
     outcome.log = std::vector<harness::LoggedEvent>();
     return tell_long_run(scenario, outcome, options, story);
