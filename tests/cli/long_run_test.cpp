@@ -18,7 +18,9 @@ TEST_CASE("long-runs: memory does not grow with simulated time", "[long]") {
 }
 
 TEST_CASE("long-runs: an export that is too large is refused") {
-    const Answer answer = lockstep_says("run calm --set run.faults_for=100h --events /dev/null");
+    // A page needs all messages, so its limit is lower.
+    const std::string option = GENERATE("100h --events", "5h --set cluster.clients=6 --html");
+    const Answer answer = lockstep_says("run calm --set run.faults_for=" + option + " /dev/null");
     CHECK(answer.code == 2);
     CHECK(says(answer, "add --until"));
 }

@@ -72,7 +72,7 @@ TEST_CASE("properties: WAKE-1 waits for the end of a delay") {
         CHECK(story.end(Wake1).verdict == Verdict::Held);
     }
     SECTION("granted after it") {
-        story.by(n1, applies(10, 100)).by(n1, granted(5, 1, 11));
+        story.by(n1, applies(11, 100)).by(n1, granted(5, 1, 11));
         CHECK(story.end(Wake1).verdict == Verdict::Violated);
     }
 }

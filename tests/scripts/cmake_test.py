@@ -51,6 +51,13 @@ class Alone(Project):
         self.assertNotRegex(self.command_for("raft"), " -O[123] ")
         self.assertIn("-Werror", self.command_for("raft"))
 
+    def test_an_edited_file_is_compiled_alone(self):
+        self.write("out/edited.txt", "core/raft/election.cpp\n")
+        self.configure(0, ROOT)
+        units = [file.read_text() for file in (self.folder / "out/unity").glob("raft_*.cpp")]
+        self.assertEqual([text for text in units if "raft/election.cpp" in text],
+                         ['#include "core/raft/election.cpp"\n'])
+
     def test_all_missing_libraries_are_named_at_once(self):
         self.assertIn("toml11, CLI11", self.configure(1, ROOT, *without("CLI11", "toml11")))
 

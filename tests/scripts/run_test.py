@@ -105,6 +105,16 @@ class Run(Scratch):
         self.expect(0, "script/run", "version")
         self.assertNotIn("/gone/", cache.read_text())
 
+    def test_an_edited_file_of_the_core_is_listed_and_a_checkout_is_not(self):
+        edited = self.folder / "build/dev/edited.txt"
+        edited.touch()
+        for names, listed in (("a", "core/a.cpp\n"), ("a", "core/a.cpp\n"), ("bcde", "core/a.cpp\n"),
+                              ("b", "core/a.cpp\ncore/b.cpp\n")):
+            for name in names:
+                self.write(f"core/{name}.cpp", "")
+            self.expect(0, "script/build", "--if-changed", "dev", "core")
+            self.assertEqual(edited.read_text(), listed)
+
     def test_a_warning_is_no_error_but_is_kept_until_it_is_mended(self):
         warnings = self.folder / "build/dev/warnings.txt"
         self.write("core.cpp", "#warning planted\n")
