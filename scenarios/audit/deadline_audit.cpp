@@ -52,11 +52,11 @@ void DeadlineAudit::after(const client::Client& client, const client::Effects& e
         holds_.clear();
         return;
     }
-    LOCKSTEP_DEMAND(kinds::deadline_within_lease, is_safe(client.deadline(), lease_start_, ttl_),
-                    "it sets the deadline of session {} to {} after it sent its last answered "
-                    "request; a lease of {}, less drift and margin, does not last so long",
-                    session_.value, span_in_seconds(client.deadline() - lease_start_),
-                    span_in_seconds(ttl_));
+    LOCKSTEP_DEMAND_RULE(
+        kinds::deadline_within_lease, is_safe(client.deadline(), lease_start_, ttl_),
+        "it sets the deadline of session {} to {} after it sent its last answered "
+        "request; a lease of {}, less drift and margin, does not last so long",
+        session_.value, span_in_seconds(client.deadline() - lease_start_), span_in_seconds(ttl_));
     if (hold_max_.ns == 0) return;
     for (const events::Event& event : effects.events) {
         if (const auto* grant = std::get_if<events::GrantTold>(&event))

@@ -27,11 +27,16 @@ private:
 
 }  // namespace lockstep::audit
 
-/// Objects unless `condition` holds, or the kind is a waived rule. The other arguments are
-/// evaluated only for an objection.
-#define LOCKSTEP_DEMAND(kind, condition, ...)                                         \
-    do {                                                                              \
-        if (!(condition)) [[unlikely]]                                                \
-            if (!::lockstep::properties::core_design().waives((kind).rule))           \
-                throw ::lockstep::audit::Objection(kind, ::fmt::format(__VA_ARGS__)); \
+/// Objects unless `condition` holds. The other arguments are evaluated only for an objection.
+#define LOCKSTEP_DEMAND(kind, condition, ...)                                     \
+    do {                                                                          \
+        if (!(condition)) [[unlikely]]                                            \
+            throw ::lockstep::audit::Objection(kind, ::fmt::format(__VA_ARGS__)); \
     } while (false)
+
+/// The same for a kind that names a rule. If that is waived, the audit goes on although `condition`
+/// is false.
+#define LOCKSTEP_DEMAND_RULE(kind, condition, ...)                                            \
+    LOCKSTEP_DEMAND(kind,                                                                     \
+                    (condition) || ::lockstep::properties::core_design().waives((kind).rule), \
+                    __VA_ARGS__)

@@ -71,9 +71,10 @@ void ReplicaAudit::sent(NodeId to, const raft::Message& message) {
     const auto* reply = std::get_if<raft::VoteReply>(&message);
     if (reply == nullptr || !reply->pre) return;
     const bool may_answer_earlier_request = deserving_.erase(to) > 0;
-    LOCKSTEP_DEMAND(kinds::pre_vote_needs_complete_log,
-                    !reply->granted || to != behind_ || may_answer_earlier_request,
-                    "it grants a pre-vote to server {}, whose log is older than its own", to.value);
+    LOCKSTEP_DEMAND_RULE(kinds::pre_vote_needs_complete_log,
+                         !reply->granted || to != behind_ || may_answer_earlier_request,
+                         "it grants a pre-vote to server {}, whose log is older than its own",
+                         to.value);
 }
 
 void ReplicaAudit::wrote(const raft::Persist& persist) {
@@ -93,10 +94,10 @@ void ReplicaAudit::stepped() {
     behind_ = {};
     const auto* leader = std::get_if<raft::Leader>(&replica_.role());
     if (leader != nullptr && led_ == replica_.term()) {
-        LOCKSTEP_DEMAND(kinds::commit_needs_own_term,
-                        replica_.commit_index() == commit_ || replica_.committed_in_own_term(),
-                        "as the leader of term {}, it commits entry {} of an earlier term",
-                        led_.value, replica_.commit_index().value);
+        LOCKSTEP_DEMAND_RULE(kinds::commit_needs_own_term,
+                             replica_.commit_index() == commit_ || replica_.committed_in_own_term(),
+                             "as the leader of term {}, it commits entry {} of an earlier term",
+                             led_.value, replica_.commit_index().value);
         check_rounds(*leader);
         if (members_ != replica_.members().since) check_retired();
     }
@@ -112,32 +113,33 @@ void ReplicaAudit::stepped() {
 [[gnu::always_inline]] inline void ReplicaAudit::check_disk() const {
     const bool same = hard_ == replica_.stored().hard && last_ == replica_.last_index() &&
                       base_ == replica_.log().base_index();
-    LOCKSTEP_DEMAND(kinds::disk_and_memory_agree, same,
-                    "its disk got term {}, vote {} and entries {} to {}, but its memory has term "
-                    "{}, vote {} and entries {} to {}",
-                    hard_.term.value, hard_.vote.value, base_.value + 1, last_.value,
-                    replica_.term().value, replica_.stored().hard.vote.value,
-                    replica_.log().base_index().value + 1, replica_.last_index().value);
-    LOCKSTEP_DEMAND(kinds::disk_and_memory_agree,
-                    durable_ < written_ || replica_.durable_index() == last_,
-                    "its disk has confirmed {} entries, but only {} count as durable", last_.value,
-                    replica_.durable_index().value);
+    LOCKSTEP_DEMAND_RULE(
+        kinds::disk_and_memory_agree, same,
+        "its disk got term {}, vote {} and entries {} to {}, but its memory has term "
+        "{}, vote {} and entries {} to {}",
+        hard_.term.value, hard_.vote.value, base_.value + 1, last_.value, replica_.term().value,
+        replica_.stored().hard.vote.value, replica_.log().base_index().value + 1,
+        replica_.last_index().value);
+    LOCKSTEP_DEMAND_RULE(kinds::disk_and_memory_agree,
+                         durable_ < written_ || replica_.durable_index() == last_,
+                         "its disk has confirmed {} entries, but only {} count as durable",
+                         last_.value, replica_.durable_index().value);
 }
 
 /// A leader knows that it still leads only from a majority's answers to a later round (§6.4).
 void ReplicaAudit::check_rounds(const raft::Leader& leader) {
     if (!leader.asked.empty() && leader.asked.back().context != context_)
-        LOCKSTEP_DEMAND(kinds::round_follows_request, leader.asked.back().round > round_,
-                        "round {} began before the request that it should confirm",
-                        leader.asked.back().round);
+        LOCKSTEP_DEMAND_RULE(kinds::round_follows_request, leader.asked.back().round > round_,
+                             "round {} began before the request that it should confirm",
+                             leader.asked.back().round);
     if (leader.round_acked == round_acked_ || replica_.members().since > commit_) return;
     std::size_t answered = replica_.votes() ? 1 : 0;
     for (const raft::Peer& peer : leader.peers)
         if (peer.round_acked() >= leader.round_acked && replica_.members().votes(peer.id()))
             ++answered;
-    LOCKSTEP_DEMAND(kinds::round_needs_majority, 2 * answered > replica_.voters().size(),
-                    "it counts round {} after answers of {} of {} voters", leader.round_acked,
-                    answered, replica_.voters().size());
+    LOCKSTEP_DEMAND_RULE(kinds::round_needs_majority, 2 * answered > replica_.voters().size(),
+                         "it counts round {} after answers of {} of {} voters", leader.round_acked,
+                         answered, replica_.voters().size());
 }
 
 /// A server that came back under a forgotten id could vote twice in one term.

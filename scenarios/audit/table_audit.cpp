@@ -112,7 +112,7 @@ Writer restore_table(lock::Table& table, const lock::Limits& limits) {
     LOCKSTEP_DEMAND(kinds::snapshot_restores_table,
                     restored && restored->state_hash() == table.state_hash(),
                     "a snapshot after entry {} would not restore the table", table.applied().value);
-    if (restored) table = *std::move(restored);
+    table = *std::move(restored);
     return snapshot;
 }
 
@@ -147,9 +147,9 @@ void TableAudit::apply_command(const raft::Entry& entry) {
     compare_answers(command, outcome_, model_.apply(command, entry.index, entry.term, &table_),
                     model_);
     for (const lock::Hold& hold : outcome_.granted)
-        LOCKSTEP_DEMAND(kinds::token_is_log_index, hold.token.value == entry.index.value,
-                        "entry {} grants a lock with token {}", entry.index.value,
-                        hold.token.value);
+        LOCKSTEP_DEMAND_RULE(kinds::token_is_log_index, hold.token.value == entry.index.value,
+                             "entry {} grants a lock with token {}", entry.index.value,
+                             hold.token.value);
     std::visit(
         [&](const auto& c) {
             if constexpr (requires { c.name; }) check_name(table_, c.name, c.lock);
