@@ -148,7 +148,8 @@ struct GateReport {
     std::uint64_t fresh_from = 0;
     std::uint64_t corpus_seeds = 0;
     std::uint64_t fresh_seeds = 0;
-    std::uint64_t min_seeds = 0;  ///< minimum number of fresh seeds for each scenario
+    std::uint64_t spared_fresh_runs = 0;  ///< that the plan leaves out, because they are dear
+    std::uint64_t min_seeds = 0;          ///< minimum number of fresh seeds for each scenario
     bool pr = false;
     std::vector<GateRegression> regressions;
     std::string regressions_note;  ///< why there are no regressions

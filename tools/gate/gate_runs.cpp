@@ -233,6 +233,8 @@ private:
             subjects.at(static_cast<std::size_t>(lane_of(i))).push_back(i);
         const std::uint64_t from = report_.fresh_from;
         const std::uint64_t needed = std::min(plan_.min_seeds, plan_.seeds);
+        report_.spared_fresh_runs =
+            static_cast<std::uint64_t>(std::ranges::count_if(all, dear)) * (plan_.seeds - needed);
         for (const Lane lane : {Lane::Adversary, Lane::Swarms, Lane::Fixed}) {
             const auto& own = subjects.at(static_cast<std::size_t>(lane));
             add_stage(lane, {"fresh seeds", {own, from, needed}, &report_.fresh, true});

@@ -52,7 +52,7 @@ std::vector<StageCount> stage_counts(const GateReport& report) {
         {"corpus", corpus.runs, report.corpus_seeds * scenarios + report.further_fixed_runs,
          corpus.failed, report.corpus.exploration.out_of_time},
         {"fresh seeds", fresh.runs - report.swarm.done - report.adversary.done,
-         report.fresh_seeds * scenarios,
+         report.fresh_seeds * scenarios - report.spared_fresh_runs,
          fresh.failed - report.swarm_failed - report.adversary_failed,
          report.fresh.exploration.out_of_time}};
     if (report.adversary.total > 0)
