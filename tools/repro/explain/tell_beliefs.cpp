@@ -302,11 +302,11 @@ void tell_early_end(Telling& t) {
     // If the service does not report openings, nothing more is known than the evidence says.
     if (session == nullptr || session->opened == nowhere) {
         tell_evidence(t);
-        for (const HoldTale& hold : t.log.holds())
-            if (hold.freed == t.at && t.log.event<events::Released>(t.at) != nullptr) {
-                if (blame_etcd_restore(t, hold)) return;
-                decide_unasked_release(t, hold);
-            }
+        for (const HoldTale& hold : t.log.holds()) {
+            if (hold.freed != t.at) continue;
+            if (blame_etcd_restore(t, hold)) return;
+            if (t.log.event<events::Released>(t.at) != nullptr) decide_unasked_release(t, hold);
+        }
         if (session != nullptr) {
             const auto later =
                 std::ranges::lower_bound(session->renewals, t.at, {}, &RenewalTale::sent);
