@@ -17,22 +17,29 @@ from real_cluster import Etcd, Failure, metric, wait_for
 ROOT = Path(__file__).resolve().parents[2]
 PAIRS, ROUNDS, WAITERS = 100, 15, 50
 HOLDERS, LEASE = 3, 10
+# Prints the time 50 times a second, until its input ends.
+JOB = "LC_ALL=C; while echo $EPOCHREALTIME; read -t 0.02; (($? > 128)); do :; done"
 REQUESTS = r'grpc_server_started_total\{.*grpc_service="etcdserverpb\.(?:KV|Watch)".*'
 RENEWALS = r'grpc_server_started_total\{grpc_method="LeaseTimeToLive".*'  # each of ours also reads once
 
 
 class Belief:
-    """When a locker believed that it held its lock: from its first line until its output ends."""
+    """When a locker believed that it held its lock.
 
-    def __init__(self, process: "subprocess.Popen[str]") -> None:
+    Our job prints the time while it runs. etcdctl prints its key, and exits when it has lost the lock.
+    """
+
+    def __init__(self, process: "subprocess.Popen[str]", is_ours: bool) -> None:
         self.began = self.ended = math.inf
-        threading.Thread(target=self._follow, args=(process,), daemon=True).start()
+        threading.Thread(target=self._follow, args=(process, is_ours), daemon=True).start()
 
-    def _follow(self, process: "subprocess.Popen[str]") -> None:
+    def _follow(self, process: "subprocess.Popen[str]", is_ours: bool) -> None:
+        last = math.inf
         with suppress(ValueError):  # the trial is over, and has closed the pipe
-            for _ in process.stdout or ():
-                self.began = min(self.began, time.monotonic())
-        self.ended = time.monotonic()
+            for line in process.stdout or ():
+                last = float(line) if is_ours else time.time()
+                self.began = min(self.began, last)
+        self.ended = last if is_ours else time.time()
 
 
 class Bench:
@@ -54,11 +61,11 @@ class Bench:
         return process
 
     def locker(self, stack: ExitStack, is_ours: bool, lock: str, first: int) -> "subprocess.Popen[str]":
-        """It prints a line when it has the lock. Its output ends when it has lost it, and its job has stopped."""
+        """It prints a line when it has the lock, and exits when it has lost it."""
         servers = ",".join(f"127.0.0.1:{self.etcd.servers[(first + step) % 3].port}" for step in range(3))
         if is_ours:
             return self.start(stack, servers, self.build / "lockstepctl", "lock", lock, f"--lease={LEASE}s", "--",
-                              "sh", "-c", "echo; exec cat")
+                              "bash", "-c", JOB)
         return self.start(stack, servers, "etcdctl", f"--endpoints={servers}", "lock", f"--ttl={LEASE}",
                           f"lockstep/{lock}")
 
@@ -107,18 +114,18 @@ class Bench:
             for number in range(HOLDERS):
                 for side, pairs in enumerate(sides):
                     lock = f"job-{trial}-{side}-{number}"
-                    holder = Belief(self.locker(stack, side == 0, lock, number))
+                    holder = Belief(self.locker(stack, side == 0, lock, number), side == 0)
                     wait_for("a holder", lambda: holder.began < math.inf)  # noqa: B023
-                    pairs.append((holder, Belief(self.locker(stack, side == 0, lock, number + 1))))
+                    pairs.append((holder, Belief(self.locker(stack, side == 0, lock, number + 1), side == 0)))
                 time.sleep(LEASE / 3 / HOLDERS)
             leader = self.etcd.leader()
             leader.send(signal.SIGSTOP)
             time.sleep(LEASE + 2)
             leader.send(signal.SIGCONT)
             time.sleep(LEASE / 2)
-            now = time.monotonic()
-        return [(any(holder.ended < now for holder, _ in pairs),
-                 any(waiter.began < min(holder.ended, now) for holder, waiter in pairs)) for pairs in sides]
+            results = [(any(holder.ended < math.inf for holder, _ in pairs),
+                        any(waiter.began < holder.ended for holder, waiter in pairs)) for pairs in sides]
+        return results
 
     def run(self, peer: Path, pauses: int) -> None:
         self.pairs(peer)
