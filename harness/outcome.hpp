@@ -160,12 +160,16 @@ struct Effects {
     bool operator==(const Effects&) const = default;
 };
 
-/// The result of one run. It depends only on the scenario, the seed and the plan epoch. The log and
-/// the checkpoints are empty unless RunOptions asks for them.
-struct Outcome {
+/// The result of one run, as worker processes send it and explorations store it. It depends only on
+/// the scenario, the seed and the plan epoch.
+struct RunResult {
     std::uint64_t seed = 0;
     End end = End::Finished;
     std::string end_detail;  ///< the limit, assertion or signal that ended the run
+    /// The `end_detail` of a first try, which crashed. This run is its repeat in a fresh process.
+    std::string stray_crash;
+    /// The run had no simulated processes, so it has no events, figures or faults.
+    bool is_of_adversary = false;
     std::uint64_t digest = 0;
     std::uint64_t steps = 0;
     std::uint64_t events = 0;
@@ -177,39 +181,36 @@ struct Outcome {
     /// Counts of faults that were aimed at a role, ordered by role name.
     std::vector<RoleCount> roles;
     TriggerCount triggers;
-    std::vector<std::uint64_t> checkpoints;  ///< the running digest, every 4,096 steps
-    std::vector<LoggedEvent> log;
-    std::vector<std::string> process_names;       ///< names of process 1, 2, ...
-    std::vector<sim::ProcessKind> process_kinds;  ///< kinds of process 1, 2, ...
-    std::vector<std::string> lock_names;          ///< names of lock 1, 2, ...
-    std::vector<std::string> point_names;         ///< names of point 0, 1, ...
-    /// Values that were drawn from the seed where the scenario left a choice.
-    std::vector<std::string> resolved_lines;
-    /// Numbers from the owner of RunOptions::observer, who knows what they mean. Worker processes
-    /// send them to the caller of `explore`.
-    std::vector<std::int64_t> measured;
+    /// The running digest, every 4,096 steps. Empty unless RunOptions asks for it.
+    std::vector<std::uint64_t> checkpoints;
     Exercise exercise = {};  ///< has its defaults in the stored results of earlier releases
-    std::vector<WorkerFailure> worker_failures = {};  ///< results do not store these
-    Figures figures = {};   ///< empty after a crash, and in the stored results of earlier releases
-    RunTraits traits = {};  ///< results do not store these
-    /// The longest time in which a Raft group had no leader that could commit. Absent for other
-    /// services. Results do not store it.
-    std::optional<TimeWithoutService> downtime = {};
-    Effects effects = {};  ///< empty after a crash, and in the stored results of earlier releases
+    Figures figures = {};    ///< empty after a crash, and in the stored results of earlier releases
+    Effects effects = {};    ///< empty after a crash, and in the stored results of earlier releases
     /// For each holder that crashed, the time until another worker had its lock.
     std::vector<Duration> takeovers = {};
     /// One count for each `[[fault]]` of the scenario, in the order of its file.
     std::vector<FaultCount> written_faults = {};
     /// The first break of each assumption, for each kind of process.
     std::vector<AssumptionBreak> breaks = {};
-    /// True if the run got stuck because too many messages were in flight. This field is not saved
-    /// in results files.
-    bool is_flooded = false;
 };
 
-/// True for a run of the adversary, which schedules its steps outside of the simulated world.
-inline bool is_of_adversary(const Outcome& outcome) {
-    return outcome.steps > 0 && outcome.events == 0;
-}
+/// What reports need to tell one run. Only the process that has made the run has it.
+struct RunTrace {
+    std::vector<LoggedEvent> log;                 ///< empty unless RunOptions asks for it
+    std::vector<std::string> process_names;       ///< names of process 1, 2, ...
+    std::vector<sim::ProcessKind> process_kinds;  ///< kinds of process 1, 2, ...
+    std::vector<std::string> lock_names;          ///< names of lock 1, 2, ...
+    std::vector<std::string> point_names;         ///< names of point 0, 1, ...
+    /// Values that were drawn from the seed where the scenario left a choice.
+    std::vector<std::string> resolved_lines;
+    std::vector<WorkerFailure> worker_failures = {};
+    RunTraits traits = {};
+    /// The longest time in which a Raft group had no leader that could commit. Absent for other
+    /// services.
+    std::optional<TimeWithoutService> downtime = {};
+    bool is_flooded = false;  ///< the run got stuck because too many messages were in flight
+};
+
+struct Outcome : RunResult, RunTrace {};
 
 }  // namespace lockstep::harness

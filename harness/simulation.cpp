@@ -585,6 +585,7 @@ void Simulation::report(Outcome& outcome, bool may_have_tied) const {
         }
     }
     if (scheduler_ != nullptr) {
+        outcome.is_of_adversary = true;
         outcome.digest = scheduler_->digest();
         outcome.steps = scheduler_->steps();
     }

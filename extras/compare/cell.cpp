@@ -37,8 +37,8 @@ Harm harm_of(PropertyId id) {
     return is_liveness(id) ? Harm::Stuck : Harm::BrokenPromise;
 }
 
-bool shows(const harness::Outcome& outcome, Harm harm, Duration normal) {
-    if (harm == Harm::Stuck && vacancy_of(outcome) > normal) return true;
+bool shows(const CellRun& outcome, Harm harm, Duration normal) {
+    if (harm == Harm::Stuck && outcome.vacancy > normal) return true;
     return std::ranges::any_of(outcome.reports, [&](const properties::Report& report) {
         return harm_of(report.id) == harm &&
                (report.verdict == Verdict::Violated ||
@@ -55,8 +55,7 @@ std::string Cell::doubt() const {
                                            : "no worker finished its work";
 }
 
-void Cell::add(const harness::Outcome& outcome, Duration normal, bool random_faults,
-               Strength strength) {
+void Cell::add(const CellRun& outcome, Duration normal, bool random_faults, Strength strength) {
     const Sample sample{outcome.seed, strength};
     if (outcome.end != harness::End::Finished) return failed_.add(sample);
     // A lock that nobody gets is a result, although a fault that waits for a holder never fires.
@@ -78,7 +77,7 @@ void Cell::add(const harness::Outcome& outcome, Duration normal, bool random_fau
             promises_[report.id].add(sample);
     for (std::size_t i = 0; i < harm_count; ++i)
         if (shows(outcome, static_cast<Harm>(i), normal)) harms_[i].add(sample);
-    const Duration vacant = vacancy_of(outcome);
+    const Duration vacant = outcome.vacancy;
     if (vacant > std::max(normal, stuck_)) {
         stuck_ = vacant;
         harms_[static_cast<std::size_t>(Harm::Stuck)].seed = outcome.seed;
@@ -91,7 +90,7 @@ std::optional<Harm> Cell::worst() const {
     return std::nullopt;
 }
 
-harness::Outcome run_for_cell(const scenario::Scenario& scenario, std::uint64_t seed) {
+CellRun run_for_cell(const scenario::Scenario& scenario, std::uint64_t seed) {
     const scenario::Resolved settings = harness::resolve(scenario, seed);
     // While all servers are without power, or random faults go on, no service can promise a holder.
     const bool blackout =
@@ -99,13 +98,9 @@ harness::Outcome run_for_cell(const scenario::Scenario& scenario, std::uint64_t 
     Vacancy vacancy(settings.servers.size(), blackout || scenario.swarm.has_value());
     harness::RunOptions options;
     options.observer = &vacancy;
-    harness::Outcome outcome = harness::run(scenario, seed, options);
-    outcome.measured = {vacancy.longest(sim::SimTime{} + outcome.simulated).ns};
-    return outcome;
-}
-
-Duration vacancy_of(const harness::Outcome& outcome) {
-    return {outcome.measured.empty() ? 0 : outcome.measured.front()};
+    CellRun run{harness::run(scenario, seed, options)};
+    run.vacancy = vacancy.longest(sim::SimTime{} + run.simulated);
+    return run;
 }
 
 }  // namespace lockstep::compare

@@ -10,6 +10,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <vector>
 
 namespace lockstep::compare {
@@ -32,16 +33,25 @@ enum class Harm : std::uint8_t {
 };
 inline constexpr std::size_t harm_count = static_cast<std::size_t>(Harm::BrokenPromise) + 1;
 
+struct CellRun : harness::Outcome {
+    Duration vacancy = {};  ///< the longest time without a holder; zero if the run crashed
+};
+
 /// Returns the harm that a violation of the property is.
 Harm harm_of(properties::PropertyId id);
 /// True if the run had this harm. For `normal`, see Cell::add.
-bool shows(const harness::Outcome& outcome, Harm harm, Duration normal);
+bool shows(const CellRun& outcome, Harm harm, Duration normal);
 
 /// One run of an experiment.
 struct Sample {
     std::uint64_t seed = 0;
     Strength strength = 0;
 };
+
+/// See packed().
+inline auto members_of(Sample& sample) {
+    return std::tie(sample.seed, sample.strength);
+}
 
 /// In how many runs something happened, and the first of them.
 struct Sightings {
@@ -62,10 +72,8 @@ struct Sightings {
 /// happens to the lock when a clock jumps.
 class Cell {
 public:
-    /// `normal` is the longest time without a holder that is not a harm. `outcome` comes from
-    /// `run_for_cell`.
-    void add(const harness::Outcome& outcome, Duration normal, bool random_faults,
-             Strength strength = 0);
+    /// `normal` is the longest time without a holder that is not a harm.
+    void add(const CellRun& outcome, Duration normal, bool random_faults, Strength strength = 0);
 
     /// Runs in which the trouble happened.
     std::uint64_t runs() const { return runs_; }
@@ -99,9 +107,6 @@ private:
     Sightings failed_;
 };
 
-/// Runs one seed and measures the longest time without a holder (Outcome::measured).
-harness::Outcome run_for_cell(const scenario::Scenario& scenario, std::uint64_t seed);
-/// Returns that time. Zero if the run crashed.
-Duration vacancy_of(const harness::Outcome& outcome);
+CellRun run_for_cell(const scenario::Scenario& scenario, std::uint64_t seed);
 
 }  // namespace lockstep::compare

@@ -60,17 +60,15 @@ std::vector<std::string> steady_queue_of(std::uint32_t waiters) {
     return sets;
 }
 
-harness::Outcome run_for_effort(const scenario::Scenario& scenario, std::uint64_t seed,
-                                std::optional<sim::SimTime> until) {
+Effort run_for_effort(const scenario::Scenario& scenario, std::uint64_t seed,
+                      std::optional<sim::SimTime> until) {
     EffortMeter meter(scenario.cluster.servers,
                       std::size_t{scenario.cluster.clients} * scenario.cluster.sessions);
     harness::RunOptions options;
     options.observer = &meter;
     options.observe_io = true;
     options.until = until;
-    harness::Outcome outcome = harness::run(scenario, seed, options);
-    outcome.measured = meter.effort(sim::SimTime{} + outcome.simulated).encoded();
-    return outcome;
+    return meter.effort(sim::SimTime{} + harness::run(scenario, seed, options).simulated);
 }
 
 }  // namespace
@@ -137,13 +135,13 @@ Result<Costs> costs_of(const Row& row, const std::vector<std::string>& sets,
     return costs;
 }
 
-harness::Outcome run_alone(const scenario::Scenario& scenario, std::uint64_t seed) {
+Effort run_alone(const scenario::Scenario& scenario, std::uint64_t seed) {
     return run_for_effort(scenario, seed, std::nullopt);
 }
 
 // At the end of a whole run, everybody in the queue would get the lock once more. That takes longer
 // than everything before, and is not measured.
-harness::Outcome run_queue(const scenario::Scenario& scenario, std::uint64_t seed) {
+Effort run_queue(const scenario::Scenario& scenario, std::uint64_t seed) {
     return run_for_effort(scenario, seed, sim::SimTime{} + scenario.run.faults_for);
 }
 

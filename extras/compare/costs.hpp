@@ -49,9 +49,9 @@ struct Costs {
 Result<Costs> costs_of(const Row& row, const std::vector<std::string>& sets,
                        const std::vector<std::uint32_t>& waiters);
 
-// Run one seed and measure its effort (Effort::encoded in Outcome::measured).
-harness::Outcome run_alone(const scenario::Scenario& scenario, std::uint64_t seed);
-harness::Outcome run_queue(const scenario::Scenario& scenario, std::uint64_t seed);
+// Run one seed and measure its effort.
+Effort run_alone(const scenario::Scenario& scenario, std::uint64_t seed);
+Effort run_queue(const scenario::Scenario& scenario, std::uint64_t seed);
 
 /// Returns the smallest value that is not below this share of the values. Returns zero if there are
 /// none.

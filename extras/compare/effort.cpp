@@ -1,6 +1,5 @@
 #include "extras/compare/effort.hpp"
 
-#include "core/base/assert.hpp"
 #include "scenarios/format/scenario.hpp"
 #include "scenarios/services/kv/messages.hpp"
 #include "sim/envelope.hpp"
@@ -9,12 +8,6 @@
 #include <string_view>
 
 namespace lockstep::compare {
-namespace {
-
-constexpr std::size_t heads = 8;  ///< numbers before the two lists
-constexpr std::int64_t absent = -1;
-
-}  // namespace
 
 void Effort::add(const Effort& other) {
     turns += other.turns;
@@ -30,31 +23,6 @@ void Effort::add(const Effort& other) {
 
 double Effort::woken_per_release() const {
     return releases == 0 ? 0 : static_cast<double>(woken) / static_cast<double>(releases);
-}
-
-std::vector<std::int64_t> Effort::encoded() const {
-    std::vector<std::int64_t> all{turns,
-                                  messages,
-                                  syncs,
-                                  counted.ns,
-                                  idle.value_or(absent),
-                                  releases,
-                                  woken,
-                                  static_cast<std::int64_t>(acquires.size())};
-    all.insert(all.end(), acquires.begin(), acquires.end());
-    all.insert(all.end(), hand_overs.begin(), hand_overs.end());
-    return all;
-}
-
-Effort Effort::decoded(const std::vector<std::int64_t>& numbers) {
-    if (numbers.size() < heads) return {};  // the run crashed
-    const auto lists = numbers.begin() + heads;
-    const auto second = lists + numbers[heads - 1];
-    LOCKSTEP_ASSERT(second <= numbers.end(), "size={} first={}", numbers.size(),
-                    numbers[heads - 1]);
-    const auto idle = numbers[4] == absent ? std::nullopt : std::optional(numbers[4]);
-    return {numbers[0], numbers[1], numbers[2],      Duration{numbers[3]},   idle,
-            numbers[5], numbers[6], {lists, second}, {second, numbers.end()}};
 }
 
 Effort EffortMeter::effort(sim::SimTime end) const {

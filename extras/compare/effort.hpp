@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -31,9 +32,13 @@ struct Effort {
     void add(const Effort& other);
     /// Returns how many clients learn of a release, and ask the service again because of that.
     double woken_per_release() const;
-    std::vector<std::int64_t> encoded() const;
-    static Effort decoded(const std::vector<std::int64_t>& numbers);
 };
+
+/// See packed().
+inline auto members_of(Effort& effort) {
+    auto& [turns, messages, syncs, counted, idle, releases, woken, acquires, hand_overs] = effort;
+    return std::tie(turns, messages, syncs, counted, idle, releases, woken, acquires, hand_overs);
+}
 
 /// Measures the effort of a run with one lock. Counts from the first release after every worker has
 /// asked for the lock, until the workers are told to stop.

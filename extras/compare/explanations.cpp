@@ -14,7 +14,7 @@
 namespace lockstep::compare {
 namespace {
 
-std::string why_vacant(const harness::Outcome& outcome) {
+std::string why_vacant(const CellRun& outcome) {
     using harness::Mark;
     constexpr auto causes = std::to_array<std::pair<Mark, const char*>>(
         {{Mark::HolderCrashed, "the holder crashed"},
@@ -24,7 +24,7 @@ std::string why_vacant(const harness::Outcome& outcome) {
     for (const harness::FaultCount& fault : outcome.faults)
         if (fault.started > 0) seen.push_back(fault.kind);
     std::string text = fmt::format("Clients waited for {} while nobody held the lock{}{}.",
-                                   harness::long_span_text(vacancy_of(outcome)),
+                                   harness::long_span_text(outcome.vacancy),
                                    seen.empty() ? "" : ", after these faults: ", joined(seen));
     seen.clear();
     for (const auto& [mark, words] : causes)
@@ -62,9 +62,9 @@ std::optional<properties::PropertyId> property_of(const Cell& cell) {
 std::string explain(const Trial& trial) {
     const Sample sample = telling_sample(trial);
     const scenario::Scenario scenario = trial.experiment.at(sample.strength);
-    const harness::Outcome outcome = run_for_cell(scenario, sample.seed);
+    const CellRun outcome = run_for_cell(scenario, sample.seed);
     const auto worst = trial.cell.worst();
-    if (worst == Harm::Stuck && vacancy_of(outcome) > trial.normal) return why_vacant(outcome);
+    if (worst == Harm::Stuck && outcome.vacancy > trial.normal) return why_vacant(outcome);
     for (const properties::Report& report : outcome.reports) {
         if (!report.first || harm_of(report.id) != worst) continue;
         harness::RunOptions logged;

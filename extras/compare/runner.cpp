@@ -12,7 +12,7 @@
 namespace lockstep::compare {
 namespace {
 
-using harness::Outcome;
+using harness::JobResult;
 
 /// One client alone gives many samples in a run. The queues give one hand-over after another, and
 /// their runs take long.
@@ -42,11 +42,9 @@ struct Patient {
     Cell cell = {};  ///< runs with the first untried repair
 };
 
-/// Carries numbers from a worker process to its parent.
-Outcome answer(std::vector<std::int64_t> numbers) {
-    Outcome outcome;
-    outcome.measured = std::move(numbers);
-    return outcome;
+JobResult<Duration> as_result(CellRun run) {
+    const Duration vacancy = run.vacancy;
+    return {vacancy, std::move(run)};
 }
 
 class Runner {
@@ -57,14 +55,14 @@ public:
     /// How long nobody holds a lock after its holder has crashed.
     void crashes() {
         std::vector<Costs>& costs = comparison_.costs;
-        explore(
+        explore<Duration>(
             costs.size(), plan_.seeds,
             [&](std::size_t row, std::uint64_t seed) {
-                return run_for_cell(costs[row].crash, seed);
+                return as_result(run_for_cell(costs[row].crash, seed));
             },
-            [&](std::size_t row, const Outcome& outcome) {
-                if (outcome.end == harness::End::Finished)
-                    costs[row].crashes.push_back(vacancy_of(outcome).ns);
+            [&](std::size_t row, const JobResult<Duration>& vacancy) {
+                if (vacancy.value && vacancy.run.end == harness::End::Finished)
+                    costs[row].crashes.push_back(vacancy.value->ns);
             });
     }
 
@@ -96,13 +94,10 @@ public:
             Sample point = std::ranges::min(trial.cell.harm(harm).samples, {}, &Sample::strength);
             for (const auto& [worse, known] : trial.points)
                 if (known.strength < point.strength && harms(known)) point = known;
-            point = breaking_point(point, plan_.first_seed, plan_.seeds / 2, harms);
-            return answer({static_cast<std::int64_t>(point.seed), point.strength});
+            return breaking_point(point, plan_.first_seed, plan_.seeds / 2, harms);
         };
-        explore(open.size(), 1, search, [&](std::size_t i, const Outcome& found) {
-            if (found.measured.size() == 2)
-                open[i]->points[harm] = {static_cast<std::uint64_t>(found.measured[0]),
-                                         found.measured[1]};
+        explore<Sample>(open.size(), 1, search, [&](std::size_t i, const JobResult<Sample>& found) {
+            if (found.value) open[i]->points[harm] = *found.value;
         });
     }
 
@@ -123,15 +118,10 @@ public:
     }
 
     void explanations() {
-        explore(
-            harmed_.size(), 1,
-            [&](std::size_t i, std::uint64_t) {
-                Outcome told;
-                told.end_detail = explain(*harmed_[i]);
-                return told;
-            },
-            [&](std::size_t i, const Outcome& told) {
-                if (told.end == harness::End::Finished) harmed_[i]->why = told.end_detail;
+        explore<std::string>(
+            harmed_.size(), 1, [&](std::size_t i, std::uint64_t) { return explain(*harmed_[i]); },
+            [&](std::size_t i, const JobResult<std::string>& told) {
+                if (told.value) harmed_[i]->why = *told.value;
             });
     }
 
@@ -150,20 +140,20 @@ public:
         std::vector<Queue*> queues;
         for (Costs& row : costs)
             for (Queue& queue : row.queues) queues.push_back(&queue);
-        explore(
+        explore<Effort>(
             costs.size(), seeds_alone,
             [&](std::size_t row, std::uint64_t seed) {
                 return run_alone(costs[row].alone_scenario, seed);
             },
-            [&](std::size_t row, const Outcome& outcome) {
-                costs[row].alone.add(Effort::decoded(outcome.measured));
+            [&](std::size_t row, const JobResult<Effort>& effort) {
+                costs[row].alone.add(effort.value.value_or(Effort()));
             });
-        explore(
+        explore<Effort>(
             queues.size(), seeds_of_queues,
             [&](std::size_t i, std::uint64_t seed) { return run_queue(queues[i]->scenario, seed); },
-            [&](std::size_t i, const Outcome& outcome) {
-                queues[i]->effort.add(Effort::decoded(outcome.measured));
-                queues[i]->measured = !outcome.measured.empty();
+            [&](std::size_t i, const JobResult<Effort>& effort) {
+                queues[i]->effort.add(effort.value.value_or(Effort()));
+                queues[i]->measured = effort.value.has_value();
             });
     }
 
@@ -173,17 +163,17 @@ private:
     /// Drops repairs until one is promising, and drops the patients that have none.
     void skip_hopeless(std::vector<Patient>& patients) {
         std::vector<std::int64_t> hopeless(patients.size());
-        explore(
+        explore<std::ptrdiff_t>(
             patients.size(), 1,
             [&](std::size_t i, std::uint64_t) {
                 const Patient& patient = patients[i];
                 const auto found = std::ranges::find_if(patient.untried, [&](const Repair& repair) {
                     return is_promising(repair, *patient.trial);
                 });
-                return answer({found - patient.untried.begin()});
+                return found - patient.untried.begin();
             },
-            [&](std::size_t i, const Outcome& found) {
-                if (!found.measured.empty()) hopeless[i] = found.measured.front();
+            [&](std::size_t i, const JobResult<std::ptrdiff_t>& found) {
+                hopeless[i] = found.value.value_or(0);
             });
         for (std::size_t i = 0; i < patients.size(); ++i) {
             std::vector<Repair>& untried = patients[i].untried;
@@ -219,20 +209,21 @@ private:
         const auto strength = [&](const Scan& scan, std::uint64_t seed) {
             return scan.experiment.strength_of_run(seed - plan_.first_seed);
         };
-        explore(
+        explore<Duration>(
             scans.size(), plan_.seeds,
             [&](std::size_t i, std::uint64_t seed) {
-                if (!scans[i].wants(seed)) return Outcome();
+                if (!scans[i].wants(seed)) return JobResult<Duration>();
                 const Experiment& experiment = scans[i].experiment;
-                Outcome outcome = run_for_cell(experiment.at(strength(scans[i], seed)), seed);
+                CellRun outcome = run_for_cell(experiment.at(strength(scans[i], seed)), seed);
                 // A lock without renewals is meant for work that ends before the lease.
                 if (!experiment.scale().renews &&
                     (outcome.exercise.weakness == harness::Weakness::ShortWork ||
                      outcome.exercise.weakness == harness::Weakness::IdleOutage))
                     outcome.exercise.weakness = harness::Weakness::None;
-                return outcome;
+                return as_result(std::move(outcome));
             },
-            [&](std::size_t i, const Outcome& outcome) {
+            [&](std::size_t i, JobResult<Duration> result) {
+                const CellRun outcome{std::move(result.run), result.value.value_or(Duration())};
                 const Scan& scan = scans[i];
                 if (scan.wants(outcome.seed))
                     scan.cell->add(outcome, scan.trial->normal, scan.trial->random_faults,
@@ -240,13 +231,14 @@ private:
             });
     }
 
-    void explore(std::size_t subjects, std::uint64_t seeds, const harness::RunSeed& run,
-                 const std::function<void(std::size_t, const Outcome&)>& on_outcome) {
+    template <class T, class Job>
+    void explore(std::size_t subjects, std::uint64_t seeds, const Job& run,
+                 const std::function<void(std::size_t, JobResult<T>)>& on_result) {
         if (subjects == 0 || interrupted()) return;
         harness::ExplorePlan plan = plan_;
         plan.subjects = subjects;
         plan.seeds = seeds;
-        const harness::Exploration one = harness::explore(plan, run, on_outcome, on_progress_);
+        const harness::Exploration one = harness::run_jobs<T>(plan, run, on_result, on_progress_);
         harness::Exploration& total = comparison_.exploration;
         total.done += one.done;
         total.total += one.total;

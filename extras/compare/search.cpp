@@ -32,7 +32,7 @@ bool does_harm(const Experiment& experiment, const Sample& sample, Harm harm, Du
     // The rest of a run judges liveness, and takes longer than the faults.
     harness::RunOptions options;
     options.until = sim::SimTime{} + scenario.run.faults_for + experiment.scale().lease / 2;
-    return shows(harness::run(scenario, sample.seed, options), harm, normal);
+    return shows({harness::run(scenario, sample.seed, options)}, harm, normal);
 }
 
 }  // namespace lockstep::compare

@@ -105,16 +105,14 @@ std::vector<std::string> write_stories(
     plan.subjects = bad.size();
     plan.seeds = 1;
     plan.jobs = options.jobs;
-    // The worker processes write the pages. An outcome says only whether that worked.
-    harness::explore(
+    // The worker processes write the pages, and return whether that worked.
+    harness::run_jobs<bool>(
         plan,
         [&](std::size_t subject, std::uint64_t) {
-            harness::Outcome done;
-            done.measured = {write_story(comparison, bad[subject], options) ? 1 : 0};
-            return done;
+            return write_story(comparison, bad[subject], options);
         },
-        [&](std::size_t subject, const harness::Outcome& outcome) {
-            if (outcome.measured != std::vector<std::int64_t>{1}) return;
+        [&](std::size_t subject, const harness::JobResult<bool>& is_written) {
+            if (!is_written.value.value_or(false)) return;
             const std::size_t position = bad[subject];
             pages[position] = file_name(comparison.rows[position / comparison.columns.size()],
                                         comparison.columns[position % comparison.columns.size()]) +

@@ -7,7 +7,6 @@
 #include "harness/explore/isolated.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "harness/explore/worker.hpp"
-#include "harness/verdict/failure_kinds.hpp"
 
 #include <algorithm>
 #include <csignal>
@@ -23,6 +22,7 @@ namespace lockstep::harness {
 namespace {
 
 using Clock = std::chrono::steady_clock;
+using OnResult = std::function<void(std::size_t, PackedResult)>;
 
 /// Ignores SIGPIPE while it lives. A write to a worker that has died then returns an error instead
 /// of ending this process.
@@ -46,14 +46,13 @@ private:
 /// subjects share one order, and passing on stops as soon as `enough` returns true.
 class InOrder {
 public:
-    InOrder(const ExplorePlan& plan,
-            const std::function<void(std::size_t, const Outcome&)>& on_outcome)
-        : plan_(plan), lanes_(plan.enough ? 1 : plan.subjects), on_outcome_(on_outcome) {}
+    InOrder(const ExplorePlan& plan, const OnResult& on_result)
+        : plan_(plan), lanes_(plan.enough ? 1 : plan.subjects), on_result_(on_result) {}
 
-    void add(std::size_t subject, Outcome outcome) {
-        const std::uint64_t place = place_of(subject, outcome.seed);
+    void add(std::size_t subject, PackedResult result) {
+        const std::uint64_t place = place_of(subject, result.run.seed);
         Lane& lane = lane_of(subject);
-        lane.waiting.emplace(place, std::pair(subject, std::move(outcome)));
+        lane.waiting.emplace(place, std::pair(subject, std::move(result)));
         pass_on(lane, false);
     }
     /// Records that there will be no outcome for this seed.
@@ -71,7 +70,7 @@ public:
 private:
     struct Lane {
         /// The key is the outcome's position in the order.
-        std::map<std::uint64_t, std::pair<std::size_t, Outcome>> waiting;
+        std::map<std::uint64_t, std::pair<std::size_t, PackedResult>> waiting;
         std::vector<std::uint64_t> skipped;
         std::uint64_t next = 0;
     };
@@ -86,8 +85,8 @@ private:
             while (std::ranges::find(lane.skipped, lane.next) != lane.skipped.end()) ++lane.next;
             const auto first = lane.waiting.begin();
             if (first == lane.waiting.end() || (first->first != lane.next && !over_holes)) return;
-            const auto& [subject, outcome] = first->second;
-            on_outcome_(subject, outcome);
+            auto& [subject, result] = first->second;
+            on_result_(subject, std::move(result));
             lane.next = first->first + 1;
             lane.waiting.erase(first);
             enough_ = plan_.enough && plan_.enough();
@@ -97,7 +96,7 @@ private:
     const ExplorePlan& plan_;
     std::vector<Lane> lanes_;
     bool enough_ = false;
-    const std::function<void(std::size_t, const Outcome&)>& on_outcome_;
+    const OnResult& on_result_;
 };
 
 /// A set of seeds, stored as ranges. Adjacent ranges are joined.
@@ -203,13 +202,12 @@ private:
 
 class Explorer {
 public:
-    Explorer(const ExplorePlan& plan, const RunSeed& run_seed,
-             const std::function<void(std::size_t, const Outcome&)>& on_outcome,
+    Explorer(const ExplorePlan& plan, const RunJob& run_seed, const OnResult& on_result,
              const std::function<void(const ExploreProgress&)>& on_progress)
         : plan_(plan),
           run_seed_(run_seed),
           on_progress_(on_progress),
-          order_(plan, on_outcome),
+          order_(plan, on_result),
           work_(plan),
           start_(Clock::now()) {
         result_.total = plan.subjects * plan.seeds;
@@ -252,23 +250,23 @@ private:
             ++result_.done;
             ++result_.resumed;
             result_.resumed_steps += outcome.steps;
-            order_.add(subject, std::move(outcome));
+            order_.add(subject, {std::nullopt, std::move(outcome)});
         });
         start_ = Clock::now();
     }
 
-    void finished(std::size_t subject, Outcome outcome) {
+    void finished(std::size_t subject, PackedResult result) {
+        Outcome& outcome = result.run;
         const auto first = first_crashes_.extract({subject, outcome.seed});
         if (first.empty() && plan_.repeat_crashes && outcome.end == End::Crashed) {
             first_crashes_[{subject, outcome.seed}] = outcome.end_detail;
             to_repeat_.push_back({subject, outcome.seed, 1});
             return;
         }
-        if (!first.empty() && outcome.end == End::Finished)
-            note_stray_crash(outcome, first.mapped());
+        if (!first.empty() && outcome.end == End::Finished) outcome.stray_crash = first.mapped();
         if (plan_.store != nullptr) plan_.store->keep(subject, outcome);
         ++result_.done;
-        order_.add(subject, std::move(outcome));
+        order_.add(subject, std::move(result));
     }
 
     ExploreStore::Ending ending() const {
@@ -289,13 +287,14 @@ private:
 
     /// Runs in a fresh worker. The run gets a child, so that the worker survives a crash and can
     /// find out what the run had violated until then.
-    Outcome repeat(std::size_t subject, std::uint64_t seed) const {
+    PackedResult repeat(std::size_t subject, std::uint64_t seed) const {
         // The crash must reach the parent before the watchdog gives the seed up.
         const auto deadline = Clock::now() + plan_.watchdog * 3 / 4;
         const auto job = [&] { return run_seed_(subject, seed); };
-        Outcome outcome = IsolatedJobs([&](std::size_t) { return job(); }).run(0, nullptr);
-        add_last_results(outcome, job, [&] { return Clock::now() > deadline; });
-        return outcome;
+        PackedResult result = IsolatedWorker([&](std::size_t) { return job(); }).run(0, nullptr);
+        add_last_results(
+            result.run, [&] { return job().run; }, [&] { return Clock::now() > deadline; });
+        return result;
     }
 
     /// Replaces idle workers by fresh ones that repeat crashed runs, even after the budget.
@@ -304,8 +303,8 @@ private:
             if (to_repeat_.empty()) return;
             if (worker != nullptr && !worker->idle()) continue;
             worker.reset();
-            const RunSeed repeat_first = [this, first = true](std::size_t subject,
-                                                              std::uint64_t seed) mutable {
+            const RunJob repeat_first = [this, first = true](std::size_t subject,
+                                                             std::uint64_t seed) mutable {
                 return std::exchange(first, false) ? repeat(subject, seed)
                                                    : run_seed_(subject, seed);
             };
@@ -351,9 +350,9 @@ private:
         for (auto& worker : workers_) {
             if (worker == nullptr) continue;
             const std::size_t subject = worker->rest().subject;
-            std::vector<Outcome> outcomes;
-            const bool alive = worker->receive(outcomes);
-            for (Outcome& outcome : outcomes) finished(subject, std::move(outcome));
+            std::vector<PackedResult> results;
+            const bool alive = worker->receive(results);
+            for (PackedResult& result : results) finished(subject, std::move(result));
             if (!alive) {
                 bury(worker, false);
             } else if (!worker->idle() && Clock::now() - worker->last_heard() > plan_.watchdog) {
@@ -375,7 +374,7 @@ private:
             ++result_.done;
         } else {
             crashed.seed = rest.first;
-            finished(rest.subject, std::move(crashed));
+            finished(rest.subject, {std::nullopt, std::move(crashed)});
         }
         ++rest.first;
         --rest.count;
@@ -391,7 +390,7 @@ private:
     }
 
     const ExplorePlan& plan_;
-    const RunSeed& run_seed_;
+    const RunJob& run_seed_;
     const std::function<void(const ExploreProgress&)>& on_progress_;
     InOrder order_;
     WorkList work_;
@@ -409,7 +408,19 @@ private:
 Exploration explore(const ExplorePlan& plan, const RunSeed& run_seed,
                     const std::function<void(std::size_t, const Outcome&)>& on_outcome,
                     const std::function<void(const ExploreProgress&)>& on_progress) {
-    return Explorer(plan, run_seed, on_outcome, on_progress).go();
+    return run_packed_jobs(
+        plan,
+        [&](std::size_t subject, std::uint64_t seed) {
+            return PackedResult{std::nullopt, run_seed(subject, seed)};
+        },
+        [&](std::size_t subject, const PackedResult& result) { on_outcome(subject, result.run); },
+        on_progress);
+}
+
+Exploration run_packed_jobs(const ExplorePlan& plan, const RunJob& in_worker,
+                            const OnResult& in_order,
+                            const std::function<void(const ExploreProgress&)>& on_progress) {
+    return Explorer(plan, in_worker, in_order, on_progress).go();
 }
 
 }  // namespace lockstep::harness

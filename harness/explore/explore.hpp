@@ -1,5 +1,6 @@
 #pragma once
 
+#include "harness/explore/job_result.hpp"
 #include "harness/run.hpp"
 
 #include <chrono>
@@ -34,8 +35,8 @@ struct ExplorePlan {
     /// workers. If absent, all seeds run.
     std::function<bool()> enough = nullptr;
     /// Repeats each run that crashed in a fresh worker, and passes on the second outcome. An
-    /// earlier run may have damaged the first worker. If the second run finishes, its `end_detail`
-    /// names the crash, and a Tally counts it as a StrayCrash.
+    /// earlier run may have damaged the first worker. If the second run finishes, its
+    /// `stray_crash` names the crash.
     bool repeat_crashes = false;
 };
 
@@ -83,5 +84,27 @@ struct Exploration {
 Exploration explore(const ExplorePlan& plan, const RunSeed& run_seed,
                     const std::function<void(std::size_t subject, const Outcome&)>& on_outcome,
                     const std::function<void(const ExploreProgress&)>& on_progress);
+
+/// Like explore(), for jobs with packed values. The plan's store keeps only their runs.
+Exploration run_packed_jobs(const ExplorePlan& plan, const RunJob& in_worker,
+                            const std::function<void(std::size_t subject, PackedResult)>& in_order,
+                            const std::function<void(const ExploreProgress&)>& on_progress);
+
+/// Like explore(), but `in_worker(subject, seed)` returns a T, or a JobResult<T>. The parent finds
+/// the job's seed in JobResult::run.
+template <class T, class InWorker>
+Exploration run_jobs(const ExplorePlan& plan, const InWorker& in_worker,
+                     const std::function<void(std::size_t subject, JobResult<T>)>& in_order,
+                     const std::function<void(const ExploreProgress&)>& on_progress = nullptr) {
+    return run_packed_jobs(
+        plan,
+        [&](std::size_t subject, std::uint64_t seed) {
+            return pack_result<T>(in_worker(subject, seed));
+        },
+        [&](std::size_t subject, PackedResult result) {
+            in_order(subject, unpack_result<T>(std::move(result)));
+        },
+        on_progress);
+}
 
 }  // namespace lockstep::harness

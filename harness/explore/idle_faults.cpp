@@ -220,21 +220,35 @@ void try_further_seeds(const scenario::Scenario& scenario, std::vector<Suspect>&
     }
 }
 
-/// Runs in the child, and returns what `read_findings` reads.
-std::string search(const scenario::Scenario& scenario, const Tally& tally,
-                   std::vector<Suspect> suspects) {
+/// What the child has found out about one suspect.
+struct SuspectResult {
+    bool is_cleared = false;
+    std::uint64_t compared_runs = 0;
+    std::uint64_t fired = 0;
+};
+auto members_of(SuspectResult& result) {
+    return std::tie(result.is_cleared, result.compared_runs, result.fired);
+}
+
+struct IdleSearch {
+    std::vector<SuspectResult> suspects;
+    std::uint64_t further_seeds = 0;
+    std::vector<std::uint64_t> telling_seeds;
+};
+auto members_of(IdleSearch& search) {
+    return std::tie(search.suspects, search.further_seeds, search.telling_seeds);
+}
+
+/// Runs in the child.
+IdleSearch search(const scenario::Scenario& scenario, const Tally& tally,
+                  std::vector<Suspect> suspects) {
     IdleFaults found;
     compare_sample(scenario, tally, suspects);
     try_further_seeds(scenario, suspects, found);
-    Writer out;
-    for (const Suspect& suspect : suspects) {
-        out.boolean(suspect.is_cleared);
-        out.varint(suspect.fault.compared_runs);
-        out.varint(suspect.fault.fired);
-    }
-    out.varint(found.further_seeds);
-    for (const std::uint64_t seed : found.telling_seeds) out.varint(seed);
-    return {reinterpret_cast<const char*>(out.bytes().data()), out.size()};
+    IdleSearch result{{}, found.further_seeds, found.telling_seeds};
+    for (const Suspect& one : suspects)
+        result.suspects.push_back({one.is_cleared, one.fault.compared_runs, one.fault.fired});
+    return result;
 }
 
 /// Estimates how often the fault fired in all runs together. The result can exceed the number of
@@ -244,23 +258,22 @@ std::uint64_t fired_in_all_runs(const IdleFault& fault, const Tally& tally) {
     return fault.fired * tally.written_faults()[*fault.listed].started / fault.compared_runs;
 }
 
-IdleFaults read_findings(const std::string& bytes, const std::vector<Suspect>& suspects,
-                         const Tally& tally) {
+IdleFaults faults_found(const IdleSearch& search, const std::vector<Suspect>& suspects,
+                        const Tally& tally) {
     IdleFaults found;
-    Reader in(std::as_bytes(std::span(bytes)));
-    for (const Suspect& suspect : suspects) {
-        IdleFault fault = suspect.fault;
-        const bool is_cleared = in.boolean();
-        fault.compared_runs = in.varint();
-        fault.fired = in.varint();
+    for (std::size_t i = 0; i < suspects.size(); ++i) {
+        IdleFault fault = suspects[i].fault;
+        const auto [is_cleared, compared_runs, fired] = search.suspects.at(i);
+        fault.compared_runs = compared_runs;
+        fault.fired = fired;
         const bool never_fired =
             fault.is_demanded && fault.listed && tally.written_faults()[*fault.listed].started == 0;
         if (is_cleared || (fault.compared_runs == 0 && !never_fired)) continue;
         if (fault.compared_runs > 0) fault.fired = fired_in_all_runs(fault, tally);
         found.faults.push_back(fault);
     }
-    found.further_seeds = in.varint();
-    while (in.left() > 0 && !in.failed()) found.telling_seeds.push_back(in.varint());
+    found.further_seeds = search.further_seeds;
+    found.telling_seeds = search.telling_seeds;
     return found;
 }
 
@@ -276,8 +289,8 @@ std::optional<IdleFaults> idle_faults(const scenario::Scenario& scenario, const 
         return StopSignals::caught() || out_of_time() || std::chrono::steady_clock::now() > end;
     };
     if (stop()) return std::nullopt;
-    const auto bytes = text_from_child([&] { return search(scenario, tally, suspects); }, stop);
-    return bytes ? std::optional(read_findings(*bytes, suspects, tally)) : std::nullopt;
+    const auto found = from_child([&] { return search(scenario, tally, suspects); }, stop);
+    return found ? std::optional(faults_found(*found, suspects, tally)) : std::nullopt;
 }
 
 }  // namespace lockstep::harness

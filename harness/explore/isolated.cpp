@@ -15,46 +15,38 @@ constexpr int stop_check_ms = 50;
 
 }  // namespace
 
-IsolatedJobs::IsolatedJobs(std::function<Outcome(std::size_t)> run_job)
+IsolatedWorker::IsolatedWorker(std::function<PackedResult(std::size_t)> run_job)
     : run_job_([run = std::move(run_job)](std::size_t job, std::uint64_t) { return run(job); }) {}
 
-Outcome IsolatedJobs::run(std::size_t job, const std::function<bool()>& stop) {
+PackedResult IsolatedWorker::run(std::size_t job, const std::function<bool()>& stop) {
     const bool fresh = worker_ == nullptr;
-    Outcome outcome = run_once(job, stop);
-    if (fresh || !is_fatal(outcome.end_detail)) return outcome;
+    PackedResult result = run_once(job, stop);
+    if (fresh || !is_fatal(result.run.end_detail)) return result;
     return run_once(job, stop);
 }
 
-Outcome IsolatedJobs::run_once(std::size_t job, const std::function<bool()>& stop) {
+PackedResult IsolatedWorker::run_once(std::size_t job, const std::function<bool()>& stop) {
     if (!worker_) worker_ = std::make_unique<Worker>(run_job_, std::vector<int>());
-    std::vector<Outcome> outcomes;
+    std::vector<PackedResult> results;
     for (bool alive = worker_->give({job, 0, 1}); alive;) {
-        pollfd results{worker_->result_fd(), POLLIN, 0};
-        ::poll(&results, 1, stop_check_ms);
-        alive = worker_->receive(outcomes);
-        if (!outcomes.empty()) return std::move(outcomes.front());
+        pollfd pipe{worker_->result_fd(), POLLIN, 0};
+        ::poll(&pipe, 1, stop_check_ms);
+        alive = worker_->receive(results);
+        if (!results.empty()) return std::move(results.front());
         if (alive && stop && stop()) {
             worker_.reset();
-            Outcome stopped;
-            stopped.end = End::OutOfTime;
+            PackedResult stopped;
+            stopped.run.end = End::OutOfTime;
             return stopped;
         }
     }
-    return std::exchange(worker_, nullptr)->end_crashed();
+    return {std::nullopt, std::exchange(worker_, nullptr)->end_crashed()};
 }
 
-std::optional<std::string> text_from_child(const std::function<std::string()>& compute,
-                                           const std::function<bool()>& stop) {
-    IsolatedJobs child([&](std::size_t) {
-        Outcome carrier;
-        carrier.end = End::Finished;
-        carrier.end_detail = compute();
-        return carrier;
-    });
-    Outcome answer = child.run(0, stop);
-    if (answer.end != End::Finished) return std::nullopt;
-    return std::move(answer.end_detail);
-}
+IsolatedJobs::IsolatedJobs(std::function<Outcome(std::size_t)> run_job)
+    : worker_([run = std::move(run_job)](std::size_t job) {
+          return PackedResult{std::nullopt, run(job)};
+      }) {}
 
 Outcome run_isolated(const scenario::Scenario& scenario, std::uint64_t seed,
                      const RunOptions& options) {

@@ -20,8 +20,8 @@ enum class ResultsLayout : std::uint8_t {
     Seventh,  ///< version 7: adds the Effect counters from RunsWithRiskCounts onwards
     Eighth,   ///< version 8: adds the names of excuses, Report::forgone, Violation::gives_way
     ///< and Figures::without_work
-    /// Version 9: adds one violation of each further kind of a property, Outcome::breaks and
-    /// ExplorationAbout::texts.
+    /// Version 9: adds one violation of each further kind of a property, ExplorationAbout::texts,
+    /// and RunResult::breaks, stray_crash and is_of_adversary.
     Ninth,
 };
 inline constexpr ResultsLayout current_layout = ResultsLayout::Ninth;

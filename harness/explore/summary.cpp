@@ -6,6 +6,8 @@
 
 #include <algorithm>
 #include <span>
+#include <string_view>
+#include <utility>
 
 namespace lockstep::harness {
 namespace {
@@ -224,7 +226,7 @@ std::vector<FaultCount> get_faults(Reader& in) {
     return faults;
 }
 
-void put_effects(Writer& out, const Outcome& outcome) {
+void put_effects(Writer& out, const RunResult& outcome) {
     out.varint(outcome.effects.counts.size());
     for (const std::uint64_t count : outcome.effects.counts) out.varint(count);
     out.varint(outcome.takeovers.size());
@@ -266,9 +268,17 @@ void add_missing_reports(std::vector<Report>& reports) {
     reports = std::move(all);
 }
 
+void migrate_to_ninth(Reader& in, RunResult& result) {
+    constexpr std::string_view stray_words = "crashed only after other runs: ";
+    if (result.end == End::Finished && result.end_detail.starts_with(stray_words))
+        result.stray_crash = std::exchange(result.end_detail, "").substr(stray_words.size());
+    result.is_of_adversary = result.steps > 0 && result.events == 0;
+    while (!in.done() && !in.failed()) in.i64();  // numbers that no reader has used
+}
+
 }  // namespace
 
-void encode_summary(const Outcome& outcome, Writer& out) {
+void encode_summary(const RunResult& outcome, Writer& out) {
     out.u64(outcome.seed);
     put_enumerator(out, outcome.end);
     out.text(outcome.end_detail);
@@ -302,8 +312,8 @@ void encode_summary(const Outcome& outcome, Writer& out) {
     put(out, outcome.figures);
     put_effects(out, outcome);
     put_breaks(out, outcome.breaks);
-    // At the end and only if there are any, so that explorations store no bytes for them.
-    for (const std::int64_t number : outcome.measured) out.i64(number);
+    out.text(outcome.stray_crash);
+    out.boolean(outcome.is_of_adversary);
 }
 
 bool decode_summary(std::span<const std::byte> bytes, Outcome& outcome, ResultsLayout layout) {
@@ -339,8 +349,13 @@ bool decode_summary(std::span<const std::byte> bytes, Outcome& outcome, ResultsL
     if (layout >= ResultsLayout::Third) outcome.exercise = get_exercise(in);
     if (layout >= ResultsLayout::Fifth) outcome.figures = get_figures(in, outcome.seed, layout);
     if (layout >= ResultsLayout::Sixth) get_effects(in, outcome);
-    if (layout >= ResultsLayout::Ninth) outcome.breaks = get_breaks(in);
-    while (!in.done() && !in.failed()) outcome.measured.push_back(in.i64());
+    if (layout < ResultsLayout::Ninth) {
+        migrate_to_ninth(in, outcome);
+        return in.done();
+    }
+    outcome.breaks = get_breaks(in);
+    outcome.stray_crash = in.text();
+    outcome.is_of_adversary = in.boolean();
     return in.done();
 }
 

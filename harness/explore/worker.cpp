@@ -48,7 +48,7 @@ bool read_all(int fd, std::span<std::byte> bytes) {
     return true;
 }
 
-Outcome run_guarded(const RunSeed& run_seed, std::size_t subject, std::uint64_t seed) {
+PackedResult run_guarded(const RunJob& run_seed, std::size_t subject, std::uint64_t seed) {
     try {
         return run_seed(subject, seed);
     } catch (const std::exception& e) {
@@ -57,12 +57,12 @@ Outcome run_guarded(const RunSeed& run_seed, std::size_t subject, std::uint64_t 
         crashed.seed = seed;
         crashed.end = End::Crashed;
         crashed.end_detail = e.what();
-        return crashed;
+        return {std::nullopt, std::move(crashed)};
     }
 }
 
 /// The main loop of a worker process. Ends when the parent closes the command pipe.
-[[noreturn]] void serve(const RunSeed& run_seed, CrashTrap& trap, int commands, int results) {
+[[noreturn]] void serve(const RunJob& run_seed, CrashTrap& trap, int commands, int results) {
     trap.arm();
     std::array<std::byte, command_size> command{};
     Writer body;
@@ -74,10 +74,12 @@ Outcome run_guarded(const RunSeed& run_seed, std::size_t subject, std::uint64_t 
         const std::uint64_t count = in.u64();
         for (std::uint64_t i = 0; i < count; ++i) {
             trap.forget_run();
-            Outcome outcome = run_guarded(run_seed, subject, first + i);
-            outcome.seed = first + i;
+            PackedResult result = run_guarded(run_seed, subject, first + i);
+            result.run.seed = first + i;
             body.clear();
-            encode_summary(outcome, body);
+            body.boolean(result.value.has_value());
+            if (result.value) body.text(*result.value);
+            encode_summary(result.run, body);
             header.clear();
             header.u32(static_cast<std::uint32_t>(body.size()));
             if (!write_all(results, header.bytes()) || !write_all(results, body.bytes()))
@@ -117,7 +119,7 @@ std::string status_text(int status) {
     return fmt::format("exit status {}", WIFEXITED(status) ? WEXITSTATUS(status) : status);
 }
 
-Worker::Worker(const RunSeed& run_seed, const std::vector<int>& siblings)
+Worker::Worker(const RunJob& run_seed, const std::vector<int>& siblings)
     : trap_(std::make_unique<CrashTrap>()) {
     std::array<int, 2> commands{};
     std::array<int, 2> results{};
@@ -163,7 +165,7 @@ bool Worker::give(const Chunk& chunk) {
     return write_all(commands_, command.bytes());
 }
 
-bool Worker::receive(std::vector<Outcome>& outcomes) {
+bool Worker::receive(std::vector<PackedResult>& results) {
     std::array<std::byte, 65536> block{};
     while (true) {
         const ssize_t n = ::read(results_, block.data(), block.size());
@@ -180,12 +182,14 @@ bool Worker::receive(std::vector<Outcome>& outcomes) {
         const std::span<const std::byte> rest = std::span(buffer_).subspan(at);
         const std::size_t size = Reader(rest).u32();
         if (rest.size() - header_size < size) break;
-        Outcome outcome;
-        const bool decoded = decode_summary(rest.subspan(header_size, size), outcome);
+        Reader body(rest.subspan(header_size, size));
+        PackedResult& result = results.emplace_back();
+        if (body.boolean()) result.value = body.text();
+        Outcome& outcome = result.run;
+        const bool decoded = decode_summary(body.raw(body.left()), outcome);
         LOCKSTEP_ASSERT(decoded && rest_.count > 0 && outcome.seed == rest_.first,
                         "decoded={} seed={} expected={} left={}", decoded, outcome.seed,
                         rest_.first, rest_.count);
-        outcomes.push_back(std::move(outcome));
         ++rest_.first;
         --rest_.count;
         last_heard_ = Clock::now();

@@ -41,7 +41,7 @@ public:
 
     /// Forks the child. `siblings` are the parent's ends of other workers' pipes. The child closes
     /// them. Otherwise the other workers would not notice when the parent dies. Throws NoWorker.
-    Worker(const RunSeed& run_seed, const std::vector<int>& siblings);
+    Worker(const RunJob& run_seed, const std::vector<int>& siblings);
     ~Worker();
     Worker(const Worker&) = delete;
     Worker& operator=(const Worker&) = delete;
@@ -54,9 +54,9 @@ public:
     const Chunk& rest() const { return rest_; }
     Clock::time_point last_heard() const { return last_heard_; }
 
-    /// Reads the outcomes that have arrived, and appends them. Returns false if the worker has
+    /// Reads the results that have arrived, and appends them. Returns false if the worker has
     /// died.
-    bool receive(std::vector<Outcome>& outcomes);
+    bool receive(std::vector<PackedResult>& results);
     /// Ends the process. Returns how it ended: "signal 11 (Segmentation fault)".
     std::string end();
     /// Call this in place of end() if the worker has died. Returns the outcome of the run that it

@@ -11,11 +11,7 @@
 #include <string_view>
 
 namespace lockstep::harness {
-namespace {
-
-constexpr std::string_view stray_words = "crashed only after other runs: ";
-
-}  // namespace
+namespace {}  // namespace
 
 std::vector<const properties::Violation*> failing_kinds(const properties::Report& report) {
     if (report.verdict != properties::Verdict::Violated || !report.first) return {};
@@ -79,16 +75,6 @@ std::vector<FailureKind> kinds_by_name(const Tally& tally) {
             same->kept += kind.kept;
         }
     return all;
-}
-
-void note_stray_crash(Outcome& outcome, const std::string& crash_detail) {
-    outcome.end_detail = std::string(stray_words) + crash_detail;
-}
-
-std::optional<std::string> stray_crash_of(const Outcome& outcome) {
-    if (outcome.end != End::Finished || !outcome.end_detail.starts_with(stray_words))
-        return std::nullopt;
-    return outcome.end_detail.substr(stray_words.size());
 }
 
 std::string stray_crash_text(const StrayCrash& crash) {

@@ -24,11 +24,6 @@ std::vector<const Failure*> varied_failures(const Tally& tally, std::size_t want
 /// Returns one kind for each name, with all runs that have this name.
 std::vector<FailureKind> kinds_by_name(const Tally& tally);
 
-/// Notes in the outcome of a run that it crashed once, but not when a fresh process repeated it.
-/// The note is in Outcome::end_detail, so stored results keep it.
-void note_stray_crash(Outcome& outcome, const std::string& crash_detail);
-/// Returns the detail of such a crash.
-std::optional<std::string> stray_crash_of(const Outcome& outcome);
 /// Says what happened, and what to try.
 std::string stray_crash_text(const StrayCrash& crash);
 

@@ -78,7 +78,7 @@ void Tally::add(const Outcome& outcome) {
         if (one.is_listed && broken.insert(one.assumption).second)
             add_listed_break(one.assumption, outcome);
     steps_ += outcome.steps;
-    if (!is_of_adversary(outcome)) simulated_ += outcome.simulated;
+    if (!outcome.is_of_adversary) simulated_ += outcome.simulated;
     digest_ = fold(digest_, outcome.digest);
     for (const auto& mark : outcome.marks) {
         MarkTally& tally = marks_[mark.mark];
@@ -89,7 +89,7 @@ void Tally::add(const Outcome& outcome) {
         faults_[fault.kind] +=
             FaultTally{fault.planned, fault.started, fault.missed, fault.started > 0 ? 1U : 0U};
     for (const auto& role : outcome.roles) roles_[role.role] += role.hits;
-    has_adversary_ = has_adversary_ || is_of_adversary(outcome);
+    has_adversary_ = has_adversary_ || outcome.is_of_adversary;
     for (const properties::Report& report : outcome.reports)
         if (std::string& kind = properties_[index_of(report.id)].first_kind;
             report.first && kind.empty())
@@ -124,7 +124,7 @@ void Tally::add(const Outcome& outcome) {
         }
         properties_[index_of(report.id)] += one;
     }
-    if (const auto crash = stray_crash_of(outcome)) add_stray_crash(*crash);
+    if (!outcome.stray_crash.empty()) add_stray_crash(outcome.stray_crash);
     const Judgement judgement = judge(demands_, outcome);
     if (!judgement.as_intended.empty()) ++intended_runs_;
     if (judgement.as_expected()) return;

@@ -29,12 +29,8 @@ TEST_CASE("resources: a lack of memory is named, and is no finding") {
 }
 
 TEST_CASE("resources: code that asks for an absurd amount of memory has crashed") {
-    harness::IsolatedJobs child([](std::size_t size) {
-        harness::Outcome outcome;
-        outcome.end_detail.resize(size);
-        return outcome;
-    });
-    CHECK(child.run(std::size_t{1} << 60, {}).end == harness::End::Crashed);
+    harness::Isolated<std::string> child([](std::size_t size) { return std::string(size, ' '); });
+    CHECK(child.run(std::size_t{1} << 60, {}).run.end == harness::End::Crashed);
 }
 
 TEST_CASE("resources: SIGKILL is a lack of memory if the kernel has killed for that reason") {

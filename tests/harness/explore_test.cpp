@@ -116,6 +116,31 @@ TEST_CASE("explore: a worker that dies takes down one seed, and the others still
     }
 }
 
+TEST_CASE("explore: jobs return values of their own type, and a crash in place of one") {
+    using Value = std::pair<std::string, std::vector<std::uint64_t>>;
+    const auto value_of = [](std::uint64_t seed) {
+        return Value{std::string("a \"quote\"\n\0\\", 12), {seed, UINT64_MAX}};
+    };
+    for (const unsigned jobs : {1U, 4U}) {
+        std::uint64_t next = 1;
+        harness::run_jobs<Value>(
+            plan_of(1, 1, 30, jobs),
+            [&](std::size_t, std::uint64_t seed) {
+                if (seed == 7) ::kill(::getpid(), SIGKILL);
+                if (seed == 8) throw std::runtime_error("out of luck");
+                return value_of(seed);
+            },
+            [&](std::size_t, const harness::JobResult<Value>& result) {
+                const std::uint64_t seed = next++;
+                const bool crashes = seed == 7 || seed == 8;
+                CHECK(result.run.seed == seed);
+                CHECK((result.run.end == End::Crashed) == crashes);
+                CHECK((result.value == (crashes ? std::nullopt : std::optional(value_of(seed)))));
+            });
+        CHECK(next == 31);
+    }
+}
+
 TEST_CASE("explore: an exception is the end of its run alone") {
     const Heard heard =
         explore_all(plan_of(1, 1, 5, 1), [](std::size_t subject, std::uint64_t seed) {

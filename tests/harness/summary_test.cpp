@@ -22,6 +22,8 @@ Outcome full_outcome() {
     outcome.roles = {{"holder", 2}, {"leader", 1}};
     outcome.triggers = {5, 4};
     outcome.checkpoints = {11, 12};
+    outcome.stray_crash = "signal 11";
+    outcome.is_of_adversary = true;
     outcome.figures = {1, seconds(9), 8, {}, 7, 6, 5, {seconds(4), seconds(3), outcome.seed}};
     for (const int ms : {0, 4, 4, 9'000}) outcome.figures.acquires.add(milliseconds(ms));
     return outcome;
@@ -38,6 +40,8 @@ TEST_CASE("summary: an outcome survives the way from a worker") {
     CHECK(got.seed == sent.seed);
     CHECK(got.end == sent.end);
     CHECK(got.end_detail == sent.end_detail);
+    CHECK(got.stray_crash == "signal 11");
+    CHECK(got.is_of_adversary);
     CHECK(got.digest == sent.digest);
     CHECK(got.steps == sent.steps);
     CHECK(got.events == sent.events);

@@ -282,6 +282,11 @@ struct Trial {
     std::vector<std::int64_t> flags = {};  ///< see `counted`
 };
 
+auto members_of(Trial& trial) {
+    auto& [complaint, refusal, is_whole, flags] = trial;
+    return std::tie(complaint, refusal, is_whole, flags);
+}
+
 class Bench {
 public:
     Bench() { add_own_services(); }
@@ -291,10 +296,10 @@ public:
         const auto loaded = harness::load_scenario(path, {});
         if (!loaded)
             return {complaint_about_refusal(file, loaded.error().message), loaded.error().message};
-        harness::IsolatedJobs child(
+        harness::Isolated<Trial> child(
             [&](std::size_t) { return judged(loaded.value(), path, seed); });
         const auto end = std::chrono::steady_clock::now() + std::chrono::minutes(1);
-        const Outcome answer =
+        const auto [trial, answer] =
             child.run(0, [end] { return std::chrono::steady_clock::now() > end; });
         if (answer.end == End::OutOfTime) return {"hang: no result within a minute"};
         // A planted bug may end the process, which `lockstep run` reports as a failure.
@@ -303,7 +308,7 @@ public:
             failed.flags[of_own_service] = failed.flags[shows_bug] = 1;
             return failed;
         }
-        return {answer.end_detail, "", answer.steps <= affordable_steps, answer.measured};
+        return trial.value_or(Trial{answer.end_detail, "", true});
     }
 
     /// Minimizes a failing file: removes keys and tables as long as the same kind of failure
@@ -324,7 +329,7 @@ public:
     }
 
 private:
-    static Outcome judged(const Scenario& scenario, const std::string& path, std::uint64_t seed) {
+    static Trial judged(const Scenario& scenario, const std::string& path, std::uint64_t seed) {
         const Outcome outcome =
             harness::run(scenario, seed, {.keep_log = true, .step_limit = affordable_steps});
         const scenario::Resolved run = harness::resolve(scenario, seed);
@@ -340,9 +345,9 @@ private:
             control ? complaint_about_run(control->scenario, control->outcome, ExitCode::Violated)
                     : "";
         const bool is_own = harness::is_own_service(run.service);
-        Outcome answer;
-        answer.steps = outcome.steps;
-        answer.measured = {
+        Trial answer;
+        answer.is_whole = outcome.steps <= affordable_steps;
+        answer.flags = {
             code == ExitCode::Inconclusive,
             is_own,
             is_own && code == ExitCode::Inconclusive,
@@ -356,14 +361,14 @@ private:
             !of_control.empty() || (!outcome.breaks.empty() && !failure.empty())};
         const auto report =
             nlohmann::json::parse(harness::outcome_json(outcome, demands, {path, {}}, {}));
-        answer.end_detail = complaint_about_pass(found, run, report, code);
+        answer.complaint = complaint_about_pass(found, run, report, code);
         if (has_planted_bug()) return answer;
-        if (answer.end_detail.empty()) answer.end_detail = failure;
-        if (answer.end_detail.empty()) answer.end_detail = of_control;
-        if (answer.end_detail.empty())
-            answer.end_detail = complaint_about_figures(run, outcome, report, code);
-        if (answer.end_detail.empty())
-            answer.end_detail = complaint_about_warnings(scenario, path, outcome);
+        if (answer.complaint.empty()) answer.complaint = failure;
+        if (answer.complaint.empty()) answer.complaint = of_control;
+        if (answer.complaint.empty())
+            answer.complaint = complaint_about_figures(run, outcome, report, code);
+        if (answer.complaint.empty())
+            answer.complaint = complaint_about_warnings(scenario, path, outcome);
         return answer;
     }
 

@@ -70,14 +70,19 @@ std::int64_t figure_in(const nlohmann::json& run, const char* path) {
     return count > 0 ? sum / count : has_no_value;
 }
 
-/// Runs one seed with the old program (`baseline`) and with this program. A worker process can
-/// return only an Outcome, so the results are packed into Outcome::measured:
-/// - element 0 is 1 if the hashes of the two runs differ, and otherwise 0;
-/// - then each entry of `compared_figures` adds the old value and the new value.
-/// If the old program gave no result, `measured` is empty, and Outcome::end_detail has the reason.
-Outcome run_pair(const scenario::Scenario& scenario, std::uint64_t seed, const Repeat& file,
+/// One seed in the old program and in this one.
+struct RunPair {
+    std::string trouble;  ///< why the old program gave no result; the rest is then empty
+    bool differ = false;  ///< their digests do
+    std::vector<FigurePair> figures;  ///< the old and the new value of each of `compared_figures`
+};
+auto members_of(RunPair& pair) {
+    return std::tie(pair.trouble, pair.differ, pair.figures);
+}
+
+RunPair run_pair(const scenario::Scenario& scenario, std::uint64_t seed, const Repeat& file,
                  const std::string& baseline, std::chrono::milliseconds patience) {
-    Outcome pair;
+    RunPair pair;
     std::vector<std::string> words{baseline, "run", file.scenario, "--seed", std::to_string(seed),
                                    "--json", "-",   "--no-config"};
     for (const std::string& set : file.sets) words.insert(words.end(), {"--set", set});
@@ -85,19 +90,18 @@ Outcome run_pair(const scenario::Scenario& scenario, std::uint64_t seed, const R
     const auto theirs = nlohmann::json::parse(said.out, nullptr, false);
     const nlohmann::json::json_pointer epoch("/lockstep/plan_epoch");
     if (!said.trouble.empty())
-        pair.end_detail = "no result from the baseline: " + said.trouble;
+        pair.trouble = "no result from the baseline: " + said.trouble;
     else if (said.exit_code == 2)
-        pair.end_detail = unreadable;
+        pair.trouble = unreadable;
     else if (!theirs.is_object() || !theirs.contains("digest") || !theirs.contains(epoch))
-        pair.end_detail = "the baseline's output is not that of `run --json`";
+        pair.trouble = "the baseline's output is not that of `run --json`";
     else if (theirs.at(epoch) != scenario::plan_epoch)
-        pair.end_detail = "a seed draws other faults in the baseline, which has another plan epoch";
-    if (!pair.end_detail.empty()) return pair;
+        pair.trouble = "a seed draws other faults in the baseline, which has another plan epoch";
+    if (!pair.trouble.empty()) return pair;
     const auto ours = nlohmann::json::parse(outcome_json(run(scenario, seed), {}, {}, {}));
-    pair.measured = {theirs.at("digest") == ours.at("digest") ? 0 : 1};
+    pair.differ = theirs.at("digest") != ours.at("digest");
     for (const ComparedFigure& figure : compared_figures)
-        for (const nlohmann::json* side : {&theirs, &ours})
-            pair.measured.push_back(figure_in(*side, figure.path));
+        pair.figures.emplace_back(figure_in(theirs, figure.path), figure_in(ours, figure.path));
     return pair;
 }
 
@@ -188,33 +192,32 @@ private:
     /// else the reason why they could not be compared.
     std::string compare(const scenario::Scenario& scenario, const Repeat& file) {
         if (file.scenario.empty()) return "cannot write the scenario into " + directory_;
-        std::vector<std::vector<std::int64_t>> pairs;
+        std::vector<RunPair> pairs;
         std::string why;
         ExplorePlan seeds{.seeds = compared_seeds, .jobs = plan_.jobs, .budget = left()};
         seeds.enough = [&why] { return !why.empty(); };
         if (is_in_time())
-            explore(
+            run_jobs<RunPair>(
                 seeds,
                 [&](std::size_t, std::uint64_t seed) {
                     return run_pair(scenario, seed, file, baseline_, patience());
                 },
-                [&](std::size_t, const Outcome& pair) {
-                    if (!pair.measured.empty())
-                        pairs.push_back(pair.measured);
+                [&](std::size_t, const JobResult<RunPair>& pair) {
+                    if (pair.value && pair.value->trouble.empty())
+                        pairs.push_back(*pair.value);
                     else
-                        why = pair.end == End::Crashed ? "a run has crashed" : pair.end_detail;
-                },
-                {});
+                        why = pair.value ? pair.value->trouble : "a run has crashed";
+                });
         if (pairs.size() < compared_seeds)
             return is_in_time() && !why.empty() ? why : "no time was left; increase --budget";
         result_.scenarios.push_back(scenario.name);
         result_.pairs += pairs.size();
-        for (const auto& pair : pairs) result_.differing += pair[0] == 0 ? 0 : 1;
+        for (const auto& pair : pairs) result_.differing += pair.differ ? 1 : 0;
         for (std::size_t i = 0; i < compared_figures.size(); ++i) {
             const ComparedFigure& figure = compared_figures.at(i);
             std::vector<FigurePair> values;
             for (const auto& pair : pairs) {
-                const FigurePair one(pair[1 + 2 * i], pair[2 + 2 * i]);
+                const FigurePair one = pair.figures.at(i);
                 if (one.first >= 0 && one.second >= 0) values.push_back(one);
                 if (one.first == has_no_key && one.second >= 0) lacking_.insert(figure.name);
             }

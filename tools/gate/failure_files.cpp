@@ -69,43 +69,38 @@ void record_replay(const Repro& repro, const Replay& replayed, GateRegression& o
             one.evidence = violation != nullptr ? violation->evidence : replayed.outcome.end_detail;
 }
 
-/// A worker returns its findings as bytes in the outcome's `end_detail`.
-std::string encode_findings(const GateRegression& one) {
-    Writer out;
-    out.u8(static_cast<std::uint8_t>(one.result));
-    out.text(one.evidence);
-    out.varint(one.found.size());
-    for (const Fingerprint& why : one.found) out.text(to_string(why));
-    for (const std::string& label : one.missed) out.text(label);
-    return {reinterpret_cast<const char*>(out.bytes().data()), out.size()};
-}
-
-void decode_findings(const std::string& bytes, GateRegression& one) {
-    Reader in(std::as_bytes(std::span(bytes)));
-    one.result = static_cast<GateRegression::Result>(in.u8());
-    one.evidence = in.text();
-    for (auto n = in.count(); n > 0; --n) {
-        const std::string text = in.text();
-        one.found.push_back(parse_fingerprint(text).value_or(Fingerprint{std::nullopt, text}));
-    }
-    while (in.left() > 0 && !in.failed()) one.missed.push_back(in.text());
+struct ReplayFindings {
+    GateRegression regression;  ///< only what record_replay() writes reaches the parent
+    std::uint64_t digest = 0;
+    bool is_of_neighbour = false;  ///< the result came from another seed or timing
+    bool same_digest = false;
+};
+auto members_of(ReplayFindings& findings) {
+    GateRegression& one = findings.regression;
+    return std::tie(one.result, one.evidence, one.found, one.missed, findings.digest,
+                    findings.is_of_neighbour, findings.same_digest);
 }
 
 /// Returns std::nullopt if the job hung or was interrupted.
-std::optional<Outcome> in_fresh_process(const std::function<Outcome()>& job) {
-    std::optional<Outcome> result;
+template <class Job>
+auto in_fresh_process(const Job& job) {
+    using Value = decltype(job());
+    std::optional<JobResult<Value>> result;
     if (StopSignals::caught()) return result;
-    ExplorePlan plan;
-    plan.seeds = 1;
-    explore(
-        plan, [&](std::size_t, std::uint64_t) { return job(); },
-        [&](std::size_t, const Outcome& outcome) { result = outcome; }, {});
+    run_jobs<Value>(
+        {.seeds = 1}, [&](std::size_t, std::uint64_t) { return job(); },
+        [&](std::size_t, JobResult<Value> one) { result = std::move(one); });
     return result;
 }
 
+/// A run that has ended its process has the digest of its last step.
+std::uint64_t digest_in(const JobResult<std::uint64_t>& result) {
+    return result.value.value_or(result.run.digest);
+}
+
 bool has_another_run(const Repro& repro) {
-    const auto outcome = in_fresh_process([&] { return run(repro.scenario, repro.seed); });
-    return outcome && outcome->digest != repro.digest;
+    const auto result = in_fresh_process([&] { return run(repro.scenario, repro.seed).digest; });
+    return result && digest_in(*result) != repro.digest;
 }
 
 /// Tested code never runs in this process. It could damage the memory that all workers inherit.
@@ -113,43 +108,44 @@ GateRegression replay_regression(const RegressionFile& file, bool searches) {
     GateRegression one = regression_of(file);
     const auto first = in_fresh_process([&] {
         const Replay replayed = searches ? replay_any_seed(file.repro) : replay(file.repro);
-        GateRegression findings = one;
-        record_replay(file.repro, replayed, findings);
-        Outcome outcome;
-        outcome.digest = replayed.outcome.digest;
-        outcome.measured = {replayed.outcome.seed == file.repro.seed && !replayed.retimed ? 0 : 1,
-                            replayed.same_digest ? 1 : 0};
-        outcome.end_detail = encode_findings(findings);
-        return outcome;
+        ReplayFindings findings{one, replayed.outcome.digest,
+                                replayed.outcome.seed != file.repro.seed || replayed.retimed,
+                                replayed.same_digest};
+        record_replay(file.repro, replayed, findings.regression);
+        return findings;
     });
-    if (first && first->end == End::Crashed) {
-        one.found = fingerprints(*first);
-        one.evidence = first->end_detail;
+    const auto without_result = [&] {
+        GateRegression open = regression_of(file);
+        open.result = StopSignals::caught() ? GateRegression::Result::Interrupted
+                                            : GateRegression::Result::TimedOut;
+        return open;
+    };
+    if (!first) return without_result();
+    if (!first->value) {
+        one.found = fingerprints(first->run);
+        one.evidence = first->run.end_detail;
         one.result = covers(one.was, one.found.front()) ? GateRegression::Result::Fails
                                                         : GateRegression::Result::FailsOtherwise;
         return one;
     }
-    if (first) decode_findings(first->end_detail, one);
+    const ReplayFindings& findings = *first->value;
+    one.result = findings.regression.result;
+    one.evidence = findings.regression.evidence;
+    one.found = findings.regression.found;
+    one.missed = findings.regression.missed;
     if (failed(one)) return one;
-    if (first && !searches && first->measured.back() == 0 &&
-        one.result != GateRegression::Result::Untrustworthy) {
+    if (!searches && !findings.same_digest && one.result != GateRegression::Result::Untrustworthy) {
         one = regression_of(file);
         one.lacks_search = true;
         return one;
     }
-    const auto second = !first ? std::nullopt : in_fresh_process([&] {
+    const auto second = in_fresh_process([&] {
         const HeapNoise noise(file.repro.seed);
-        // Search a second time only if the first result came from another seed or timing.
-        return (first->measured.front() != 0 ? replay_any_seed(file.repro) : replay(file.repro))
-            .outcome;
+        return (findings.is_of_neighbour ? replay_any_seed(file.repro) : replay(file.repro))
+            .outcome.digest;
     });
-    if (!second) {
-        one = regression_of(file);
-        one.result = StopSignals::caught() ? GateRegression::Result::Interrupted
-                                           : GateRegression::Result::TimedOut;
-    } else if (second->digest != first->digest) {
-        one.result = GateRegression::Result::Untrustworthy;
-    }
+    if (!second) return without_result();
+    if (digest_in(*second) != findings.digest) one.result = GateRegression::Result::Untrustworthy;
     return one;
 }
 

@@ -57,16 +57,21 @@ bool is_own(const std::string& service) {
     return std::ranges::count(models(), service, &ServiceEntry::name) == 0;
 }
 
-/// Outcome::measured gets the microseconds of processor time that the run took, and then the places
-/// of the probes that it reached.
-Outcome timed_run(const scenario::Scenario& scenario, std::uint64_t seed) {
+struct RunCost {
+    std::int64_t microseconds = 0;    ///< of processor time
+    std::vector<std::size_t> probes;  ///< the places of those that the run reached
+};
+auto members_of(RunCost& cost) {
+    return std::tie(cost.microseconds, cost.probes);
+}
+using TimedRun = JobResult<RunCost>;
+
+TimedRun timed_run(const scenario::Scenario& scenario, std::uint64_t seed) {
     const std::clock_t before = std::clock();
     const ProbeWatch probes;
     Outcome outcome = judged_run(scenario, seed);
-    outcome.measured = {std::int64_t{std::clock() - before} * 1'000'000 / CLOCKS_PER_SEC};
-    for (const std::size_t place : probes.reached())
-        outcome.measured.push_back(static_cast<std::int64_t>(place));
-    return outcome;
+    const std::int64_t time = std::int64_t{std::clock() - before} * 1'000'000 / CLOCKS_PER_SEC;
+    return {RunCost{time, probes.reached()}, std::move(outcome)};
 }
 
 /// Returns the scenarios with a swarm. If some of them test this program's own service, returns
@@ -438,13 +443,12 @@ private:
         if (!swarms_.empty()) report_.searches.push_back(std::move(swarms));
     }
 
-    void count_time(std::size_t subject, const Outcome& outcome) {
-        if (outcome.measured.empty()) return;  // the worker died
+    void count_time(std::size_t subject, const RunCost& cost) {
         const std::string& service = plan_.scenarios[subject].service;
         std::vector<ServiceTime>& times = report_.service_times;
         auto own = std::ranges::find(times, service, &ServiceTime::service);
         if (own == times.end()) own = times.insert(own, {service});
-        own->time += std::chrono::microseconds(outcome.measured.front());
+        own->time += std::chrono::microseconds(cost.microseconds);
     }
 
     bool is_decided() const {
@@ -474,18 +478,20 @@ private:
                              plan_.budget});
     }
 
-    void count_run(Stage& stage, std::size_t subject, const Outcome& outcome) {
+    void count_run(Stage& stage, std::size_t subject, const TimedRun& timed) {
+        const Outcome& outcome = timed.run;
         Tally& tally = stage.batch->tallies[subject];
         const std::uint64_t failed_before = tally.failed();
         tally.add(outcome);
         report_.all.tallies[subject].add(outcome);
         harness::count_run(report_.run_counts, plan_.scenarios, subject, tally.demands(), outcome);
         sampler_.offer(subject, outcome);
-        count_time(subject, outcome);
-        for (std::size_t i = 1; i < outcome.measured.size(); ++i)
-            ++report_.probes.at(static_cast<std::size_t>(outcome.measured[i])).runs;
-        if (stage.batch == &report_.fresh && !outcome.measured.empty())
-            fresh_times_[subject] += std::chrono::microseconds(outcome.measured.front());
+        if (const std::optional<RunCost>& cost = timed.value) {
+            count_time(subject, *cost);
+            for (const std::size_t place : cost->probes) ++report_.probes.at(place).runs;
+            if (stage.batch == &report_.fresh)
+                fresh_times_[subject] += std::chrono::microseconds(cost->microseconds);
+        }
         if (stage.extra != nullptr) *stage.extra_failed += tally.failed() - failed_before;
         failed_ = failed_ || tally.failed() > 0;
         ++stage.done;
@@ -502,18 +508,15 @@ private:
         if (!stage.needed || plan_.min_random_runs > 0)
             plan.enough = [&] { return yields_to_failures(stage); };
         if (stage.is_enough) plan.enough = stage.is_enough;
-        Exploration ran = explore(
+        Exploration ran = run_jobs<RunCost>(
             plan,
             [&](std::size_t, std::uint64_t place) {
-                Outcome outcome =
-                    timed_run(plan_.scenarios[order[place].subject], order[place].seed);
-                outcome.seed = place;
-                return outcome;
+                return timed_run(plan_.scenarios[order[place].subject], order[place].seed);
             },
-            [&](std::size_t, Outcome outcome) {
-                const auto [subject, seed] = order[outcome.seed];
-                outcome.seed = seed;
-                count_run(stage, subject, outcome);
+            [&](std::size_t, TimedRun timed) {
+                const auto [subject, seed] = order[timed.run.seed];
+                timed.run.seed = seed;
+                count_run(stage, subject, timed);
             },
             [&](const ExploreProgress&) { tell_progress(stage.name); });
         const std::uint64_t done = stage.done - first;  // without the runs that came too late
@@ -541,21 +544,20 @@ private:
         ExplorePlan plan = plan_until(100);
         plan.subjects = sample.size();
         plan.seeds = 1;
-        explore(
+        run_jobs<RunCost>(
             plan,
-            [&](std::size_t subject, std::uint64_t seed) {
+            [&](std::size_t subject, std::uint64_t) {
                 const SampledRun& again = sample[subject];
                 const HeapNoise noise(hash_words(again.seed, subject));
-                Outcome outcome = timed_run(plan_.scenarios[again.subject], again.seed);
-                outcome.seed = seed;
-                return outcome;
+                return timed_run(plan_.scenarios[again.subject], again.seed);
             },
-            [&](std::size_t subject, const Outcome& outcome) {
+            [&](std::size_t subject, const TimedRun& timed) {
+                const Outcome& outcome = timed.run;
                 const SampledRun& first = sample[subject];
                 ++report_.ran_twice;
-                count_time(first.subject, outcome);
-                if (const auto crash = stray_crash_of(outcome))
-                    report_.stray_crashes.push_back({*crash, 1});
+                if (timed.value) count_time(first.subject, *timed.value);
+                if (!outcome.stray_crash.empty())
+                    report_.stray_crashes.push_back({outcome.stray_crash, 1});
                 if (outcome.digest != first.digest)
                     report_.differing.push_back(
                         {first.subject, first.seed, first.digest, outcome.digest});

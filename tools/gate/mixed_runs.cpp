@@ -130,7 +130,7 @@ private:
         const auto is_known_difference = [this](const properties::Violation& difference) {
             return find_known(intended_, {difference.id, difference.kind}) != nullptr;
         };
-        const Exploration ran = explore(
+        const Exploration ran = run_jobs<VersionMeter::Course>(
             explore_plan(first, runs),  // the "seeds" of this plan are indexes into `order`
             [&](std::size_t, std::uint64_t place) {
                 const auto [subject, seed] = order[place];
@@ -138,14 +138,14 @@ private:
                 Outcome outcome =
                     judged_run(result_.scenarios[subject], seed,
                                {.observer = &meter, .is_known_difference = is_known_difference});
-                outcome.measured = {meter.course()};
-                return outcome;
+                return JobResult<VersionMeter::Course>{meter.course(), std::move(outcome)};
             },
-            [&](std::size_t, Outcome outcome) {
+            [&](std::size_t, JobResult<VersionMeter::Course> course) {
+                Outcome& outcome = course.run;
                 const auto [subject, seed] = order[outcome.seed];
                 outcome.seed = seed;
                 drop_echoes(outcome, intended_);
-                count(subject, outcome);
+                count(subject, outcome, course.value);
                 if (!fingerprints(outcome).empty())
                     failed.emplace_back(subject, std::move(outcome));
             },
@@ -159,17 +159,17 @@ private:
             if (!result_.blocks) blame(subject, outcome);
     }
 
-    void count(std::size_t subject, const Outcome& outcome) {
+    void count(std::size_t subject, const Outcome& outcome,
+               std::optional<VersionMeter::Course> course) {
         Tally& tally = result_.tallies[subject];
         tally.add(outcome);
         count_run(result_.run_counts, result_.scenarios, subject, tally.demands(), outcome);
         Upgrades& upgrades = result_.upgrades;
         ++upgrades.runs;
-        if (outcome.measured.empty()) return;  // the worker process died before it sent a result
         if (upgrades.has_same_core) return;
-        if (outcome.measured[0] == VersionMeter::Upgraded) ++upgrades.upgraded;
-        if (outcome.measured[0] == VersionMeter::RolledBack) ++upgrades.rolled_back;
-        if (outcome.measured[0] == VersionMeter::LeftMixed) ++upgrades.left_mixed;
+        if (course == VersionMeter::Upgraded) ++upgrades.upgraded;
+        if (course == VersionMeter::RolledBack) ++upgrades.rolled_back;
+        if (course == VersionMeter::LeftMixed) ++upgrades.left_mixed;
     }
 
     /// Repeats the seed with all servers on the same version. Returns the outcome if that run

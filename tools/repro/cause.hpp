@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <tuple>
 
 namespace lockstep::harness {
 
@@ -28,6 +29,11 @@ struct Cause {
 
     bool operator==(const Cause&) const = default;
 };
+
+/// See packed().
+inline auto members_of(Cause& cause) {
+    return std::tie(cause.trouble, cause.whose);
+}
 
 /// True for a restart, a clock and a disk: it matters whose it was.
 constexpr bool has_owner(Cause::Trouble trouble) {

@@ -26,8 +26,8 @@ std::vector<Fingerprint> without_causes(const Failure& failure) {
     return all_fingerprints(outcome);
 }
 
-/// A worker returns the fingerprints as text in the outcome's `end_detail`.
-std::string found_in(const FailedRun& run) {
+/// Runs in a worker.
+std::vector<Fingerprint> found_in(const FailedRun& run) {
     const std::uint64_t seed = run.failure->seed;
     const auto run_seed = [seed](const scenario::Scenario& one) { return harness::run(one, seed); };
     const Outcome own = run_seed(*run.scenario);
@@ -52,18 +52,7 @@ std::string found_in(const FailedRun& run) {
         for (Fingerprint& why : failures_in(control->scenario, control->outcome,
                                             [](const Fingerprint&) { return true; }))
             found.push_back(std::move(why));
-    std::string text;
-    for (const Fingerprint& why : found) text += to_string(why) + "\n";
-    return text;
-}
-
-std::vector<Fingerprint> parse_all(std::string_view text) {
-    std::vector<Fingerprint> all;
-    for (std::size_t end = text.find('\n'); end != text.npos; end = text.find('\n')) {
-        if (auto why = parse_fingerprint(text.substr(0, end))) all.push_back(*std::move(why));
-        text.remove_prefix(end + 1);
-    }
-    return all;
+    return found;
 }
 
 }  // namespace
@@ -96,18 +85,12 @@ std::vector<std::vector<Fingerprint>> examine(
     std::stable_sort(again.begin(), again.end(),
                      [&](std::size_t a, std::size_t b) { return turn[a] < turn[b]; });
     std::vector<bool> answered(runs.size());
-    const Exploration exploration = explore(
-        plan,
-        [&](std::size_t subject, std::uint64_t seed) {
-            Outcome outcome;
-            outcome.seed = seed;
-            outcome.end_detail = found_in(runs[again[subject]]);
-            return outcome;
-        },
-        [&](std::size_t subject, const Outcome& outcome) {
-            if (outcome.end == End::Crashed) return;
+    const Exploration exploration = run_jobs<std::vector<Fingerprint>>(
+        plan, [&](std::size_t subject, std::uint64_t) { return found_in(runs[again[subject]]); },
+        [&](std::size_t subject, JobResult<std::vector<Fingerprint>> found) {
+            if (!found.value) return;
             answered[again[subject]] = true;
-            all[again[subject]] = parse_all(outcome.end_detail);
+            all[again[subject]] = *std::move(found.value);
         },
         on_progress);
     for (const std::size_t i : again)

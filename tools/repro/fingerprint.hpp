@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 namespace lockstep::harness {
@@ -26,6 +27,11 @@ struct Fingerprint {
 
     bool operator==(const Fingerprint&) const = default;
 };
+
+/// See packed().
+inline auto members_of(Fingerprint& fingerprint) {
+    return std::tie(fingerprint.property, fingerprint.kind, fingerprint.cause);
+}
 
 /// True if `found` is a failure that `named` stands for.
 bool covers(const Fingerprint& named, const Fingerprint& found);

@@ -113,12 +113,13 @@ public:
     /// Returns only the result and a summary of the outcome. `other` is at(number).
     Replay briefly(std::size_t number, const Repro& other) {
         Replay brief;
-        brief.outcome = child_.run(number, options_.stop);
+        auto [result, outcome] = child_.run(number, options_.stop);
+        brief.outcome = std::move(outcome);
         brief.outcome.seed = other.seed;
         if (is_fatal(brief.outcome.end_detail)) return fatal_replay(other, brief.outcome, options_);
         if (brief.outcome.end == End::OutOfTime) return brief;
-        if (brief.outcome.measured.empty()) return in_full(other, brief);  // judge() threw
-        brief.result = static_cast<Replay::Result>(brief.outcome.measured.front());
+        if (!result) return in_full(other, brief);  // judge() threw
+        brief.result = *result;
         return brief;
     }
 
@@ -127,15 +128,14 @@ public:
     }
 
 private:
-    Outcome judge(std::size_t number) const {
+    JobResult<Replay::Result> judge(std::size_t number) const {
         Replay tried = replay(at(number).value_or(repro_));
-        tried.outcome.measured = {static_cast<std::int64_t>(tried.result)};
-        return std::move(tried.outcome);
+        return {tried.result, std::move(tried.outcome)};
     }
 
     Repro repro_;
     const RunOptions& options_;
-    IsolatedJobs child_;
+    Isolated<Replay::Result> child_;
 };
 
 /// Other times cannot show that the repro's own faults hit. And a lock that is meant to fail may

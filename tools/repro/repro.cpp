@@ -288,15 +288,15 @@ std::string replay_doubt(const Repro& repro, const std::function<bool()>& stop) 
     };
     const auto job = [&] { return harness::run(read.value(), read.value().repro->seed); };
     // Only the child has the names that a fingerprint may need.
-    IsolatedJobs child([&](std::size_t) {
-        Outcome outcome = job();
-        outcome.measured = {wanted(outcome) ? 1 : 0};
-        return outcome;
+    Isolated<bool> child([&](std::size_t) {
+        Outcome own = job();
+        const bool fails_so = wanted(own);
+        return JobResult<bool>{fails_so, std::move(own)};
     });
-    Outcome outcome = child.run(0, stop);
+    auto [is_wanted, outcome] = child.run(0, stop);
     if (repro.fingerprint.property) add_last_results(outcome, job, stop);
     if (outcome.end == End::OutOfTime || (stop && stop())) return "";
-    if (outcome.measured.empty() ? !wanted(outcome) : outcome.measured.front() == 0)
+    if (is_wanted ? !*is_wanted : !wanted(outcome))
         return "the repro does not fail in this way when it is replayed";
     if (!is_fatal(outcome.end_detail) && outcome.digest != repro.digest)
         return "the repro gives another run when it is replayed";

@@ -110,7 +110,7 @@ struct Verdict {
     }
 };
 
-/// See live::packed().
+/// See lockstep::packed().
 inline auto members_of(Verdict& verdict) {
     auto& [outcome, text, details, cause, survived, caveats, is_race, lacks_hand_over,
            has_idle_details] = verdict;

@@ -43,7 +43,7 @@ struct EpisodeResult {
     std::vector<std::string> inputs = {};  ///< see sandbox::World
 };
 
-/// What comes back from the process of an episode (live::packed).
+/// What comes back from the process of an episode (lockstep::packed).
 inline auto members_of(EpisodeResult& one) {
     auto& [error, verdict, kind, failed_at, story, version, grants, faults, simulated, digest,
            lacks, inputs] = one;

@@ -90,18 +90,14 @@ harness::Exploration Workers::call_all(
     plan.jobs = jobs;
     // Each run has its own watchdog. A seed may be run twice.
     plan.watchdog = watchdog * 2 + std::chrono::minutes(1);
-    harness::Exploration exploration = harness::explore(
+    harness::Exploration exploration = harness::run_packed_jobs(
         plan,
-        [&](std::size_t, std::uint64_t seed) {
-            harness::Outcome carrier;
-            carrier.end_detail = in_worker(seed);
-            return carrier;
-        },
-        [&](std::size_t, const harness::Outcome& outcome) {
-            if (outcome.end == harness::End::Finished)
-                on_answer(outcome.seed, outcome.end_detail);
+        [&](std::size_t, std::uint64_t seed) { return harness::PackedResult{in_worker(seed)}; },
+        [&](std::size_t, const harness::PackedResult& result) {
+            if (result.value)
+                on_answer(result.run.seed, *result.value);
             else
-                on_answer(outcome.seed, Error{own_bug(outcome.end_detail), {}});
+                on_answer(result.run.seed, Error{own_bug(result.run.end_detail), {}});
         },
         [&](const harness::ExploreProgress& progress) {
             if (on_progress) on_progress(progress);

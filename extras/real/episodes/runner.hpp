@@ -1,11 +1,11 @@
 #pragma once
 
 #include "core/base/result.hpp"
-#include "extras/real/engine/common/packed.hpp"
 #include "extras/real/engine/common/work_folder.hpp"
 #include "extras/real/episodes/result.hpp"
 #include "extras/real/wire/secrets.hpp"
 #include "harness/explore/explore.hpp"
+#include "support/text/packed.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -24,7 +24,7 @@ struct KeptFiles {
 };
 
 /// The processes that make runs. Each run gets a process and a folder of its own. Its result
-/// travels as a live::packed() text.
+/// travels as a lockstep::packed() text.
 struct Workers {
     using OnProgress = std::function<void(const harness::ExploreProgress&)>;
     struct Answer {
@@ -76,13 +76,13 @@ struct RunnerOf {
         const auto play = [&](const EpisodeFiles& files) {
             Subject tested = subject;
             tested.setup.store = workers.store();
-            return live::packed(play_episode(tested, episode, files));
+            return lockstep::packed(play_episode(tested, episode, files));
         };
         const Workers::Answer answer = workers.call_apart(play, kept);
         Played played{{}, answer.processor, !answer.packed};
         if (!answer.packed) return played;
         if (const Result<std::string>& text = *answer.packed)
-            played.result = live::unpacked<RunResult>(text.value());
+            played.result = lockstep::unpacked<RunResult>(text.value());
         else
             played.result.error = text.error().message;
         return played;
@@ -94,12 +94,12 @@ struct RunnerOf {
                                   const std::function<void(std::uint64_t, Played)>& on_played,
                                   const Workers::OnProgress& on_progress = nullptr) const {
         const auto on_answer = [&](std::uint64_t seed, const Result<std::string>& text) {
-            Played played = text ? live::unpacked<Played>(text.value()) : Played();
+            Played played = text ? lockstep::unpacked<Played>(text.value()) : Played();
             if (!text) played.result.error = text.error().message;
             on_played(seed, std::move(played));
         };
         return workers.call_all(
-            plan, [&](std::uint64_t seed) { return live::packed(in_worker(seed)); }, on_answer,
+            plan, [&](std::uint64_t seed) { return lockstep::packed(in_worker(seed)); }, on_answer,
             on_progress);
     }
 

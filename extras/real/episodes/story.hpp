@@ -31,7 +31,7 @@ struct StoryLine {
     std::vector<std::uint64_t> names = {};
 };
 
-/// See live::packed().
+/// See lockstep::packed().
 inline auto members_of(StoryLine& one) {
     auto& [at, text, is_violation, also_about, fault, ends_fault, rank, who, signature, names] =
         one;

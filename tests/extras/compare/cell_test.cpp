@@ -8,20 +8,20 @@ namespace lockstep::test {
 namespace {
 
 using compare::Cell;
+using compare::CellRun;
 using compare::Harm;
 using compare::Trial;
 
 constexpr Duration normal = seconds(20);
 
-Outcome outcome_of(std::uint64_t seed, Duration vacant = {}) {
-    Outcome outcome = held_outcome(seed);
+CellRun outcome_of(std::uint64_t seed, Duration vacant = {}) {
+    CellRun outcome{held_outcome(seed), vacant};
     outcome.faults = {{"pause", 1, 1, 0}};
-    outcome.measured = {vacant.ns};
     return outcome;
 }
 
-Outcome with_violation(std::uint64_t seed, PropertyId id, Verdict verdict = Verdict::Violated) {
-    Outcome outcome = outcome_of(seed);
+CellRun with_violation(std::uint64_t seed, PropertyId id, Verdict verdict = Verdict::Violated) {
+    CellRun outcome = outcome_of(seed);
     violate(outcome, id, sim::SimTime{1}, "why");
     set_verdict(report_of(outcome, id), verdict);
     return outcome;
@@ -65,7 +65,7 @@ TEST_CASE("compare: a broken promise shows if no client came to harm") {
 }
 
 TEST_CASE("compare: a run without the trouble proves nothing") {
-    Outcome missed = outcome_of(1);
+    CellRun missed = outcome_of(1);
     missed.faults = {{"pause", 1, 1, 0}, {"cut", 2, 0, 2}};
     Cell cell;
     cell.add(missed, normal, false);
@@ -76,7 +76,7 @@ TEST_CASE("compare: a run without the trouble proves nothing") {
 }
 
 TEST_CASE("compare: runs without work prove nothing, with or without fencing") {
-    Outcome idle = outcome_of(1);
+    CellRun idle = outcome_of(1);
     idle.exercise.no_work = true;
     Trial trial;
     trial.cell.add(idle, normal, false);

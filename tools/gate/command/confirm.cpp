@@ -14,19 +14,13 @@
 namespace lockstep::cli {
 namespace {
 
-using harness::End;
 using harness::Outcome;
 using harness::Status;
 
 constexpr double doubt = 0.05;
 
-/// A worker puts one of these texts into the run's `end_detail`. The parent cannot compare the
-/// reasons itself: this needs names that a worker does not send.
-constexpr const char* same_reason = "fails again";
-constexpr const char* other_reason = "fails otherwise";
-constexpr const char* missed_target = "missed";
-constexpr const char* in_doubt = "in doubt";
-constexpr const char* with_excuse = "excused";
+/// The worker decides this, because it needs names that the parent does not get.
+enum class SeedResult : std::uint8_t { Held, Again, Otherwise, Missed, Doubtful, Excused };
 
 struct Confirmed {
     std::uint64_t runs = 0;
@@ -39,40 +33,39 @@ struct Confirmed {
     bool unfinished = false;
 };
 
-Outcome judged(harness::Repro repro, std::uint64_t seed) {
+SeedResult judged(harness::Repro repro, std::uint64_t seed) {
     repro.seed = seed;
     const harness::Replay replayed = harness::replay(repro);
-    Outcome outcome = replayed.outcome;
     using Result = harness::Replay::Result;
-    const Result result = replayed.result;
-    outcome.end_detail = result == Result::FailsAgain          ? same_reason
-                         : result == Result::FailsOtherwise    ? other_reason
-                         : result == Result::NoLongerExercises ? missed_target
-                         : result == Result::InDoubt           ? in_doubt
-                                                               : "";
-    if (result == Result::Held && harness::failed_at(outcome, repro.fingerprint, true))
-        outcome.end_detail = with_excuse;
-    outcome.end = End::Finished;
-    outcome.seed = seed;
-    return outcome;
+    switch (replayed.result) {
+        case Result::FailsAgain:
+            return SeedResult::Again;
+        case Result::FailsOtherwise:
+            return SeedResult::Otherwise;
+        case Result::NoLongerExercises:
+            return SeedResult::Missed;
+        case Result::InDoubt:
+            return SeedResult::Doubtful;
+        case Result::Held:
+            break;
+    }
+    return harness::failed_at(replayed.outcome, repro.fingerprint, true) ? SeedResult::Excused
+                                                                         : SeedResult::Held;
 }
 
-void count(const harness::Repro& repro, const Outcome& outcome, Confirmed& all) {
+/// For a run that has ended its worker.
+SeedResult judged_crash(const harness::Repro& repro, const Outcome& crash) {
+    return covers(repro.fingerprint, harness::fingerprints(crash).front()) ? SeedResult::Again
+                                                                           : SeedResult::Otherwise;
+}
+
+void count(SeedResult result, Confirmed& all) {
     ++all.runs;
-    // The worker itself judges every run, except when a signal ends the worker.
-    const bool crashed = outcome.end == End::Crashed;
-    const bool same = crashed ? covers(repro.fingerprint, harness::fingerprints(outcome).front())
-                              : outcome.end_detail == same_reason;
-    if (same)
-        ++all.again;
-    else if (crashed || outcome.end_detail == other_reason)
-        ++all.otherwise;
-    else if (outcome.end_detail == missed_target)
-        ++all.missed;
-    else if (outcome.end_detail == in_doubt)
-        ++all.doubtful;
-    else if (outcome.end_detail == with_excuse)
-        ++all.excused;
+    if (result == SeedResult::Again) ++all.again;
+    if (result == SeedResult::Otherwise) ++all.otherwise;
+    if (result == SeedResult::Missed) ++all.missed;
+    if (result == SeedResult::Doubtful) ++all.doubtful;
+    if (result == SeedResult::Excused) ++all.excused;
 }
 
 /// Counts the repro's own seed only if `own` is true.
@@ -84,10 +77,11 @@ Confirmed run_seeds(const harness::Repro& repro, std::uint64_t first, std::uint6
     plan.jobs = jobs;
     Confirmed all;
     Progress progress("confirm");
-    const auto exploration = harness::explore(
+    const auto exploration = harness::run_jobs<SeedResult>(
         plan, [&](std::size_t, std::uint64_t seed) { return judged(repro, seed); },
-        [&](std::size_t, const Outcome& outcome) {
-            if (own || outcome.seed != repro.seed) count(repro, outcome, all);
+        [&](std::size_t, const harness::JobResult<SeedResult>& result) {
+            if (own || result.run.seed != repro.seed)
+                count(result.value ? *result.value : judged_crash(repro, result.run), all);
         },
         [&](const harness::ExploreProgress& p) { progress.show(p); });
     all.unfinished = exploration.interrupted || !exploration.given_up.empty();

@@ -81,29 +81,23 @@ scenario::Scenario lone_holder_of(const scenario::Scenario& pinned) {
 
 }  // namespace
 
-harness::Outcome watch_client(const scenario::Scenario& pinned) {
+ClientTimes watch_client(const scenario::Scenario& pinned) {
     const scenario::Scenario lone = lone_holder_of(pinned);
     ClientWatch watch;
-    harness::Outcome outcome =
-        harness::run(lone, 1,
-                     {.until = sim::SimTime{} + lone.run.faults_for,
-                      .stop = [&watch] { return watch.deadline() > Duration{}; },
-                      .observer = &watch});
+    harness::run(lone, 1,
+                 {.until = sim::SimTime{} + lone.run.faults_for,
+                  .stop = [&watch] { return watch.deadline() > Duration{}; },
+                  .observer = &watch});
     // Clients renew a little early at random, so that they do not all come at once.
     const Duration setting = harness::resolve(pinned, 1).renew_every;
     const bool follows_setting =
         watch.longest_gap() <= setting && watch.longest_gap() >= setting * 4 / 5;
-    outcome.measured = {(follows_setting ? setting : watch.longest_gap()).ns, watch.deadline().ns,
-                        watch.mean_gap().ns};
-    return outcome;
-}
-
-ClientTimes client_times_in(const harness::Outcome& watched) {
-    const auto time = [&](std::size_t i) -> std::optional<Duration> {
-        if (i >= watched.measured.size() || watched.measured[i] == 0) return std::nullopt;
-        return milliseconds((watched.measured[i] + million / 2) / million);
+    const auto rounded = [](Duration time) -> std::optional<Duration> {
+        if (time.ns == 0) return std::nullopt;
+        return milliseconds((time.ns + million / 2) / million);
     };
-    return {time(0), time(1), time(2)};
+    return {rounded(follows_setting ? setting : watch.longest_gap()), rounded(watch.deadline()),
+            rounded(watch.mean_gap())};
 }
 
 }  // namespace lockstep::lease

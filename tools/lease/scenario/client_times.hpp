@@ -4,6 +4,7 @@
 #include "scenarios/format/scenario.hpp"
 
 #include <optional>
+#include <tuple>
 
 /// Each client derives its times from the lease by its own rules, and nobody knows those of a
 /// user's service. So a run measures them: one worker takes the lock, keeps it, and is then cut
@@ -19,8 +20,12 @@ struct ClientTimes {
     std::optional<Duration> mean_renewal = {};
 };
 
+/// See packed().
+inline auto members_of(ClientTimes& times) {
+    return std::tie(times.renewal, times.deadline, times.mean_renewal);
+}
+
 /// Makes that run with the service and the lease of the scenario, which must draw nothing.
-harness::Outcome watch_client(const scenario::Scenario& pinned);
-ClientTimes client_times_in(const harness::Outcome& watched);
+ClientTimes watch_client(const scenario::Scenario& pinned);
 
 }  // namespace lockstep::lease

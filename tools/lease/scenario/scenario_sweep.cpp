@@ -84,15 +84,14 @@ Result<ScenarioSweep> sweep_scenario(
     // A user's service may crash, so even these single runs get worker processes.
     harness::ExplorePlan plan{
         .subjects = accepted.size(), .seeds = 1, .jobs = jobs, .repeat_crashes = true};
-    sweep.exploration = harness::explore(
+    sweep.exploration = harness::run_jobs<ClientTimes>(
         plan,
         [&](std::size_t subject, std::uint64_t seed) {
             return watch_client(with_setting(scenario, seed, row_of(subject).setting));
         },
-        [&](std::size_t subject, const harness::Outcome& outcome) {
-            row_of(subject).client = client_times_in(outcome);
-        },
-        [](const harness::ExploreProgress&) {});
+        [&](std::size_t subject, const harness::JobResult<ClientTimes>& times) {
+            row_of(subject).client = times.value.value_or(ClientTimes());
+        });
     if (sweep.exploration.interrupted) return sweep;
 
     plan.seeds = seeds;

@@ -263,7 +263,7 @@ std::string fingerprint_lines(const scenario::Scenario& scenario, const Outcome&
         harness::add_causes(found, scenario, outcome.seed, limits);
         return lines();
     };
-    return harness::text_from_child(with_causes, options.stop).value_or(lines());
+    return harness::from_child(with_causes, options.stop).value_or(lines());
 }
 
 /// Returns the line with the command that a reader most likely needs next, or "".

@@ -113,6 +113,14 @@ bool can_lead_to_two_holders(properties::PropertyId id) {
             traits.topic != properties::Topic::Resource);
 }
 
+struct FailureTimes {
+    sim::SimTime failed;
+    sim::SimTime lost;  ///< see Shrinker::time_of_loss()
+};
+auto members_of(FailureTimes& times) {
+    return std::tie(times.failed.ns, times.lost.ns);
+}
+
 /// Runs all candidates in child processes: the tested code has a bug, and may crash or hang in any
 /// of them.
 class Shrinker final : Search {
@@ -133,7 +141,7 @@ private:
     RunOptions limits(bool to_its_end) const;
     Outcome run(bool to_its_end);
     std::optional<sim::SimTime> failure_time(const Outcome& outcome) const;
-    Outcome judge(const Trial& trial, bool to_its_end) const;
+    std::optional<FailureTimes> judge(const Trial& trial, bool to_its_end) const;
     std::optional<std::size_t> take_first(const std::vector<Trial>& trials) override {
         return take_first(trials, false);
     }
@@ -194,18 +202,16 @@ Outcome Shrinker::run(bool to_its_end) {
     return (why_.property ? run_with_last_results : run_isolated)(current_, seed_, run_options);
 }
 
-/// Runs in the child. If the trial fails for the same reason, `measured` has the time of that,
-/// and then time_of_loss().
-Outcome Shrinker::judge(const Trial& trial, bool to_its_end) const {
+/// Runs in the child. Returns std::nullopt unless the trial fails for the same reason.
+std::optional<FailureTimes> Shrinker::judge(const Trial& trial, bool to_its_end) const {
     const auto fails = [&](bool whole) {
         const auto run_trial = before_bad_end_ ? run_with_last_results : harness::run;
         return failure_time(run_trial(*trial.scenario, trial.seed, limits(whole)));
     };
-    Outcome answer;
     const auto failed = fails(to_its_end);
     const auto lost =
         failed && must_lose_ != LostInFailover::NoGrant ? time_of_loss(trial, *failed) : failed;
-    if (!failed || !lost) return answer;
+    if (!failed || !lost) return std::nullopt;
     // Both run the trial to its end, where a crash could hide the failure.
     const bool has_class =
         why_.cause
@@ -213,25 +219,27 @@ Outcome Shrinker::judge(const Trial& trial, bool to_its_end) const {
             : to_its_end || !why_.property || fails(true);
     if (has_class && (suspect_.empty() || suspect_of(*trial.scenario, trial.seed, why_, *failed,
                                                      limits(true)) == suspect_))
-        answer.measured = {failed->ns, lost->ns};
-    return answer;
+        return FailureTimes{*failed, *lost};
+    return std::nullopt;
 }
 
 /// Continues from the first trial that fails for the same reason, and returns its position.
 std::optional<std::size_t> Shrinker::take_first(const std::vector<Trial>& trials, bool to_its_end) {
-    IsolatedJobs child([&](std::size_t i) { return judge(trials[i], to_its_end); });
+    Isolated<std::optional<FailureTimes>> child(
+        [&](std::size_t i) { return judge(trials[i], to_its_end); });
     for (std::size_t i = 0; i < trials.size() && !over(); ++i) {
         if (!leaves_time_for(why_.kind, current_, *trials[i].scenario)) continue;
         ++tried_;
         const auto hangs_at = elapsed() + hangs_after_;
-        const Outcome answer = child.run(i, [&] { return over() || elapsed() > hangs_at; });
-        const bool fails = fatal_ ? failed_at(answer, why_).has_value() : !answer.measured.empty();
+        const auto answer = child.run(i, [&] { return over() || elapsed() > hangs_at; });
+        const std::optional<FailureTimes> times = answer.value.value_or(std::nullopt);
+        const bool fails = fatal_ ? failed_at(answer.run, why_).has_value() : times.has_value();
         if (fails) {
             ++taken_;
             current_ = *trials[i].scenario;
             seed_ = trials[i].seed;
-            if (!fatal_) failed_ = sim::SimTime{answer.measured.front()};
-            if (!fatal_) lost_at_ = sim::SimTime{answer.measured.back()};
+            if (!fatal_ && times) failed_ = times->failed;
+            if (!fatal_ && times) lost_at_ = times->lost;
         }
         tell();
         if (fails) return i;

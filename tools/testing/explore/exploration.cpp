@@ -229,8 +229,8 @@ void Exploration::count(const harness::Outcome& outcome) {
     evidence_.add(job_->evidence);
     for (const properties::Report& report : outcome.reports) {
         // An adversary measures no risks. It counts a check only if that could have failed.
-        if (harness::is_of_adversary(outcome) ? report.verdict == properties::Verdict::Held
-                                              : harness::shows_promise(outcome, report))
+        if (outcome.is_of_adversary ? report.verdict == properties::Verdict::Held
+                                    : harness::shows_promise(outcome, report))
             judged_.insert(report.id);
         if (doubt_about(report) != nullptr)
             doubts_.emplace_back(report.id,

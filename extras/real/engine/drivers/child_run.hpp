@@ -1,10 +1,10 @@
 #pragma once
 
 #include "core/base/result.hpp"
-#include "extras/real/engine/common/packed.hpp"
 #include "extras/real/wire/secrets.hpp"
 #include "support/posix/child.hpp"
 #include "support/posix/descriptor.hpp"
+#include "support/text/packed.hpp"
 
 #include <filesystem>
 #include <functional>
@@ -16,8 +16,8 @@ namespace lockstep::adapter {
 /// with this object, and with this process.
 class ChildRun {
 public:
-    /// `body` returns a live::packed() value. The folder exists as long as this object, and so does
-    /// world_in() it. Throws std::system_error.
+    /// `body` returns a lockstep::packed() value. The folder exists as long as this object, and so
+    /// does world_in() it. Throws std::system_error.
     ChildRun(std::filesystem::path folder, const std::function<std::string()>& body);
     ~ChildRun();
     ChildRun(const ChildRun&) = delete;
@@ -38,7 +38,7 @@ public:
     Result<Value> result() {
         const Result<std::string> text = answer();
         if (!text) return text.error();
-        return live::unpacked<Value>(text.value());
+        return lockstep::unpacked<Value>(text.value());
     }
 
     /// The same, still packed.

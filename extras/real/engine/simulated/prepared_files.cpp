@@ -53,7 +53,7 @@ std::filesystem::path prepared_files(const Setup& setup, const std::filesystem::
     if (fs::exists(done)) return done;
     const fs::path folder = ChildRun::world_in(store / "run");
     fs::remove_all(folder);
-    ChildRun run(store / "run", [&] { return live::packed(run_first_step(setup, folder)); });
+    ChildRun run(store / "run", [&] { return lockstep::packed(run_first_step(setup, folder)); });
     const Result<bool> has_succeeded = run.result<bool>();
     if (!has_succeeded) throw_if_own_bug(has_succeeded.error().message);
     const fs::path made = folder / preparing_node / live::reusable_files(*setup.server);

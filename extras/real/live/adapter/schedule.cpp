@@ -49,7 +49,7 @@ TrialResult trace_trial(Trial trial, const Setup& setup, const std::filesystem::
     found.verdict.text =
         where_runs_differ(trial.stem, setup.secrets(), [&](const std::filesystem::path& trace) {
             trial.trace = trace;
-            ChildRun run(folder, [&] { return live::packed(run_trial(trial, setup, folder)); });
+            ChildRun run(folder, [&] { return lockstep::packed(run_trial(trial, setup, folder)); });
             throw_if_own_bug(trial_result_of(run).error);
             return true;
         });
@@ -222,9 +222,10 @@ private:
         LOCKSTEP_ASSERT(!slot.child, "{} runs already", slot.work.trial.stem);
         slot.was_warm = has_filled_caches(setup_);
         slot.child = std::make_unique<ChildRun>(folder, [&] {
-            return live::packed(slot.purpose == Purpose::Trace
-                                    ? trace_trial(slot.trial(), setup_for(slot), folder / "traced")
-                                    : run_trial(slot.trial(), setup_for(slot), folder));
+            return lockstep::packed(
+                slot.purpose == Purpose::Trace
+                    ? trace_trial(slot.trial(), setup_for(slot), folder / "traced")
+                    : run_trial(slot.trial(), setup_for(slot), folder));
         });
         slot.state = State::Starting;
         ++slot.tries;

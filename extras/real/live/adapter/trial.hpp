@@ -43,7 +43,7 @@ struct TrialResult {
 /// Creates the file `started` in the temporary folder once the server and the clients are ready.
 TrialResult run_trial(const Trial& trial, const Setup& setup, const std::filesystem::path& folder);
 
-/// What comes back from that process (live::packed).
+/// What comes back from that process (lockstep::packed).
 inline auto members_of(Survey& one) {
     auto& [messages, takeover, hand_over, outlives_connection] = one;
     return std::tie(messages, takeover, hand_over, outlives_connection);

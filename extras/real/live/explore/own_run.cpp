@@ -37,7 +37,7 @@ public:
     /// Its files stay until the next run.
     Result<live::Observation> run(const std::filesystem::path& trace = {}) {
         ChildRun& child = child_.emplace(folder_, [&] {
-            return live::packed(is_simulated_ ? in_sandbox(trace) : in_real_time());
+            return lockstep::packed(is_simulated_ ? in_sandbox(trace) : in_real_time());
         });
         if (!child.wait(stop_) && (is_simulated_ || !std::ofstream(folder_ / "stop")))
             return Error{"interrupted", {}};

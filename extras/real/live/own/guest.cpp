@@ -2,8 +2,8 @@
 
 #include "core/base/format.hpp"
 #include "extras/real/engine/common/clock.hpp"
-#include "extras/real/engine/common/packed.hpp"
 #include "extras/real/engine/common/store.hpp"
+#include "support/text/packed.hpp"
 
 #include <cstdio>
 #include <cstdlib>

@@ -24,7 +24,7 @@ std::optional<Error> survey(Subject& subject, const Workers& workers) {
         Subject tested = subject;
         tested.setup.store = workers.store();
         const Setup setup = surveyed(tested, files).setup;
-        return live::packed(
+        return lockstep::packed(
             Measures{setup.lease, setup.hand_over, setup.patience, setup.outlives_connection});
     };
     const auto measures = workers.call_apart(measure, {}).packed;
@@ -34,7 +34,7 @@ std::optional<Error> survey(Subject& subject, const Workers& workers) {
             "the first run, which measures the lease, did not end in time; raise --watchdog", {}};
     if (!*measures) return measures->error();
     const auto [lease, hand_over, patience, outlives_connection] =
-        live::unpacked<Measures>(measures->value());
+        lockstep::unpacked<Measures>(measures->value());
     subject.setup.outlives_connection = outlives_connection;
     subject.setup.lease = lease;
     subject.setup.hand_over = hand_over;

@@ -64,7 +64,7 @@ struct RunResult : adapter::EpisodeResult, OwnResult {
 };
 using Played = adapter::PlayedAs<RunResult>;
 
-/// Returns the members that live::packed() serializes.
+/// Returns the members that lockstep::packed() serializes.
 inline auto members_of(OwnResult& one) {
     auto& [observed, excused] = one;
     return std::tie(observed, excused);

@@ -199,7 +199,7 @@ struct Choices {
     bool has_faults_after_work = false;
 };
 
-/// See live::packed().
+/// See lockstep::packed().
 inline auto members_of(RequestFault& one) {
     auto& [kind, program, moment, number, lasts, strikes_all, delay] = one;
     return std::tie(kind, program, moment, number, lasts, strikes_all, delay);

@@ -137,7 +137,7 @@ struct Observed {
     std::vector<std::string> outputs{};  ///< see sandbox::World
 };
 
-/// See live::packed().
+/// See lockstep::packed().
 inline auto members_of(Place& one) {
     auto& [program, is_send, number, at, connection, history, turn, peer, server, left, answered,
            is_stored] = one;

@@ -19,7 +19,7 @@ namespace lockstep::verify {
 
 static std::string key_of(const Episode& episode) {
     return fmt::format("{} {} {} ", episode.seed, episode.jitters, episode.has_one_copy) +
-           live::packed(episode.starts) + live::packed(episode.choices) +
+           lockstep::packed(episode.starts) + lockstep::packed(episode.choices) +
            scenario::fault_tables(episode.faults);
 }
 

@@ -138,7 +138,8 @@ void keep_failure(const RunResult& result, const std::filesystem::path& file) {
     RunResult brief{result, {}};
     brief.observed.has_unasked_pause = result.observed.has_unasked_pause;
     const std::string draft = file.string() + ".part";
-    if ((std::ofstream(draft) << live::packed(brief)).flush()) std::filesystem::rename(draft, file);
+    if ((std::ofstream(draft) << lockstep::packed(brief)).flush())
+        std::filesystem::rename(draft, file);
 }
 
 }  // namespace
@@ -196,7 +197,7 @@ std::optional<RunResult> take_failure(const std::filesystem::path& file) {
     std::ostringstream text;
     if (!(text << std::ifstream(file).rdbuf())) return std::nullopt;
     std::filesystem::remove(file);
-    return live::unpacked<RunResult>(text.str());
+    return lockstep::unpacked<RunResult>(text.str());
 }
 
 RunResult play_episode(const Subject& subject, const WatchedEpisode& watched,

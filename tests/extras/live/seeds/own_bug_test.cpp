@@ -26,7 +26,7 @@ std::string error_of_child(const std::function<void()>& body) {
     const test::program::Folder folder;
     ChildRun run(folder.path() + "/run", [&] {
         body();
-        return live::packed(true);
+        return lockstep::packed(true);
     });
     const Result<bool> result = run.result<bool>();
     return result ? "" : result.error().message;

@@ -1,10 +1,10 @@
 #include "extras/real/verify/search/search.hpp"
 
 #include "core/base/hash.hpp"
-#include "extras/real/engine/common/packed.hpp"
 #include "extras/real/verify/model/fault_text.hpp"
 #include "extras/real/verify/results/application_repro.hpp"
 #include "extras/real/verify/run/subject.hpp"
+#include "support/text/packed.hpp"
 #include "tests/extras/verify/search/made_up_runs.hpp"
 #include "tests/support/catch.hpp"
 
@@ -31,9 +31,9 @@ struct MadeUpSearch {
         if (sends.size() > 1)
             result.observed.hints.at(2) = {
                 .first_receive = 2, .last_receive = 2, .shape = 9, .relevance = Relevance::Checked};
-        result.digest = hash_words(
-            episode.seed,
-            std::hash<std::string>()(live::packed(episode.choices) + live::packed(episode.starts)));
+        result.digest =
+            hash_words(episode.seed, std::hash<std::string>()(lockstep::packed(episode.choices) +
+                                                              lockstep::packed(episode.starts)));
         for (const RequestFault& fault : episode.choices.faults)
             result.faults.push_back({std::string(traits_of(fault.kind).name), 1, 1, 0});
         for (const sim::Fault& fault : episode.faults)

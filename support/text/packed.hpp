@@ -12,7 +12,7 @@
 
 /// Carries a value to another process of the same program, as a text without names. A struct needs
 /// a function members_of() in its namespace, which ties the members that travel.
-namespace lockstep::live {
+namespace lockstep {
 
 inline auto members_of(Duration& span) {
     return std::tie(span.ns);
@@ -24,6 +24,9 @@ void carry(Stream& stream, Value& value) {
     constexpr bool reads = std::is_base_of_v<std::istream, Stream>;
     if constexpr (requires { members_of(value); }) {
         std::apply([&](auto&... member) { (carry(stream, member), ...); }, members_of(value));
+    } else if constexpr (requires { value.second; }) {
+        carry(stream, value.first);
+        carry(stream, value.second);
     } else if constexpr (std::is_same_v<Value, std::string>) {
         if constexpr (reads) stream >> std::quoted(value);
         if constexpr (!reads) stream << std::quoted(value);
@@ -62,4 +65,4 @@ Value unpacked(const std::string& text) {
     return value;
 }
 
-}  // namespace lockstep::live
+}  // namespace lockstep
