@@ -1,30 +1,27 @@
 #pragma once
 
 #include "harness/services.hpp"
+#include "scenarios/world/service_rules.hpp"
 
 #include <string>
-#include <vector>
+#include <string_view>
 
 namespace lockstep::harness {
 
-/// Returns the models of known services. This function has a file of its own, so that the first
-/// story of script/run can be linked without them (tools/program/first).
-std::vector<ServiceEntry> models();
-
-/// Adds a service that comes with Lockstep, but that not every program of `harness` should have to
-/// compile. As with the models, a user's service of this name keeps the name. A second call does
+/// Adds a service that comes with Lockstep. Each program adds those that it needs, so that it need
+/// not compile the others. A user's service of this name keeps the name. A second call does
 /// nothing.
-void add_built_in(const std::string& name, MakeService make, world::ServiceFace face);
+void add_built_in(world::BuiltInService service, MakeEngine engine = nullptr);
 
 /// `call` runs before a scenario is refused because this program lacks its service.
 void on_unknown_service(void (*call)());
 
-/// True if this program has the service, and it is the one of scenarios/services/adversary.
+/// Returns the rules of a user's service if this program has none of that name.
+const world::ServiceRules& rules_of(std::string_view service);
+/// Returns the service that every program has, and for which the catalogue is written.
+const std::string& catalogue_service();
+
+/// True if the service's runs have moves in place of faults, because the adversary makes them.
 bool is_adversary(const std::string& service);
-/// True if `service` names the simulated `lockstepd`, and this program includes it.
-bool is_lockstepd(const std::string& service);
-/// True if `service` is "raft" or "lockstepd". Both simulate Lockstep's own lock server, and are
-/// the only services with known time limits for progress.
-bool is_raft_or_lockstepd(const std::string& service);
 
 }  // namespace lockstep::harness

@@ -10,11 +10,11 @@
 #include "harness/own_worker.hpp"
 #include "harness/services.hpp"
 #include "harness/unused_settings.hpp"
-#include "harness/variants.hpp"
 #include "harness/worker_scenario.hpp"
 #include "scenarios/format/run_length.hpp"
 #include "scenarios/format/scenario_fields.hpp"
 #include "scenarios/format/scenario_toml.hpp"
+#include "scenarios/format/variants.hpp"
 #include "scenarios/world/upgrade_plan.hpp"
 
 #include <algorithm>
@@ -28,6 +28,8 @@ namespace lockstep::harness {
 namespace {
 
 using scenario::Surroundings;
+using scenario::variant_of;
+using scenario::variant_suffix;
 
 bool is_path(const std::string& text) {
     return text.find('/') != std::string::npos || text.ends_with(".toml");
@@ -92,9 +94,9 @@ std::string key_of(const Error& error) {
     return error.message.substr(0, error.message.find(':'));
 }
 
-bool is_written_for_raft(const CatalogueFile& file) {
-    const auto scenario = parse(file, {"raft", nullptr});
-    return scenario && scenario.value().service == "raft";
+bool is_written_for_core(const CatalogueFile& file) {
+    const auto scenario = parse(file, {catalogue_service(), nullptr});
+    return scenario && scenario.value().service == catalogue_service();
 }
 
 /// Returns the scenario of which `name_or_path` is the variant, or else `name_or_path` itself.
@@ -104,7 +106,7 @@ std::string source_of(const std::string& name_or_path) {
     const CatalogueFile* file =
         find_file(name_or_path.substr(0, name_or_path.size() - variant_suffix.size()));
     const bool has_variant =
-        file != nullptr && file->folder == "catalogue" && is_written_for_raft(*file);
+        file != nullptr && file->folder == "catalogue" && is_written_for_core(*file);
     return has_variant ? std::string(file->name) : name_or_path;
 }
 
@@ -119,22 +121,33 @@ std::string_view name_of_variant(const CatalogueFile& file) {
     return names.at(file.name);
 }
 
+/// Returns the service that the variants run with, or null if this program lacks it.
+const ServiceEntry* service_of_variants() {
+    const auto found = std::ranges::find_if(
+        services(), [](const ServiceEntry& one) { return one.rules->traits.runs_variants; });
+    return found == services().end() ? nullptr : &*found;
+}
+
 bool switches_to_node(const scenario::Scenario& scenario, const std::vector<std::string>& sets) {
     constexpr std::string_view key = "service=";
     std::string service = scenario.service;
     for (const std::string& set : sets)
         if (set.starts_with(key)) service = set.substr(key.size());
-    return service != scenario.service && is_lockstepd(service);
+    return service != scenario.service && rules_of(service).traits.runs_variants;
 }
 
 std::optional<Error> use_variant(scenario::Scenario& scenario, const std::string& source) {
     if (own_worker(source) != nullptr) return std::nullopt;
+    // Without that service, check_service() refuses its usual name.
+    const ServiceEntry* service = service_of_variants();
+    const std::string node =
+        service != nullptr ? service->name : std::string(scenario::variant_service);
     if (!is_path(source)) {
         const CatalogueFile& file = *find_file(source);
-        return move_to_node(scenario, variant_of(file.text), place_in_sources(file));
+        return move_to_node(scenario, variant_of(file.text), node, place_in_sources(file));
     }
     const auto keys = scenario::load_settings(source);
-    return keys ? move_to_node(scenario, variant_of(keys.value()), source) : keys.error();
+    return keys ? move_to_node(scenario, variant_of(keys.value()), node, source) : keys.error();
 }
 
 /// Checks the names that only this program knows: its services, properties and marks.
@@ -279,13 +292,6 @@ void fit_servers(scenario::Scenario& scenario, const std::string& name_or_path,
                                           service->face.most_servers);
 }
 
-/// Only its audit judges the answers of `lockstepd`, so a scenario must say so to go without.
-void audit_lockstepd(scenario::Scenario& scenario, const std::string& name_or_path,
-                     const std::vector<std::string>& sets) {
-    if (is_lockstepd(scenario.service) && !is_set_by_user("run.audits", name_or_path, sets))
-        scenario.run.audits = true;
-}
-
 /// If `name` is a generated upgrade test such as "lockstepd-chaos-mixed", returns the original
 /// scenario ("lockstepd-chaos"). Otherwise returns std::nullopt.
 std::optional<scenario::Scenario> swarm_for_mixed(const std::string& name) {
@@ -327,13 +333,13 @@ std::vector<CatalogueFile> catalogue_files() {
     for (const CatalogueFile& file : embedded_files("catalogue")) {
         const auto scenario = parse(file, {default_service(), nullptr});
         // Scenarios of other services say nothing about the program's own service.
-        if (scenario && default_service() != "raft" &&
+        if (scenario && default_service() != catalogue_service() &&
             scenario.value().service != default_service())
             continue;
         // Keep a file that cannot be parsed, so that its error is reported.
         if (!scenario || !check_service(scenario.value())) fitting.push_back(file);
-        if (scenario && scenario.value().service == "raft" &&
-            is_lockstepd(name_of_built_in("lockstepd")) && variant_of(file.text).cannot.empty())
+        if (scenario && scenario.value().service == catalogue_service() &&
+            service_of_variants() != nullptr && variant_of(file.text).cannot.empty())
             fitting.push_back({file.folder, name_of_variant(file), file.text});
     }
     return fitting;
@@ -371,15 +377,17 @@ Result<scenario::Scenario> load_scenario(const std::string& name_or_path,
     const auto is_in_file = [&](std::string_view key) { return is_set_by_user(key, source, {}); };
     if (auto error = adopt_common_keys(scenario, sets, is_in_file)) return *std::move(error);
     fit_servers(scenario, source, sets);
-    audit_lockstepd(scenario, source, sets);
-    if (is_lockstepd(scenario.service)) world::name_base(scenario);
+    rules_of(scenario.service).complete(scenario, [&](std::string_view key) {
+        return is_set_by_user(key, source, sets);
+    });
     if (auto error = objection_to(scenario, source, sets)) return *std::move(error);
     if (auto error = refuse_fencing(scenario, source, sets)) return *std::move(error);
     // The catalogue demands marks and shares only of the service for which a scenario was written.
     if (!is_path(source) && scenario.workload.worker.empty()) {
-        const auto original = load(source, {"raft", nullptr});
+        const auto original = load(source, {catalogue_service(), nullptr});
         if (original && scenario.service != original.value().service &&
-            !(original.value().service == "raft" && is_lockstepd(scenario.service))) {
+            !(original.value().service == catalogue_service() &&
+              rules_of(scenario.service).traits.runs_variants)) {
             // These two say what the faults are meant to do to the clocks, on any service.
             if (!is_replaced("marks.required", sets))
                 std::erase_if(scenario.required_marks, [](const std::string& mark) {

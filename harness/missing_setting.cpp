@@ -1,7 +1,6 @@
 #include "harness/missing_setting.hpp"
 
 #include "harness/built_in.hpp"
-#include "harness/checks/node_properties.hpp"
 #include "harness/services.hpp"
 #include "properties/facts/property_traits.hpp"
 
@@ -30,9 +29,6 @@ std::string_view without_operations(const Scenario& s) {
 }
 std::string_view never_heals(const Scenario& s) {
     return unless(s.run.budget == scenario::Budget::Recoverable, "run.budget=recoverable");
-}
-bool tests_node(const Scenario& s) {
-    return is_lockstepd(s.service);
 }
 
 /// In parts per million, if all listed drifts coincide.
@@ -166,7 +162,8 @@ std::string_view missing_setting(properties::PropertyId id, const Scenario& s) {
 }
 
 std::string why_inapplicable(properties::PropertyId id, const Scenario& s) {
-    if (tests_node(s) && !why_not_for_node(id).empty()) return std::string(why_not_for_node(id));
+    if (const std::string_view why = rules_of(s.service).why_not_promised(id); !why.empty())
+        return std::string(why);
     const ServiceEntry* service = find_service(s.service);
     if (service != nullptr && !has_evidence(*service, id))
         return "service " + s.service + " gives no evidence for it";
@@ -180,21 +177,7 @@ std::string why_inapplicable(properties::PropertyId id, const Scenario& s) {
 }
 
 std::string why_inapplicable(Mark mark, const Scenario& s) {
-    if (!tests_node(s)) return {};
-    switch (mark) {
-        case Mark::HoldEnded:
-            return std::string(why_not_for_node(properties::PropertyId::Time3));
-        case Mark::CancelOvertook:
-            return "callers of lockstepd hang up, and send no cancel";
-        case Mark::SessionReopened:
-            return "callers of lockstepd report their grants, and not their sessions";
-        case Mark::ServersLearned:
-            return "callers of lockstepd get the addresses of servers from their operator";
-        case Mark::ChangeRefused:
-            return "the operator of lockstepd reads the status of a refusal, and not its reason";
-        default:
-            return {};
-    }
+    return std::string(rules_of(s.service).why_never_reached(to_string(mark)));
 }
 
 }  // namespace lockstep::harness

@@ -62,7 +62,7 @@ void draw_instead(scenario::Scenario& scenario, std::vector<scenario::Choice> dr
 }  // namespace
 
 bool has_mixed_variant(const scenario::Scenario& scenario) {
-    return scenario.swarm && is_lockstepd(scenario.service);
+    return scenario.swarm && rules_of(scenario.service).traits.has_versions;
 }
 
 std::string_view source_of_mixed(std::string_view name) {

@@ -1,5 +1,6 @@
 #include "harness/own_worker.hpp"
 
+#include "harness/built_in.hpp"
 #include "harness/services.hpp"
 
 #include <algorithm>
@@ -24,7 +25,7 @@ std::vector<CatalogueFile> scenarios_of_workers() {
 }
 
 bool tests_only_lockstep() {
-    return default_service() == "raft" && own_workers().empty();
+    return default_service() == catalogue_service() && own_workers().empty();
 }
 
 bool is_worker_mark(const scenario::Scenario& scenario, const std::string& mark) {

@@ -4,14 +4,14 @@
 
 namespace lockstep::harness {
 
-class Simulation;
+class Engine;
 
 /// Watches the runs of a child process that only repeats a crash. The child's job is any function
 /// that calls harness::run, so the witness cannot be one of the RunOptions.
 class RunWitness : public world::Observer {
 public:
-    /// The simulation lives until the last call of `look`.
-    virtual void begin(const Simulation& simulation) = 0;
+    /// The engine lives until the last call of `look`.
+    virtual void begin(const Engine& engine) = 0;
     /// Called when the run ends, also by the handler of a fatal signal.
     virtual void look() = 0;
 

@@ -5,24 +5,17 @@
 #include "core/base/joined.hpp"
 #include "harness/bound_rafts.hpp"
 #include "harness/built_in.hpp"
-#include "harness/checks/node_properties.hpp"
 #include "harness/server_naming.hpp"
 #include "harness/unused_settings.hpp"
 #include "harness/worker_run.hpp"
 #include "harness/worker_scenario.hpp"
-#include "properties/facts/property_traits.hpp"
 #include "scenarios/format/choices.hpp"
-#include "scenarios/format/known_systems.hpp"
 #include "scenarios/format/late_writes.hpp"
 #include "scenarios/format/operations.hpp"
 #include "scenarios/format/scenario_fields.hpp"
 #include "scenarios/format/scenario_values.hpp"
-#include "scenarios/services/adversary/scheduler.hpp"
-#include "scenarios/services/kv/library.hpp"
-#include "scenarios/services/raft/raft_service.hpp"
-#include "scenarios/services/raft/server_settings.hpp"
+#include "scenarios/services/raft/raft_entry.hpp"
 #include "scenarios/world/payloads.hpp"
-#include "scenarios/world/upgrade_plan.hpp"
 #include "sim/fault_traits.hpp"
 
 #include <algorithm>
@@ -39,41 +32,27 @@ using Words = std::vector<std::string>;
 constexpr std::array<const char*, 3> resource_requests{"write", "read", "call"};
 constexpr std::array<const char*, 3> resource_replies{"write-reply", "read-reply", "call-reply"};
 
-ServiceEntry raft() {
-    ServiceEntry entry;
-    entry.name = "raft";
-    entry.make = [](const scenario::Resolved& settings,
-                    world::Recorder& recorder) -> std::unique_ptr<world::Service> {
-        return std::make_unique<services::RaftService>(settings, recorder);
-    };
-    entry.face.about = "Lockstep's own: a replicated lock table on Raft, with sessions and leases";
-    const auto add = [&](const auto& names, Way way) {
-        for (const char* name : names)
-            entry.face.messages.push_back({name, world::message_kind(name), way});
-    };
-    add(scenario::raft_messages, Way::BetweenServers);
-    add(scenario::client_requests, Way::FromClients);
-    add(scenario::client_replies, Way::ToClients);
-    entry.face.roles.assign(scenario::role_names.begin(), scenario::role_names.end());
-    entry.face.settings = {services::pre_vote};
-    entry.face.keys = {"lease", "raft", "limits"};
-    entry.face.reports_leaders = true;
-    entry.face.reports_grants = true;
-    return entry;
+ServiceEntry entry_of(std::string name, world::BuiltInService service, MakeEngine engine) {
+    return {std::move(name),          service.make,
+            std::move(service.face),  std::move(service.name),
+            std::move(service.rules), engine};
 }
 
-std::vector<ServiceEntry> built_in() {
-    std::vector<ServiceEntry> all = models();
-    all.insert(all.begin(), raft());
-    for (ServiceEntry& entry : all) entry.built_in_as = entry.name;
-    return all;
+ServiceEntry first_entry() {
+    const world::BuiltInService service = services::raft_entry();
+    return entry_of(service.name, service, nullptr);
+}
+
+const std::shared_ptr<const world::ServiceRules>& rules_of_users() {
+    static const auto rules = std::make_shared<const world::ServiceRules>();
+    return rules;
 }
 
 /// The program's name and services. Filled before anything runs, and only read afterwards.
 struct ThisProgram {
     std::string name = "lockstep";
-    std::string service = "raft";
-    std::vector<ServiceEntry> services = built_in();
+    std::vector<ServiceEntry> services = {first_entry()};
+    std::string service = services.front().name;
     void (*on_unknown_service)() = nullptr;
 };
 ThisProgram& this_program() {
@@ -270,34 +249,15 @@ std::optional<scenario::Objection> check_drawn_names(const scenario::Scenario& s
     return std::nullopt;
 }
 
-/// True if the scenario gives the key another value than its default, or may draw one.
-bool changes(const scenario::Scenario& scenario, std::string_view key) {
-    return scenario::value_of(scenario, key) != scenario::value_of({}, key) ||
-           std::ranges::count(scenario.draws, key, &scenario::Choice::key) > 0;
-}
-
-/// Refuses settings that the service would ignore. scenario::check knows services only by their
-/// names, so it takes a user's own `lockstepd` for Lockstep's.
-std::optional<scenario::Objection> check_abilities(const ServiceEntry& service,
-                                                   const scenario::Scenario& scenario) {
-    if (is_adversary(service.name) && (scenario.swarm || !scenario.faults.empty()))
-        return {{scenario.swarm ? "swarm" : "fault[1].kind",
-                 "leave the faults out, because the adversary makes its own; "
-                 "service_settings.moves can list its moves"}};
-    if (is_adversary(service.name) && scenario::value_of(scenario, "cluster.clients") == "0")
-        return {{"cluster.clients", "expected at least 1, because the adversary needs a caller"}};
-    if (is_lockstepd(service.name)) {
-        if (changes(scenario, "lease.hold_max"))
-            return {{"lease.hold_max", "leave it out, because lockstepd never ends a hold"}};
-        if (changes(scenario, "cluster.group_size"))
-            return {{"cluster.group_size",
-                     "leave it out, because each member of lockstepd hosts all groups"}};
-    } else if (service.name != "raft" && scenario::may_be_own_service(service.name)) {
-        scenario::Scenario renamed = scenario;
-        renamed.service = "added";
-        return scenario::check(renamed);
-    }
-    return std::nullopt;
+/// scenario::check knows services only by their names. So it takes a user's service for Lockstep's
+/// own if it has the same name, and accepts settings that this service would ignore.
+std::optional<scenario::Objection> check_namesake(const ServiceEntry& service,
+                                                  const scenario::Scenario& scenario) {
+    if (service.rules->traits.runs_core || !scenario::may_be_own_service(service.name))
+        return std::nullopt;
+    scenario::Scenario renamed = scenario;
+    renamed.service = "added";
+    return scenario::check(renamed);
 }
 
 /// Returns copies of the scenario with the random choices in [draw] replaced by fixed values. The
@@ -349,10 +309,12 @@ public:
     }
 
 private:
-    /// Records an error if `name` refers to a process that does not exist. Skips the service
-    /// `raft`, because scenario::check already validates its process names.
+    /// Records an error if `name` refers to a process that does not exist. scenario::check already
+    /// validates those of the catalogue's service.
     void process(const std::string& name, const char* where) {
-        if (service_.name == "raft" || scenario::aim_of(name).by != sim::Aim::By::Process) return;
+        if (service_.name == catalogue_service() ||
+            scenario::aim_of(name).by != sim::Aim::By::Process)
+            return;
         const std::vector<scenario::Scenario> drawn = drawn_clusters(scenario_);
         if (drawn.empty()) process_in(scenario_, name, where, "");
         for (const scenario::Scenario& one : drawn)
@@ -393,7 +355,7 @@ private:
         if (scenario_.repro) return;  // patterns of a swarm wait for any event, with any service
         if (bound_raft(service_.name) != nullptr) return;
         const auto all = reported_events(service_);
-        if (!is_raft_or_lockstepd(service_.name) &&
+        if (!service_.rules->traits.promises_progress &&
             std::find(all.begin(), all.end(), name) == all.end())
             object(".when.event", fmt::format("found \"{}\"; the events of service {} are {}", name,
                                               service_.name, joined(all)));
@@ -407,17 +369,6 @@ private:
     const std::string key_;
     std::optional<scenario::Objection> objection_;
 };
-
-/// If the scenario does not say how often to renew, a model does so as often as its library.
-void use_renewal_of_library(scenario::Resolved& resolved, const scenario::Scenario& scenario,
-                            const ServiceEntry& service) {
-    const systems::System* system = systems::find(service.built_in_as);
-    if (system == nullptr || system == &systems::kubernetes) return;  // it has `retry_period`
-    const bool is_drawn =
-        std::ranges::count(scenario.draws, "lease.renew_every", &scenario::Choice::key) > 0;
-    if (!scenario.lease.renew_every && !is_drawn && !kv::careful_client.in(resolved))
-        resolved.renew_every = system->renew_every.of(resolved.ttl);
-}
 
 /// A swarm draws faults of up to two leases. If a takeover needs longer than that, they could never
 /// harm the lock. So drawn pauses and cuts that outlast the lease also outlast the takeover.
@@ -440,17 +391,17 @@ const std::vector<ServiceEntry>& services() {
     return registry();
 }
 
-bool is_lockstepd(const std::string& service) {
+const world::ServiceRules& rules_of(std::string_view service) {
     const ServiceEntry* entry = find_service(service);
-    return entry != nullptr && entry->built_in_as == "lockstepd";
-}
-
-bool is_raft_or_lockstepd(const std::string& service) {
-    return service == "raft" || is_lockstepd(service);
+    return entry != nullptr ? *entry->rules : *rules_of_users();
 }
 
 bool is_own_service(const std::string& service) {
-    return is_raft_or_lockstepd(service) || is_adversary(service);
+    return rules_of(service).traits.runs_core;
+}
+
+const std::string& catalogue_service() {
+    return registry().front().name;
 }
 
 const ServiceEntry* find_service(std::string_view name) {
@@ -488,11 +439,10 @@ std::optional<scenario::Objection> check_service(const scenario::Scenario& scena
         return scenario::Objection{"service_settings." + wrong->key, std::move(wrong->message)};
     if (auto wrong = check_drawn_settings(*entry, scenario)) return wrong;
     if (auto wrong = check_drawn_names(scenario)) return wrong;
-    if (is_lockstepd(entry->name))
-        if (auto wrong = world::check_base(scenario)) return wrong;
+    if (auto wrong = entry->rules->check(scenario)) return wrong;
     if (auto wrong = check_worker(scenario)) return wrong;
     if (auto wrong = check_size(*entry, scenario)) return wrong;
-    if (auto wrong = check_abilities(*entry, scenario)) return wrong;
+    if (auto wrong = check_namesake(*entry, scenario)) return wrong;
     if (const BoundRaft* bound = bound_raft(entry->name))
         if (auto wrong = bound->check(scenario)) return wrong;
     for (std::size_t i = 0; i < scenario.faults.size(); ++i)
@@ -530,32 +480,8 @@ scenario::Vocabulary message_names(const ServiceEntry& service) {
 }
 
 bool has_evidence(const ServiceEntry& service, properties::PropertyId id) {
-    using enum properties::Offer;
     if (const BoundRaft* bound = bound_raft(service.name)) return bound->judges(id);
-    if (is_adversary(service.name)) return is_judged_in(properties::JudgedIn::Adversary, id);
-    const properties::Offer offer = properties::traits_of(id).offer;
-    if (service.name == "raft") return offer != OwnChecks && offer != Http;
-    if (is_lockstepd(service.name)) return offer != OwnChecks && why_not_for_node(id).empty();
-    switch (offer) {
-        case Nothing:
-            return true;
-        case Tokens:
-            return service.face.gives_tokens;
-        case Exclusion:
-            return service.face.excludes;
-        case Leaders:
-            return service.face.reports_leaders;
-        case Grants:
-            return service.face.reports_grants;
-        case GrantsAndTokens:
-            return service.face.reports_grants && service.face.gives_tokens;
-        case OwnChecks:
-            return service.built_in_as.empty() || service.built_in_as == "etcd";
-        case Internals:
-        case Http:
-            return false;
-    }
-    LOCKSTEP_ASSERT(false, "property {}", static_cast<int>(id));
+    return service.rules->has_evidence(service.face, id);
 }
 
 scenario::Resolved resolve(const scenario::Scenario& scenario, std::uint64_t seed) {
@@ -576,7 +502,7 @@ scenario::Resolved resolve(const scenario::Scenario& scenario, std::uint64_t see
     if (!uses_key(entry->face, "lease.lock_delay")) resolved.lock_delay = {};
     if (!uses_key(entry->face, "lease.hold_max")) resolved.hold_max = {};
     if (!uses_key(entry->face, "lease.checkpoint_every")) resolved.checkpoint_every.reset();
-    use_renewal_of_library(resolved, scenario, *entry);
+    entry->rules->fit(resolved, scenario);
     if (entry->face.recovery != nullptr) {
         resolved.recovery = entry->face.recovery(resolved);
         resolved.quiet = resolved.quiet + resolved.recovery;
@@ -617,12 +543,13 @@ void on_unknown_service(void (*call)()) {
 
 bool is_adversary(const std::string& service) {
     const ServiceEntry* entry = find_service(service);
-    return entry != nullptr && entry->built_in_as == services::adversary::service_name;
+    return entry != nullptr && entry->engine != nullptr;
 }
 
-void add_built_in(const std::string& name, MakeService make, world::ServiceFace face) {
-    if (std::ranges::count(registry(), name, &ServiceEntry::built_in_as) > 0) return;
-    registry().insert(first_added(), {free_name(name), make, std::move(face), name});
+void add_built_in(world::BuiltInService service, MakeEngine engine) {
+    if (std::ranges::count(registry(), service.name, &ServiceEntry::built_in_as) > 0) return;
+    std::string name = free_name(service.name);
+    registry().insert(first_added(), entry_of(std::move(name), std::move(service), engine));
 }
 
 }  // namespace lockstep::harness
@@ -631,10 +558,11 @@ namespace lockstep {
 
 void add_service(std::string name, MakeService make, world::ServiceFace face) {
     using namespace harness;
-    ServiceEntry entry{std::move(name), make, std::move(face)};
+    ServiceEntry entry{std::move(name), make, std::move(face), {}, rules_of_users()};
     if (!is_plain(entry.name)) refuse(entry.name, "a name may contain only a to z, 0 to 9 and -");
     const auto taken = std::ranges::find(registry(), entry.name, &ServiceEntry::name);
-    if (taken != registry().end() && (taken->built_in_as.empty() || entry.name == "raft"))
+    if (taken != registry().end() &&
+        (taken->built_in_as.empty() || entry.name == catalogue_service()))
         refuse(entry.name, "a service with this name already exists");
     if (entry.make == nullptr)
         refuse(entry.name, "`make` is null; expected a function that creates the service");

@@ -31,7 +31,19 @@ void add_service(std::string name, MakeService make, world::ServiceFace face = {
 
 }  // namespace lockstep
 
+namespace lockstep::world {
+class ServiceRules;
+}
+
 namespace lockstep::harness {
+
+class Engine;
+struct RunOptions;
+
+/// Creates the engine for one run. The scenario outlives it.
+using MakeEngine = std::unique_ptr<Engine> (*)(const scenario::Scenario& scenario,
+                                               scenario::Resolved settings,
+                                               const RunOptions& options);
 
 struct ServiceEntry {
     std::string name;
@@ -39,6 +51,8 @@ struct ServiceEntry {
     world::ServiceFace face;
     /// The usual name of a service that comes with Lockstep. Empty for a service that was added.
     std::string built_in_as = {};
+    std::shared_ptr<const world::ServiceRules> rules = {};
+    MakeEngine engine = nullptr;  ///< null: the simulator, which calls `make`
 };
 
 /// Returns all services of this program: `raft` first, then the models of known services, then the

@@ -10,6 +10,7 @@
 #include "harness/checks/time_limits.hpp"
 #include "harness/observers.hpp"
 #include "harness/own_worker.hpp"
+#include "harness/run_log.hpp"
 #include "harness/services.hpp"
 #include "properties/facts/decide.hpp"
 #include "properties/facts/design.hpp"
@@ -18,9 +19,7 @@
 #include "scenarios/format/age.hpp"
 #include "scenarios/format/call_times.hpp"
 #include "scenarios/format/operations.hpp"
-#include "scenarios/services/adversary/scheduler.hpp"
 #include "scenarios/services/raft/operator.hpp"
-#include "scenarios/services/raft/server_settings.hpp"
 #include "scenarios/workloads/client_program.hpp"
 #include "scenarios/world/mailer_program.hpp"
 #include "scenarios/world/resource_program.hpp"
@@ -147,6 +146,7 @@ Simulation::Simulation(scenario::Resolved settings, const RunOptions& options)
       stacks_(sim::StackPool::usual_size,
               settings_.workload.worker.empty() ? 1 : sim::StackPool::wide_guard),
       world_(settings_.seed, stacks_, recorder_, limits_of(options)),
+      clock_(world_, options_),
       marks_(settings_.servers.size(), probe_of(settings_), settings_.ttl) {
     recorder_.attach(world_);
     for (const Reseed& reseed : options_.reseeds) world_.reseed_from(reseed.when, reseed.salt);
@@ -155,9 +155,8 @@ Simulation::Simulation(scenario::Resolved settings, const RunOptions& options)
     world_.set_timer_resolution(settings_.timer_resolution);
     world_.keep_checkpoints(options_.checkpoints);
     service_ = make_service(settings_, recorder_);
-    scheduler_ = dynamic_cast<services::adversary::Scheduler*>(service_.get());
-    if (scheduler_ != nullptr || settings_.service == "raft" || is_lockstepd(settings_.service))
-        ledger().follow(properties::core_design());
+    const world::ServiceTraits& traits = rules_of(settings_.service).traits;
+    if (traits.runs_core) ledger().follow(properties::core_design());
     roles_ = std::make_unique<ServiceRoles>(*service_);
     if (!settings_.workload.worker.empty()) {
         const OwnWorker* worker = own_worker(settings_.workload.worker);
@@ -176,7 +175,7 @@ Simulation::Simulation(scenario::Resolved settings, const RunOptions& options)
     properties_ = std::make_unique<GroupProperties>(setup(), settings_, ledger());
     triggers_ = std::make_unique<Triggers>(*injector_);
     recorder_.add(*service_);
-    if (settings_.service != "raft") {
+    if (!traits.reports_sessions) {
         deadlines_ = std::make_unique<Deadlines>(world_, recorder_, settings_.usable_ttl());
         recorder_.add(*deadlines_);
     }
@@ -188,7 +187,7 @@ Simulation::Simulation(scenario::Resolved settings, const RunOptions& options)
     }
     recorder_.add(marks_);
     if (options_.keep_log) {
-        log_ = std::make_unique<Log>(world_);
+        log_ = std::make_unique<RunLog>(world_);
         recorder_.add(*log_);
         recorder_.keep_notes(true);
     }
@@ -272,6 +271,8 @@ void Simulation::add_probe() {
 }
 
 properties::Setup Simulation::setup() const {
+    const world::ServiceRules& rules = rules_of(settings_.service);
+    const world::TimeLimits limits = rules.time_limits(settings_);
     properties::Setup setup;
     for (std::uint32_t p = 1; p <= world_.processes(); ++p) {
         const auto& process = world_.process(sim::ProcessId(p));
@@ -306,16 +307,15 @@ properties::Setup Simulation::setup() const {
         return link.loss_ppm == 0 && link.delay.tail_ppm == 0;
     };
     if (is_regular(settings_.server_link) && is_regular(settings_.client_link))
-        setup.request_time = longest_request(settings_);
-    setup.longest_outage = longest_outage(settings_);
+        setup.request_time = limits.request;
+    setup.longest_outage = limits.outage;
     const world::ServiceFace& face = find_service(settings_.service)->face;
     setup.judges_ends = face.reports_grants;
-    setup.shares_leases = face.has_sessions || is_lockstepd(settings_.service);
+    setup.shares_leases = face.has_sessions;
     setup.tail_entries = settings_.tail_entries;
     setup.large_table = settings_.large_table;
-    setup.leaders_make_way = bound_raft(settings_.service) == nullptr &&
-                             (settings_.service != "raft" || services::pre_vote.in(settings_));
-    setup.client_delay = time_for_notice(settings_);
+    setup.leaders_make_way = bound_raft(settings_.service) == nullptr;
+    setup.client_delay = limits.notice;
     setup.vote_time = scenario::CallTimes(settings_).round();
     setup.call_time = scenario::CallTimes(settings_).slow_call();
     setup.entry_bytes_time = (settings_.server_link.per_kib + settings_.disk.per_kib) / 8;
@@ -333,6 +333,7 @@ properties::Setup Simulation::setup() const {
     setup.duplicate_requests = duplicates(settings_.client_link);
     setup.duplicate_messages =
         std::max(duplicates(settings_.server_link), duplicates(settings_.client_link));
+    rules.adjust(setup, settings_);
     return setup;
 }
 
@@ -342,8 +343,6 @@ void Simulation::start_all() {
 }
 
 void Simulation::run() {
-    if (scheduler_ != nullptr)
-        return scheduler_->play([this](sim::SimTime to) { return advance(to); });
     start_all();
     injector_->arm();
     world_.at(sim::SimTime{settings_.faults_for.ns}, heal_order, [this] { heal(); });
@@ -441,22 +440,6 @@ bool Simulation::probe() {
     return true;
 }
 
-bool Simulation::advance(sim::SimTime to) {
-    if (options_.until && *options_.until <= to) {
-        to = std::max(*options_.until, world_.now());
-        cut_ = true;
-    }
-    // Pausing the run to call `stop` does not change the run.
-    while (options_.stop && world_.now() + seconds(1) < to) {
-        if (options_.stop()) out_of_time_ = true;
-        if (out_of_time_) return false;
-        end_ = world_.run_until(world_.now() + seconds(1));
-        if (end_ != sim::RunEnd::ReachedEnd) return false;
-    }
-    end_ = world_.run_until(to);
-    return end_ == sim::RunEnd::ReachedEnd && !cut_;
-}
-
 /// Upper bound for the time until the network settles. Within this time, every connection has had
 /// many chances to recover or to time out.
 Duration Simulation::longest_settling() const {
@@ -492,19 +475,6 @@ void Simulation::declare_healed() {
 // Collects the results of a run that has ended or was stopped early.
 namespace {
 
-const char* way_it_got_stuck(sim::RunEnd end) {
-    switch (end) {
-        case sim::RunEnd::StuckInInstant:
-            return "too many steps in one instant";
-        case sim::RunEnd::StuckInRun:
-            return "too many steps in one run";
-        case sim::RunEnd::Flooded:
-            return "too many messages in flight";
-        default:
-            return nullptr;
-    }
-}
-
 /// True if the run's settings may be too tight for the limit that was missed.
 bool is_in_doubt(const properties::ViolationKind& missed, const properties::Stamp& stamp,
                  const properties::Ledger& ledger) {
@@ -538,8 +508,8 @@ std::vector<MarkCount> Simulation::count_marks() const {
     return counts;
 }
 
-void Simulation::report(Outcome& outcome) const {
-    report(outcome, true);
+std::vector<LoggedEvent> Simulation::take_log() {
+    return log_ ? std::exchange(log_->events, {}) : std::vector<LoggedEvent>();
 }
 
 void Simulation::report(Outcome& outcome, bool may_have_tied) const {
@@ -547,20 +517,8 @@ void Simulation::report(Outcome& outcome, bool may_have_tied) const {
     outcome.steps = world_.steps();
     outcome.events = recorder_.events();
     outcome.messages = world_.network().sent();
-    outcome.simulated = world_.now() - sim::SimTime{};
-    if (const char* how = way_it_got_stuck(end_)) {
-        outcome.end = End::Stuck;
-        outcome.is_flooded = end_ == sim::RunEnd::Flooded;
-        outcome.end_detail = fmt::format("{} at {}.{:03} s", how, world_.now().ns / 1'000'000'000,
-                                         world_.now().ns % 1'000'000'000 / 1'000'000);
-        if (end_ != sim::RunEnd::StuckInInstant) outcome.end_detail += about_overload(settings_);
-    }
-    if (out_of_time_) {
-        outcome.end = End::OutOfTime;
-        outcome.end_detail =
-            fmt::format("at {}.{:03} s of simulated time", world_.now().ns / 1'000'000'000,
-                        world_.now().ns % 1'000'000'000 / 1'000'000);
-    }
+    clock_.report(outcome);
+    if (clock_.is_overloaded()) outcome.end_detail += about_overload(settings_);
     const auto* judge = dynamic_cast<const JudgingService*>(service_.get());
     add_excuses(may_have_tied);
     if (unsettled_) {
@@ -584,11 +542,6 @@ void Simulation::report(Outcome& outcome, bool may_have_tied) const {
                 outcome.end_detail += std::string(before_standstill) + judge->tell_standstill();
         }
     }
-    if (scheduler_ != nullptr) {
-        outcome.is_of_adversary = true;
-        outcome.digest = scheduler_->digest();
-        outcome.steps = scheduler_->steps();
-    }
     outcome.marks = final_marks_.empty() ? count_marks() : final_marks_;
     for (std::size_t i = 0; i < sim::fault_kinds; ++i) {
         const auto& tally = injector_->tally()[i];
@@ -600,25 +553,12 @@ void Simulation::report(Outcome& outcome, bool may_have_tied) const {
         outcome.roles.push_back({role, hits});
     outcome.triggers = {injector_->triggers().waited, injector_->triggers().met};
     outcome.checkpoints = world_.checkpoints();
-    if (cut_ && end_ == sim::RunEnd::ReachedEnd && !out_of_time_) {
-        outcome.end = End::Cut;
-        outcome.end_detail = "at the requested time";
-    }
-    for (std::uint32_t p = 1; p <= world_.processes(); ++p) {
-        outcome.process_names.push_back(world_.process(sim::ProcessId(p)).name());
-        outcome.process_kinds.push_back(world_.process(sim::ProcessId(p)).kind());
-    }
-    outcome.traits = {settings_.resource, settings_.has_tokens, !settings_.operations.empty(),
-                      settings_.sessions == 1};
-    outcome.lock_names = settings_.locks;
-    outcome.point_names.assign(scenario::point_names.begin(), scenario::point_names.end());
-    outcome.resolved_lines = settings_.drawn;
+    report_names(world_, settings_, outcome);
     if (log_) outcome.log = log_->events;
     if (application_) application_->report(outcome);
 }
 
 void Simulation::add_excuses(bool may_have_tied) const {
-    if (scheduler_ != nullptr) return;
     properties_->close();
     if (node_properties_) node_properties_->close();
     for (const properties::Excuse& excuse : excuses_of(settings_, may_have_tied))

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "harness/engine.hpp"
 #include "harness/meters/marks.hpp"
 #include "harness/run.hpp"
 #include "properties/suite.hpp"
@@ -16,16 +17,14 @@
 
 namespace lockstep::services {
 class Operator;
-namespace adversary {
-class Scheduler;
 }
-}  // namespace lockstep::services
 
 namespace lockstep::harness {
 
 class Application;
 class GroupProperties;
 class NodeProperties;
+class RunLog;
 
 /// One run with all its parts: the world with its processes, the service under test, the plan of
 /// faults, and the observers. Use an object for one run only, and on one thread.
@@ -40,9 +39,7 @@ public:
     /// the service and of the workers. `report` then describes the run up to that point.
     void run();
     /// Writes the results so far into `outcome`, except for the reports. Adds the excuses of the
-    /// run to its ledger.
-    void report(Outcome& outcome) const;
-    /// The same for a caller that knows whether an election may have been tied.
+    /// run to its ledger, for which it matters whether an election may have been tied.
     void report(Outcome& outcome, bool may_have_tied) const;
     /// Writes the reports. Call this after `report`, when the ledger is complete.
     void give_verdicts(Outcome& outcome) const;
@@ -54,11 +51,8 @@ public:
     const sim::World& simulated_world() const { return world_; }
     const world::Service& service() const { return *service_; }
     std::uint64_t events_so_far() const { return recorder_.events(); }
-    /// True if the service plays the run by itself, so that there are no workers.
-    bool is_scheduled() const { return scheduler_ != nullptr; }
 
 private:
-    class Log;
     class Triggers;
     class Deadlines;
 
@@ -76,7 +70,7 @@ private:
     void declare_healed();
     Duration longest_settling() const;
     bool operator_works() const;
-    bool advance(sim::SimTime to);
+    bool advance(sim::SimTime to) { return clock_.advance(to); }
     properties::Setup setup() const;
     void add_excuses(bool may_have_tied) const;
     std::vector<MarkCount> count_marks() const;
@@ -87,6 +81,7 @@ private:
     world::Recorder recorder_;
     std::unique_ptr<Application> application_;  ///< null without a user's worker
     sim::World world_;
+    RunClock clock_;
     bool stopping_ = false;
     workloads::Resources guarded_;
     std::unique_ptr<world::Service> service_;
@@ -95,20 +90,16 @@ private:
     std::unique_ptr<sim::RoleResolver> roles_;
     std::unique_ptr<sim::FaultInjector> injector_;
     std::unique_ptr<GroupProperties> properties_;
-    std::unique_ptr<NodeProperties> node_properties_;  ///< only for `lockstepd`
+    std::unique_ptr<NodeProperties> node_properties_;  ///< only for an EvidenceSource
     std::unique_ptr<services::Operator> operator_;     ///< null without operations
-    std::unique_ptr<Log> log_;
+    std::unique_ptr<RunLog> log_;
     std::unique_ptr<Triggers> triggers_;
     std::unique_ptr<Deadlines> deadlines_;  ///< null if the service reports its sessions
     Marks marks_;
     std::vector<MarkCount> final_marks_;  ///< empty until the power cuts at the end of the run
     bool healed_ = false;
     bool unsettled_ = false;
-    bool out_of_time_ = false;
-    bool cut_ = false;      ///< the run ended at RunOptions::until
     sim::SimTime settles_;  ///< when the last delayed message or disk sync completes
-    sim::RunEnd end_ = sim::RunEnd::ReachedEnd;
-    services::adversary::Scheduler* scheduler_ = nullptr;  ///< the service, if it is one
 };
 
 }  // namespace lockstep::harness

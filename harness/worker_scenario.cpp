@@ -3,7 +3,6 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
-#include "harness/built_in.hpp"
 #include "harness/own_worker.hpp"
 #include "harness/services.hpp"
 #include "scenarios/format/operations.hpp"
@@ -84,10 +83,6 @@ void fit_to_worker(scenario::Scenario& scenario, const CatalogueFile* embedded,
 
 std::optional<scenario::Objection> check_worker(const scenario::Scenario& scenario) {
     const std::string& name = scenario.workload.worker;
-    if (is_adversary(scenario.service) &&
-        (scenario.workload.work_within ||
-         std::ranges::count(scenario.draws, "workload.work_within", &scenario::Choice::key) > 0))
-        return {{"workload.work_within", "leave it out, because the adversary runs no workers"}};
     if (name.empty()) return std::nullopt;
     if (own_worker(name) == nullptr) {
         std::vector<std::string> names;
@@ -98,8 +93,6 @@ std::optional<scenario::Objection> check_worker(const scenario::Scenario& scenar
                          "add_workload(\"{0}\", ...)",
                          name, names.empty() ? "no worker of its own" : "only " + joined(names))}};
     }
-    if (is_adversary(scenario.service))
-        return {{"service", "the adversary runs no workers; use a scenario such as chaos"}};
     for (const std::string_view key : keys_of_workloads) {
         const bool drawn = std::ranges::count(scenario.draws, key, &scenario::Choice::key) > 0;
         if (drawn || scenario::value_of(scenario, key).value_or(default_of(key)) != default_of(key))

@@ -2,7 +2,6 @@
 
 #include "harness/built_in.hpp"
 #include "harness/services.hpp"
-#include "scenarios/services/lockstepd/hosts.hpp"
 #include "scenarios/services/raft/groups.hpp"
 
 #include <memory>
@@ -13,10 +12,8 @@ namespace {
 /// Returns null if bytes take no time.
 std::unique_ptr<properties::Transfers> transfers_of(const scenario::Resolved& settings) {
     if (settings.server_link.per_kib.ns == 0 && settings.disk.per_kib.ns == 0) return nullptr;
-    namespace lockstepd = services::lockstepd;
-    const bool pads = is_lockstepd(settings.service) && lockstepd::uses_connections(settings);
     constexpr std::uint64_t usual_member = 32;
-    const std::uint64_t member = usual_member + (pads ? lockstepd::address_length.in(settings) : 0);
+    const std::uint64_t member = usual_member + rules_of(settings.service).address_bytes(settings);
     return std::make_unique<properties::Transfers>(
         properties::Transfers::Costs{settings.server_link.per_kib, settings.disk.per_kib,
                                      static_cast<std::int64_t>(member * settings.servers.size())});

@@ -1,16 +1,16 @@
 #include "harness/checks/node_properties.hpp"
 
 #include "core/base/format.hpp"
+#include "harness/built_in.hpp"
 #include "properties/facts/margins.hpp"
 #include "properties/facts/property_traits.hpp"
-#include "scenarios/services/lockstepd/hosts.hpp"
 #include "sim/process.hpp"
 
 namespace lockstep::harness {
 namespace {
 
 properties::Setup with_links_of(const scenario::Resolved& settings, properties::Setup setup) {
-    setup.link_heartbeats = services::lockstepd::uses_connections(settings);
+    setup.link_heartbeats = rules_of(settings.service).has_link_heartbeats(settings);
     return setup;
 }
 
@@ -26,14 +26,6 @@ properties::PageTerms terms_of(properties::AtNode source) {
 }
 
 }  // namespace
-
-std::string_view why_not_for_node(properties::PropertyId id) {
-    const properties::AtNode at_node = properties::traits_of(id).at_node;
-    if (at_node == properties::AtNode::NoHoldLimit) return "lockstepd never ends a hold";
-    if (at_node == properties::AtNode::NoClientTimers)
-        return "it judges the timers of a client library, and callers of lockstepd bring their own";
-    return {};
-}
 
 NodeProperties::NodeProperties(const properties::Setup& setup, const scenario::Resolved& settings,
                                const sim::World& world, const world::Recorder& recorder)

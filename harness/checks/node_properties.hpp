@@ -8,15 +8,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
-#include <string_view>
 
 namespace lockstep::harness {
 
-/// Returns why `lockstepd` makes no such promise, or "" if it does.
-std::string_view why_not_for_node(properties::PropertyId id);
-
-/// Judges the properties of `lockstepd` for which the events of a run are no evidence. It has the
-/// usual checkers, but gives them the servers' own events.
+/// Judges the properties of an EvidenceSource for which the events of a run are no evidence. It has
+/// the usual checkers, but gives them the servers' own events.
 class NodeProperties final : public world::Observer, public properties::EvidenceSink {
 public:
     NodeProperties(const properties::Setup& setup, const scenario::Resolved& settings,

@@ -32,7 +32,7 @@ Duration few_requests(const scenario::Resolved& settings) {
 
 /// Models may stall by design, and so may workers that make a mistake or give up too soon.
 bool promises_work(const scenario::Resolved& settings) {
-    if (!is_raft_or_lockstepd(settings.service)) return false;
+    if (!rules_of(settings.service).traits.promises_progress) return false;
     const scenario::Workload& workload = settings.workload;
     if (!workload.worker.empty()) return false;
     const Duration requests = few_requests(settings);

@@ -2,13 +2,11 @@
 
 #include "core/base/codec.hpp"
 #include "harness/crash_trap.hpp"
+#include "harness/engine.hpp"
 #include "harness/explore/isolated.hpp"
 #include "harness/explore/results_file.hpp"
 #include "harness/explore/summary.hpp"
-#include "harness/observers.hpp"
 #include "harness/run_witness.hpp"
-#include "harness/services.hpp"
-#include "harness/simulation.hpp"
 
 #include <algorithm>
 #include <array>
@@ -20,10 +18,6 @@
 #include <utility>
 
 namespace lockstep::harness {
-
-std::vector<LoggedEvent> Simulation::take_log() {
-    return log_ ? std::exchange(log_->events, {}) : std::vector<LoggedEvent>();
-}
 
 namespace {
 
@@ -147,15 +141,15 @@ LoggedEvent decode_logged(Reader in) {
 /// Runs in the child. Writes the names, and then each record of the log as soon as it exists.
 class JournalledRun final : public world::Observer {
 public:
-    JournalledRun(Journal& journal, scenario::Resolved settings, RunOptions options)
-        : journal_(journal), simulation_(std::move(settings), observed(std::move(options))) {}
+    JournalledRun(Journal& journal, const scenario::Scenario& scenario, std::uint64_t seed,
+                  RunOptions options)
+        : journal_(journal), engine_(make_engine(scenario, seed, observed(std::move(options)))) {}
 
     void run() {
         Outcome names;
-        simulation_.report(names);
-        simulation_.give_verdicts(names);
+        engine_->report_so_far(names);
         journal_.append(encode_names(names));
-        simulation_.run();
+        engine_->run();
     }
 
     void on_event(const world::Stamp&, const events::Event&) override { save(); }
@@ -173,12 +167,12 @@ private:
         return options;
     }
     void save() {
-        for (const LoggedEvent& logged : simulation_.take_log())
+        for (const LoggedEvent& logged : engine_->take_log())
             journal_.append(encode_logged(logged));
     }
 
     Journal& journal_;
-    Simulation simulation_;
+    const std::unique_ptr<Engine> engine_;
 };
 
 /// Appends the names and the log. A crash that depends on the layout of the heap may come later in
@@ -208,19 +202,18 @@ public:
     /// With zero `events`, it only writes the number of each event.
     LastResults(Journal& journal, std::uint64_t events) : journal_(journal), last_(events) {}
 
-    void begin(const Simulation& simulation) override { simulation_ = &simulation; }
+    void begin(const Engine& engine) override { engine_ = &engine; }
     void on_event(const world::Stamp&, const events::Event&) override { look(); }
     void on_world_event(const world::Stamp&, const sim::WorldEvent&) override { look(); }
     void look() override {
-        const std::uint64_t events = simulation_->events_so_far();
+        const std::uint64_t events = engine_->events_so_far();
         Writer record;
         if (last_ == 0) {
             record.u64(events);
             journal_.replace_all(record);
         } else if (events == last_ || events + 1 == last_) {
             Outcome so_far;
-            simulation_->report(so_far);
-            simulation_->give_verdicts(so_far);
+            engine_->report_so_far(so_far);
             encode_summary(so_far, record);
             journal_.append(record);
         }
@@ -229,7 +222,7 @@ public:
 private:
     Journal& journal_;
     const std::uint64_t last_;
-    const Simulation* simulation_ = nullptr;
+    const Engine* engine_ = nullptr;
 };
 
 /// Returns the last record of LastResults. It is empty if there was none.
@@ -282,7 +275,7 @@ Outcome with_crash_log(const scenario::Scenario& scenario, const Outcome& crash,
     Journal journal;
     IsolatedJobs([&](std::size_t) {
         const WatchedRun watched(&scenario, scenario.name.c_str(), crash.seed);
-        JournalledRun(journal, harness::resolve(scenario, crash.seed), again).run();
+        JournalledRun(journal, scenario, crash.seed, again).run();
         return Outcome();
     }).run(0, options.stop);
     read_journal(journal, position_known, outcome);

@@ -1,35 +1,70 @@
+#include "harness/models/models.hpp"
+
 #include "harness/built_in.hpp"
+#include "scenarios/format/known_systems.hpp"
 #include "scenarios/services/chubby/chubby_service.hpp"
 #include "scenarios/services/consul/consul_service.hpp"
 #include "scenarios/services/consumers/consumers_service.hpp"
 #include "scenarios/services/dynamodb/dynamodb_service.hpp"
 #include "scenarios/services/etcd/etcd_service.hpp"
 #include "scenarios/services/kubernetes/kubernetes_service.hpp"
+#include "scenarios/services/kv/library.hpp"
 #include "scenarios/services/none/no_lock.hpp"
 #include "scenarios/services/postgres/postgres_service.hpp"
 #include "scenarios/services/redis/redis_service.hpp"
 #include "scenarios/services/redlock/redlock_service.hpp"
 #include "scenarios/services/zookeeper/zookeeper_service.hpp"
 
-#include <vector>
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <utility>
 
-namespace lockstep::harness {
+namespace lockstep::services {
+namespace {
 
-std::vector<ServiceEntry> models() {
-    return {{"redis", services::make_redis, services::redis_face()},
-            {"redis-failover", services::make_redis_failover, services::redis_failover_face()},
-            {"redlock", services::make_redlock, services::redlock_face()},
-            {"redlock-with-tokens", services::make_redlock, services::redlock_with_tokens_face()},
-            {"zookeeper", services::make_zookeeper, services::zookeeper_face()},
-            {"etcd", services::make_etcd, services::etcd_face()},
-            {"consul", services::make_consul, services::consul_face()},
-            {"chubby", services::make_chubby, services::chubby_face()},
-            {"consumers", services::make_consumers, services::consumers_face()},
-            {"kubernetes", services::make_kubernetes, services::kubernetes_face()},
-            {"dynamodb", services::make_dynamodb, services::dynamodb_face()},
-            {"postgres", services::make_postgres, services::postgres_face()},
-            {"postgres-pooled", services::make_postgres_pooled, services::postgres_pooled_face()},
-            {"none", services::make_no_lock, services::no_lock_face()}};
+class ModelRules final : public world::ServiceRules {
+public:
+    ModelRules(const std::string& name, world::ServiceTraits its_traits)
+        : ServiceRules(its_traits), system_(systems::find(name)) {}
+
+    /// If the scenario does not say how often to renew, a model does so as often as its library.
+    void fit(scenario::Resolved& settings, const scenario::Scenario& from) const override {
+        if (system_ == nullptr || system_ == &systems::kubernetes) return;  // it has `retry_period`
+        const bool is_drawn =
+            std::ranges::count(from.draws, "lease.renew_every", &scenario::Choice::key) > 0;
+        if (!from.lease.renew_every && !is_drawn && !kv::careful_client.in(settings))
+            settings.renew_every = system_->renew_every.of(settings.ttl);
+    }
+
+private:
+    const systems::System* system_;
+};
+
+void add_model(const std::string& name, MakeService make, world::ServiceFace face,
+               world::ServiceTraits traits = {.has_own_checks = false}) {
+    harness::add_built_in(
+        {name, make, std::move(face), std::make_shared<ModelRules>(name, traits)});
 }
 
-}  // namespace lockstep::harness
+}  // namespace
+
+void add_models() {
+    add_model("redis", make_redis, redis_face());
+    add_model("redis-failover", make_redis_failover, redis_failover_face());
+    add_model("redlock", make_redlock, redlock_face());
+    add_model("redlock-with-tokens", make_redlock, redlock_with_tokens_face());
+    add_model("zookeeper", make_zookeeper, zookeeper_face());
+    add_model("etcd", make_etcd, etcd_face(), {.has_own_checks = true});
+    add_model("consul", make_consul, consul_face());
+    add_model("chubby", make_chubby, chubby_face());
+    add_model("consumers", make_consumers, consumers_face());
+    add_model("kubernetes", make_kubernetes, kubernetes_face());
+    add_model("dynamodb", make_dynamodb, dynamodb_face());
+    add_model("postgres", make_postgres, postgres_face());
+    add_model("postgres-pooled", make_postgres_pooled, postgres_pooled_face());
+    add_model("none", make_no_lock, no_lock_face(),
+              {.subject = "workers without a lock", .has_own_checks = false});
+}
+
+}  // namespace lockstep::services

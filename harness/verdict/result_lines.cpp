@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
+#include "harness/built_in.hpp"
 #include "harness/effects.hpp"
 #include "harness/meters/marks.hpp"
 #include "harness/services.hpp"
@@ -288,10 +289,8 @@ std::string subject_text(std::span<const scenario::Scenario> scenarios) {
             add_once(parts, "your worker " + printable(scenario.workload.worker));
         else if (usual.empty())
             add_once(parts, "the service " + printable(scenario.service));
-        else if (is_own_service(scenario.service))
-            add_once(parts, "Lockstep's own lock service");
-        else if (usual == "none")
-            add_once(parts, "workers without a lock");
+        else if (const std::string_view own = service->rules->traits.subject; !own.empty())
+            add_once(parts, std::string(own));
         else
             add_once(models, usual);
     }
@@ -311,16 +310,7 @@ std::vector<scenario::Scenario> those_that_ran(std::span<const scenario::Scenari
 }
 
 std::string client_text(const scenario::Scenario& scenario) {
-    const ServiceEntry* service = find_service(scenario.service);
-    if (service == nullptr) return "";
-    if (service->built_in_as == "raft") return "the built-in client library";
-    if (service->built_in_as != "lockstepd") return "";
-    constexpr const char* key = "service_settings.client";
-    if (std::ranges::count(scenario.draws, key, &scenario::Choice::key) > 0)
-        return "several clients of lockstepd";
-    const auto client = scenario::value_of(scenario, key);
-    if (client == "library") return "the C++ client of lockstepd";
-    return client == "wrapper" ? "lockstepctl as its client" : "plain HTTP clients";
+    return rules_of(scenario.service).client_text(scenario);
 }
 
 std::string subject_and_client(std::span<const scenario::Scenario> scenarios) {

@@ -323,7 +323,7 @@ void use_defaults(Flattener& file) {
     }
 }
 
-/// Checks the table [lockstepd], and drops it. harness/variants.hpp reads it.
+/// Checks the table [lockstepd], and drops it. scenarios/format/variants.hpp reads it.
 std::optional<Error> drop_variant(Flattener& file) {
     const auto of_variant = [](const Entry& entry) {
         return entry.field.key.starts_with("lockstepd.");

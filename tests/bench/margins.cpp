@@ -9,9 +9,8 @@
 #include "harness/catalogue.hpp"
 #include "harness/judge.hpp"
 #include "harness/run.hpp"
-#include "scenarios/services/adversary/adversary_service.hpp"
-#include "scenarios/services/adversary/scheduler.hpp"
-#include "scenarios/services/lockstepd/lockstepd_service.hpp"
+#include "scenarios/services/adversary/settings.hpp"
+#include "tools/program/services/all_services.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -65,9 +64,7 @@ int measure_all(const std::vector<std::string>& words) {
         fmt::print(stderr, "usage: bench_margins FIRST_SEED SEEDS SCENARIO...\n");
         return 2;
     }
-    harness::add_built_in("lockstepd", services::make_lockstepd, services::lockstepd_face());
-    harness::add_built_in(services::adversary::service_name, services::make_adversary,
-                          services::adversary_face());
+    services::add_all_services();
     Closest closest;
     std::uint64_t failed = 0;
     for (auto name = words.begin() + 2; name != words.end(); ++name) {

@@ -4,11 +4,10 @@
 // Prints one line of KEY=VALUE pairs. Times are processor time.
 
 #include "core/base/format.hpp"
-#include "harness/built_in.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/judge.hpp"
 #include "harness/run.hpp"
-#include "scenarios/services/lockstepd/lockstepd_service.hpp"
+#include "tools/program/services/all_services.hpp"
 
 #include <charconv>
 #include <cstdint>
@@ -26,7 +25,7 @@ int main(int argc, char** argv) {
         fmt::print(stderr, "usage: bench_scenario NAME [KEY=VALUE...] SEEDS\n");
         return 2;
     }
-    harness::add_built_in("lockstepd", services::make_lockstepd, services::lockstepd_face());
+    services::add_all_services();
     const auto scenario = harness::load_scenario(argv[1], {argv + 2, argv + argc - 1});
     if (!scenario) {
         fmt::print(stderr, "bench_scenario: {}\n", scenario.error().message);

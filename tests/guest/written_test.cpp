@@ -37,7 +37,7 @@ Scenario parsed(const std::string& text) {
 
 /// Includes `lockstepd`, and `post` as a user's own service.
 std::vector<std::string> all_services() {
-    harness::add_built_in("lockstepd", services::make_lockstepd, services::lockstepd_face());
+    harness::add_built_in(services::lockstepd_entry());
     post::add();
     std::vector<std::string> names;
     for (const auto& service : harness::services())

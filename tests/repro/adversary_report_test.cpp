@@ -1,7 +1,7 @@
 // The report of a failure that the adversary has found. The key `explained by` in tests/mutants
 // checks the facts that its judges add, because only a bug in the core makes them speak.
 #include "properties/facts/violation_kind.hpp"
-#include "scenarios/services/adversary/adversary_service.hpp"
+#include "scenarios/services/adversary/adversary_engine.hpp"
 #include "tests/repro/explain_logs.hpp"
 #include "tests/support/catch.hpp"
 #include "tools/repro/explain/failure_report.hpp"
@@ -65,7 +65,7 @@ bool has_step(const harness::Explanation& why, const std::string& words) {
 
 TEST_CASE("moves: each kind of violation that the adversary can report has its sentence") {
     // A program has the kinds of the checkers that it links.
-    REQUIRE_FALSE(services::adversary_face().about.empty());
+    services::add_adversary();
     CHECK(std::ranges::count_if(properties::all_kinds(), &ViolationKind::is_of_adversary) > 100);
     for (const ViolationKind* kind : properties::all_kinds()) {
         if (!kind->is_of_adversary) continue;

@@ -7,7 +7,7 @@
 #include "harness/services.hpp"
 #include "properties/facts/margins.hpp"
 #include "scenarios/services/adversary/scale.hpp"
-#include "scenarios/services/adversary/scheduler.hpp"
+#include "scenarios/services/adversary/settings.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/effort.hpp"
 #include "tests/support/first_patterns.hpp"

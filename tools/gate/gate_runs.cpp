@@ -54,7 +54,8 @@ constexpr std::uint64_t least_runs_of_one = 100;
 bool is_own(const std::string& service) {
     if (!own_workers().empty()) return true;  // the worker is tested, on any service
     if (default_service() != "raft") return service == default_service();
-    return std::ranges::count(models(), service, &ServiceEntry::name) == 0;
+    const ServiceEntry* entry = find_service(service);
+    return entry == nullptr || entry->built_in_as.empty() || entry->rules->traits.runs_core;
 }
 
 struct RunCost {

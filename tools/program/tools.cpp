@@ -4,9 +4,8 @@
 #include "extras/real/live/command/commands.hpp"
 #include "extras/real/verify/command/commands.hpp"
 #include "harness/built_in.hpp"
-#include "scenarios/services/adversary/adversary_service.hpp"
-#include "scenarios/services/lockstepd/lockstepd_service.hpp"
 #include "tools/cli/lockstep.hpp"
+#include "tools/program/services/all_services.hpp"
 #include "tools/program/uses.hpp"
 
 #include <optional>
@@ -16,9 +15,7 @@ namespace {
 
 std::optional<int> begin_lockstep(int argc, char** argv) {
     if (const auto code = run_child_of_live(argc, argv)) return code;
-    harness::add_built_in("lockstepd", services::make_lockstepd, services::lockstepd_face());
-    harness::add_built_in(services::adversary::service_name, services::make_adversary,
-                          services::adversary_face());
+    services::add_all_services();
     return std::nullopt;
 }
 

@@ -3,4 +3,4 @@ lockstep_library(verify NO_PRECOMPILED FOLDERS common verify
 target_include_directories(lockstep_verify INTERFACE
   $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/include>)
 lockstep_library(testing FOLDERS explore
-  LINKS lockstep::verify lockstep::shrink lockstep::services_lockstepd lockstep::services_adversary)
+  LINKS lockstep::verify lockstep::shrink lockstep::all_services)

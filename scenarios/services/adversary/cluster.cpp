@@ -51,7 +51,7 @@ Cluster::Cluster(Stage& run, std::uint32_t groups)
       muted_(Packet::Kinds),
       newest_(groups) {}
 
-void Cluster::play(const std::vector<Move>& moves, const Scheduler::Advance& advance) {
+void Cluster::play(const std::vector<Move>& moves, const Advance& advance) {
     advance_ = &advance;
     begin();
     for (const Move& move : moves) play(move);

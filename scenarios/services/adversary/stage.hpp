@@ -8,11 +8,12 @@
 #include "properties/facts/ledger.hpp"
 #include "properties/facts/margins.hpp"
 #include "scenarios/format/resolve.hpp"
-#include "scenarios/services/adversary/scheduler.hpp"
+#include "scenarios/services/adversary/settings.hpp"
 #include "scenarios/world/long_names.hpp"
 #include "scenarios/world/recorder.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <stdexcept>
 #include <string>
@@ -22,6 +23,9 @@
 namespace lockstep::services::adversary {
 
 using world::NoteKind;
+
+/// Lets the simulated time pass. Returns false if the run must end before that time.
+using Advance = std::function<bool(sim::SimTime)>;
 
 /// Steps order everything that happens. The time only serves to judge leases.
 struct Moment {

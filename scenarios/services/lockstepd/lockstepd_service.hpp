@@ -4,6 +4,7 @@
 #include "scenarios/world/guest_face.hpp"
 #include "scenarios/world/recorder.hpp"
 #include "scenarios/world/service.hpp"
+#include "scenarios/world/service_rules.hpp"
 
 #include <memory>
 
@@ -13,5 +14,6 @@ namespace lockstep::services {
 std::unique_ptr<world::Service> make_lockstepd(const scenario::Resolved& settings,
                                                world::Recorder& recorder);
 world::ServiceFace lockstepd_face();
+world::BuiltInService lockstepd_entry();
 
 }  // namespace lockstep::services

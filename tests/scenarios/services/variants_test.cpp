@@ -1,5 +1,5 @@
 // The variants of the catalogue for lockstepd. lockstepd_test.cpp adds that service.
-#include "harness/variants.hpp"
+#include "scenarios/format/variants.hpp"
 
 #include "harness/catalogue.hpp"
 #include "harness/run.hpp"
@@ -30,11 +30,11 @@ TEST_CASE("variants: each scenario of raft runs with lockstepd, unless lockstepd
     for (const harness::CatalogueFile& file : harness::embedded_files("catalogue")) {
         const std::string name(file.name);
         INFO(name);
-        CHECK_FALSE(name.ends_with(harness::variant_suffix));
+        CHECK_FALSE(name.ends_with(scenario::variant_suffix));
         scenario::Scenario written = scenario::parse_scenario(file.text, name).value();
         const std::string variant = name + "-on-lockstepd";
         const bool listed = std::ranges::count(all, variant, &harness::CatalogueFile::name) == 1;
-        const std::string why = harness::variant_of(file.text).cannot;
+        const std::string why = scenario::variant_of(file.text).cannot;
         REQUIRE(listed == (written.service == "raft" && why.empty()));
         if (std::ranges::count(loaded, variant, &harness::CatalogueFile::name) == 1) {
             scenario::Scenario by_set = harness::load_scenario(name, {"service=lockstepd"}).value();

@@ -1,15 +1,15 @@
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
+#include "harness/built_in.hpp"
 #include "harness/catalogue.hpp"
-#include "harness/checks/node_properties.hpp"
 #include "harness/meters/marks.hpp"
 #include "harness/own_worker.hpp"
 #include "harness/services.hpp"
-#include "harness/variants.hpp"
 #include "properties/facts/named_promises.hpp"
 #include "properties/facts/property.hpp"
 #include "scenarios/format/fault_aliases.hpp"
 #include "scenarios/format/scenario_toml.hpp"
+#include "scenarios/format/variants.hpp"
 #include "sim/fault.hpp"
 #include "support/text/program_word.hpp"
 #include "support/text/text.hpp"
@@ -69,7 +69,7 @@ Result<std::string> stories_text(const std::vector<harness::CatalogueFile>& file
 Result<std::string> scenarios_text(const Paint& paint) {
     std::vector<harness::CatalogueFile> files = harness::catalogue_files();
     const auto variants = std::erase_if(
-        files, [](const auto& file) { return file.name.ends_with(harness::variant_suffix); });
+        files, [](const auto& file) { return file.name.ends_with(scenario::variant_suffix); });
     // The first program of script/run cannot run all of them yet.
     if (harness::tests_only_lockstep()) files = harness::embedded_files("catalogue");
     if (harness::default_service() == "raft")
@@ -81,9 +81,9 @@ Result<std::string> scenarios_text(const Paint& paint) {
     };
     text.value() += "\n";
     add(fmt::format("Of the scenarios that test raft, {} also run as NAME{}.", variants,
-                    harness::variant_suffix));
+                    scenario::variant_suffix));
     for (const auto& file : files)
-        if (const std::string why = harness::variant_of(file.text).cannot; !why.empty())
+        if (const std::string why = scenario::variant_of(file.text).cannot; !why.empty())
             add(fmt::format("{} does not apply to lockstepd: {}.", file.name, why));
     return text;
 }
@@ -138,9 +138,8 @@ Result<std::string> services_text(const Paint& paint) {
                       setting.choices.empty() ? "" : " (one of " + joined(setting.choices) + ")",
                       setting.meaning),
                   Tone::Faint}});
-        if (service.built_in_as != "lockstepd") continue;
         for (const auto id : properties::all_properties())
-            if (const std::string_view why = harness::why_not_for_node(id); !why.empty())
+            if (const std::string_view why = service.rules->why_not_promised(id); !why.empty())
                 table.row({{""},
                            {fmt::format("{} does not apply: {}", properties::code_of(id), why),
                             Tone::Faint}});

@@ -2,7 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "properties/facts/violation_kind.hpp"
-#include "scenarios/services/adversary/scheduler.hpp"
+#include "scenarios/services/adversary/settings.hpp"
 #include "support/text/text.hpp"
 #include "tools/repro/explain/main_notes.hpp"
 #include "tools/repro/explain/phrases.hpp"

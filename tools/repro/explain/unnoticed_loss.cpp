@@ -177,7 +177,7 @@ const SpanTale* forgetful_restart(const Telling& t, const HoldTale& hold, Place 
 
 /// A cluster that is restored from a backup knows no grant, by design. It must wait instead.
 bool blame_restore(Telling& t, const HoldTale& hold, Place by) {
-    if (!is_lockstepd(t.settings.service) || hold.freed < by) return false;
+    if (t.settings.service != name_of_built_in("lockstepd") || hold.freed < by) return false;
     const Duration lost =
         std::min(services::lockstepd::lost_at.in(t.settings), t.settings.faults_for);
     if (lost == Duration()) return false;

@@ -8,9 +8,8 @@
 #include "harness/services.hpp"
 #include "properties/facts/named_promises.hpp"
 #include "scenarios/format/scenario_toml.hpp"
-#include "scenarios/services/adversary/adversary_service.hpp"
-#include "scenarios/services/lockstepd/lockstepd_service.hpp"
 #include "scenarios/world/fingerprint_words.hpp"
+#include "tools/program/services/all_services.hpp"
 #include "tools/testing/common/last_words.hpp"
 #include "tools/testing/common/search.hpp"
 #include "tools/testing/explore/application.hpp"
@@ -152,9 +151,7 @@ bool is_demanded(const std::vector<std::string>& names, PropertyId id, std::stri
 }
 
 KnownPlan::KnownPlan(std::shared_ptr<Job> job) : job_(std::move(job)) {
-    harness::add_built_in("lockstepd", services::make_lockstepd, services::lockstepd_face());
-    harness::add_built_in(services::adversary::service_name, services::make_adversary,
-                          services::adversary_face());
+    services::add_all_services();
     harness::own_workers().push_front(worker_for(worker_of_test, job_));
 }
 

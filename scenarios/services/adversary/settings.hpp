@@ -3,14 +3,12 @@
 #include "scenarios/format/moves.hpp"
 #include "scenarios/format/resolve.hpp"
 #include "scenarios/world/guest_settings.hpp"
-#include "sim/types.hpp"
 
 #include <cstdint>
-#include <functional>
 #include <string_view>
 #include <vector>
 
-/// What the harness must know about the service `adversary`. It needs no code of that service.
+/// The settings that say which moves the adversary plays. Stories and the shrinker need them, too.
 namespace lockstep::services::adversary {
 
 inline constexpr const char* service_name = "adversary";
@@ -34,19 +32,5 @@ inline std::vector<scenario::Move> moves_of(const scenario::Resolved& settings) 
     return scenario::draw_moves(settings.seed, layer.in(settings), settings.first_servers(),
                                 length.in(settings), coups.in(settings));
 }
-
-/// A service that schedules its own messages, syncs and clocks, and judges its own run. Of the
-/// simulated world, it uses only the time and the names of the processes.
-class Scheduler {
-public:
-    /// Lets the simulated time pass. Returns false if the run must end before that time.
-    using Advance = std::function<bool(sim::SimTime)>;
-
-    virtual ~Scheduler() = default;
-    /// Plays the whole run, or up to the first broken promise. It writes to the recorder's ledger.
-    virtual void play(const Advance& advance) = 0;
-    virtual std::uint64_t digest() const = 0;
-    virtual std::uint64_t steps() const = 0;
-};
 
 }  // namespace lockstep::services::adversary

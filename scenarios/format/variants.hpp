@@ -11,10 +11,11 @@
 
 /// Each scenario of the catalogue that tests `raft` has a variant that tests `lockstepd`. The
 /// variant has no file of its own.
-namespace lockstep::harness {
+namespace lockstep::scenario {
 
 /// `chaos-on-lockstepd` is `chaos` with `--set service=lockstepd`.
 inline constexpr std::string_view variant_suffix = "-on-lockstepd";
+inline constexpr std::string_view variant_service = "lockstepd";
 
 /// The table [lockstepd] of a scenario's file. Most files need none.
 struct Variant {
@@ -23,12 +24,13 @@ struct Variant {
     int line = 0;                   ///< of the table's last key
 };
 
-Variant variant_of(const std::vector<scenario::Setting>& keys);
+Variant variant_of(const std::vector<Setting>& keys);
 /// Returns an empty variant if the text is not TOML.
 Variant variant_of(std::string_view text);
 
-/// Makes `lockstepd` the scenario's service. An error names `file`.
-std::optional<Error> move_to_node(scenario::Scenario& scenario, const Variant& variant,
-                                  const std::string& file);
+/// Gives the scenario the service `node`, which is this program's name for `lockstepd`. An error
+/// names `file`.
+std::optional<Error> move_to_node(Scenario& scenario, const Variant& variant,
+                                  const std::string& node, const std::string& file);
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::scenario

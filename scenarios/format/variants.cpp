@@ -1,14 +1,13 @@
-#include "harness/variants.hpp"
+#include "scenarios/format/variants.hpp"
 
 #include "core/base/format.hpp"
-#include "harness/services.hpp"
 #include "scenarios/format/scenario_fields.hpp"
 
-namespace lockstep::harness {
+namespace lockstep::scenario {
 
-Variant variant_of(const std::vector<scenario::Setting>& keys) {
+Variant variant_of(const std::vector<Setting>& keys) {
     Variant variant;
-    for (const scenario::Setting& key : keys) {
+    for (const Setting& key : keys) {
         if (key.field.key == "lockstepd.set") variant.sets = key.words;
         if (key.field.key == "lockstepd.cannot") variant.cannot = key.field.value;
         if (key.field.key.starts_with("lockstepd.")) variant.line = key.line;
@@ -18,24 +17,24 @@ Variant variant_of(const std::vector<scenario::Setting>& keys) {
 
 Variant variant_of(std::string_view text) {
     if (text.find("lockstepd") == std::string_view::npos) return {};  // parsing is slow
-    const auto keys = scenario::parse_settings(text, "");
+    const auto keys = parse_settings(text, "");
     return keys ? variant_of(keys.value()) : Variant();
 }
 
-std::optional<Error> move_to_node(scenario::Scenario& scenario, const Variant& variant,
-                                  const std::string& file) {
+std::optional<Error> move_to_node(Scenario& scenario, const Variant& variant,
+                                  const std::string& node, const std::string& file) {
     if (!variant.cannot.empty())
         return Error{fmt::format("scenario {} does not apply to lockstepd: {}; run it with the "
                                  "service {}",
                                  scenario.name, variant.cannot, scenario.service),
                      file, variant.line};
-    scenario.service = name_of_built_in("lockstepd");
+    scenario.service = node;
     if (variant.sets.empty()) return std::nullopt;
-    std::optional<Error> error = scenario::apply_sets(scenario, variant.sets);
+    std::optional<Error> error = apply_sets(scenario, variant.sets);
     if (!error) return std::nullopt;
     constexpr std::string_view option = "--set";
     if (error->message.starts_with(option)) error->message.erase(0, option.size());
     return Error{"lockstepd.set" + error->message, file, variant.line};
 }
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::scenario

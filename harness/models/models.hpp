@@ -1,0 +1,8 @@
+#pragma once
+
+namespace lockstep::services {
+
+/// Adds the models of other locks to this program. A second call does nothing.
+void add_models();
+
+}  // namespace lockstep::services

@@ -1,0 +1,8 @@
+#pragma once
+
+namespace lockstep::services {
+
+/// Adds each service that comes with Lockstep to this program. A second call does nothing.
+void add_all_services();
+
+}  // namespace lockstep::services
