@@ -5,6 +5,7 @@
 #include "extras/real/verify/command/commands.hpp"
 #include "harness/built_in.hpp"
 #include "tools/cli/lockstep.hpp"
+#include "tools/lease/command/advisor_commands.hpp"
 #include "tools/program/services/all_services.hpp"
 #include "tools/program/uses.hpp"
 
@@ -23,8 +24,11 @@ std::optional<int> begin_lockstep(int argc, char** argv) {
 }  // namespace lockstep::cli
 
 int lockstep::cli_main(int argc, char** argv) {
+    const cli::Heading leases{"Choose a lease",
+                              {cli::add_lease, cli::add_advice, cli::add_data, cli::add_probe}};
     const cli::Heading other_locks{"Test your program, or other locks",
                                    {cli::add_verify, cli::add_compare, cli::add_live,
                                     cli::add_files_of_verify, cli::add_check}};
-    return cli::run_program({cli::headings_with(other_locks), cli::begin_lockstep}, argc, argv);
+    return cli::run_program({cli::headings_with(leases, other_locks), cli::begin_lockstep}, argc,
+                            argv);
 }

@@ -3,6 +3,7 @@
 #include "scenarios/services/kv/table.hpp"
 #include "scenarios/world/guest_settings.hpp"
 #include "scenarios/world/reporting.hpp"
+#include "scenarios/world/restore_setting.hpp"
 #include "sim/types.hpp"
 
 #include <cstdint>
@@ -27,10 +28,7 @@ inline constexpr world::Setting<Duration> key_deleted_at{
     "key_deleted_at", Duration{},
     "an operator then deletes the key of the first lock's holder; 0s: never", Duration{},
     seconds(3'600)};
-inline constexpr world::Setting<Duration> restored_at{
-    "restored_at", Duration{},
-    "an operator then restores a backup that was taken at half that time; 0s: never", Duration{},
-    seconds(3'600)};
+using world::restored_at;
 inline constexpr world::Setting<bool> bumps_revision{
     "bumps_revision", false, "the restore raises the revision above all earlier ones"};
 

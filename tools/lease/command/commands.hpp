@@ -4,15 +4,12 @@
 
 #include <cstdint>
 #include <string>
-#include <string_view>
 #include <vector>
 
-/// `lease`, and the commands that prepare its input.
+/// `lease`. For advice from logs, extras/advisor takes this command over.
 namespace lockstep::cli {
 
 void add_lease(CommandLine& line);
-void add_data(CommandLine& line);
-void add_probe(CommandLine& line);
 
 // NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): released members keep their order
 struct LeaseArguments {
@@ -78,32 +75,8 @@ struct LeaseArguments {
     Origin sets_from = {};
     bool reproduce_without_config = false;
 };
-ExitCode lease(const LeaseArguments& arguments);
 
-struct DataArguments {
-    std::vector<std::string> files;  ///< "-": standard input
-    std::string format;              ///< empty: detect the format
-    std::string column;
-    std::string unit;
-    std::string as;  ///< what the data measures: "pause", "rtt", ...; empty: as the format implies
-    bool json = false;
-    std::string decimal;  ///< see data::ReadOptions
-    std::string dates;
-    std::string pattern = {};
-    std::vector<std::string> where = {};
-    std::string cumulative = {};
-};
-ExitCode data(const DataArguments& arguments);
-/// True if a reader of one of the formats uses the option: --column, --unit, --decimal or --dates.
-/// `formats` has their names, with any separator.
-bool any_reader_uses(std::string_view formats, std::string_view option);
-
-struct ProbeArguments {
-    std::string span = "10m";  ///< wall time
-    std::string every = "1ms";
-    std::string ping;               ///< HOST:PORT; empty: do not measure connections
-    std::string out = "probe.txt";  ///< "-": standard output
-};
-ExitCode probe(const ProbeArguments& arguments);
+/// Lets `advise` do the work of `lease` if it gets no scenario. Call this after add_lease().
+void give_advice_with(CommandLine& line, ExitCode (*advise)(const LeaseArguments&));
 
 }  // namespace lockstep::cli

@@ -3,7 +3,7 @@
 #include "support/text/status_line.hpp"
 #include "support/text/text.hpp"
 #include "tools/cli/input.hpp"
-#include "tools/lease/command/commands.hpp"
+#include "tools/lease/command/advisor_commands.hpp"
 #include "tools/lease/logs/series/format.hpp"
 #include "tools/lease/logs/series/read.hpp"
 

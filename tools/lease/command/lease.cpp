@@ -8,13 +8,12 @@
 #include "tools/lease/advice/costs.hpp"
 #include "tools/lease/advice/report.hpp"
 #include "tools/lease/advice/upper_bounds.hpp"
-#include "tools/lease/command/commands.hpp"
+#include "tools/lease/command/advisor_commands.hpp"
 #include "tools/lease/command/lease_emit.hpp"
 #include "tools/lease/command/lease_files.hpp"
 #include "tools/lease/command/lease_input.hpp"
 #include "tools/lease/command/lease_levers.hpp"
 #include "tools/lease/command/lease_notes.hpp"
-#include "tools/lease/command/lease_scenario.hpp"
 #include "tools/lease/command/lease_tables.hpp"
 #include "tools/lease/command/lease_unrenewed.hpp"
 #include "tools/lease/model/account.hpp"
@@ -293,8 +292,7 @@ ExitCode advise(const LeaseArguments& arguments) {
 
 }  // namespace
 
-ExitCode lease(const LeaseArguments& arguments) {
-    if (is_about_scenario(arguments)) return sweep_leases(arguments);
+ExitCode advise_lease(const LeaseArguments& arguments) {
     try {
         return is_unrenewed(arguments) ? advise_unrenewed(arguments) : advise(arguments);
     } catch (const std::bad_alloc&) {

@@ -3,7 +3,7 @@
 #include "core/base/result.hpp"
 #include "tools/cli/output.hpp"
 #include "tools/lease/command/commands.hpp"
-#include "tools/lease/page/page.hpp"
+#include "tools/lease/page/drawing.hpp"
 
 #include <functional>
 #include <optional>

@@ -2,7 +2,7 @@
 
 #include "core/base/result.hpp"
 #include "tools/lease/advice/wants.hpp"
-#include "tools/lease/command/commands.hpp"
+#include "tools/lease/command/advisor_commands.hpp"
 #include "tools/lease/model/sweep.hpp"
 
 #include <optional>

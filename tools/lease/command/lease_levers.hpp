@@ -1,7 +1,7 @@
 #pragma once
 
 #include "tools/lease/advice/report.hpp"
-#include "tools/lease/command/commands.hpp"
+#include "tools/lease/command/advisor_commands.hpp"
 
 #include <string>
 #include <vector>

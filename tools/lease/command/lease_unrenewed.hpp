@@ -1,6 +1,6 @@
 #pragma once
 
-#include "tools/lease/command/commands.hpp"
+#include "tools/lease/command/advisor_commands.hpp"
 
 /// `lease --renew never`
 namespace lockstep::cli {

@@ -4,7 +4,8 @@
 #include "tools/cli/command_line.hpp"
 #include "tools/cli/option_checks.hpp"
 #include "tools/lease/command/commands.hpp"
-#include "tools/lease/logs/series/read.hpp"
+#include "tools/lease/command/lease_scenario.hpp"
+#include "tools/lease/command/reading_options.hpp"
 #include "tools/lease/model/emit.hpp"
 #include "tools/lease/model/setting.hpp"
 
@@ -12,108 +13,6 @@
 #include <vector>
 
 namespace lockstep::cli {
-namespace {
-
-/// Adds the options that `data` and `lease` share.
-template <class Arguments>
-std::vector<CLI::Option*> add_reading_options(CLI::App& command, Arguments& arguments) {
-    return {
-        command.add_option("--format", arguments.format, "Format of the logs (default: detected)")
-            ->type_name("NAME"),
-        command
-            .add_option("--column", arguments.column,
-                        "Table column to read: its name, its number, or all")
-            ->type_name("NAME"),
-        command.add_option("--unit", arguments.unit, "Unit of bare numbers: ns, us, ms, s, m or h")
-            ->type_name("UNIT")
-            ->check(CLI::IsMember({"ns", "us", "ms", "s", "m", "h"}).description("")),
-        command
-            .add_option("--decimal", arguments.decimal, "Decimal mark in tables: point or comma")
-            ->type_name("MARK")
-            ->check(CLI::IsMember({"point", "comma"}).description("")),
-        command
-            .add_option("--dates", arguments.dates,
-                        "How to read dates such as 01/02/2026: dmy or mdy")
-            ->type_name("ORDER")
-            ->check(CLI::IsMember({"dmy", "mdy"}).description("")),
-        command
-            .add_option("--where", arguments.where,
-                        "Selects table rows, such as Event=Down; `all` reads every row")
-            ->type_name("COLUMN=VALUE")
-            ->allow_extra_args(false),
-        command
-            .add_option("--cumulative", arguments.cumulative,
-                        "Whether the values are running totals: yes or no")
-            ->type_name("ANSWER")
-            ->check(CLI::IsMember({"yes", "no"}).description("")),
-        command
-            .add_option("--pattern", arguments.pattern,
-                        "Regular expression that extracts a duration from each line")
-            ->type_name("REGEX")};
-}
-
-}  // namespace
-
-void add_data(CommandLine& line) {
-    auto& arguments = line.add("data", "Summarises logs of pauses, latencies and disks", data);
-    Command& added = line.last();
-    CLI::App* command = added.options;
-    added.completions = {.files = "!*"};
-    command->add_option("files", arguments.files, "Log files, also as gzip; - for stdin")
-        ->type_name("FILE")
-        ->required();
-    add_reading_options(*command, arguments);
-    command
-        ->add_option("--as", arguments.as,
-                     "What the log records: pause, rtt, disk, outage or lost (leases)")
-        ->type_name("WHAT")
-        ->check(CLI::IsMember({"pause", "rtt", "disk", "outage", "lost"}).description(""));
-    command->add_flag("--json", arguments.json, "Prints JSON");
-    std::string names;
-    for (const auto& format : data::formats())
-        names += fmt::format("  {:<18} {}\n", format.name, format.about);
-    command->footer("Formats, recognised by the first lines:\n" + names +
-                    "\n"
-                    "Exit codes: 0 done, 2 a file cannot be read, 3 journalctl left out messages.\n"
-                    "\n"
-                    "Examples:\n"
-                    "  lockstep data gc.log\n"
-                    "  lockstep data gc.log.0.gz gc.log.1 gc.log.2\n"
-                    "  lockstep data stalls.csv --column pause --unit ms --as pause");
-}
-
-void add_probe(CommandLine& line) {
-    auto& arguments =
-        line.add("probe", "Measures this machine's pauses and network latency", probe);
-    Command& added = line.last();
-    CLI::App* command = added.options;
-    added.own_keys = {"out"};  // a file; for other commands, the folder for results
-    command->add_option("--for", arguments.span, "Length of the measurement (default 10m)")
-        ->type_name("SPAN")
-        ->check(wall_time());
-    command
-        ->add_option("--every", arguments.every,
-                     "Time between two looks at the clock (default 1ms)")
-        ->type_name("SPAN")
-        ->check(wall_time());
-    command
-        ->add_option("--ping", arguments.ping,
-                     "Also measures the time to connect to this address, 5 times a second")
-        ->type_name("HOST:PORT");
-    command
-        ->add_option("--out", arguments.out, "Writes this file (default probe.txt); - for stdout")
-        ->type_name("FILE");
-    command->footer(
-        "Sleeps for a short time, again and again, and records how late it wakes up. The\n"
-        "result goes to `lockstep lease --pauses`. Ctrl-C ends the measurement and keeps\n"
-        "what was recorded. Sends nothing except to the --ping address.\n"
-        "\n"
-        "Examples:\n"
-        "  lockstep probe --for 10m --out probe.txt\n"
-        "  lockstep probe --for 24h --ping etcd-0:2379\n"
-        "  lockstep data probe.txt");
-}
-
 namespace {
 
 /// Adds the options of `lease`, in groups. Remembers which options cannot be combined with a sweep
@@ -319,7 +218,8 @@ private:
 }  // namespace
 
 void add_lease(CommandLine& line) {
-    auto& arguments = line.add("lease", "Compares leases, or recommends one from your logs", lease);
+    auto& arguments =
+        line.add("lease", "Compares leases, or recommends one from your logs", sweep_leases);
     Command& added = line.last();
     CLI::App* command = added.options;
     added.own_keys = {"seeds"};  // each lease gets that many
@@ -360,6 +260,11 @@ void add_lease(CommandLine& line) {
         "  lockstep lease --pauses gc.log --preset kubernetes --now 15s/10s/2s\n"
         "  lockstep lease --renew never --job 2m..10m --pauses '1/day x 14s'\n"
         "  lockstep lease --pauses gc.log --want 'crash takeover p99 < 20s'");
+}
+
+void give_advice_with(CommandLine& line, ExitCode (*advise)(const LeaseArguments&)) {
+    const auto asks_advice = [](const LeaseArguments& given) { return !is_about_scenario(given); };
+    line.take_over<LeaseArguments>("lease", asks_advice, advise);
 }
 
 }  // namespace lockstep::cli

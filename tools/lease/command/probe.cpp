@@ -7,7 +7,7 @@
 #include "support/text/text.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/cli/output.hpp"
-#include "tools/lease/command/commands.hpp"
+#include "tools/lease/command/advisor_commands.hpp"
 #include "tools/lease/logs/formats/probe_text.hpp"
 
 #include <algorithm>

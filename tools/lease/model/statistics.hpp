@@ -1,6 +1,6 @@
 #pragma once
 
-#include "tools/lease/model/sweep.hpp"
+#include "core/base/time.hpp"
 
 #include <cstdint>
 #include <limits>
@@ -8,6 +8,12 @@
 
 /// Intervals with 95% confidence. Only reports use floating point; no simulation depends on it.
 namespace lockstep::lease {
+
+struct Interval {
+    double low = 0;
+    double high = 0;  ///< infinity: no upper bound is known
+    bool operator==(const Interval&) const = default;
+};
 
 inline double in_seconds(Duration d) {
     return static_cast<double>(d.ns) / 1e9;

@@ -4,6 +4,7 @@
 #include "tools/lease/logs/series/series.hpp"
 #include "tools/lease/model/input.hpp"
 #include "tools/lease/model/setting.hpp"
+#include "tools/lease/model/statistics.hpp"
 
 #include <array>
 #include <chrono>
@@ -127,12 +128,6 @@ struct SweepPlan {
 
 /// True if the plan allows computing the renewals that cannot fail.
 bool computes_renewals(const SweepPlan& plan);
-
-struct Interval {
-    double low = 0;
-    double high = 0;  ///< infinity: no upper bound is known
-    bool operator==(const Interval&) const = default;
-};
 
 /// A number with two intervals, each with 95% confidence.
 ///

@@ -58,12 +58,4 @@ std::vector<Plot> plots(const Sweep& sweep, const Conclusions& conclusions) {
     return plots_of(drawings(sweep, conclusions));
 }
 
-std::vector<Plot> plots_of(const std::vector<Drawing>& drawings) {
-    std::vector<Plot> all;
-    for (const Drawing& drawing : drawings)
-        all.push_back({drawing.name, drawing.title,
-                       svg_of(drawing.canvas, drawing.width, drawing.height, drawing.title, true)});
-    return all;
-}
-
 }  // namespace lockstep::lease

@@ -1,23 +1,13 @@
 #pragma once
 
-#include "support/text/plot/plot_canvas.hpp"
 #include "tools/lease/advice/report.hpp"
+#include "tools/lease/page/drawing.hpp"
 
 #include <optional>
 #include <string>
 #include <vector>
 
 namespace lockstep::lease {
-
-/// A plot that is not yet an SVG.
-struct Drawing {
-    std::string name;  ///< file name
-    std::string title;
-    std::string caption;  ///< one sentence that says how to read the plot
-    double width = 0;
-    double height = 0;
-    Canvas canvas;
-};
 
 /// Returns all plots that make sense for the sweep, in the order of the page.
 std::vector<Drawing> drawings(const Sweep& sweep, const Conclusions& conclusions);

@@ -8,17 +8,6 @@
 
 namespace lockstep::lease {
 
-void draw_whisker(Canvas& canvas, const Frame& frame, double x, const Interval& interval) {
-    const double low = frame.y.at(interval.low);
-    const double high = frame.y.at(interval.high);
-    canvas.line({x, low}, {x, high}, "whisker");
-    canvas.line({x - end_width, low}, {x + end_width, low}, "whisker");
-    if (std::isfinite(interval.high))
-        canvas.line({x - end_width, high}, {x + end_width, high}, "whisker");
-    else
-        canvas.polygon({{x, high - 3}, {x + 4.5, high + 7}, {x - 4.5, high + 7}}, "arrow");
-}
-
 void draw_bar(Canvas& canvas, const Frame& frame, double x, const Interval& interval) {
     double top = frame.y.at(interval.high);
     double bottom = frame.y.at(interval.low);

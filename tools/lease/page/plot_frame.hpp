@@ -1,6 +1,7 @@
 #pragma once
 
 #include "support/text/plot/plot_frame.hpp"
+#include "tools/lease/page/drawing.hpp"
 #include "tools/lease/page/plot_spots.hpp"
 
 #include <string>
@@ -9,9 +10,6 @@
 
 namespace lockstep::lease {
 
-/// Draws an interval as a thin line with end marks. An arrow means that it has no upper bound. The
-/// values of the interval belong to the y axis.
-void draw_whisker(Canvas& canvas, const Frame& frame, double x, const Interval& interval);
 /// Draws an interval as a bar. A very short interval gets a bar that is still visible.
 void draw_bar(Canvas& canvas, const Frame& frame, double x, const Interval& interval);
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "tools/lease/model/sweep.hpp"
+#include "tools/lease/model/statistics.hpp"
 #include "tools/lease/scenario/scenario_sweep.hpp"
 
 #include <cstdint>

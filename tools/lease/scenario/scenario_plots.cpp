@@ -1,7 +1,7 @@
 #include "core/base/format.hpp"
 #include "support/text/plot/plot_text.hpp"
 #include "tools/lease/model/statistics.hpp"
-#include "tools/lease/page/plot_frame.hpp"
+#include "tools/lease/page/drawing.hpp"
 #include "tools/lease/scenario/scenario_figures.hpp"
 #include "tools/lease/scenario/scenario_report.hpp"
 

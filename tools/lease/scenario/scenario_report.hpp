@@ -1,7 +1,7 @@
 #pragma once
 
 #include "support/text/text.hpp"
-#include "tools/lease/page/plot.hpp"
+#include "tools/lease/page/drawing.hpp"
 #include "tools/lease/scenario/scenario_sweep.hpp"
 
 #include <string>

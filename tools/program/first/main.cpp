@@ -3,6 +3,7 @@
 // place.
 #include "harness/built_in.hpp"
 #include "scenarios/format/fault_file.hpp"
+#include "tools/cli/input.hpp"
 #include "tools/program/uses.hpp"
 
 #include <algorithm>
@@ -57,15 +58,34 @@ bool is_repro_of_live(const std::string& word) {
 }
 
 bool is_for_this_program(std::span<char*> arguments) {
-    constexpr std::array<std::string_view, 6> others{"verify", "compare", "live",
-                                                     "check",  "merge",   "completion"};
+    constexpr std::array<std::string_view, 8> others{"data", "probe", "verify", "compare",
+                                                     "live", "check", "merge",  "completion"};
     constexpr std::array<std::string_view, 2> all_services{"list", "services"};
     return std::ranges::find_first_of(arguments, others) == arguments.end() &&
            std::ranges::search(arguments, all_services).empty() &&
            std::ranges::none_of(arguments, is_repro_of_live);
 }
 
-/// Lets the help be that of the whole program.
+lockstep::cli::ExitCode hand_advice_over(const lockstep::cli::LeaseArguments& /*arguments*/) {
+    hand_over();
+    return lockstep::cli::bad_input(
+        {"this program gives no advice from logs; type: script/run lease", {}});
+}
+
+// These two let the help be that of the whole program.
+lockstep::cli::Heading leases() {
+    using lockstep::cli::add_absent, lockstep::cli::CommandLine;
+    return {"Choose a lease",
+            {lockstep::cli::add_lease,
+             [](CommandLine& line) { give_advice_with(line, hand_advice_over); },
+             [](CommandLine& line) {
+                 add_absent(line, "data", "Summarises logs of pauses, latencies and disks");
+             },
+             [](CommandLine& line) {
+                 add_absent(line, "probe", "Measures this machine's pauses and network latency");
+             }}};
+}
+
 lockstep::cli::Heading other_locks() {
     using lockstep::cli::add_absent, lockstep::cli::CommandLine;
     return {"Test your program, or other locks",
@@ -93,5 +113,5 @@ int main(int argc, char** argv) {
     constexpr std::array<std::string_view, 2> look_ups{"list", "explain"};
     if (std::ranges::find_first_of(start().words, look_ups) == start().words.end())
         lockstep::harness::on_unknown_service(hand_over);
-    return cli::run_program({cli::headings_with(other_locks())}, argc, argv);
+    return cli::run_program({cli::headings_with(leases(), other_locks())}, argc, argv);
 }

@@ -1,6 +1,6 @@
 // Explains why two clients relied on the same lock, and why a lease ended too early.
 #include "core/base/format.hpp"
-#include "scenarios/services/etcd/library_scene.hpp"
+#include "scenarios/world/restore_setting.hpp"
 #include "sim/fault_traits.hpp"
 #include "tools/repro/explain/telling.hpp"
 
@@ -49,7 +49,7 @@ void decide_unasked_release(Telling& t, const HoldTale& hold) {
 /// A restore of etcd ends the grants that are newer than its backup.
 bool blame_etcd_restore(Telling& t, const HoldTale& hold) {
     if (t.settings.service != "etcd" || hold.freed > t.at) return false;
-    const Duration restored = services::etcd_model::restored_at.in(t.settings);
+    const Duration restored = world::restored_at.in(t.settings);
     for (Place place = 0; restored.ns > 0 && place < hold.freed; ++place) {
         const auto* line = std::get_if<MessageLine>(&t.log.at(place).what);
         if (line == nullptr || line->note != world::NoteKind::Milestone ||
