@@ -2,6 +2,6 @@ if(NOT CMAKE_RUNTIME_OUTPUT_DIRECTORY)
   set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 endif()
 
-foreach(extra IN ITEMS compare history real raft_kit)
+foreach(extra IN ITEMS models advisor compare history real raft_kit)
   add_subdirectory(${extra})
 endforeach()

@@ -2,7 +2,6 @@
 lockstep_library(one_run HOT FOLDERS . checks meters verdict
   LINKS lockstep::text lockstep::properties lockstep::services_raft lockstep::workloads)
 lockstep_embed_catalogue(lockstep_one_run adversaries catalogue claims histories incidents troubles)
-lockstep_library(models FOLDERS models LINKS lockstep::one_run lockstep::services_models)
 
 # Many runs, and their reports.
 lockstep_library(harness COLD FOLDERS explore report LINKS lockstep::one_run

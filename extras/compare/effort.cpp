@@ -1,7 +1,7 @@
 #include "extras/compare/effort.hpp"
 
+#include "extras/models/kv/messages.hpp"
 #include "scenarios/format/scenario.hpp"
-#include "scenarios/services/kv/messages.hpp"
 #include "sim/envelope.hpp"
 
 #include <algorithm>

@@ -3,7 +3,7 @@
 #include "extras/raft_kit/bytes.hpp"
 #include "extras/raft_kit/c_heap.hpp"
 #include "extras/raft_kit/log_store.hpp"
-#include "tools/cli/lockstep.hpp"
+#include "tools/program/lockstep.hpp"
 
 #include <cstddef>
 #include <cstdint>

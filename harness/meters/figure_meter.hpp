@@ -1,7 +1,7 @@
 #pragma once
 
+#include "harness/checks/work_gaps.hpp"
 #include "harness/figures.hpp"
-#include "harness/meters/work_gaps.hpp"
 #include "scenarios/format/resolve.hpp"
 #include "scenarios/world/recorder.hpp"
 

@@ -199,7 +199,7 @@ struct RunSettings {
     Duration slack = seconds(1);  ///< added to every time limit that is checked
     Budget budget = Budget::Recoverable;
     Switch wire_codec = Switch::Off;  ///< whether messages are encoded and decoded on their way
-    bool audits = false;              ///< whether scenarios/audit checks each step of the core
+    bool audits = false;              ///< whether properties/audit checks each step of the core
     /// A listed fault without a trigger starts exactly at its time. Otherwise each seed chooses a
     /// place in the turn of the worker that it hits (scenarios/format/strikes.hpp). Always true in
     /// repros.

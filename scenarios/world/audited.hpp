@@ -1,7 +1,7 @@
 #pragma once
 
+#include "properties/audit/objection.hpp"
 #include "properties/facts/ledger.hpp"
-#include "scenarios/audit/objection.hpp"
 #include "scenarios/world/recorder.hpp"
 
 namespace lockstep::world {

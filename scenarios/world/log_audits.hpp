@@ -1,6 +1,6 @@
 #pragma once
 
-#include "scenarios/audit/log_audit.hpp"
+#include "properties/audit/log_audit.hpp"
 #include "scenarios/format/resolve.hpp"
 #include "scenarios/world/raft_log.hpp"
 #include "sim/fault_traits.hpp"

@@ -19,7 +19,7 @@ enum MessageFamily : std::uint16_t {
     ReplyFamily = 0x300,
     ResourceRequestFamily = 0x400,
     ResourceReplyFamily = 0x500,
-    StoreFamily = 0x600,  ///< scenarios/services/kv
+    StoreFamily = 0x600,  ///< extras/models/kv
     OperatorFamily = 0x700,
     /// Services that are not ours number their messages from here on.
     GuestFamily = 0x1000,

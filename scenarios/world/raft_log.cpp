@@ -1,7 +1,7 @@
 #include "scenarios/world/raft_log.hpp"
 
 #include "core/raft/log_file.hpp"
-#include "scenarios/audit/log_audit.hpp"
+#include "properties/audit/log_audit.hpp"
 #include "scenarios/world/audited.hpp"
 #include "scenarios/world/made_records.hpp"
 #include "sim/disk.hpp"

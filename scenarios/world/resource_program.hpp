@@ -2,7 +2,7 @@
 
 #include "core/base/codec.hpp"
 #include "core/resource/machine.hpp"
-#include "scenarios/audit/resource_audit.hpp"
+#include "properties/audit/resource_audit.hpp"
 #include "scenarios/world/recorder.hpp"
 #include "sim/process.hpp"
 

@@ -9,7 +9,7 @@
 #include "harness/catalogue.hpp"
 #include "harness/judge.hpp"
 #include "harness/run.hpp"
-#include "scenarios/services/adversary/settings.hpp"
+#include "tools/adversary/settings.hpp"
 #include "tools/program/services/all_services.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "tools/cli/lockstep.hpp"
+#include "tools/program/lockstep.hpp"
 
 #include <memory>
 

@@ -38,15 +38,11 @@ const std::vector<Arrows>& arrows() {
         {"support/input", {"support/text"}},
         {"scenarios/format",
          {"support/input", "core/server", "core/client", "core/resource", "sim"}},
-        {"scenarios/audit", {"core/server", "core/client", "core/resource", "properties/facts"}},
-        {"scenarios/world", {"scenarios/format", "scenarios/audit", "properties/facts"}},
-        {"scenarios/services/kv", {"scenarios/world"}},
-        {"scenarios/services", {"scenarios/services/kv"}},
-        {"scenarios/services/etcd", {"scenarios/services/kv", "core/etcd"}},
+        {"properties/audit", {"core/server", "core/client", "core/resource", "properties/facts"}},
+        {"scenarios/world", {"scenarios/format", "properties/audit", "properties/facts"}},
+        {"scenarios/services/raft", {"scenarios/world"}},
         {"scenarios/services/lockstepd",
-         {"scenarios/services", "core/node", "core/holder", "properties"}},
-        {"scenarios/services/adversary",
-         {"scenarios/services", "core/node", "core/holder", "properties"}},
+         {"scenarios/services/raft", "core/node", "core/holder", "properties"}},
         {"scenarios/workloads", {"scenarios/world"}},
         {"support/text", {"core/base"}},
         {"support/text/plot", {"support/text"}},
@@ -63,26 +59,34 @@ const std::vector<Arrows>& arrows() {
         {"serve/daemon", {"serve/daemon/disk", "serve/daemon/connections"}},
         {"serve/client", {"serve/common", "core/etcd", "support/locks"}},
         {"serve/ctl", {"serve/client"}},
-        {"harness", {"support/text", "properties", "scenarios/services", "scenarios/workloads"}},
-        {"harness/models", {"harness"}},
+        {"harness",
+         {"support/text", "properties", "scenarios/services/raft", "scenarios/workloads"}},
+        {"tools/adversary", {"harness", "core/node", "core/holder"}},
+        {"extras/models/kv", {"scenarios/world"}},
+        {"extras/models/*", {"extras/models/kv"}},
+        {"extras/models/etcd", {"extras/models/kv", "core/etcd"}},
+        {"extras/models", {"harness", "extras/models/*", "extras/models/etcd"}},
+        {"tools/program/services",
+         {"extras/models", "tools/adversary", "scenarios/services/lockstepd"}},
         {"harness/verdict", {"harness"}},
         {"harness/explore", {"harness/verdict", "support/posix"}},
         {"harness/report", {"harness/explore"}},
         {"harness/history_export", {"harness"}},
         {"tools/repro/story", {"harness/verdict"}},
-        {"tools/repro/explain", {"tools/repro/story", "harness/report"}},
+        {"tools/repro/explain", {"tools/repro/story", "harness/report", "tools/adversary"}},
         {"tools/repro", {"tools/repro/explain"}},
         {"tools/repro/shrink", {"tools/repro"}},
         {"tools/repro/timeline", {"tools/repro"}},
-        {"tools/lease/logs/series", {"harness/report"}},
-        {"tools/lease/logs/tables", {"tools/lease/logs/series"}},
-        {"tools/lease/logs/formats", {"tools/lease/logs/tables"}},
-        {"tools/lease/logs", {"tools/lease/logs/formats"}},
-        {"tools/lease/model", {"tools/lease/logs", "core/holder", "support/text/plot"}},
-        {"tools/lease/advice", {"tools/lease/model"}},
-        {"tools/lease/page", {"tools/lease/advice"}},
-        {"tools/lease", {"tools/lease/page"}},
-        {"tools/lease/scenario", {"tools/lease/page"}},
+        {"extras/advisor/logs/series", {"harness/report"}},
+        {"extras/advisor/logs/tables", {"extras/advisor/logs/series"}},
+        {"extras/advisor/logs/formats", {"extras/advisor/logs/tables"}},
+        {"extras/advisor/logs", {"extras/advisor/logs/formats"}},
+        {"tools/lease/settings", {"scenarios/format", "core/holder", "support/text/plot"}},
+        {"tools/lease/page", {"tools/lease/settings"}},
+        {"tools/lease/scenario", {"tools/lease/page", "harness/report"}},
+        {"extras/advisor/model", {"extras/advisor/logs", "tools/lease/settings"}},
+        {"extras/advisor/advice", {"extras/advisor/model"}},
+        {"extras/advisor/page", {"extras/advisor/advice", "tools/lease/page"}},
         {"extras/history/server_events", {"harness"}},
         {"extras/history/read", {"harness/history_export"}},
         {"extras/history/check", {"extras/history/read"}},
@@ -114,17 +118,20 @@ const std::vector<Arrows>& arrows() {
         {"extras/real/verify/run", {"extras/real/verify/model"}},
         {"extras/real/verify/results", {"extras/real/verify/run"}},
         {"extras/real/verify/search", {"extras/real/verify/results"}},
-        {"extras/compare", {"tools/repro/shrink", "tools/repro/timeline", "support/text/plot"}},
+        {"extras/compare",
+         {"tools/repro/shrink", "tools/repro/timeline", "support/text/plot", "extras/models/kv"}},
         {"support/locks", {}},
         {"tools/testing", {"support/locks", "sim"}},
         {"tools/testing/common", {"tools/testing", "support/text"}},
         {"tools/testing/verify", {"tools/testing/common"}},
-        {"tools/testing/explore", {"tools/testing/verify", "tools/repro/shrink"}},
+        {"tools/testing/explore",
+         {"tools/testing/verify", "tools/repro/shrink", "tools/program/services"}},
         {"tools/cli", {"harness/report"}},
         {"tools/repro/command",
          {"tools/cli", "tools/repro/shrink", "tools/repro/timeline", "harness/history_export"}},
         {"tools/gate/command", {"tools/repro/command", "tools/gate"}},
         {"tools/lease/command", {"tools/cli", "tools/lease/scenario", "tools/repro/shrink"}},
+        {"extras/advisor/command", {"tools/lease/command", "extras/advisor/page"}},
         {"extras/compare/command", {"tools/cli", "extras/compare"}},
         {"extras/history/command", {"tools/cli", "extras/history"}},
         {"extras/real/episodes/command", {"tools/gate/command", "extras/real/episodes"}},
@@ -132,8 +139,8 @@ const std::vector<Arrows>& arrows() {
         {"extras/real/verify/command",
          {"extras/real/episodes/command", "extras/real/verify/search"}},
         {"tools/program",
-         {"extras/real/live/command", "extras/real/verify/command", "tools/lease/command",
-          "extras/compare/command", "extras/history/command"}},
+         {"extras/real/live/command", "extras/real/verify/command", "extras/advisor/command",
+          "tools/program/services", "extras/compare/command", "extras/history/command"}},
         {"tools/program/first", {"tools/program"}},
         {"extras/raft_kit", {"tools/program"}},
         {"tests/bench", {"tools/program"}},
@@ -159,7 +166,7 @@ struct Guest {
 const std::vector<Guest>& guests() {
     static const std::vector<Guest> all = {
         {"fmt/", {"core/base/format.hpp"}},
-        {"boost/math/", {"tools/lease/model/statistics.cpp", "tools/gate/odds.cpp"}},
+        {"boost/math/", {"tools/lease/settings/statistics.cpp", "tools/gate/odds.cpp"}},
         {"boost/", {"sim/fiber", "extras/real/wire/http_wire", "core/base/base64.hpp"}},
         {"valgrind/", {"sim/fiber", "tests/bench/"}},
         {"cxxabi.h",
@@ -179,15 +186,15 @@ const std::vector<Guest>& guests() {
          {"core/node/parse",
           "core/node/render",
           "core/node/json_members",
-          "scenarios/services/etcd/api_text",
+          "extras/models/etcd/api_text",
           "harness/report/export_json",
           "tools/repro/timeline/",
           "tools/gate/gate_json",
           "tools/gate/baseline",
           "tools/gate/changed_code",
           "tools/gate/comparison",
-          "tools/lease/advice/report_json",
-          "tools/lease/advice/migrations",
+          "extras/advisor/advice/report_json",
+          "extras/advisor/advice/migrations",
           "extras/compare/compare_json",
           "extras/real/live/own/etcd",
           "extras/real/live/own/lockstepd",
@@ -195,9 +202,9 @@ const std::vector<Guest>& guests() {
           "extras/real/episodes/migrations",
           "extras/real/wire/secrets",
           "support/input/json_wrappers",
-          "tools/lease/logs/formats/format_prometheus_range",
+          "extras/advisor/logs/formats/format_prometheus_range",
           "scenarios/services/lockstepd/status_body",
-          "scenarios/services/adversary/http_answer.",
+          "tools/adversary/http_answer.",
           "core/holder/http",
           "core/etcd/gateway.cpp",
           "extras/real/wire/etcd_calls.cpp",
@@ -212,7 +219,7 @@ const std::vector<Guest>& guests() {
         {"zlib.h",
          {"support/input/unzip.cpp", "tools/repro/timeline/page_data.cpp", "tests/repro/timeline/",
           "tests/input/"}},
-        {"pcre2.h", {"tools/lease/logs/formats/line_pattern.cpp"}},
+        {"pcre2.h", {"extras/advisor/logs/formats/line_pattern.cpp"}},
         {"simdjson.h",
          {"extras/history/read/json_members.cpp", "scenarios/services/lockstepd/answers.cpp"}},
         {"xxhash.h", {"core/base/blob.cpp"}},
@@ -243,7 +250,8 @@ const std::vector<Guest>& guests() {
           "support/input/",
           "harness/",
           "tools/gate/",
-          "tools/lease/",
+          "extras/advisor/",
+          "tools/lease/command/",
           "extras/real/live/",
           "extras/real/engine/",
           "extras/real/episodes/",
@@ -256,22 +264,22 @@ const std::vector<Guest>& guests() {
           "tests/bench/"}},
         {"sys/",
          {"tools/testing/common/last_words", "support/posix/", "support/text/", "support/input/",
-          "harness/", "tools/gate/", "tools/lease/", "extras/real/live/", "extras/real/engine/",
+          "harness/", "tools/gate/", "extras/advisor/", "extras/real/live/", "extras/real/engine/",
           "extras/real/episodes/", "extras/real/verify/", "tools/cli/", "tools/repro/command/",
           "extras/compare/command/", "extras/history/command/", "tests/", "tests/bench/"}},
         {"fcntl.h",
-         {"support/posix/", "support/input/", "harness/", "tools/gate/", "tools/lease/",
+         {"support/posix/", "support/input/", "harness/", "tools/gate/", "extras/advisor/",
           "extras/real/live/", "extras/real/engine/", "tools/cli/", "tools/repro/command/",
           "extras/compare/command/", "extras/history/command/", "tests/"}},
         {"fnmatch.h",
          {"support/input/file", "tools/cli/output", "tools/repro/migrations/fingerprints"}},
         {"netdb.h",
-         {"tools/lease/command/probe", "extras/real/live/own/zookeeper", "tests/serve/"}},
+         {"extras/advisor/command/probe", "extras/real/live/own/zookeeper", "tests/serve/"}},
         {"dlfcn.h", {"tests/serve/"}},
         {"pthread.h", {"tests/serve/"}},
         {"poll.h",
          {"harness/", "tools/gate/", "extras/real/live/", "extras/real/engine/",
-          "tools/lease/command/probe", "tests/"}},
+          "extras/advisor/command/probe", "tests/"}},
     };
     return all;
 }
@@ -293,14 +301,15 @@ bool is_of_system(std::string_view name) {
            std::ranges::any_of(folders, [name](std::string_view f) { return name.starts_with(f); });
 }
 
+/// Each model has a folder of its own, and may use the store in `kv`, but no other model. Only
+/// `etcd` may use the translator.
+bool is_plain_model(std::string_view room) {
+    return room.starts_with("extras/models/") && room != "extras/models/kv" &&
+           room != "extras/models/etcd";
+}
+
 const Arrows* arrows_of(std::string_view room) {
-    // Each service has a folder of its own. All of them may use the store in `kv`.
-    // Only `lockstepd` and `adversary` may use the node, and the parts of another service.
-    // Only `etcd` may use the translator.
-    if (room.starts_with("scenarios/services/") && room != "scenarios/services/kv" &&
-        room != "scenarios/services/etcd" && room != "scenarios/services/lockstepd" &&
-        room != "scenarios/services/adversary")
-        room = "scenarios/services";
+    if (is_plain_model(room)) room = "extras/models/*";
     const auto it = std::ranges::find(arrows(), room, &Arrows::room);
     return it == arrows().end() ? nullptr : &*it;
 }
@@ -327,6 +336,13 @@ bool is_interface_of_sandbox(std::string_view path) {
 
 bool is_extra(std::string_view path) {
     return path.starts_with("extras/") || path.starts_with("tests/extras/");
+}
+
+/// These put the whole program together, or test an extra from a folder that has its tools.
+bool may_include_extras(std::string_view path) {
+    return path == "tools/program/tools.cpp" || path == "tools/program/lockstep.hpp" ||
+           path == "tools/program/services/all_services.cpp" ||
+           path == "tests/serve/etcd_model_cases.cpp" || path == "tests/bench/lease/model.cpp";
 }
 
 std::optional<std::string> objection_to_guest(std::string_view path, std::string_view name) {
@@ -357,12 +373,10 @@ std::string room_of(std::string_view path) {
     // and checks, and they fill in the run's outcome.
     if (folder == "harness/meters" || folder == "harness/checks") return "harness";
     if (folder == "tools/repro/migrations") return "tools/repro";
-    // A service of one file would share the room with all others.
-    if (folder == "scenarios/services") return "";
-    if (folder.starts_with("scenarios/services/")) {
-        const std::size_t end = folder.find('/', std::string_view("scenarios/services/").size());
-        return std::string(folder.substr(0, end));
-    }
+    if (folder == "tools/repro/explain/traces") return "tools/repro/explain";
+    for (const std::string_view parent : {"scenarios/services/", "extras/models/"})
+        if (folder.starts_with(parent))
+            return std::string(folder.substr(0, folder.find('/', parent.size())));
     return arrows_of(folder) != nullptr ? std::string(folder) : std::string();
 }
 
@@ -370,9 +384,7 @@ bool arrow_allowed(std::string_view from_room, std::string_view to_room) {
     if (from_room == to_room) return true;
     const Arrows* from = arrows_of(from_room);
     if (from == nullptr || arrows_of(to_room) == nullptr) return false;
-    const bool service =
-        to_room.starts_with("scenarios/services/") && to_room != "scenarios/services/kv";
-    return reaches(*from, service ? std::string_view("scenarios/services") : to_room);
+    return reaches(*from, is_plain_model(to_room) ? "extras/models/*" : to_room);
 }
 
 std::optional<std::string> objection(std::string_view path, const Include& include) {
@@ -385,8 +397,8 @@ std::optional<std::string> objection(std::string_view path, const Include& inclu
              : !is_standard(include.name) || include.name == "chrono" || include.name == "thread" ||
                    include.name == "csignal" || include.name == "ctime"))
         return "situations know the world through their engine alone";
-    if (is_extra(include.name) && !is_extra(path) && path != "tools/program/tools.cpp")
-        return "only the extras and the table of all commands may include an extra";
+    if (is_extra(include.name) && !is_extra(path) && !may_include_extras(path))
+        return "only the extras and tools/program may include an extra";
     if (!include.quoted) return objection_to_guest(path, include.name);
     const std::string to = room_of(include.name);
     if (to.empty()) return "not a path from the root";

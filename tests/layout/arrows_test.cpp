@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <map>
 #include <set>
 
 namespace lockstep::test::layout {
@@ -48,13 +49,20 @@ TEST_CASE("layout: every source file of the core is in a room, and every header 
     }
 }
 
+TEST_CASE("layout: no folder has more than 60 files of C++") {
+    std::map<std::string, int> files;
+    for (const SourceFile& file : source_tree()) ++files[file.path.substr(0, file.path.rfind('/'))];
+    for (const auto& [folder, count] : files)
+        if (count > 60) FAIL_CHECK(folder << " has " << count << "; give a part its own folder");
+}
+
 TEST_CASE("layout: rooms are found by their folders") {
     CHECK(room_of("core/raft/log.hpp") == "core/raft");
     CHECK(room_of("sim/fiber.cpp") == "sim");
     CHECK(room_of("tools/repro/timeline/page.hpp") == "tools/repro/timeline");
     CHECK(room_of("scenarios/format/scenario.hpp") == "scenarios/format");
     CHECK(room_of("scenarios/services/raft/raft_server.hpp") == "scenarios/services/raft");
-    CHECK(room_of("scenarios/services/redis/deep/client.hpp") == "scenarios/services/redis");
+    CHECK(room_of("extras/models/redis/deep/client.hpp") == "extras/models/redis");
     CHECK(room_of("tests/core/raft/wal_test.cpp") == "tests");
     CHECK(room_of("core/stray.hpp").empty());
     CHECK(room_of("core/unheard/of.hpp").empty());
@@ -84,13 +92,16 @@ TEST_CASE("layout: arrows go down, all the way, and nowhere else") {
     CHECK_FALSE(arrow_allowed("scenarios/format", "scenarios/world"));
     CHECK_FALSE(arrow_allowed("scenarios/workloads", "scenarios/services/raft"));
     CHECK_FALSE(arrow_allowed("scenarios/services/raft", "scenarios/workloads"));
-    CHECK_FALSE(arrow_allowed("scenarios/services/redis", "scenarios/services/raft"));
+    CHECK_FALSE(arrow_allowed("extras/models/redis", "scenarios/services/raft"));
+    CHECK_FALSE(arrow_allowed("extras/models/redis", "extras/models/redlock"));
+    CHECK_FALSE(arrow_allowed("harness", "scenarios/services/lockstepd"));
+    CHECK_FALSE(arrow_allowed("harness", "tools/adversary"));
     CHECK_FALSE(arrow_allowed("harness", "tools/cli"));
     CHECK_FALSE(arrow_allowed("tools/cli", "tools/gate"));
     CHECK_FALSE(arrow_allowed("tools/repro/command", "extras/real/live/own"));
     CHECK_FALSE(arrow_allowed("harness", "tools/repro"));
-    CHECK_FALSE(arrow_allowed("tools/lease", "tools/gate"));
-    CHECK_FALSE(arrow_allowed("extras/compare", "tools/lease"));
+    CHECK_FALSE(arrow_allowed("tools/lease/scenario", "tools/gate"));
+    CHECK_FALSE(arrow_allowed("extras/compare", "tools/lease/scenario"));
     CHECK_FALSE(arrow_allowed("extras/real/live/adapter", "tools/gate"));
     CHECK_FALSE(arrow_allowed("extras/real/sandbox/calls", "core/events"));
     CHECK_FALSE(arrow_allowed("extras/real/sandbox/calls", "support/text"));

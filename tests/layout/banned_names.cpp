@@ -257,7 +257,8 @@ private:
 
 bool is_deterministic_code(std::string_view path) {
     return path.starts_with("core/") || path.starts_with("sim/") ||
-           path.starts_with("properties/") || path.starts_with("scenarios/");
+           path.starts_with("properties/") || path.starts_with("scenarios/") ||
+           path.starts_with("tools/adversary/") || path.starts_with("extras/models/");
 }
 
 std::vector<Finding> findings_in(std::string_view path, std::string_view text) {

@@ -52,6 +52,8 @@ TEST_CASE("layout: the rules are for what runs in a run") {
     CHECK(is_deterministic_code("core/raft/log.cpp"));
     CHECK(is_deterministic_code("properties/lock.cpp"));
     CHECK(is_deterministic_code("scenarios/workloads/counter.cpp"));
+    CHECK(is_deterministic_code("tools/adversary/cluster.cpp"));
+    CHECK(is_deterministic_code("extras/models/kv/table.cpp"));
     CHECK_FALSE(is_deterministic_code("tests/rapid/clusters.cpp"));
     CHECK_FALSE(is_deterministic_code("tests/sim/disk_test.cpp"));
     CHECK_FALSE(is_deterministic_code("harness/worker.cpp"));

@@ -1,4 +1,4 @@
-#include "tools/lease/model/emit.hpp"
+#include "tools/lease/settings/emit.hpp"
 
 #include "tests/support/catch.hpp"
 

@@ -10,7 +10,7 @@
 #include <sstream>
 #include <string>
 
-/// Runs `lockstep lease` in a folder with the files of tests/lease/cases.
+/// Runs `lockstep lease` in a folder with the files of tests/extras/advisor/cases.
 namespace lockstep::test::lease_program {
 
 /// The text with one blank between words, so that wrapped lines and aligned tables do not matter.
@@ -51,7 +51,9 @@ inline std::string brief_span() {
 
 class Cases : public program::Folder {
 public:
-    Cases() { std::filesystem::copy(std::string(places::test_dir) + "/lease/cases", path()); }
+    Cases() {
+        std::filesystem::copy(std::string(places::test_dir) + "/extras/advisor/cases", path());
+    }
 
     /// Runs `lockstep lease` with a short --span and few --points, unless the arguments set them.
     Advice lease(const std::string& arguments) const {

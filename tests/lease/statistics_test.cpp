@@ -1,4 +1,4 @@
-#include "tools/lease/model/statistics.hpp"
+#include "tools/lease/settings/statistics.hpp"
 
 #include "tests/support/catch.hpp"
 

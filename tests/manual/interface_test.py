@@ -40,9 +40,9 @@ WRITTEN_BY = {
     "tools/gate/gate_json.cpp": """upgrades same_core left_out gaps with_both_versions upgraded rolled_back left_mixed
         changed statements not_reached not_measured never_ran file first_line last_line function figure unit ns count
         before after fails_with both old new""",
-    "tools/lease/command/data.cpp": "above_ns up_to_ns why lines file first_line unreadable",
+    "extras/advisor/command/data.cpp": "above_ns up_to_ns why lines file first_line unreadable",
     "extras/compare/compare_json.cpp": "ppm with_fencing woken_per_release",
-    "tools/lease/advice/report_json.cpp": "now_is_scaled log_needed_s",
+    "extras/advisor/advice/report_json.cpp": "now_is_scaled log_needed_s",
     "extras/real/live/adapter/report.cpp": "situations name trials other_causes survived",
 }
 

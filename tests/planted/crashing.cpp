@@ -6,7 +6,7 @@
 //   CRASH_IN_RUN=N     only the N-th run of each process has it, whatever its seed
 //   CRASH_AFTER=S      it strikes after this many simulated seconds (default 2)
 #include "tests/support/wrapped_raft.hpp"
-#include "tools/cli/lockstep.hpp"
+#include "tools/program/lockstep.hpp"
 
 #include <cstdlib>
 #include <memory>

@@ -2,7 +2,7 @@
 // its clients. The gates must catch both: `by-address` differs between two runs of one program
 // (digest --twice), `by-hash` between two standard libraries only.
 #include "tests/support/wrapped_raft.hpp"
-#include "tools/cli/lockstep.hpp"
+#include "tools/program/lockstep.hpp"
 
 #include <memory>
 #include <set>

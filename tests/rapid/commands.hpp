@@ -1,6 +1,6 @@
 #pragma once
 
-#include "scenarios/audit/lock_model.hpp"
+#include "properties/audit/lock_model.hpp"
 
 #include <optional>
 

@@ -1,7 +1,7 @@
 #include "core/base/prng.hpp"
 #include "core/lock/first_layout.hpp"
 #include "core/lock/table.hpp"
-#include "scenarios/audit/table_audit.hpp"
+#include "properties/audit/table_audit.hpp"
 #include "tests/rapid/commands.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/rapid.hpp"

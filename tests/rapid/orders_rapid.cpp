@@ -1,6 +1,6 @@
 #include "core/base/assert.hpp"
 #include "core/lock/table.hpp"
-#include "scenarios/audit/table_audit.hpp"
+#include "properties/audit/table_audit.hpp"
 #include "tests/rapid/damaged_snapshot.hpp"
 #include "tests/rapid/luck.hpp"
 

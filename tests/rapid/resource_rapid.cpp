@@ -1,6 +1,6 @@
 // Audits a resource with random requests, whose tokens and keys come in any order.
-#include "scenarios/audit/objection.hpp"
-#include "scenarios/audit/resource_audit.hpp"
+#include "properties/audit/objection.hpp"
+#include "properties/audit/resource_audit.hpp"
 #include "tests/rapid/luck.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "core/base/assert.hpp"
-#include "scenarios/audit/name_audit.hpp"
-#include "scenarios/audit/table_audit.hpp"
+#include "properties/audit/name_audit.hpp"
+#include "properties/audit/table_audit.hpp"
 #include "tests/rapid/commands.hpp"
 #include "tests/rapid/damaged_snapshot.hpp"
 #include "tests/rapid/luck.hpp"

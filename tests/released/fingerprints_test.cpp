@@ -54,7 +54,7 @@ TEST_CASE("released: no kind of violation has been renamed, and none shadows ano
     const std::string others =
         program::shell(
             fmt::format(
-                "cd '{}' && cat scenarios/audit/*pp scenarios/services/*/*pp extras/raft_kit/*pp",
+                "cd '{}' && cat properties/audit/*pp scenarios/services/*/*pp extras/raft_kit/*pp",
                 places::source_dir))
             .out;
     for (const std::string& line : Stored(releases.back()).lines_of("fingerprints.txt")) {

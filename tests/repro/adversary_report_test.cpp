@@ -1,9 +1,9 @@
 // The report of a failure that the adversary has found. The key `explained by` in tests/mutants
 // checks the facts that its judges add, because only a bug in the core makes them speak.
 #include "properties/facts/violation_kind.hpp"
-#include "scenarios/services/adversary/adversary_engine.hpp"
 #include "tests/repro/explain_logs.hpp"
 #include "tests/support/catch.hpp"
+#include "tools/adversary/adversary_engine.hpp"
 #include "tools/repro/explain/failure_report.hpp"
 #include "tools/repro/explain/tell_moves.hpp"
 #include "tools/repro/fingerprint.hpp"

@@ -1,7 +1,7 @@
-#include "scenarios/audit/call_audit.hpp"
-#include "scenarios/audit/resource_audit.hpp"
-#include "scenarios/audit/server_audit.hpp"
-#include "scenarios/audit/table_audit.hpp"
+#include "properties/audit/call_audit.hpp"
+#include "properties/audit/resource_audit.hpp"
+#include "properties/audit/server_audit.hpp"
+#include "properties/audit/table_audit.hpp"
 #include "tests/runs/objection_to.hpp"
 #include "tests/support/catch.hpp"
 

@@ -1,4 +1,4 @@
-#include "scenarios/audit/backup_audit.hpp"
+#include "properties/audit/backup_audit.hpp"
 
 #include "tests/runs/objection_to.hpp"
 #include "tests/support/catch.hpp"

@@ -1,4 +1,4 @@
-#include "scenarios/services/adversary/client_judge.hpp"
+#include "tools/adversary/client_judge.hpp"
 
 #include "properties/facts/decide.hpp"
 #include "tests/support/catch.hpp"

@@ -6,12 +6,12 @@
 #include "harness/run.hpp"
 #include "harness/services.hpp"
 #include "properties/facts/margins.hpp"
-#include "scenarios/services/adversary/scale.hpp"
-#include "scenarios/services/adversary/settings.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/effort.hpp"
 #include "tests/support/first_patterns.hpp"
 #include "tests/support/own_services.hpp"
+#include "tools/adversary/scale.hpp"
+#include "tools/adversary/settings.hpp"
 
 #include <algorithm>
 #include <cstdint>

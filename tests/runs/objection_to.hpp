@@ -1,6 +1,6 @@
 #pragma once
 
-#include "scenarios/audit/objection.hpp"
+#include "properties/audit/objection.hpp"
 
 #include <string>
 

@@ -1,4 +1,4 @@
-#include "scenarios/services/adversary/queue_order.hpp"
+#include "tools/adversary/queue_order.hpp"
 
 #include "tests/support/catch.hpp"
 

@@ -1,4 +1,4 @@
-#include "scenarios/services/adversary/recovery_trial.hpp"
+#include "tools/adversary/recovery_trial.hpp"
 
 #include "tests/support/catch.hpp"
 

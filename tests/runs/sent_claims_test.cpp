@@ -1,6 +1,6 @@
-#include "scenarios/services/adversary/raft_judge.hpp"
-#include "scenarios/services/adversary/sent_kinds.hpp"
 #include "tests/support/catch.hpp"
+#include "tools/adversary/raft_judge.hpp"
+#include "tools/adversary/sent_kinds.hpp"
 
 #include <deque>
 #include <string>

@@ -2,7 +2,7 @@
 // responses. etcd_faults_test.py starts the servers.
 #include "core/base/prng.hpp"
 #include "core/etcd/gateway.hpp"
-#include "scenarios/services/etcd/api.hpp"
+#include "extras/models/etcd/api.hpp"
 #include "serve/client/destination.hpp"
 #include "serve/common/http_client.hpp"
 #include "tests/support/catch.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "scenarios/audit/objection.hpp"
+#include "properties/audit/objection.hpp"
 
 /// Like LOCKSTEP_DEMAND, for a promise that no run reports, and that so needs only a name.
 #define SMALL_WORLD_DEMAND(name, condition, ...)                                           \

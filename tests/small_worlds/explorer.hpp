@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/base/prng.hpp"
-#include "scenarios/audit/objection.hpp"
+#include "properties/audit/objection.hpp"
 #include "tests/small_worlds/demand.hpp"
 #include "tests/small_worlds/worlds.hpp"
 

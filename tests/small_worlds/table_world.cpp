@@ -1,4 +1,4 @@
-#include "scenarios/audit/table_audit.hpp"
+#include "properties/audit/table_audit.hpp"
 #include "tests/small_worlds/demand.hpp"
 #include "tests/small_worlds/explorer.hpp"
 #include "tests/small_worlds/fingerprint.hpp"

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "harness/built_in.hpp"
-#include "scenarios/services/adversary/adversary_engine.hpp"
 #include "scenarios/services/lockstepd/lockstepd_service.hpp"
+#include "tools/adversary/adversary_engine.hpp"
 
 namespace lockstep::test {
 

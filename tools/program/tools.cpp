@@ -1,11 +1,11 @@
 // The program `lockstep`: all tools and all services.
+#include "extras/advisor/command/commands.hpp"
 #include "extras/compare/command/commands.hpp"
 #include "extras/history/command/commands.hpp"
 #include "extras/real/live/command/commands.hpp"
 #include "extras/real/verify/command/commands.hpp"
 #include "harness/built_in.hpp"
-#include "tools/cli/lockstep.hpp"
-#include "tools/lease/command/advisor_commands.hpp"
+#include "tools/program/lockstep.hpp"
 #include "tools/program/services/all_services.hpp"
 #include "tools/program/uses.hpp"
 

@@ -1,5 +1,5 @@
 // Counts the marks that only calls and their answers show.
-#include "scenarios/services/lockstepd/http_audit.hpp"
+#include "scenarios/services/lockstepd/audit/http_audit.hpp"
 #include "scenarios/services/lockstepd/scene.hpp"
 
 #include <algorithm>

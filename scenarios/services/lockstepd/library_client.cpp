@@ -2,7 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "core/base/in_seconds.hpp"
-#include "scenarios/audit/objection.hpp"
+#include "properties/audit/objection.hpp"
 #include "scenarios/services/lockstepd/rude_settings.hpp"
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 #include "scenarios/services/lockstepd/rare_entries.hpp"
 
 #include "core/base/hash.hpp"
-#include "scenarios/services/lockstepd/version_audit.hpp"
+#include "scenarios/services/lockstepd/audit/version_audit.hpp"
 
 #include <utility>
 #include <variant>

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/node/effects.hpp"
-#include "scenarios/services/lockstepd/claims.hpp"
+#include "scenarios/services/lockstepd/audit/claims.hpp"
 
 #include <cstdint>
 #include <map>

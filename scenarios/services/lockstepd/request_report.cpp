@@ -1,8 +1,8 @@
 #include "scenarios/services/lockstepd/request_report.hpp"
 
 #include "core/base/in_seconds.hpp"
+#include "properties/audit/objection.hpp"
 #include "properties/facts/testimony.hpp"
-#include "scenarios/audit/objection.hpp"
 
 #include <algorithm>
 #include <utility>

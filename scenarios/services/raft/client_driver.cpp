@@ -1,8 +1,8 @@
 #include "scenarios/services/raft/client_driver.hpp"
 
-#include "scenarios/audit/call_audit.hpp"
-#include "scenarios/audit/deadline_audit.hpp"
-#include "scenarios/audit/old_reply_audit.hpp"
+#include "properties/audit/call_audit.hpp"
+#include "properties/audit/deadline_audit.hpp"
+#include "properties/audit/old_reply_audit.hpp"
 #include "scenarios/world/audited.hpp"
 #include "scenarios/world/payloads.hpp"
 

@@ -3,8 +3,8 @@
 // With a log, also replays its longest pause. The exit code is 1 if a row disagrees.
 
 #include "core/base/format.hpp"
-#include "tests/lease/known/comparison.hpp"
-#include "tools/lease/logs/series/read.hpp"
+#include "extras/advisor/logs/series/read.hpp"
+#include "tests/extras/advisor/known/comparison.hpp"
 
 #include <algorithm>
 #include <cstdio>

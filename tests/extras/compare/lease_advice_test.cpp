@@ -1,15 +1,15 @@
 // Runs the advice of `lockstep lease` through the models of the systems that it is for.
 #include "core/base/format.hpp"
+#include "extras/advisor/model/sweep.hpp"
 #include "extras/compare/cell.hpp"
 #include "extras/compare/vacancy.hpp"
 #include "scenarios/format/scenario_toml.hpp"
 #include "sim/fault.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/effort.hpp"
-#include "tools/lease/model/emit.hpp"
-#include "tools/lease/model/statistics.hpp"
-#include "tools/lease/model/sweep.hpp"
-#include "tools/lease/model/system_rules.hpp"
+#include "tools/lease/settings/emit.hpp"
+#include "tools/lease/settings/statistics.hpp"
+#include "tools/lease/settings/system_rules.hpp"
 
 #include <algorithm>
 #include <string>

@@ -1,6 +1,6 @@
 #include "tests/extras/raft_kit/replica_binding.hpp"
 #include "tests/extras/raft_kit/toy_raft.hpp"
-#include "tools/cli/lockstep.hpp"
+#include "tools/program/lockstep.hpp"
 
 // NOLINTNEXTLINE(bugprone-exception-escape): add_raft throws only for a mistake in this program
 int main(int argc, char** argv) {

@@ -1,8 +1,8 @@
-#include "scenarios/services/lockstepd/node_audit.hpp"
+#include "scenarios/services/lockstepd/audit/node_audit.hpp"
 
 #include "harness/catalogue.hpp"
 #include "harness/services.hpp"
-#include "scenarios/audit/objection.hpp"
+#include "properties/audit/objection.hpp"
 #include "sim/fiber.hpp"
 #include "tests/core/node/frames.hpp"
 #include "tests/support/catch.hpp"

@@ -9,8 +9,8 @@
 #include "tools/cli/input.hpp"
 #include "tools/cli/progress.hpp"
 #include "tools/lease/command/lease_files.hpp"
-#include "tools/lease/model/setting.hpp"
 #include "tools/lease/scenario/scenario_report.hpp"
+#include "tools/lease/settings/setting.hpp"
 #include "tools/repro/repro.hpp"
 #include "tools/repro/shrink/shrunk_failure.hpp"
 

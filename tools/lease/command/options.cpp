@@ -6,8 +6,8 @@
 #include "tools/lease/command/commands.hpp"
 #include "tools/lease/command/lease_scenario.hpp"
 #include "tools/lease/command/reading_options.hpp"
-#include "tools/lease/model/emit.hpp"
-#include "tools/lease/model/setting.hpp"
+#include "tools/lease/settings/emit.hpp"
+#include "tools/lease/settings/setting.hpp"
 
 #include <string>
 #include <vector>

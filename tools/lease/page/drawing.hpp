@@ -2,7 +2,7 @@
 
 #include "support/text/plot/plot_canvas.hpp"
 #include "support/text/plot/plot_frame.hpp"
-#include "tools/lease/model/statistics.hpp"
+#include "tools/lease/settings/statistics.hpp"
 
 #include <string>
 #include <vector>

@@ -6,7 +6,7 @@
 #include "scenarios/format/scenario_fields.hpp"
 #include "scenarios/format/scenario_values.hpp"
 #include "support/text/text.hpp"
-#include "tools/lease/model/system_rules.hpp"
+#include "tools/lease/settings/system_rules.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,9 +1,9 @@
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
-#include "tools/lease/model/statistics.hpp"
 #include "tools/lease/scenario/row_remarks.hpp"
 #include "tools/lease/scenario/scenario_figures.hpp"
 #include "tools/lease/scenario/scenario_report.hpp"
+#include "tools/lease/settings/statistics.hpp"
 
 #include <cctype>
 #include <cmath>

@@ -10,8 +10,8 @@
 #include "scenarios/format/known_systems.hpp"
 #include "scenarios/format/scenario_values.hpp"
 #include "sim/fault_traits.hpp"
-#include "tools/lease/model/statistics.hpp"
 #include "tools/lease/scenario/fault_shifts.hpp"
+#include "tools/lease/settings/statistics.hpp"
 
 #include <algorithm>
 #include <array>

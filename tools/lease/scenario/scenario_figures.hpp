@@ -1,7 +1,7 @@
 #pragma once
 
-#include "tools/lease/model/statistics.hpp"
 #include "tools/lease/scenario/scenario_sweep.hpp"
+#include "tools/lease/settings/statistics.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -4,11 +4,11 @@
 #include "harness/report/counts_json.hpp"
 #include "harness/verdict/result_lines.hpp"
 #include "support/text/json_writer.hpp"
-#include "tools/lease/model/statistics.hpp"
 #include "tools/lease/scenario/fault_shifts.hpp"
 #include "tools/lease/scenario/row_remarks.hpp"
 #include "tools/lease/scenario/scenario_figures.hpp"
 #include "tools/lease/scenario/scenario_report.hpp"
+#include "tools/lease/settings/statistics.hpp"
 
 #include <cmath>
 

@@ -1,9 +1,9 @@
 #include "core/base/format.hpp"
 #include "support/text/plot/plot_text.hpp"
-#include "tools/lease/model/statistics.hpp"
 #include "tools/lease/page/drawing.hpp"
 #include "tools/lease/scenario/scenario_figures.hpp"
 #include "tools/lease/scenario/scenario_report.hpp"
+#include "tools/lease/settings/statistics.hpp"
 
 #include <algorithm>
 #include <array>

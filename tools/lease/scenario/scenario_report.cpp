@@ -5,11 +5,11 @@
 #include "core/base/joined.hpp"
 #include "harness/verdict/result_lines.hpp"
 #include "support/text/html.hpp"
-#include "tools/lease/model/statistics.hpp"
 #include "tools/lease/page/page_style.hpp"
 #include "tools/lease/scenario/fault_shifts.hpp"
 #include "tools/lease/scenario/row_remarks.hpp"
 #include "tools/lease/scenario/scenario_figures.hpp"
+#include "tools/lease/settings/statistics.hpp"
 
 #include <algorithm>
 #include <array>

@@ -4,8 +4,8 @@
 #include "harness/effects.hpp"
 #include "harness/report/batch.hpp"
 #include "harness/verdict/exercise.hpp"
-#include "tools/lease/model/statistics.hpp"
 #include "tools/lease/scenario/fault_shifts.hpp"
+#include "tools/lease/settings/statistics.hpp"
 
 #include <algorithm>
 #include <utility>

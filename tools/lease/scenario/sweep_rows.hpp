@@ -1,8 +1,8 @@
 #pragma once
 
 #include "core/base/result.hpp"
-#include "tools/lease/model/setting.hpp"
 #include "tools/lease/scenario/row_runs.hpp"
+#include "tools/lease/settings/setting.hpp"
 
 #include <cstddef>
 #include <cstdint>

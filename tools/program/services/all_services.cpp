@@ -1,9 +1,9 @@
 #include "tools/program/services/all_services.hpp"
 
+#include "extras/models/models.hpp"
 #include "harness/built_in.hpp"
-#include "harness/models/models.hpp"
-#include "scenarios/services/adversary/adversary_engine.hpp"
 #include "scenarios/services/lockstepd/lockstepd_service.hpp"
+#include "tools/adversary/adversary_engine.hpp"
 
 void lockstep::services::add_all_services() {
     add_models();

@@ -14,7 +14,7 @@
 #include "tools/repro/explain/tell_background.hpp"
 #include "tools/repro/explain/tell_moves.hpp"
 #include "tools/repro/explain/tell_versions.hpp"
-#include "tools/repro/explain/traces.hpp"
+#include "tools/repro/explain/traces/traces.hpp"
 #include "tools/repro/explain/versions.hpp"
 
 #include <algorithm>

@@ -5,7 +5,7 @@
 #include "sim/fault_traits.hpp"
 #include "tools/repro/explain/one_group.hpp"
 #include "tools/repro/explain/replicas.hpp"
-#include "tools/repro/explain/traces.hpp"
+#include "tools/repro/explain/traces/traces.hpp"
 
 #include <algorithm>
 #include <optional>

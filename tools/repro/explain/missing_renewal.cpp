@@ -3,7 +3,7 @@
 #include "core/base/in_seconds.hpp"
 #include "properties/facts/property_traits.hpp"
 #include "properties/progress/survival.hpp"
-#include "tools/repro/explain/traces.hpp"
+#include "tools/repro/explain/traces/traces.hpp"
 
 #include <algorithm>
 #include <set>

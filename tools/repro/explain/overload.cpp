@@ -3,7 +3,7 @@
 #include "core/base/format.hpp"
 #include "core/base/in_seconds.hpp"
 #include "support/text/text.hpp"
-#include "tools/repro/explain/traces.hpp"
+#include "tools/repro/explain/traces/traces.hpp"
 
 #include <algorithm>
 #include <variant>

@@ -1,6 +1,6 @@
 #include "tools/repro/explain/replicas.hpp"
 
-#include "tools/repro/explain/traces.hpp"
+#include "tools/repro/explain/traces/traces.hpp"
 
 #include <algorithm>
 

@@ -3,7 +3,7 @@
 #include "core/base/format.hpp"
 #include "properties/facts/property_traits.hpp"
 #include "tools/repro/explain/delays.hpp"
-#include "tools/repro/explain/traces.hpp"
+#include "tools/repro/explain/traces/traces.hpp"
 
 #include <algorithm>
 #include <functional>

@@ -1,5 +1,5 @@
 #include "core/base/format.hpp"
-#include "tools/repro/explain/traces.hpp"
+#include "tools/repro/explain/traces/traces.hpp"
 
 #include <map>
 #include <vector>

@@ -1,7 +1,7 @@
 // Explains kinds of violations that do not fit the function of their property's family.
 #include "core/base/format.hpp"
 #include "harness/checks/stall_check.hpp"
-#include "harness/meters/work_gaps.hpp"
+#include "harness/checks/work_gaps.hpp"
 #include "properties/locks/expiry.hpp"
 #include "properties/locks/lock_table.hpp"
 #include "properties/locks/retries.hpp"
@@ -10,7 +10,7 @@
 #include "properties/raft/member_changes.hpp"
 #include "properties/raft/storage.hpp"
 #include "tools/repro/explain/blocked_lock.hpp"
-#include "tools/repro/explain/traces.hpp"
+#include "tools/repro/explain/traces/traces.hpp"
 
 namespace lockstep::harness {
 namespace {

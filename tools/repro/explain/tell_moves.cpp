@@ -2,8 +2,8 @@
 
 #include "core/base/format.hpp"
 #include "properties/facts/violation_kind.hpp"
-#include "scenarios/services/adversary/settings.hpp"
 #include "support/text/text.hpp"
+#include "tools/adversary/settings.hpp"
 #include "tools/repro/explain/main_notes.hpp"
 #include "tools/repro/explain/phrases.hpp"
 

@@ -3,7 +3,7 @@
 #include "properties/raft/referee_kinds.hpp"
 #include "tools/repro/explain/last_steps.hpp"
 #include "tools/repro/explain/replicas.hpp"
-#include "tools/repro/explain/traces.hpp"
+#include "tools/repro/explain/traces/traces.hpp"
 
 #include <algorithm>
 #include <string_view>

@@ -5,7 +5,7 @@
 #include "harness/checks/survival_check.hpp"
 #include "properties/progress/liveness.hpp"
 #include "properties/progress/survival.hpp"
-#include "tools/repro/explain/traces.hpp"
+#include "tools/repro/explain/traces/traces.hpp"
 
 #include <algorithm>
 

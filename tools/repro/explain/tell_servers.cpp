@@ -2,7 +2,7 @@
 #include "core/base/format.hpp"
 #include "properties/raft/storage.hpp"
 #include "tools/repro/explain/replicas.hpp"
-#include "tools/repro/explain/traces.hpp"
+#include "tools/repro/explain/traces/traces.hpp"
 
 #include <algorithm>
 #include <map>

@@ -2,7 +2,7 @@
 // successor could be elected meanwhile.
 #include "core/base/format.hpp"
 #include "tools/repro/explain/causality.hpp"
-#include "tools/repro/explain/traces.hpp"
+#include "tools/repro/explain/traces/traces.hpp"
 
 #include <algorithm>
 #include <string>

@@ -1,7 +1,7 @@
 // Explains why a client waited too long for a lock.
 #include "core/base/format.hpp"
 #include "core/base/in_seconds.hpp"
-#include "harness/meters/work_gaps.hpp"
+#include "harness/checks/work_gaps.hpp"
 #include "harness/services.hpp"
 #include "harness/unused_settings.hpp"
 #include "scenarios/format/known_systems.hpp"

@@ -9,7 +9,7 @@
 #include "properties/facts/property_traits.hpp"
 #include "scenarios/format/moves.hpp"
 #include "scenarios/format/scenario_fields.hpp"
-#include "scenarios/services/adversary/settings.hpp"
+#include "tools/adversary/settings.hpp"
 #include "tools/repro/nearby_timing.hpp"
 #include "tools/repro/shrink/candidates.hpp"
 

@@ -4,7 +4,7 @@
 #include "core/base/prng.hpp"
 #include "harness/built_in.hpp"
 #include "scenarios/format/scenario_fields.hpp"
-#include "scenarios/services/adversary/settings.hpp"
+#include "tools/adversary/settings.hpp"
 #include "tools/repro/shrink/search.hpp"
 
 #include <algorithm>

@@ -1,0 +1,108 @@
+#include "extras/advisor/model/rate.hpp"
+
+#include "core/base/format.hpp"
+#include "support/input/words.hpp"
+#include "support/text/text.hpp"
+#include "tools/lease/settings/decimal.hpp"
+
+#include <algorithm>
+#include <filesystem>
+#include <optional>
+#include <string>
+
+namespace lockstep::lease {
+namespace {
+
+struct Per {
+    std::string_view unit;
+    double in_a_day;
+};
+constexpr Per units[] = {
+    {"hour", 24}, {"day", 1}, {"week", 1 / 7.0}, {"month", 1 / 30.0}, {"year", 1 / 365.0}};
+
+bool is_word(std::string_view text) {
+    return !text.empty() && std::ranges::all_of(text, [](char c) {
+        return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+    });
+}
+
+/// Parses a rate such as "2/month".
+std::optional<double> per_day(std::string_view text) {
+    std::string_view unit = text;
+    const auto number = take_decimal(unit);
+    if (!number || *number > 1e6 || !unit.starts_with('/')) return std::nullopt;
+    unit.remove_prefix(1);
+    for (const Per& per : units)
+        if (unit == per.unit) return *number * per.in_a_day;
+    return std::nullopt;
+}
+
+/// Parses "30s" or "5s..90s".
+bool parse_lengths(std::string_view option, std::string_view text, Source& source) {
+    const std::size_t dots = text.find("..");
+    const auto low = parse_length(option, text.substr(0, dots));
+    if (!low || text.find("...") != text.npos) return false;
+    source.shortest = source.longest = low.value();
+    if (dots == std::string_view::npos) return true;
+    const auto high = parse_length(option, text.substr(dots + 2));
+    if (!high || high.value() < source.shortest) return false;
+    source.longest = high.value();
+    return true;
+}
+
+}  // namespace
+
+Result<Source> parse_rate(std::string_view option, std::string_view text, Duration otherwise) {
+    const Error no{
+        fmt::format(
+            "{}: '{}' is not a rate with a length; write 2/month x 5s..90s, 1/week x 30s or 2/day",
+            option, harness::printable(text)),
+        "", 0, 0};
+    Source source;
+    source.shortest = source.longest = otherwise;
+    const std::size_t slash = text.find('/');
+    if (slash == std::string_view::npos)
+        return parse_lengths(option, data::trimmed(text), source) ? Result<Source>(source) : no;
+    const std::size_t times = text.find('x', slash);
+    const auto rate = per_day(data::trimmed(text.substr(0, times)));
+    const std::string_view period =
+        data::trimmed(text.substr(slash + 1, times - std::min(times, slash + 1)));
+    if (std::ranges::count(units, period, &Per::unit) == 0 && is_word(period))
+        return Error{
+            fmt::format(
+                "{}: '{}' is not a period; write hour, day, week, month or year, as in 4/year",
+                option, period),
+            "", 0, 0};
+    if (!rate) return no;
+    source.per_day = *rate;
+    if (times == std::string_view::npos) return source;
+    return parse_lengths(option, data::trimmed(text.substr(times + 1)), source)
+               ? Result<Source>(source)
+               : no;
+}
+
+std::optional<Source> assumed_source(const Input& input) {
+    if (input.measured) return std::nullopt;
+    auto source = parse_rate(
+        "", input.said, input.kind() == Input::Kind::Failovers ? usual_failover : usual_outage);
+    return source ? std::optional(std::move(source).value()) : std::nullopt;
+}
+
+bool looks_like_rate(std::string_view text) {
+    const std::string_view number = data::trimmed(text);
+    std::size_t digits = 0;
+    while (digits < number.size() &&
+           ((number[digits] >= '0' && number[digits] <= '9') || number[digits] == '.'))
+        ++digits;
+    if (digits == 0) return false;
+    const std::string_view rest = number.substr(digits);
+    std::error_code unreadable;
+    const bool is_file = std::filesystem::exists(number, unreadable);
+    if (rest.starts_with("/"))
+        return (!is_file && is_word(rest.substr(1, rest.find(' ') - 1))) ||
+               std::ranges::any_of(
+                   units, [&](const Per& per) { return rest.substr(1).starts_with(per.unit); });
+    return !is_file && parse_length("", number.substr(0, number.find(".."))).ok();
+}
+
+}  // namespace lockstep::lease

@@ -1,0 +1,70 @@
+#pragma once
+
+#include "core/holder/calls.hpp"
+#include "scenarios/format/moves.hpp"
+#include "tools/adversary/client_judge.hpp"
+#include "tools/adversary/stage.hpp"
+
+#include <cstddef>
+#include <memory>
+#include <vector>
+
+namespace lockstep::services::adversary {
+
+/// A process that drives one state machine of core/holder as serve/ does, with the same terms. It
+/// tells the ClientJudge what the machine tells it.
+class Application {
+public:
+    virtual ~Application() = default;
+    Application(const Application&) = delete;
+    Application& operator=(const Application&) = delete;
+
+    virtual holder::Machine& machine() = 0;
+    /// Plays the move, and ignores those that mean nothing to this application.
+    virtual void act(scenario::Move::Kind kind, Choices& choices) = 0;
+    /// Call this after each step of the machine, and at due().
+    virtual void follow() = 0;
+    /// Gives up everything in good order.
+    virtual void leave() = 0;
+    /// Gives up everything without a word.
+    virtual void die() = 0;
+    virtual bool has_left() const = 0;
+    /// When the machine must tick, or the application wants to act.
+    virtual LocalTime due() { return machine().wake_at(); }
+
+    /// The clocks of every second process are almost as slow as the client allows.
+    LocalTime now() const { return origin_ + shrink(stage.now.time - sim::SimTime(), slow_); }
+    sim::SimTime simulated(LocalTime time) const;
+
+    Process& process;
+    holder::Effects effects;
+
+protected:
+    Application(Stage& run, ClientJudge& its_judge, std::size_t caller);
+
+    NodeId id() const { return stage.caller_id(process.caller); }
+    /// Draws the lock, the wait and the value.
+    Claim draw_claim(Choices& choices);
+    Claim& request(Claim drawn);
+
+    Stage& stage;
+    ClientJudge& judge;
+
+private:
+    const Ppm slow_;
+    const LocalTime origin_;  ///< what its clock read when the run began
+};
+
+/// The servers that the user has named: the founders, each process in another order.
+std::vector<NodeId> given_servers(const Stage& stage, const Process& process);
+
+/// lockstep::Client with any number of threads.
+std::unique_ptr<Application> make_library_user(Stage& stage, ClientJudge& judge,
+                                               std::size_t caller);
+/// One run of `lockstepctl lock`.
+std::unique_ptr<Application> make_job(Stage& stage, ClientJudge& judge, std::size_t caller,
+                                      Choices& choices);
+/// Calls of lockstep::Client::observe.
+std::unique_ptr<Application> make_observer(Stage& stage, ClientJudge& judge, std::size_t caller);
+
+}  // namespace lockstep::services::adversary

@@ -1,0 +1,51 @@
+#include "tools/adversary/decisions.hpp"
+
+#include "core/base/in_seconds.hpp"
+#include "core/base/overloaded.hpp"
+#include "scenarios/world/decision_words.hpp"
+#include "tools/adversary/stage.hpp"
+
+#include <string>
+#include <variant>
+
+namespace lockstep::services::adversary {
+
+void tell_decision(Stage& stage, NodeId server, std::uint32_t group, const events::Event& event) {
+    const auto words = Overloaded{
+        [](const events::SteppedDown& e) { return world::step_down_words(e); },
+        [&](const events::TransferBegan& e) {
+            return world::transfer_began_words(stage.name(e.successor));
+        },
+        [&](const events::TransferAborted& e) {
+            return world::transfer_aborted_words(stage.name(e.successor));
+        },
+        [](const events::ExpiryProposed& e) {
+            return fmt::format("proposes the expiry of session {}, as entry {}", e.session.value,
+                               e.index.value);
+        },
+        [](const events::LeaseInherited& e) {
+            return fmt::format("takes over session {}, with {} left of its lease", e.session.value,
+                               span_in_seconds(e.remaining));
+        },
+        [](const events::Truncated& e) {
+            return fmt::format("removes its log from entry {} on", e.from.value);
+        },
+        [&](const events::SnapshotSent& e) {
+            return fmt::format("sends {} its snapshot, up to entry {}", stage.name(e.peer),
+                               e.index.value);
+        },
+        [](const events::Compacted& e) {
+            return fmt::format("replaces its log up to entry {} by a snapshot", e.index.value);
+        },
+        [](const events::SnapshotInstalled& e) {
+            return fmt::format("installs a snapshot up to entry {}", e.index.value);
+        },
+        [](const auto&) { return std::string(); }};
+    const bool is_snapshot = std::holds_alternative<events::Compacted>(event) ||
+                             std::holds_alternative<events::SnapshotInstalled>(event);
+    if (const std::string text = std::visit(words, event); !text.empty())
+        stage.tell(is_snapshot ? NoteKind::Snapshot : NoteKind::Decision, server, "{}{}", text,
+                   stage.in_shard(group));
+}
+
+}  // namespace lockstep::services::adversary

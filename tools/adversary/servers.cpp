@@ -1,0 +1,342 @@
+// The layer `server`: lock servers, and callers that send any request of the wire protocol at any
+// time, also again and much later.
+#include "core/base/overloaded.hpp"
+#include "core/wire/codec.hpp"
+#include "tools/adversary/cluster.hpp"
+#include "tools/adversary/grant_judge.hpp"
+#include "tools/adversary/http_judge.hpp"
+#include "tools/adversary/scale.hpp"
+#include "tools/adversary/sent_kinds.hpp"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+namespace lockstep::services::adversary::kinds {
+const Promise end_not_committed{
+    Quorum1, "end-not-committed", harms::misled,
+    "a release or a close that is confirmed although the log has not made it"};
+const Promise session_overdue{
+    Live3, "session-overdue", harms::no_end,
+    "a leader whose timer for a lease or a lock delay is missing, or has no effect"};
+}  // namespace lockstep::services::adversary::kinds
+
+namespace lockstep::services::adversary {
+namespace {
+
+using wire::AnswerStatus;
+
+class LockServers final : public Cluster {
+public:
+    explicit LockServers(Stage& run)
+        : Cluster(run, 1),
+          servers_(run.settings.servers.size()),
+          grants_(run, 0, [this](const Grant& grant) { return consent_to(grant); }, true) {}
+
+    // For the table in sent_kinds.hpp.
+    void check_opening(NodeId server, NodeId caller, const wire::OpenReply& reply);
+    void check_renewal(NodeId server, NodeId caller, const wire::KeepAliveReply& reply);
+    void check_result(NodeId caller, const wire::RequestReply& reply);
+
+private:
+    /// A session that a caller has been told of.
+    struct Session {
+        NodeId caller;
+        SessionId id;
+        RequestSeq last{};
+    };
+    struct Sent {
+        NodeId caller;
+        wire::Request request;
+    };
+    struct Held {
+        std::size_t session;  ///< its place in sessions_
+        std::size_t lock;
+        FencingToken token;
+    };
+
+    server::Server& server_of(const Host& host) const { return *servers_[host.id.value - 1]; }
+    void step(Host& host, server::Input input) {
+        server_of(host).step(std::move(input), host.clock, effects_);
+        collect(host);
+    }
+
+    raft::Stored first_log() const override {
+        return server::first_state(raft::Membership::of_voters(founders()),
+                                   first_index_of(stage.settings));
+    }
+    void start(Host& host, std::vector<raft::Stored> logs) override {
+        servers_[host.id.value - 1] = std::make_unique<server::Server>(
+            settings_of(host), std::move(logs[0]), prng_of(host), host.clock, effects_);
+        collect(host);
+    }
+    const raft::Replica& replica(const Host& host, std::uint32_t /*group*/) const override {
+        return server_of(host).replica();
+    }
+    LocalTime wake_at(const Host& host) const override { return server_of(host).wake_at(); }
+    void tick(Host& host) override { step(host, server::Tick{}); }
+    void receive(Host& host, Packet packet) override {
+        if (packet.message)
+            step(host, server::PeerMessage{packet.from, *std::move(packet.message)});
+        if (packet.request) step(host, server::ClientRequest{packet.from, *packet.request});
+    }
+    void persisted(Host& host, std::uint32_t /*group*/, PersistId id) override {
+        step(host, server::Persisted{id});
+    }
+    void reset_link(Host& host, NodeId peer) override { step(host, server::LinkReset{peer}); }
+    void change(const raft::Change& asked, Host& leader, Choices& /*choices*/) override {
+        server_of(leader).change(asked, leader.clock, effects_);
+        collect(leader);
+    }
+    void act(Move::Kind kind, Host& host, Choices& choices) override;
+    bool is_idle() const override {
+        return grants_.promised_until() <= stage.now.time && grants_.table_size() == 0;
+    }
+    void check_leftovers() override {
+        LOCKSTEP_PROMISE_WITH(
+            stage, kinds::session_overdue, grants_.table_size() == 0, grants_.clue_of_leftover(),
+            "{} sessions and locks are left, although the cluster is healthy, and "
+            "nobody has renewed anything for many leases",
+            grants_.table_size());
+    }
+
+    void collect(Host& host);
+    std::optional<Sent> request_for(Move::Kind kind, Choices& choices);
+    Sent about_session(Move::Kind kind, Choices& choices);
+    Blob name_of(std::size_t lock) const {
+        return Blob::copy_of(std::as_bytes(std::span(stage.settings.locks[lock])));
+    }
+    Consent consent_to(const Grant& grant) const;
+    void on_ended(NodeId caller, const wire::RequestReply& reply);
+    void on_lease(NodeId server, NodeId caller, SessionId session, SendingNo sending);
+    void on_renewed(NodeId caller, const wire::KeepAliveReply& reply);
+    void on_grant(NodeId caller, SessionId session, const wire::HeldGrant& told);
+    void on_session_over(NodeId caller, SessionId session);
+
+    std::vector<std::unique_ptr<server::Server>> servers_;
+    server::Effects effects_;
+    GrantJudge grants_;
+    std::vector<Session> sessions_;
+    std::vector<Held> held_;
+    std::vector<Sent> sent_;
+    std::vector<Sent> acquires_;
+    std::vector<Moment> sendings_{{}};  ///< by SendingNo
+    std::set<SendingNo> held_back_;     ///< see may_confirm_later()
+};
+
+void LockServers::act(Move::Kind kind, Host& host, Choices& choices) {
+    std::optional<Sent> next = request_for(kind, choices);
+    if (!next) return;
+    const Moment now = stage.step();
+    std::visit(
+        [&](auto& request) {
+            if constexpr (requires { request.sending; }) {
+                request.sending = SendingNo(sendings_.size());
+                sendings_.push_back(now);
+            }
+        },
+        next->request);
+    if (stage.tells())
+        stage.tell(next->caller, "sends to n{}{}: {}", host.id.value,
+                   kind == Move::Kind::Repeat ? " again" : "", wire::to_string(next->request));
+    send({.from = next->caller, .to = host.id, .kind = Packet::Request, .request = next->request});
+    if (kind != Move::Kind::Repeat) sent_.push_back(*std::move(next));
+}
+
+std::optional<LockServers::Sent> LockServers::request_for(Move::Kind kind, Choices& choices) {
+    using enum Move::Kind;
+    if (kind < Open || kind > Repeat) return std::nullopt;
+    if (kind == Repeat && !sent_.empty()) return choices.recent(sent_);
+    if (kind == Cancel && !acquires_.empty()) {
+        const Sent& old = choices.recent(acquires_);
+        const auto& acquire = std::get<wire::Acquire>(old.request);
+        return Sent{old.caller, wire::Cancel{acquire.session, acquire.seq, acquire.mark,
+                                             acquire.lock, acquire.name}};
+    }
+    // Callers soon notice that their session is over.
+    const auto is_live = [this](const Session& own) { return !grants_.find(own.id)->ended; };
+    if (kind != Open && std::ranges::any_of(sessions_, is_live))
+        return about_session(kind, choices);
+    const NodeId caller = stage.caller_id(choices.below(stage.settings.clients.size()));
+    const Duration ttl = stage.settings.ttl * std::int64_t(1 + choices.below(3));
+    return Sent{caller, wire::Open{Nonce(1 + sent_.size()), {}, ttl}};
+}
+
+LockServers::Sent LockServers::about_session(Move::Kind kind, Choices& choices) {
+    const bool releases = kind == Move::Kind::Release && !held_.empty();
+    const Held held = releases ? choices.recent(held_) : Held();
+    Session* session = releases && !choices.rarely(8) ? &sessions_[held.session] : nullptr;
+    for (int tries = 0; tries < 3 && !releases; ++tries)
+        if (session == nullptr || grants_.find(session->id)->ended)
+            session = &choices.recent(sessions_);
+    if (session == nullptr) session = &choices.recent(sessions_);
+    // The session of another client counts as over.
+    const NodeId caller = choices.rarely(30) ? stage.caller_id(0) : session->caller;
+    if (kind == Move::Kind::Renew) return {caller, wire::KeepAlive{session->id, {}}};
+    const RequestSeq seq = session->last = session->last.next();
+    if (kind == Move::Kind::Close) return {caller, wire::Close{session->id, seq}};
+    const RequestSeq mark(seq.value - std::min(seq.value - 1, choices.below(5)));
+    const std::size_t lock = releases ? held.lock : choices.below(stage.settings.locks.size());
+    const LockId id(static_cast<std::uint32_t>(lock + 1));
+    if (releases)
+        return {caller, wire::Release{session->id, seq, mark, id, held.token, name_of(lock)}};
+    const bool try_only = choices.rarely(3);
+    return acquires_.emplace_back(
+        Sent{caller, wire::Acquire{session->id, seq, mark, id, try_only, name_of(lock)}});
+}
+
+Consent LockServers::consent_to(const Grant& grant) const {
+    const auto means_it = Overloaded{
+        [&](const wire::Close& r) { return r.session == grant.session; },
+        [&](const wire::Cancel& r) { return r.session == grant.session && r.seq == grant.seq; },
+        [&](const wire::Release& r) {
+            return r.session == grant.session && r.token == grant.token &&
+                   r.lock.value == grant.lock + 1;
+        },
+        [](const auto&) { return false; }};
+    const Lease* lease = grants_.find(grant.session);
+    const bool asked =
+        lease != nullptr && std::ranges::any_of(sent_, [&](const Sent& sent) {
+            return sent.caller == lease->client && std::visit(means_it, sent.request);
+        });
+    return asked ? Consent::AtOnce : Consent::None;
+}
+
+void LockServers::collect(Host& host) {
+    if (stage.tells())
+        for (const events::Event& event : effects_.events) tell_event(host, 0, event);
+    stepped(host, 0, effects_.persist);
+    grants_.follow(judge(0), host.id, server_of(host).table());
+    if (may_confirm_later(server_of(host)))
+        for (const events::Event& event : effects_.events)
+            if (const auto* received = std::get_if<events::RenewalReceived>(&event))
+                held_back_.insert(received->sending);
+    for (raft::Send& one : effects_.to_peers)
+        send({.from = host.id, .to = one.to, .message = std::move(one.message)});
+    for (const auto& [caller, reply] : effects_.replies) {
+        if (stage.tells())
+            stage.tell(NoteKind::Answer, host.id, "answers {}: {}", stage.name(caller),
+                       wire::to_string(reply));
+        stage.add_to_digest(caller.value, reply.index());
+        judge_sent(*this, host.id, caller, reply);
+    }
+    effects_.clear();
+}
+
+void LockServers::check_opening(NodeId server, NodeId caller, const wire::OpenReply& reply) {
+    if (reply.status != AnswerStatus::Ok) return;  // the caller tries again
+    on_lease(server, caller, reply.session, reply.sending);
+    Lease& lease =
+        grants_.promise(caller, reply.session, sendings_.at(reply.sending.value).time + reply.ttl);
+    lease.hold_max = std::max(lease.hold_max, reply.hold_max);
+}
+
+void LockServers::check_renewal(NodeId server, NodeId caller, const wire::KeepAliveReply& reply) {
+    if (reply.status == AnswerStatus::SessionOver) on_session_over(caller, reply.session);
+    if (reply.status != AnswerStatus::Ok) return;
+    on_lease(server, caller, reply.session, reply.sending);
+    on_renewed(caller, reply);
+}
+
+/// The other results give the caller nothing to rely on. GrantJudge compares the table that makes
+/// them with a model.
+void LockServers::check_result(NodeId caller, const wire::RequestReply& reply) {
+    if (reply.status == AnswerStatus::SessionOver) on_session_over(caller, reply.session);
+    if (reply.status == AnswerStatus::Granted)
+        on_grant(caller, reply.session, {reply.lock, reply.seq, reply.token});
+    if (reply.status == AnswerStatus::AlreadyHeld)
+        on_grant(caller, reply.session, {reply.lock, reply.other_seq, reply.token});
+    if (reply.status == AnswerStatus::Ok) on_ended(caller, reply);
+}
+
+void LockServers::on_ended(NodeId caller, const wire::RequestReply& reply) {
+    const auto is_left = [&](const Sent& sent) {
+        const auto is_answered = [&](const auto* request) {
+            return request && request->session == reply.session && request->seq == reply.seq;
+        };
+        if (is_answered(std::get_if<wire::Close>(&sent.request)))
+            return !grants_.find(reply.session)->ended;
+        const auto* release = std::get_if<wire::Release>(&sent.request);
+        if (!is_answered(release)) return false;
+        const Grant* grant = grants_.find(release->lock.value - 1, release->token);
+        return grant != nullptr && !grant->ended;
+    };
+    LOCKSTEP_PROMISE(stage, kinds::end_not_committed, std::ranges::none_of(sent_, is_left),
+                     "{} is told that its {} is done, but the committed log does not say so",
+                     stage.name(caller), events::to_string(reply.operation));
+}
+
+void LockServers::on_lease(NodeId server, NodeId caller, SessionId session, SendingNo sending) {
+    const Moment sent = sendings_.at(sending.value);
+    const Lease* known = grants_.find(session);
+    const Lease& lease =
+        grants_.promise(caller, session, sent.time + (known != nullptr ? known->ttl : Duration()));
+    LOCKSTEP_PROMISE(stage, kinds::answer_for_other_caller, lease.client == caller,
+                     "{} gets a lease for session {}, which belongs to {}", stage.name(caller),
+                     session.value, stage.name(lease.client));
+    const auto is_receipt = [&](const events::Event& event) {
+        const auto* received = std::get_if<events::RenewalReceived>(&event);
+        return received != nullptr && received->sending == sending;
+    };
+    const bool has_waited =
+        std::ranges::none_of(effects_.events, is_receipt) && !held_back_.contains(sending);
+    judge(0).check_confirmation(server, sent.step, has_waited, "gives a session a full lease");
+    LOCKSTEP_PROMISE(stage, kinds::names_ended_grant, !lease.ended || lease.ended->step > sent.step,
+                     "{} gets a lease for session {}, which had ended before the request",
+                     stage.name(caller), session.value);
+    if (std::ranges::count(sessions_, session, &Session::id) == 0)
+        sessions_.push_back({caller, session});
+}
+
+void LockServers::on_renewed(NodeId caller, const wire::KeepAliveReply& reply) {
+    const std::uint64_t sent = sendings_.at(reply.sending.value).step;
+    for (const wire::HeldGrant& told : reply.grants) on_grant(caller, reply.session, told);
+    for (std::size_t lock = 0; lock < stage.settings.locks.size(); ++lock)
+        for (const Grant& grant : grants_.grants_of(lock)) {
+            if (grant.session != reply.session) continue;
+            const bool listed =
+                std::ranges::count(reply.grants, grant.seq, &wire::HeldGrant::seq) > 0;
+            LOCKSTEP_PROMISE(stage, kinds::names_ended_grant, !listed || !grant.ended_before(sent),
+                             "a renewal tells {} that it holds {} with token {}, which had ended "
+                             "before the request",
+                             stage.name(caller), stage.settings.locks[lock], grant.token.value);
+            LOCKSTEP_PROMISE(stage, kinds::live_grant_denied,
+                             listed || grant.ended || grant.began.step > sent,
+                             "a renewal does not tell {} that it holds {} with token {}",
+                             stage.name(caller), stage.settings.locks[lock], grant.token.value);
+        }
+}
+
+void LockServers::on_grant(NodeId caller, SessionId session, const wire::HeldGrant& told) {
+    const std::size_t lock = told.lock.value - 1;
+    LOCKSTEP_PROMISE(stage, kinds::grant_never_applied, lock < stage.settings.locks.size(),
+                     "{} is told of a grant of lock {}, for which nobody has asked",
+                     stage.name(caller), told.lock.value);
+    const Grant& grant = grants_.name(caller, lock, told.token);
+    const auto own = std::ranges::find(sessions_, session, &Session::id);
+    LOCKSTEP_PROMISE(stage, kinds::answer_for_other_caller,
+                     grant.session == session && grant.seq == told.seq && own != sessions_.end() &&
+                         own->caller == caller,
+                     "{} is told that request {} of session {} got {} with token {}; the log gives "
+                     "it to request {} of session {}",
+                     stage.name(caller), told.seq.value, session.value, stage.settings.locks[lock],
+                     told.token.value, grant.seq.value, grant.session.value);
+    if (held_.empty() || held_.back().token != told.token || held_.back().lock != lock)
+        held_.push_back({static_cast<std::size_t>(own - sessions_.begin()), lock, told.token});
+}
+
+void LockServers::on_session_over(NodeId caller, SessionId session) {
+    const Lease* lease = grants_.find(session);
+    if (lease == nullptr || lease->client != caller) return;
+    LOCKSTEP_PROMISE(stage, kinds::live_session_denied, lease->ended.has_value(),
+                     "{} is told that session {} is over, but the committed log has not ended it",
+                     stage.name(caller), session.value);
+}
+
+}  // namespace
+
+std::unique_ptr<Cluster> make_servers(Stage& stage) {
+    return std::make_unique<LockServers>(stage);
+}
+
+}  // namespace lockstep::services::adversary
