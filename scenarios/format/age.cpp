@@ -1,6 +1,7 @@
 #include "scenarios/format/age.hpp"
 
 #include "core/base/prng.hpp"
+#include "core/raft/types.hpp"
 
 #include <algorithm>
 

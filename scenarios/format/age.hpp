@@ -1,9 +1,12 @@
 #pragma once
 
-#include "core/raft/types.hpp"
 #include "scenarios/format/resolve.hpp"
 
 #include <cstdint>
+
+namespace lockstep::raft {
+struct Stored;
+}
 
 namespace lockstep::scenario {
 
