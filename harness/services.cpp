@@ -39,8 +39,9 @@ ServiceEntry entry_of(std::string name, world::BuiltInService service, MakeEngin
 }
 
 ServiceEntry first_entry() {
-    const world::BuiltInService service = services::raft_entry();
-    return entry_of(service.name, service, nullptr);
+    world::BuiltInService service = services::raft_entry();
+    std::string name = service.name;
+    return entry_of(std::move(name), std::move(service), nullptr);
 }
 
 const std::shared_ptr<const world::ServiceRules>& rules_of_users() {

@@ -44,7 +44,7 @@ private:
 void add_model(const std::string& name, MakeService make, world::ServiceFace face,
                world::ServiceTraits traits = {.has_own_checks = false}) {
     harness::add_built_in(
-        {name, make, std::move(face), std::make_shared<ModelRules>(name, traits)});
+        {name, make, std::move(face), std::make_unique<ModelRules>(name, traits)});
 }
 
 }  // namespace

@@ -110,7 +110,7 @@ struct BuiltInService {
     /// Null if it has an engine of its own, and so no simulated processes.
     std::unique_ptr<Service> (*make)(const scenario::Resolved& settings, Recorder& recorder);
     ServiceFace face;
-    std::shared_ptr<const ServiceRules> rules;
+    std::unique_ptr<const ServiceRules> rules;
 };
 
 }  // namespace lockstep::world

@@ -209,7 +209,7 @@ world::ServiceFace adversary_face() {
 
 void add_adversary() {
     harness::add_built_in({adversary::service_name, nullptr, adversary::adversary_face(),
-                           std::make_shared<adversary::AdversaryRules>()},
+                           std::make_unique<adversary::AdversaryRules>()},
                           adversary::make_adversary);
 }
 

@@ -156,7 +156,7 @@ public:
 
 world::BuiltInService lockstepd_entry() {
     return {"lockstepd", make_lockstepd, lockstepd_face(),
-            std::make_shared<lockstepd::NodeRules>()};
+            std::make_unique<lockstepd::NodeRules>()};
 }
 
 }  // namespace lockstep::services

@@ -61,7 +61,7 @@ world::BuiltInService raft_entry() {
     entry.face.keys = {"lease", "raft", "limits"};
     entry.face.reports_leaders = true;
     entry.face.reports_grants = true;
-    entry.rules = std::make_shared<RaftRules>();
+    entry.rules = std::make_unique<RaftRules>();
     return entry;
 }
 
