@@ -90,12 +90,12 @@ CauseFinder::CauseFinder(const Scenario& scenario, std::uint64_t seed, RunOption
     options_.keep_log = true;
     options_.keep_messages = false;
     scenario_.expect.clear();  // its conditions may name faults
-    Rerun whole = run(scenario_);
+    Rerun whole = run_with_log(scenario_);
     strikes_ = whole.strikes;
     reruns_.emplace(strikes_.size(), std::move(whole));
 }
 
-CauseFinder::Rerun CauseFinder::run(const Scenario& scenario) {
+CauseFinder::Rerun CauseFinder::run_with_log(const Scenario& scenario) {
     Rerun rerun{harness::run(scenario, seed_, options_), {}, {}};
     std::map<std::uint32_t, Term> newest;  // of each group
     for (const LoggedEvent& logged : rerun.outcome.log) {
@@ -114,15 +114,24 @@ CauseFinder::Rerun CauseFinder::run(const Scenario& scenario) {
             for (Strike& strike : rerun.strikes)
                 if (strike.fault == ended->fault) strike.until = logged.at;
     }
-    for (const properties::Report& report : rerun.outcome.reports) {
+    stopped_ = stopped_ || rerun.outcome.end == End::OutOfTime;
+    return rerun;
+}
+
+void CauseFinder::Rerun::find_suspects(const Scenario& scenario) {
+    for (const properties::Report& report : outcome.reports) {
         auto kinds = failing_kinds(report);
         if (kinds.empty() && report.first) kinds = {&*report.first};
         for (const properties::Violation* one : kinds)
-            rerun.suspects[{report.id, one->kind}] =
-                suspect_in(scenario, rerun.outcome, fingerprint_of(rerun.outcome, *one));
+            suspects[{report.id, one->kind}] =
+                suspect_in(scenario, outcome, fingerprint_of(outcome, *one));
     }
-    rerun.outcome.log = {};
-    stopped_ = stopped_ || rerun.outcome.end == End::OutOfTime;
+    outcome.log = {};
+}
+
+CauseFinder::Rerun CauseFinder::run(const Scenario& scenario) {
+    Rerun rerun = run_with_log(scenario);
+    rerun.find_suspects(scenario);
     return rerun;
 }
 
@@ -144,8 +153,12 @@ Scenario CauseFinder::with(const std::vector<std::size_t>& strikes) const {
 
 bool CauseFinder::shows(const Rerun& rerun, const Wanted& wanted) {
     const auto at = failed_at(rerun.outcome, wanted.why, true);
-    return at && *at <= wanted.latest && wanted.why.property &&
-           (wanted.suspect.empty() || rerun.suspect(wanted.why) == wanted.suspect);
+    if (!at || *at > wanted.latest || !wanted.why.property) return false;
+    // An explanation takes as long as a run, and most shrunk runs fail only with all their faults.
+    Rerun& whole = reruns_.at(strikes_.size());
+    if (whole.suspects.empty()) whole.find_suspects(scenario_);
+    const std::string& suspect = whole.suspect(wanted.why);
+    return suspect.empty() || rerun.suspect(wanted.why) == suspect;
 }
 
 std::size_t CauseFinder::fewest_faults(const Wanted& wanted, std::size_t enough) {
@@ -222,9 +235,8 @@ std::optional<Cause> CauseFinder::cause_of(const Fingerprint& why) {
     const auto before = std::count_if(strikes_.begin(), strikes_.end(),
                                       [&](const Strike& strike) { return strike.at <= *at; });
     Cause cause;
-    const std::string suspect = rerun(strikes_.size()).suspect(why);
-    if (before > 0 && !shows(rerun(0), {why, *at, sim::SimTime::never(), suspect})) {
-        const Wanted wanted{why, *at, *at + patience, suspect};
+    if (before > 0 && !shows(rerun(0), {why, *at, sim::SimTime::never()})) {
+        const Wanted wanted{why, *at, *at + patience};
         cause = worst_trouble(wanted, fewest_faults(wanted, static_cast<std::size_t>(before)));
     }
     return stopped_ ? std::nullopt : std::optional(cause);

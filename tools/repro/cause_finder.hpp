@@ -47,12 +47,13 @@ private:
         sim::SimTime since;
     };
     struct Rerun {
-        Outcome outcome;  ///< without its log
+        Outcome outcome;  ///< without its log, once `suspects` is filled
         std::vector<Strike> strikes;
         std::vector<Lead> leads;
         /// By the property and the kind of a violation. See suspect_in().
         std::map<std::pair<properties::PropertyId, std::string>, std::string> suspects{};
 
+        void find_suspects(const scenario::Scenario& scenario);
         /// The run must have a violation of this property.
         const std::string& suspect(const Fingerprint& why) const {
             return suspects.at({*why.property, violation_of(outcome, why)->kind});
@@ -62,16 +63,16 @@ private:
     struct Wanted {
         const Fingerprint& why;
         sim::SimTime at;
-        sim::SimTime latest;    ///< a later failure may have another cause
-        std::string suspect{};  ///< empty if the whole run has none
+        sim::SimTime latest;  ///< a later failure may have another cause
     };
 
+    Rerun run_with_log(const scenario::Scenario& scenario);
     Rerun run(const scenario::Scenario& scenario);
     /// Returns the run with only the first faults that started. Runs each number only once.
     const Rerun& rerun(std::size_t count);
     /// Returns the scenario with these faults only, given as positions in `strikes_`.
     scenario::Scenario with(const std::vector<std::size_t>& strikes) const;
-    static bool shows(const Rerun& rerun, const Wanted& wanted);
+    bool shows(const Rerun& rerun, const Wanted& wanted);
 
     /// Returns the smallest number of faults with which the run still fails. With `enough` faults,
     /// it fails.
