@@ -7,6 +7,7 @@ namespace lockstep::history {
 void Overlaps::begin(const Span& span, std::int64_t now, const Found& found) {
     settle(now, found);
     holds_.push_back({span, Reading::Plain, 0, 0, false, {}});
+    first_end_ = std::min(first_end_, span.to);
 }
 
 void Overlaps::end(std::uint64_t grant, std::int64_t to, std::uint64_t line, Ending ending,
@@ -17,6 +18,7 @@ void Overlaps::end(std::uint64_t grant, std::int64_t to, std::uint64_t line, End
         hold.span.to = std::max(to, hold.span.from);
         hold.span.to_line = line;
         hold.span.ending = ending;
+        first_end_ = std::min(first_end_, hold.span.to);
     }
     settle(now, found);
 }
@@ -52,6 +54,7 @@ void Overlaps::answered(std::uint64_t grant, Reading reading, std::uint64_t line
     }
     hold->reading = reading;
     hold->answer_line = line;
+    first_end_ = std::min(first_end_, hold->span.to);
     settle(now, found);
 }
 
@@ -62,6 +65,7 @@ void Overlaps::asks_again(std::uint32_t process, std::int64_t at, std::int64_t n
             continue;
         hold.span.to = std::max(at, hold.span.from);
         hold.span.ending = Ending::Reacquired;
+        first_end_ = std::min(first_end_, hold.span.to);
     }
     settle(now, found);
 }
@@ -73,11 +77,15 @@ void Overlaps::finish(const Found& found) {
     while (!holds_.empty()) {
         const Hold last = holds_.back();
         holds_.pop_back();
-        for (const Hold& other : holds_)
-            if (last.reading == Reading::Plain)
-                compare(other, last.span, found);
-            else if (other.reading == Reading::Plain)
+        // If no release was recorded, all pairs overlap. A hundred for each hold show that.
+        for (std::size_t i = 0, overlaps = 0; i < holds_.size() && overlaps < 100; ++i) {
+            const Hold& other = holds_[i];
+            if (last.reading == Reading::Plain) {
+                if (compare(other, last.span, found) && other.reading == Reading::Plain) ++overlaps;
+            } else if (other.reading == Reading::Plain) {
                 compare(last, other.span, found);
+            }
+        }
         if (last.has_hit) compare(last, last.hit, found);
         forget(last);
     }
@@ -87,8 +95,11 @@ void Overlaps::finish(const Found& found) {
 /// clock errors ago. Lines may be out of order by two clock errors. The times of two lines may also
 /// be wrong by two clock errors together.
 void Overlaps::settle(std::int64_t now, const Found& found) {
+    if (first_end_ > now - 2 * error_) return;
+    first_end_ = Span::open;
     for (std::size_t i = 0; i < holds_.size();) {
         if (!ended(holds_[i]) || holds_[i].span.to > now - 2 * error_) {
+            if (ended(holds_[i])) first_end_ = std::min(first_end_, holds_[i].span.to);
             ++i;
             continue;
         }
@@ -105,8 +116,10 @@ void Overlaps::judge(const Hold& hold, std::size_t position, const Found& found)
         if (i == position || may_overlap(other.span, hold.span)) continue;
         if (hold.reading != Reading::Plain && other.reading != Reading::Plain) continue;
         if (ended(other)) {
-            other.reading == Reading::Plain ? compare(hold, other.span, found)
-                                            : compare(other, hold.span, found);
+            if (other.reading == Reading::Plain)
+                compare(hold, other.span, found);
+            else
+                compare(other, hold.span, found);
             continue;
         }
         // The other hold goes on, and its end is not known yet.
@@ -124,15 +137,16 @@ void Overlaps::judge(const Hold& hold, std::size_t position, const Found& found)
     if (hold.has_hit) compare(hold, hold.hit, found);
 }
 
-void Overlaps::compare(const Hold& a, const Span& b, const Found& found) const {
-    if (may_overlap(a.span, b)) return;
-    if (before_release(a, b)) return;
+bool Overlaps::compare(const Hold& a, const Span& b, const Found& found) const {
+    if (may_overlap(a.span, b)) return false;
+    if (before_release(a, b)) return false;
     const std::int64_t by = std::min(a.span.to, b.to) - std::max(a.span.from, b.from);
-    if (error_ == 0 ? by <= 0 : by <= -error_) return;
+    if (error_ == 0 ? by <= 0 : by <= -error_) return false;
     // In a second interpretation, the hold whose release is in doubt comes first.
     const bool in_order = a.reading != Reading::Plain || a.span.from <= b.from;
     found({in_order ? a.span : b, in_order ? b : a.span, by, by > error_, a.reading, a.release_line,
            a.answer_line});
+    return by > error_;
 }
 
 }  // namespace lockstep::history

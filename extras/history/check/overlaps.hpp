@@ -74,7 +74,10 @@ public:
     void asks_again(std::uint32_t process, std::int64_t at, std::int64_t now, const Found& found);
     void finish(const Found& found);
     /// For PackedTable.
-    void state(auto& visit) { visit(holds_); }
+    void state(auto& visit) {
+        visit(holds_);
+        first_end_ = INT64_MIN;
+    }
 
 private:
     struct Hold {
@@ -99,7 +102,8 @@ private:
     }
     void settle(std::int64_t now, const Found& found);
     void judge(const Hold& hold, std::size_t position, const Found& found);
-    void compare(const Hold& a, const Span& b, const Found& found) const;
+    /// Returns true if the two certainly overlap.
+    bool compare(const Hold& a, const Span& b, const Found& found) const;
 
     void forget(const Hold& hold) const {
         if (settled_ && hold.reading == Reading::Plain) settled_(hold.span);
@@ -107,6 +111,7 @@ private:
 
     std::int64_t error_;
     std::vector<Hold> holds_;
+    std::int64_t first_end_ = INT64_MIN;  ///< no hold has ended earlier
     Settled settled_;
 };
 

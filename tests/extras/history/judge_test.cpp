@@ -23,6 +23,25 @@ TEST_CASE("histories: a lease that goes from worker to worker is held") {
     CHECK(json == golden_report("handover.json", json));
 }
 
+TEST_CASE("histories: the work for unreleased grants grows with them, and not with their pairs") {
+    const auto overlaps_of = [](int holders, bool are_readers) {
+        std::string text;
+        for (int i = 1; i <= holders; ++i) {
+            const std::string process = "p" + std::to_string(i);
+            const bool shares = are_readers && i != 150;
+            text += line(i * 2, process, "acquire", "call",
+                         shares ? R"("lock":"a","mode":"shared")" : R"("lock":"a")");
+            text += line(i * 2 + 1, process, "acquire", "ok");
+        }
+        return of(report_of(text), PropertyId::Lock1).violations;
+    };
+    CHECK(overlaps_of(20, false) == 20 * 19 / 2);
+    CHECK(overlaps_of(1'000, false) >= 999);
+    CHECK(overlaps_of(1'000, false) <= 100'000);
+    // One writer among many readers overlaps with each that comes after it.
+    CHECK(overlaps_of(300, true) >= 150);
+}
+
 TEST_CASE("histories: a token that is lowered violates LOCK-2") {
     const std::string lowered =
         with(data("handover.jsonl"), "\"id\": 1, \"token\": 9", "\"id\": 1, \"token\": 4");
