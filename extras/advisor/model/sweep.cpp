@@ -280,9 +280,11 @@ private:
     }
 
     /// A short log is replayed again and again. After many of its pauses, more rounds add nothing.
+    /// The same holds for a high assumed rate.
     std::uint64_t bins_for_pauses() const {
         const Source& pauses = plan_.world.pauses;
-        if (!pauses.from_series() || !covers_an_excerpt(pauses.series.observed)) return bins_;
+        if (pauses.from_series() ? !covers_an_excerpt(pauses.series.observed) : pauses.per_day <= 0)
+            return bins_;
         constexpr double enough = 100'000;
         const double days = std::max(30 * enough / a_month(pauses), 1.0);
         const double bins = days * 86'400 / in_seconds(bin_);

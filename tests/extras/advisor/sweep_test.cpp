@@ -96,6 +96,19 @@ TEST_CASE("lease-sweep: losses, their intervals, and what did the harm") {
     CHECK(long_lease.harms.empty());
 }
 
+TEST_CASE("lease-sweep: a high rate of pauses shortens the default span, and no given one") {
+    SweepPlan plan;
+    plan.settings = {with_lease(seconds(30))};
+    plan.world.pauses.per_day = 20'000;
+    plan.world.pauses.shortest = plan.world.pauses.longest = milliseconds(10);
+    plan.span = seconds(20 * 86'400);
+    CHECK(lease::sweep(plan).value().results[0].simulated == plan.span);
+    plan.may_shorten_span = plan.searched = true;
+    const SettingResult shortened = lease::sweep(plan).value().results[0];
+    CHECK(shortened.simulated < plan.span / 2);
+    CHECK(shortened.figures.without_holder.value == Approx(200.0 / 86'400).epsilon(0.05));
+}
+
 TEST_CASE("lease-sweep: what differs by name alone comes out the same") {
     SweepPlan plan = small_plan();
     plan.marked = {plan.settings[1], lease::preset("etcd")->setting};
