@@ -151,7 +151,7 @@ void refuse_for_etcd(const std::string& command, const serve::EtcdOptions& optio
     const std::array<std::pair<std::string_view, std::string>, 6> instead = {{
         {"status", "etcdctl endpoint status --cluster"},
         {"locks", "etcdctl get --prefix " + harness::shell_word(prefix)},
-        {"release", "etcdctl del KEY, which lets the next holder start a lease later"},
+        {"release", "etcdctl del KEY, which lets the next holder start at most a lease later"},
         {"member", "etcdctl member --help"},
         {"leader", "etcdctl move-leader ID"},
         {"backup", "etcdctl snapshot save FILE"},
