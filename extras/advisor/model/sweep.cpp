@@ -280,13 +280,16 @@ private:
     }
 
     /// A short log is replayed again and again. After many of its pauses, more rounds add nothing.
-    /// The same holds for a high assumed rate.
     std::uint64_t bins_for_pauses() const {
         const Source& pauses = plan_.world.pauses;
-        if (pauses.from_series() ? !covers_an_excerpt(pauses.series.observed) : pauses.per_day <= 0)
-            return bins_;
+        if (!pauses.from_series() || !covers_an_excerpt(pauses.series.observed)) return bins_;
         constexpr double enough = 100'000;
-        const double days = std::max(30 * enough / a_month(pauses), 1.0);
+        double days = std::max(30 * enough / a_month(pauses), 1.0);
+        // The time without a holder is only counted, so rarer stops must still come often enough.
+        constexpr double enough_of_others = 20;
+        for (const auto& [kind, part] : stop_parts(plan_.world))
+            if (part != &pauses && part->happens() && a_month(*part) > 0)
+                days = std::max(days, 30 * enough_of_others / a_month(*part));
         const double bins = days * 86'400 / in_seconds(bin_);
         return static_cast<std::uint64_t>(std::min(bins, static_cast<double>(bins_)));
     }

@@ -96,17 +96,22 @@ TEST_CASE("lease-sweep: losses, their intervals, and what did the harm") {
     CHECK(long_lease.harms.empty());
 }
 
-TEST_CASE("lease-sweep: a high rate of pauses shortens the default span, and no given one") {
+TEST_CASE("lease-sweep: a short log of many pauses does not hide rare outages") {
     SweepPlan plan;
     plan.settings = {with_lease(seconds(30))};
-    plan.world.pauses.per_day = 20'000;
-    plan.world.pauses.shortest = plan.world.pauses.longest = milliseconds(10);
-    plan.span = seconds(20 * 86'400);
-    CHECK(lease::sweep(plan).value().results[0].simulated == plan.span);
+    data::Series& pauses = plan.world.pauses.series;
+    for (std::uint32_t i = 1; i < 600; ++i)
+        pauses.points.push_back({seconds(i), microseconds(100), 0, i});
+    pauses.timed = true;
+    pauses.observed = seconds(600);
     plan.may_shorten_span = plan.searched = true;
-    const SettingResult shortened = lease::sweep(plan).value().results[0];
-    CHECK(shortened.simulated < plan.span / 2);
-    CHECK(shortened.figures.without_holder.value == Approx(200.0 / 86'400).epsilon(0.05));
+    CHECK(lease::sweep(plan).value().results[0].simulated < plan.span / 10);
+    // Four outages of half an hour are 0.28% of a month.
+    plan.world.outages.per_day = 4.0 / 30;
+    plan.world.outages.shortest = plan.world.outages.longest = seconds(1'800);
+    const SettingResult result = lease::sweep(plan).value().results[0];
+    CHECK(result.simulated == plan.span);
+    CHECK(result.figures.without_holder.value > 0.001);
 }
 
 TEST_CASE("lease-sweep: what differs by name alone comes out the same") {
