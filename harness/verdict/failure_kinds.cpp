@@ -11,7 +11,6 @@
 #include <string_view>
 
 namespace lockstep::harness {
-namespace {}  // namespace
 
 std::vector<const properties::Violation*> failing_kinds(const properties::Report& report) {
     if (report.verdict != properties::Verdict::Violated || !report.first) return {};

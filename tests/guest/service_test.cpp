@@ -2,6 +2,7 @@
 #include "harness/run.hpp"
 #include "harness/services.hpp"
 #include "scenarios/format/scenario_toml.hpp"
+#include "scenarios/world/service_rules.hpp"
 #include "tests/guest/post.hpp"
 #include "tests/support/catch.hpp"
 
@@ -200,7 +201,7 @@ TEST_CASE("guest: what a service does not report is nobody's evidence") {
 TEST_CASE("guest: no leader after healing is nothing to hold against a service without leaders") {
     const auto* raft = harness::find_service("raft");
     REQUIRE(raft != nullptr);
-    harness::ServiceEntry guest{"g", post::make, {}};
+    harness::ServiceEntry guest{"g", post::make, {}, {}, std::make_shared<world::ServiceRules>()};
     for (const PropertyId id : properties::all_properties())
         CHECK(harness::has_evidence(*raft, id) ==
               (id != PropertyId::Http1 && id != PropertyId::Own1));
