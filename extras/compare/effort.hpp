@@ -21,7 +21,7 @@ struct Effort {
     std::optional<std::int64_t> idle;
     std::int64_t releases = 0;  ///< those for which `woken` was counted
     /// How many notices the servers sent between a release and the next request for the lock.
-    /// Counts only the notices of services/kv.
+    /// Counts only the notices of extras/models/kv.
     std::int64_t woken = 0;
     std::vector<std::int64_t> acquires;  ///< from the call to the grant, in ns
     /// From a release to the next grant if somebody waited, in ns.

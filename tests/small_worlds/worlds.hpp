@@ -9,7 +9,7 @@
 #include <vector>
 
 /// Runs the real core in three small worlds. A search tries every sequence of steps within its
-/// bounds. A walk draws larger bounds and one sequence from a seed. docs/architecture.md says what
+/// bounds. A walk draws larger bounds and one sequence from a seed. tests/README.md says what
 /// the worlds leave out.
 namespace lockstep::test::small_worlds {
 
