@@ -242,6 +242,12 @@ std::optional<Cause> CauseFinder::cause_of(const Fingerprint& why) {
     return stopped_ ? std::nullopt : std::optional(cause);
 }
 
+std::string CauseFinder::suspect(const Fingerprint& why) const {
+    const Rerun& whole = reruns_.at(strikes_.size());
+    if (whole.suspects.empty()) return suspect_in(scenario_, whole.outcome, why);
+    return violation_of(whole.outcome, why) != nullptr ? whole.suspect(why) : "";
+}
+
 void add_causes(std::vector<Fingerprint>& found, const Scenario& scenario, std::uint64_t seed,
                 const RunOptions& options) {
     if (std::none_of(found.begin(), found.end(), [](const auto& why) { return why.property; }))

@@ -33,6 +33,8 @@ public:
 
     /// Returns std::nullopt if no property was violated in this way.
     std::optional<Cause> cause_of(const Fingerprint& why);
+    /// Like suspect_of(), but from a log without messages, which this object already has.
+    std::string suspect(const Fingerprint& why) const;
 
 private:
     /// A fault that started. Faults of a whole group hit no single process.

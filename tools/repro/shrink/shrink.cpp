@@ -167,6 +167,8 @@ private:
     bool before_bad_end_ = false;
     bool keeps_two_holders_ = false;
     std::string suspect_;  ///< of the first run; unless it is empty, each candidate must have it
+    /// The first run has that suspect without its messages, too. Logging them triples a run's time.
+    bool suspect_shows_in_events_ = false;
     LostInFailover must_lose_ = LostInFailover::NoGrant;  ///< see keep_lost_grant()
     sim::SimTime lost_at_{};                              ///< when `current_` lost that grant
     std::chrono::milliseconds hangs_after_{0};
@@ -212,14 +214,19 @@ std::optional<FailureTimes> Shrinker::judge(const Trial& trial, bool to_its_end)
     const auto lost =
         failed && must_lose_ != LostInFailover::NoGrant ? time_of_loss(trial, *failed) : failed;
     if (!failed || !lost) return std::nullopt;
+    const FailureTimes times{*failed, *lost};
     // Both run the trial to its end, where a crash could hide the failure.
-    const bool has_class =
-        why_.cause
-            ? CauseFinder(*trial.scenario, trial.seed, limits(true)).cause_of(why_) == why_.cause
-            : to_its_end || !why_.property || fails(true);
-    if (has_class && (suspect_.empty() || suspect_of(*trial.scenario, trial.seed, why_, *failed,
-                                                     limits(true)) == suspect_))
-        return FailureTimes{*failed, *lost};
+    if (why_.cause) {
+        CauseFinder finder(*trial.scenario, trial.seed, limits(true));
+        if (finder.cause_of(why_) != why_.cause) return std::nullopt;
+        if (suspect_shows_in_events_)
+            return finder.suspect(why_) == suspect_ ? std::optional(times) : std::nullopt;
+    } else if (!to_its_end && why_.property && !fails(true)) {
+        return std::nullopt;
+    }
+    if (suspect_.empty() ||
+        suspect_of(*trial.scenario, trial.seed, why_, *failed, limits(true)) == suspect_)
+        return times;
     return std::nullopt;
 }
 
@@ -409,6 +416,9 @@ Shrunk Shrinker::shrink(const Scenario& scenario, std::uint64_t seed) {
         // A run that ends its process must not be repeated in this one.
         if (!is_fatal(outcome.end_detail) && !over())
             suspect_ = suspect_of(current_, seed_, why_, *failed, limits(true));
+        suspect_shows_in_events_ =
+            why_.cause && !suspect_.empty() &&
+            CauseFinder(current_, seed_, limits(true)).suspect(why_) == suspect_;
         const bool loses_entries =
             std::ranges::count(result.original_violations, properties::PropertyId::Raft4,
                                &properties::Violation::id) > 0;
