@@ -196,6 +196,7 @@ TEST_CASE("leases: other services show their own renewals and limits") {
 TEST_CASE("leases: bad input says what to type") {
     refuses("lease four-faults --pauses gc.log", "--pauses belongs to the advice from logs");
     refuses("lease four-faults --deadline 2s", "--set lease.margin=");
+    refuses("lease four-faults --lease 2s,10s --seeds 5000001", "expected at most 5000000 for 2");
     refuses("lease four-faults --renew often", "lease/3");
     refuses("lease four-faults --renew lease/2", "at most a third");
     refuses("lease four-faults --renew never", R"(service = "redis")");

@@ -1,5 +1,6 @@
 #include "tools/lease/scenario/scenario_sweep.hpp"
 
+#include "core/base/format.hpp"
 #include "harness/control_run.hpp"
 #include "harness/effects.hpp"
 #include "harness/report/batch.hpp"
@@ -69,6 +70,15 @@ Result<ScenarioSweep> sweep_scenario(
     if (!planned) return planned.error();
     const auto demands = harness::demands_of(scenario, 1);
     if (!demands) return demands.error();
+
+    // Each run leaves its losses and takeovers in memory, for the percentiles.
+    constexpr std::uint64_t most_runs = 10'000'000;
+    const std::uint64_t rows = std::max<std::uint64_t>(planned.value().rows.size(), 1);
+    if (seeds > most_runs / rows)
+        return Error{fmt::format("--seeds: found {}; expected at most {} for {} settings, because "
+                                 "a sweep has at most 10 million runs",
+                                 seeds, most_runs / rows, rows),
+                     {}};
 
     ScenarioSweep sweep{scenario, seeds, planned.value().left_out};
     sweep.close_faults = close_faults(scenario, seeds);
