@@ -289,7 +289,8 @@ std::string subject_text(std::span<const scenario::Scenario> scenarios) {
             add_once(parts, "your worker " + printable(scenario.workload.worker));
         else if (usual.empty())
             add_once(parts, "the service " + printable(scenario.service));
-        else if (const std::string_view own = service->rules->traits.subject; !own.empty())
+        else if (const std::string_view own = rules_of(scenario.service).traits.subject;
+                 !own.empty())
             add_once(parts, std::string(own));
         else
             add_once(models, usual);

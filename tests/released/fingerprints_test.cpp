@@ -50,12 +50,12 @@ TEST_CASE("released: no kind of violation has been renamed, and none shadows ano
         CHECK((code.find('"' + words.at(1) + '"') != code.npos));
         CHECK(read_as(words.at(0) + "/" + words.at(2)) == words.at(0) + "/" + words.at(1));
     }
-    // Audits and the Raft kit name their kinds themselves.
+    // The other checkers name their kinds themselves.
     const std::string others =
         program::shell(
-            fmt::format(
-                "cd '{}' && cat properties/audit/*pp scenarios/services/*/*pp extras/raft_kit/*pp",
-                places::source_dir))
+            fmt::format("cd '{}' && cat scenarios/services/*/*pp scenarios/services/*/*/*pp "
+                        "tools/adversary/*pp extras/models/*/*pp extras/raft_kit/*pp",
+                        places::source_dir))
             .out;
     for (const std::string& line : Stored(releases.back()).lines_of("fingerprints.txt")) {
         INFO(line);

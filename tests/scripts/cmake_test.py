@@ -12,7 +12,7 @@ PUBLIC_HEADERS = {"testing.hpp", "catch2.hpp", "rapidcheck.hpp", "locks.hpp", "c
 PUBLIC_TARGETS = {"verify", "testing", "cli", "lock_client", "raft_kit", "server", "client", "core"}
 # With all that the public ones need. Users can come to rely on whatever is installed.
 MOST_HEADERS = 124
-MOST_TARGETS = 59
+MOST_TARGETS = 61
 
 
 def reachable(first, next_of):
