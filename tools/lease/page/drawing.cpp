@@ -6,6 +6,7 @@ namespace lockstep::lease {
 
 std::vector<Plot> plots_of(const std::vector<Drawing>& drawings) {
     std::vector<Plot> all;
+    all.reserve(drawings.size());
     for (const Drawing& drawing : drawings)
         all.push_back({drawing.name, drawing.title,
                        svg_of(drawing.canvas, drawing.width, drawing.height, drawing.title, true)});
