@@ -12,6 +12,8 @@ using events::ChangeKind;
 using events::ChangeStatus;
 
 const Membership& Replica::members_at(LogIndex index) const {
+    LOCKSTEP_ASSERT(memberships_.front().since <= index, "since={} index={}",
+                    memberships_.front().since.value, index.value);
     auto found = memberships_.rbegin();
     while (found->since > index) ++found;
     return *found;
