@@ -5,9 +5,9 @@ channels:
   - conda-forge
   - nodefaults
 dependencies:
-  - gxx
+  - gxx>=16
   - binutils
-  - cmake>=3.22
+  - cmake>=4.4
   - ninja
   - ccache
   - pkg-config  # that of the machine would lead CMake to its libraries

@@ -20,7 +20,7 @@ packages    the archive, the Debian packages and FetchContent
 examples    the examples of today and of the last release, installed and through FetchContent
 compilers   ten seeds give the same runs with -O2, and with clang and libc++
 leases      each build and each split into shards gives the same advice
-plain       cmake, make and ctest alone, with the oldest CMake
+plain       cmake, make and ctest alone
 rootless    the README without root and without a compiler, with the newest libraries of conda-forge
 sanitizers  the digests under the address and undefined-behaviour sanitizers
 threads     the C++ client under ThreadSanitizer
@@ -105,10 +105,9 @@ stage_libraft() {
 }
 
 stage_finds() {
-    from_conda nodejs nodejs=22
     from_conda mongodb mongodb=7
     script/build dev lockstep
-    PATH=$PWD/build/dev:$PWD/build/tools/nodejs/bin:$PATH:$PWD/build/tools/mongodb/bin \
+    PATH=$PWD/build/dev:$PATH:$PWD/build/tools/mongodb/bin \
         tests/extras/verify/findings || fail "tests/extras/verify/findings"
 }
 
@@ -157,8 +156,7 @@ stage_growth() {
 
 stage_packages() {
     script/release || fail "script/release"
-    from_conda newest-gxx gxx
-    OTHER_GXX=$PWD/build/tools/newest-gxx/bin/g++ tests/released/ways-in || fail "tests/released/ways-in"
+    tests/released/ways-in || fail "tests/released/ways-in"
 }
 
 stage_examples() {
@@ -205,12 +203,9 @@ stage_leases() {
 }
 
 stage_plain() {
-    from_conda oldest-cmake cmake=3.22
-    local oldest=$PWD/build/tools/oldest-cmake/bin
-    "$oldest/cmake" --list-presets >/dev/null || fail "CMake 3.22 cannot read the presets"
-    "$oldest/cmake" -B build/plain -DLOCKSTEP_WERROR=ON >build/plain.txt || fail "cmake; see build/plain.txt"
-    "$oldest/cmake" --build build/plain -j "$(nproc)" >>build/plain.txt || fail "the build; see build/plain.txt"
-    "$oldest/ctest" --test-dir build/plain -j "$(nproc)" --output-on-failure --no-tests=error || fail "ctest"
+    cmake -B build/plain -DLOCKSTEP_WERROR=ON >build/plain.txt || fail "cmake; see build/plain.txt"
+    cmake --build build/plain -j "$(nproc)" >>build/plain.txt || fail "the build; see build/plain.txt"
+    ctest --test-dir build/plain -j "$(nproc)" --output-on-failure --no-tests=error || fail "ctest"
 }
 
 stage_rootless() {
@@ -270,7 +265,7 @@ stage_fuzz() {
 
 stage_aarch64() {
     script/bootstrap --cross
-    # The loader must be that of libc6:arm64. With the one of the cross compiler, fork() may hang.
+    from_conda aarch64 {libgcc,libstdcxx}-devel_linux-aarch64
     compare_build aarch64 2 qemu-aarch64-static
 }
 

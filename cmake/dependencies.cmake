@@ -2,10 +2,10 @@
 # script/bootstrap and environment.yml name their packages.
 include(${CMAKE_CURRENT_LIST_DIR}/plain_library.cmake)
 
-if((CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 11) OR
-   (CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 14))
+if((CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16) OR
+   (CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 22))
   message(FATAL_ERROR "${CMAKE_CXX_COMPILER} has version ${CMAKE_CXX_COMPILER_VERSION}. "
-    "Lockstep needs g++ 11 or clang 14, or a later one.")
+    "Lockstep needs g++ 16 or clang 22, or a later one.")
 endif()
 
 # conda's compiler has its own system headers, and cannot use the libraries of the machine.

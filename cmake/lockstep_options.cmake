@@ -14,12 +14,12 @@ if(LOCKSTEP_QUICK_BUILD STREQUAL "")
 endif()
 
 add_library(lockstep_options INTERFACE)
-target_compile_features(lockstep_options INTERFACE cxx_std_20)
+target_compile_features(lockstep_options INTERFACE cxx_std_23)
 target_include_directories(lockstep_options INTERFACE $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>)
 # Programs that use the installed libraries get this option, too, because they need it.
 target_compile_options(lockstep_options INTERFACE
   # Without this option, g++ rounds a*b+c only once where the processor can do so, even with
-  # -std=c++20. Results then differ between machines.
+  # -std=c++23. Results then differ between machines.
   -ffp-contract=off)
 # These options are only for this build.
 set(own_options -Wall -Wextra -Wnon-virtual-dtor -Wold-style-cast -Woverloaded-virtual)
@@ -35,8 +35,6 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   elseif(megabytes_per_job GREATER 1024)
     list(APPEND own_options --param=ggc-min-heapsize=500000)
   endif()
-else()
-  list(APPEND own_options -Wno-deprecated-declarations)  # clang finds them within libstdc++ 12
 endif()
 if(LOCKSTEP_WERROR)
   list(APPEND own_options -Werror)
@@ -48,9 +46,7 @@ if(LOCKSTEP_QUICK_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
       restrict sequence-point stringop-overflow stringop-overread uninitialized use-after-free)
     list(APPEND own_options -Wno-${warning})
   endforeach()
-  if(CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 12)
-    list(APPEND own_options -ffold-simple-inlines)  # no functions for std::move, even with -O0
-  endif()
+  list(APPEND own_options -ffold-simple-inlines)  # no functions for std::move, even with -O0
 endif()
 
 # This linker is twice as fast as the usual one, and the tests link two dozen programs.

@@ -15,7 +15,7 @@ std::vector<BoundRaft>& bound_rafts() {
 }  // namespace
 
 bool BoundRaft::judges(properties::PropertyId id) const {
-    return std::ranges::find(judged, id) != judged.end();
+    return std::ranges::contains(judged, id);
 }
 
 void BoundRaft::fit(scenario::Resolved& settings) const {

@@ -80,13 +80,9 @@ bool is_plain(std::string_view name) {
     });
 }
 
-template <std::size_t n>
-bool one_of(const std::array<const char*, n>& names, std::string_view name) {
-    return std::find(names.begin(), names.end(), name) != names.end();
-}
-
 bool of_resources(std::string_view name) {
-    return one_of(resource_requests, name) || one_of(resource_replies, name);
+    return std::ranges::contains(resource_requests, name) ||
+           std::ranges::contains(resource_replies, name);
 }
 
 // The events that a user's own service can report, besides those of resources. A trigger that waits
@@ -171,7 +167,7 @@ void check_face(const ServiceEntry& entry) {
             if (settings[k].name == settings[i].name)
                 refuse(entry.name, fmt::format("setting {} is declared twice", settings[i].name));
     for (const std::string& role : entry.face.roles)
-        if (!one_of(scenario::role_names, role))
+        if (!std::ranges::contains(scenario::role_names, role))
             refuse(entry.name,
                    fmt::format("role {}; expected {}", role, joined(scenario::role_names)));
     check_servers(entry);
@@ -341,7 +337,7 @@ private:
     }
     void role(const std::string& name, const char* where) {
         const Words& roles = service_.face.roles;
-        if (!one_of(scenario::role_names, name) ||
+        if (!std::ranges::contains(scenario::role_names, name) ||
             std::find(roles.begin(), roles.end(), name) != roles.end())
             return;
         object(where, fmt::format("found \"{}\"; the roles of service {} are {}", name,
@@ -462,7 +458,7 @@ std::uint16_t message_kind(const ServiceEntry& service, std::string_view name) {
 scenario::Vocabulary message_names(const ServiceEntry& service) {
     scenario::Vocabulary names;
     for (const std::string& role : service.face.roles)
-        if (one_of(scenario::drawn_roles, role)) names.roles.push_back(role);
+        if (std::ranges::contains(scenario::drawn_roles, role)) names.roles.push_back(role);
     for (const world::MessageKind& message : service.face.messages) {
         Words& to = message.way == Way::BetweenServers ? names.between_servers
                     : message.way == Way::FromClients  ? names.from_clients

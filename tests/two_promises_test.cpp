@@ -117,9 +117,8 @@ TEST_CASE("two promises: with the client for etcd", "[rapid]") {
         const Test test = Test("calm").with(*gen::options()).with(*etcd_client());
         Changes troubles = *gen::troubles();
         // The servers of this model report no renewals.
-        std::erase_if(troubles.faults, [](const std::string& fault) {
-            return fault.find("renewal-answered") != std::string::npos;
-        });
+        std::erase_if(troubles.faults,
+                      [](const std::string& fault) { return fault.contains("renewal-answered"); });
         gen::require(test.with(troubles).run(*gen::seed()), NoLostGrant() && NoViolation());
     };
     check_property("etcd", property, with_cases(few_or_all(40, 300)));

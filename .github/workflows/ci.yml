@@ -35,7 +35,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: ${{ matrix.stage == 'usual' && 90 || 180 }}
     container:
-      image: buildpack-deps:bookworm-scm # Debian 12 with git
+      image: gcc:16-bookworm # Debian 12 with g++ 16 and git
       # The tests trace processes, make namespaces and turn off random addresses.
       options: --init --privileged
     env:
@@ -49,6 +49,9 @@ jobs:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # the lint and the checks of releases read earlier commits
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
@@ -59,6 +62,7 @@ jobs:
           restore-keys: |
             ccache-${{ matrix.stage }}-
             ccache-usual-
+      - run: apt-get update && apt-get install -y python3-pip && pip install --break-system-packages "cmake>=4.4"
       - run: git config --system --add safe.directory '*'
       - run: .ci/run ${STAGE:+"$STAGE"}
       - uses: actions/upload-artifact@v4

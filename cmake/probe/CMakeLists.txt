@@ -1,5 +1,5 @@
 # With this project, script/bootstrap asks whether the machine has what some PARTS of Lockstep need.
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 4.4)
 project(probe LANGUAGES CXX)
 
 set(LOCKSTEP_TESTS ON)

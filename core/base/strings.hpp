@@ -41,7 +41,7 @@ inline std::string percent_encoded(std::string_view text, std::string_view kept 
     for (const char c : text) {
         const auto byte = static_cast<unsigned char>(c);
         if ((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-            c == '-' || c == '_' || kept.find(c) != std::string_view::npos)
+            c == '-' || c == '_' || kept.contains(c))
             encoded += c;
         else
             encoded += {'%', hex[byte / 16], hex[byte % 16]};

@@ -181,8 +181,7 @@ Response error_of(int code, const std::string& message) {
               "; etcd is full, so compact and defragment it, and then type: etcdctl alarm disarm"},
     };
     for (const Known& one : known)
-        if (message.find(one.text) != std::string::npos)
-            return {one.problem, message + std::string(one.advice)};
+        if (message.contains(one.text)) return {one.problem, message + std::string(one.advice)};
     enum Code : std::uint8_t { InvalidArgument = 3, NotFound = 5, OutOfRange = 11, Down = 14 };
     if (code == NotFound) return not_from_etcd(404, "");
     if (code == InvalidArgument || code == OutOfRange) return {Problem::Invalid, message};
@@ -204,7 +203,7 @@ Response failure_in(const Json& json, int status, std::string_view body, const R
     Response response = error_of(code, message);
     // Our own advice may contain a short password by chance, so only an unknown text is dropped.
     if (request.kind == Kind::Login && !message.starts_with("etcdserver: ") &&
-        message.find(request.password) != std::string::npos)
+        message.contains(request.password))
         response.reason = fmt::format("the login has failed (status {})", status);
     return response;
 }

@@ -134,7 +134,7 @@ void Translator::on_sweep(Task& task, const Response& response, LocalTime now) {
         const std::string own = fmt::format("/{:x}-", static_cast<std::uint64_t>(lease_.id));
         Request keys{.kind = Kind::Read};
         for (const Entry& record : task.page) {
-            if (record.lease != 0 || record.key.find(own) != std::string::npos) continue;
+            if (record.lease != 0 || record.key.contains(own)) continue;
             task.orphans.push_back(record);
             keys.gets.push_back(key_of(settings_.prefix, record.key));
         }

@@ -8,7 +8,7 @@ namespace lockstep::node {
 namespace {
 
 bool decode(std::string_view text, bool plus_is_space, std::string& decoded) {
-    if (!plus_is_space && text.find('%') == std::string_view::npos) {
+    if (!plus_is_space && !text.contains('%')) {
         decoded = text;
         return true;
     }

@@ -10,9 +10,10 @@ jobs:
   # One build for all, because results of different programs do not merge.
   build:
     runs-on: ubuntu-latest
-    container: buildpack-deps:trixie-scm  # Debian 13 with git
+    container: gcc:16  # Debian with g++ 16 and git
     steps:
       - uses: actions/checkout@v4
+      - run: apt-get update && apt-get install -y python3-pip && pip install --break-system-packages "cmake>=4.4"
       - run: script/bootstrap && script/build release lockstep
       - uses: actions/upload-artifact@v4
         with: {name: program, path: build/release/lockstep}

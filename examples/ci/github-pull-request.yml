@@ -10,7 +10,7 @@ env:
 jobs:
   gate:
     runs-on: ubuntu-latest
-    container: buildpack-deps:trixie-scm  # Debian 13 with git
+    container: gcc:16  # Debian with g++ 16 and git
     steps:
       - uses: actions/checkout@v4
         with:
@@ -20,6 +20,7 @@ jobs:
           path: /tmp/ccache
           key: ccache-${{ github.sha }}
           restore-keys: ccache-
+      - run: apt-get update && apt-get install -y python3-pip && pip install --break-system-packages "cmake>=4.4"
       - run: git config --global --add safe.directory "$PWD" && script/bootstrap --gate
       - run: |
           # A pull request is checked out as a merge into main, so the first parent is the base.

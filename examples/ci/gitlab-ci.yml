@@ -1,6 +1,6 @@
 # Gates each change. A scheduled pipeline also explores many seeds, on four machines.
 default:
-  image: debian:13
+  image: gcc:16
 stages: [build, test, merge]
 variables:
   SCENARIOS: ""  # names or files; empty: the whole catalogue
@@ -10,6 +10,7 @@ variables:
 build:
   stage: build
   script:
+    - apt-get update && apt-get install -y python3-pip && pip install --break-system-packages "cmake>=4.4"
     - script/bootstrap
     - script/build release lockstep
   artifacts:
@@ -33,7 +34,7 @@ gate-change:
   variables:
     GIT_DEPTH: "0"  # script/gate takes the base from the history
   script:
-    - apt-get update && apt-get install -y git
+    - apt-get update && apt-get install -y python3-pip && pip install --break-system-packages "cmake>=4.4"
     - script/bootstrap --gate
     - script/gate "$CI_MERGE_REQUEST_DIFF_BASE_SHA" $SCENARIOS --pr --junit gate.xml --out gate-results
     - LOCKSTEP_ALL_CASES=1 script/test small_worlds  # tests the core with every timing of a few faults

@@ -5,8 +5,8 @@ if ! command -v lockstep >/dev/null; then
     echo "lockstep is not in PATH; install it, or type in the repository: script/build dev lockstep" >&2
     exit 2
 fi
-if ! node -e 'process.exit(parseInt(process.versions.node) < 22 ? 1 : 0)'; then
-    echo "expected Node.js 22 or newer in PATH; examples/finds/README.md says how to install it" >&2
+if ! node -e 'process.exit(parseInt(process.versions.node) < 26 ? 1 : 0)'; then
+    echo "expected Node.js 26 or newer in PATH" >&2
     exit 2
 fi
 if ! cmp -s package-lock.json node_modules/.installed; then

@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 4.4)
 project(worker LANGUAGES CXX)
 
 set(LOCKSTEP_GIT_URL "" CACHE STRING "Build Lockstep from this repository instead of finding it")

@@ -1,5 +1,4 @@
-# With the precompiled headers, g++ 12 would warn about a string that only gets shorter.
-lockstep_library(logs NO_PRECOMPILED FOLDERS logs/series logs/tables logs/formats logs
+lockstep_library(logs FOLDERS logs/series logs/tables logs/formats logs
   LINKS lockstep::harness pcre2::pcre2 HEADERS_OF Boost::headers nlohmann_json::nlohmann_json)
 target_compile_options(lockstep_logs PRIVATE ${lockstep_no_line_numbers})
 

@@ -105,11 +105,10 @@ std::vector<Repair> repairs_for(const Trial& trial) {
             repairs.push_back({remedy.advice, std::move(sets), *std::move(changed), guards});
     };
     for (const Remedy& remedy : all_remedies()) {
-        const bool concerns =
-            remedy.against.empty() ||
-            std::ranges::any_of(scenario.faults, [&](const sim::Fault& fault) {
-                return std::ranges::find(remedy.against, fault.kind) != remedy.against.end();
-            });
+        const bool concerns = remedy.against.empty() ||
+                              std::ranges::any_of(scenario.faults, [&](const sim::Fault& fault) {
+                                  return std::ranges::contains(remedy.against, fault.kind);
+                              });
         if (concerns && !trial.random_faults && remedy.for_stuck == (*worst == Harm::Stuck))
             add(remedy, false);
     }

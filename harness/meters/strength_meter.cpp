@@ -56,7 +56,7 @@ bool silences(const sim::Fault& fault, const scenario::Resolved& settings) {
     if (sim::effect_of(fault.kind) == sim::FaultEffect::Pause) return true;
     if (!blocks_links(fault, settings.ttl)) return false;
     const auto names = [&](const std::string& peer) {
-        return std::ranges::find(fault.peers, peer) != fault.peers.end();
+        return std::ranges::contains(fault.peers, peer);
     };
     const bool all = fault.peers.empty() || names("servers") || names("others");
     return std::ranges::all_of(settings.servers, [&](const std::string& server) {

@@ -95,7 +95,7 @@ bool is_fatal(const std::string& end_detail) {
 }
 
 bool lacks_place(const std::string& end_detail) {
-    return is_fatal(end_detail) && end_detail.find(before_function) == std::string::npos;
+    return is_fatal(end_detail) && !end_detail.contains(before_function);
 }
 
 std::string crash_kind(const std::string& end_detail) {
@@ -119,9 +119,9 @@ std::string qualified_name(std::string_view signature) {
     for (const char c : signature) {
         const bool is_operator = depth == 0 && outside.ends_with("operator");
         if (is_operator && (c == '<' || c == '>')) continue;
-        if (std::string_view("<([{").find(c) != std::string_view::npos) ++depth;
+        if (std::string_view("<([{").contains(c)) ++depth;
         if (depth == 0) outside += c;
-        if (depth > 0 && std::string_view(">)]}").find(c) != std::string_view::npos) --depth;
+        if (depth > 0 && std::string_view(">)]}").contains(c)) --depth;
     }
     std::string_view name = outside;
     for (const std::string_view tail : {" ", " &&", " &", " const"})

@@ -16,9 +16,10 @@ void Checker::aim(const sim::Aim& aim, const std::string& key,
     if (aim.name == "any-client" && s_.cluster.clients == 0)
         object(key, "found \"any-client\", but the scenario has no clients; set cluster.clients");
     const bool known = aim.by == sim::Aim::By::Trigger || aim.by == sim::Aim::By::Group
-                           ? one_of(also, sim::to_string(aim))
+                           ? std::ranges::contains(also, sim::to_string(aim))
                        : aim.by == sim::Aim::By::Role
-                           ? one_of(role_names, aim.name) || one_of(drawn_aims, aim.name)
+                           ? std::ranges::contains(role_names, aim.name) ||
+                                 std::ranges::contains(drawn_aims, aim.name)
                            : is_process(aim.name);
     if (known) return;
     object(key, fmt::format("found \"{}\"; expected a process ({}), a role ({}), or one of {}{}",
@@ -34,7 +35,7 @@ void Checker::group_aim(const sim::Fault& fault, const std::string& key) {
     for (const std::string& name : all)
         if (!zone || name.starts_with("zone-")) allowed.push_back(name);
     if (zone && !allowed.empty()) allowed.emplace_back(sim::zone_of_leader);
-    if (one_of(allowed, fault.aim.name)) return;
+    if (std::ranges::contains(allowed, fault.aim.name)) return;
     const std::string found = sim::to_string(fault.aim);
     if (allowed.empty())
         object(key, fmt::format("found \"{}\", but the scenario has no zones; set cluster.zones",
@@ -57,7 +58,9 @@ void Checker::peer(std::string_view name, const std::string& key) {
     if (s_.cluster.clients == 0) groups.emplace_back("clients");
     groups.emplace_back("others");
     const std::string_view bare = name.starts_with('!') ? name.substr(1) : name;
-    if (one_of(groups, bare) || one_of(role_names, bare) || is_process(bare)) return;
+    if (std::ranges::contains(groups, bare) || std::ranges::contains(role_names, bare) ||
+        is_process(bare))
+        return;
     object(key,
            fmt::format("found \"{}\"; expected a process ({}), a role ({}) or a group ({}). A ! in "
                        "front excludes the name",
@@ -72,7 +75,7 @@ void Checker::trigger(const sim::Trigger& trigger, const std::string& key) {
     if (trigger.on == On::Message && !is_message(trigger.what))
         object(key + ".message",
                fmt::format("found \"{}\"; expected {}", trigger.what, joined(message_names())));
-    if (trigger.on == On::Disk && !one_of(disk_operations, trigger.what))
+    if (trigger.on == On::Disk && !std::ranges::contains(disk_operations, trigger.what))
         object(key + ".disk",
                fmt::format("found \"{}\"; expected {}", trigger.what, joined(disk_operations)));
     if (trigger.on == On::Event && events::kind_of(trigger.what) == events::event_kinds) {
@@ -105,9 +108,9 @@ void Checker::fault_times(const sim::Fault& fault, const std::string& key) {
 /// Only the workers of clients are fibers. Resources and the servers of `raft` have callbacks only.
 void Checker::strand(const sim::Fault& fault, const std::string& key) {
     const std::string& name = fault.aim.name;
-    const bool server = one_of(server_names(s_), name) || name == "any-server" ||
+    const bool server = std::ranges::contains(server_names(s_), name) || name == "any-server" ||
                         name == "leader" || name == "follower";
-    const bool resource = one_of(resource_names(s_), name) || name == "any-resource";
+    const bool resource = std::ranges::contains(resource_names(s_), name) || name == "any-resource";
     if (by_hand_ && fault.strand >= 1 && (resource || (server && s_.service == "raft")))
         object(key, fmt::format("found {}; expected 0 (the callbacks), because {} has no workers",
                                 fault.strand, name));
@@ -173,7 +176,7 @@ void Checker::fault(const sim::Fault& fault, std::size_t index) {
     else
         aim(fault.aim, key + ".aim", also);
     for (const std::string& name : fault.peers) {
-        if (by_hand_ && one_of(aimed, name))
+        if (by_hand_ && std::ranges::contains(aimed, name))
             object(key + ".peers", fmt::format("found \"{}\", which is also the aim; a process has "
                                                "no link to itself, so leave it out",
                                                name));

@@ -17,15 +17,6 @@
 /// Only for scenario_check.cpp and fault_check.cpp.
 namespace lockstep::scenario {
 
-template <std::size_t n>
-bool one_of(const std::array<const char*, n>& names, std::string_view name) {
-    return std::find(names.begin(), names.end(), name) != names.end();
-}
-
-inline bool one_of(const std::vector<std::string>& names, std::string_view name) {
-    return std::find(names.begin(), names.end(), name) != names.end();
-}
-
 /// Checks the values of a scenario together. Keeps only the first error.
 class Checker {
 public:
@@ -102,13 +93,15 @@ private:
     void peer(std::string_view name, const std::string& key);
     /// Message kinds are known only for our own service, so names of others are not checked.
     bool is_message(std::string_view name) const {
-        return s_.service != "raft" || one_of(message_names(), name);
+        return s_.service != "raft" || std::ranges::contains(message_names(), name);
     }
     /// Your own service can give its servers names, which are not checked here, either.
     bool is_process(std::string_view name) const {
         if (s_.service != "raft") return aim_of(name).by == sim::Aim::By::Process;
-        return one_of(server_names(s_), name) || one_of(client_names(s_), name) ||
-               one_of(rude_names(s_), name) || one_of(resource_names(s_), name) ||
+        return std::ranges::contains(server_names(s_), name) ||
+               std::ranges::contains(client_names(s_), name) ||
+               std::ranges::contains(rude_names(s_), name) ||
+               std::ranges::contains(resource_names(s_), name) ||
                (name == "operator" && has_operator());
     }
     bool has_operator() const {

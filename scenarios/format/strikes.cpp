@@ -13,10 +13,6 @@
 namespace lockstep::scenario {
 namespace {
 
-bool is_among(const std::vector<std::string>& names, std::string_view name) {
-    return std::ranges::find(names, name) != names.end();
-}
-
 bool stops_process(const sim::Fault& fault) {
     return sim::effect_of(fault.kind) == sim::FaultEffect::Pause;
 }
@@ -24,11 +20,11 @@ bool stops_process(const sim::Fault& fault) {
 /// A waiter is left out: when it comes to its write, it is no waiter any more.
 bool is_worker(const Scenario& scenario, const std::string& name) {
     return name == "holder" || name == "any-client" || name == "clients" ||
-           is_among(client_names(scenario), name);
+           std::ranges::contains(client_names(scenario), name);
 }
 
 bool is_resource(const Scenario& scenario, const std::string& name) {
-    return name == "resources" || is_among(resource_names(scenario), name);
+    return name == "resources" || std::ranges::contains(resource_names(scenario), name);
 }
 
 /// Returns the workers that the fault stops, or whose writes it holds up. The user may have named
@@ -45,7 +41,7 @@ std::vector<std::string> hindered_workers(const Scenario& scenario, const sim::F
         !sim::fields_of(fault.kind).peers ||
         (!fault.message.empty() && fault.message != "write" && fault.message != "call"))
         return {};
-    const bool hits_all = is_among(fault.peers, "others") ||
+    const bool hits_all = std::ranges::contains(fault.peers, "others") ||
                           std::ranges::all_of(fault.peers, [](const std::string& peer) {
                               return peer.starts_with('!');
                           });
@@ -128,7 +124,7 @@ bool choose_strike(const Scenario& scenario, std::size_t position, std::span<sim
         if (is_worker(scenario, fault.aim.name)) workers.push_back(fault.aim);
     if (workers.empty())
         for (const std::string& name : hindered_workers(scenario, *leader))
-            workers.push_back(is_among(client_names(scenario), name)
+            workers.push_back(std::ranges::contains(client_names(scenario), name)
                                   ? sim::Aim{sim::Aim::By::Process, name}
                                   : sim::Aim{sim::Aim::By::Role, "holder"});
     const std::string key = fmt::format("fault[{}].when", leader - scenario.faults.data() + 1);

@@ -194,7 +194,7 @@ std::optional<std::string> fault_meant_by(std::string_view word) {
     };
     for (const Hint& hint : hints)
         for (const std::string_view part : hint.parts)
-            if (!part.empty() && word.find(part) != std::string_view::npos)
+            if (!part.empty() && word.contains(part))
                 return fmt::format("{}. `lockstep list faults` has all", hint.advice);
     return std::nullopt;
 }

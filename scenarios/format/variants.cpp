@@ -16,7 +16,7 @@ Variant variant_of(const std::vector<Setting>& keys) {
 }
 
 Variant variant_of(std::string_view text) {
-    if (text.find("lockstepd") == std::string_view::npos) return {};  // parsing is slow
+    if (!text.contains("lockstepd")) return {};  // parsing is slow
     const auto keys = parse_settings(text, "");
     return keys ? variant_of(keys.value()) : Variant();
 }

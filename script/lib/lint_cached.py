@@ -16,7 +16,7 @@ import tempfile
 import time
 from pathlib import Path
 
-LINTER = "clang-tidy-19"
+LINTER = "clang-tidy-22"
 ROOT = str(Path.cwd())
 
 

@@ -48,7 +48,7 @@ Result<std::string> password_in(const std::string& path) {
     }
     text.resize(size);
     while (text.ends_with('\n') || text.ends_with('\r')) text.pop_back();
-    if (text.empty() || size > longest || text.find('\n') != std::string::npos)
+    if (text.empty() || size > longest || text.contains('\n'))
         return failure(
             "the file that --etcd-password-file names is empty or too long; expected one line "
             "with the password");

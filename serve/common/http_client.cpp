@@ -36,9 +36,8 @@ constexpr std::size_t most_idle_connections = 16;
 bool has_openssl() {
     const char* const names = curl_version_info(CURLVERSION_NOW)->ssl_version;
     const std::string padded = fmt::format(" {}", names == nullptr ? "" : names);
-    return std::ranges::any_of(
-        std::array{" OpenSSL", " quictls", " LibreSSL"},
-        [&](const char* name) { return padded.find(name) != std::string::npos; });
+    return std::ranges::any_of(std::array{" OpenSSL", " quictls", " LibreSSL"},
+                               [&](const char* name) { return padded.contains(name); });
 }
 
 std::size_t collect(char* data, std::size_t, std::size_t size, void* into) {
@@ -294,7 +293,7 @@ private:
         }};
         const std::string_view reason = reason_.data();
         for (const auto& [quoted, plain] : plain_words)
-            if (reason.find(quoted) != std::string_view::npos) return std::string(plain);
+            if (reason.contains(quoted)) return std::string(plain);
         long number = 0;
         if (code == CURLE_COULDNT_CONNECT &&
             curl_easy_getinfo(easy_, CURLINFO_OS_ERRNO, &number) == CURLE_OK && number != 0)
@@ -306,7 +305,7 @@ private:
         // In TLS 1.3, the server's alert about our certificate arrives after the handshake.
         const std::string_view reason = reason_.data();
         if (code == CURLE_PEER_FAILED_VERIFICATION || has_bad_files(code) ||
-            reason.find(" alert ") != std::string_view::npos)
+            reason.contains(" alert "))
             return HttpAnswer::Problem::Credentials;
         long sent = 1;
         const bool known = curl_easy_getinfo(easy_, CURLINFO_REQUEST_SIZE, &sent) == CURLE_OK;
@@ -355,7 +354,7 @@ Result<std::string> parse_server(std::string_view text, const TlsFiles& tls) {
     const std::string shown = without_secret(text);
     const std::string usual_port = tls.for_etcd ? "2379" : "7400";
     const std::string wanted = tls.any() ? "https" : "http";
-    const bool has_scheme = text.find("://") != std::string_view::npos;
+    const bool has_scheme = text.contains("://");
     const std::string whole = (has_scheme ? "" : wanted + "://") + std::string(text);
     const std::unique_ptr<CURLU, decltype(&curl_url_cleanup)> url(curl_url(), curl_url_cleanup);
     const bool parsed = url && curl_url_set(url.get(), CURLUPART_URL, whole.c_str(), 0) == 0;

@@ -31,7 +31,7 @@ std::vector<std::string> addresses_of(const std::string& host) {
                         NI_NUMERICHOST) != 0)
             continue;
         const std::string address = text.data();
-        if (address.find('%') != std::string::npos) continue;  // libcurl takes no zone here
+        if (address.contains('%')) continue;  // libcurl takes no zone here
         list.push_back(each->ai_family == AF_INET6 ? "[" + address + "]" : address);
     }
     freeaddrinfo(found);
@@ -89,8 +89,8 @@ void NameCache::pass_over(const std::string& host) {
 void NameCache::avoid(const std::string& host, const std::string& address) {
     const std::scoped_lock lock(shared_->mutex);
     Entry& entry = shared_->entries[host];
-    const auto found = std::ranges::find(
-        entry.addresses, address.find(':') == std::string::npos ? address : "[" + address + "]");
+    const auto found =
+        std::ranges::find(entry.addresses, !address.contains(':') ? address : "[" + address + "]");
     if (found == entry.addresses.end()) return;
     entry.first = static_cast<std::size_t>(found - entry.addresses.begin()) + 1;
     // The retry takes a wrong answer for a silence, and must not skip the next address, too.

@@ -15,7 +15,7 @@ constexpr std::size_t docker_part = 16'384;
 
 /// True for ASCII without escape sequences. Every line comes here, so it takes 8 bytes at a time.
 bool is_plain_ascii(std::string_view text) {
-    if (text.find('\x1b') != std::string_view::npos) return false;
+    if (text.contains('\x1b')) return false;
     std::uint64_t bits = 0;
     for (std::uint64_t word = 0; text.size() >= sizeof word; text.remove_prefix(sizeof word)) {
         std::memcpy(&word, text.data(), sizeof word);

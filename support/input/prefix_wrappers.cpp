@@ -19,8 +19,8 @@ bool is_any_letter(char c) {
 /// Removes letters, digits and `marks` from the front, and returns them.
 std::string_view take_name(std::string_view& text, std::string_view marks) {
     std::size_t size = 0;
-    while (size < text.size() && (is_any_letter(text[size]) || is_digit(text[size]) ||
-                                  marks.find(text[size]) != std::string_view::npos))
+    while (size < text.size() &&
+           (is_any_letter(text[size]) || is_digit(text[size]) || marks.contains(text[size])))
         ++size;
     const std::string_view name = text.substr(0, size);
     text.remove_prefix(size);
@@ -166,8 +166,8 @@ std::optional<Wrapper> after_iso_time(std::string_view text, bool expect_timesta
             (stamp[zone] != 'Z' && is_host_and_program(syslog->source)))
             return syslog;
     const std::size_t next = text.find_first_not_of(' ');
-    const bool row = next == std::string_view::npos ||
-                     std::string_view(",;|\t").find(text[next]) != std::string_view::npos;
+    const bool row =
+        next == std::string_view::npos || std::string_view(",;|\t").contains(text[next]);
     if (row && !nanoseconds && !expect_timestamp) return std::nullopt;
     return wrapper_of(WrapperKind::Timestamp, text, "", time);
 }

@@ -27,7 +27,7 @@ void remove_segments_of(const std::vector<pid_t>& makers, std::time_t since) {
         shmid_ds segment{};
         if (std::istringstream(line) >> key >> id && ::shmctl(id, IPC_STAT, &segment) == 0 &&
             segment.shm_nattch == 0 && segment.shm_ctime >= since &&
-            std::ranges::find(makers, segment.shm_cpid) != makers.end())
+            std::ranges::contains(makers, segment.shm_cpid))
             ::shmctl(id, IPC_RMID, nullptr);
     }
 }

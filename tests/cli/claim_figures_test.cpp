@@ -71,7 +71,7 @@ bool check_claim(const Folder& folder, const std::string& name, std::string_view
         std::string scenario = name;
         std::string sets;
         for (const std::string& word : words)
-            if (word.find('=') == std::string::npos)
+            if (!word.contains('='))
                 scenario = word;
             else
                 sets += " --set '" + word + "'";

@@ -140,7 +140,7 @@ TEST_CASE("claims: each row that is called safe passes its gate", "[long]") {
             std::string scenario = claim.scenario;
             std::string sets;
             for (const std::string& word : words_of("claim.contrast." + label))
-                if (word.find('=') == std::string::npos)
+                if (!word.contains('='))
                     scenario = word;
                 else
                     sets += " --set '" + word + "'";
@@ -197,8 +197,7 @@ TEST_CASE("claims: a plain list begins with them, and the manual has each") {
         std::getline(lines, line);
         REQUIRE(line.starts_with("  " + command + " "));
         const std::string words = line.substr(line.find_first_not_of(' ', command.size() + 2));
-        CHECK(page.find(std::string("| ").append(words).append(" | `").append(command)) !=
-              std::string::npos);
+        CHECK(page.contains(std::string("| ").append(words).append(" | `").append(command)));
     }
 }
 

@@ -104,12 +104,11 @@ TEST_CASE("first-scenario: the cause names a slow clock, and no harmless fault")
     const Answer answer = about_file(slow_clock, "run FILE");
     INFO(answer.out);
     CHECK(says(answer, "FAULT: clock of worker-b 5% slow"));
-    CHECK(cause_in(answer).find("It needs 2 faults: clock of worker-b 5% slow for 50 s; cut") !=
-          std::string::npos);
+    CHECK(cause_in(answer).contains("It needs 2 faults: clock of worker-b 5% slow for 50 s; cut"));
     CHECK_FALSE(says(answer, "ppm"));
     CHECK(says(about_file(slow_clock, "shrink FILE --seed 1"), "(client-clock)"));
     CHECK(cause_in(lockstep_says("run clock-slow-beyond-bound --set resource.fencing=none"))
-              .find("clock") != std::string::npos);
+              .contains("clock"));
 }
 
 TEST_CASE("first-scenario: downtime is the time in which no leader can commit") {
@@ -252,9 +251,9 @@ TEST_CASE("first-scenario: explain knows a word as the output prints it") {
         {"expiries", "expiry"},    {"rude", "rude client"}};
     for (const auto& [word, term] : terms) {
         INFO(word);
-        CHECK(headings_for(word).find("\n" + std::string(term) + "\n") != std::string::npos);
+        CHECK(headings_for(word).contains("\n" + std::string(term) + "\n"));
     }
-    CHECK(headings_for("losses").find("\nloss\n") == std::string::npos);
+    CHECK(!headings_for("losses").contains("\nloss\n"));
 }
 
 }  // namespace lockstep::test::program

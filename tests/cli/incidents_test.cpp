@@ -159,7 +159,7 @@ TEST_CASE("incidents: new leaders restart a dead holder's lease, and the cause s
         gate + " --set cluster.clients=1 --set 'fault[1].for=2s' --set lease.checkpoint_every=2s",
         0, {"!warning"});
     in.expect("shrink takeover.toml --for 2s -j1 --out r.toml" + limit, 0, {});
-    CHECK(in.read("r.toml").find("work_within") != std::string::npos);
+    CHECK(in.read("r.toml").contains("work_within"));
     in.expect("replay r.toml", 1, {"no work was done"});
 }
 
@@ -425,7 +425,7 @@ TEST_CASE("incidents: each recipe of the guide passes without faults, with each 
     const Incidents in;
     for (const Recipe& recipe : recipes) {
         INFO(recipe.in_guide);
-        CHECK(guide.find(recipe.in_guide) != std::string::npos);
+        CHECK(guide.contains(recipe.in_guide));
         for (const harness::ServiceEntry& service : harness::services()) {
             // Skips the services that are no locks, and the locks that fail even without a fault.
             if (service.name == "none" || service.name == "adversary" ||

@@ -20,7 +20,7 @@ bool tells(const Answer& answer, const std::string& text) {
     std::istringstream in(answer.out);
     std::string words;
     for (std::string word; in >> word;) words += word + " ";
-    return words.find(text) != std::string::npos;
+    return words.contains(text);
 }
 
 Answer on_one_screen(const Folder& folder, const std::string& arguments, int code = 0) {

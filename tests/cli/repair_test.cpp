@@ -137,7 +137,7 @@ TEST_CASE("repair: the repros of compare replay, and its tables fit 120 columns"
     INFO(answer.out);
     std::istringstream tables(answer.out.substr(0, answer.out.find("\nconsul  ")));
     for (std::string line; std::getline(tables, line);) CHECK(line.size() <= 120);
-    CHECK(folder.read("a.html").find("<td class=\"stuck\">") != std::string::npos);
+    CHECK(folder.read("a.html").contains("<td class=\"stuck\">"));
     answers(folder.lockstep_says("replay a-stories/consul-paused-holder.toml"), 1,
             {"FAILS AGAIN", "the same as in the repro"});
 }

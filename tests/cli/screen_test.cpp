@@ -28,7 +28,7 @@ TEST_CASE("screen: each answer fits on about one screen") {
 TEST_CASE("screen: a failing run begins with its explanation") {
     const std::string out = lockstep_says("run fencing-none --seed 7").out;
     CHECK(lines_in(out.substr(0, out.find("update is lost"))) <= 5);
-    CHECK(out.find("  shrink     ") != std::string::npos);
+    CHECK(out.contains("  shrink     "));
 }
 
 TEST_CASE("screen: a story ends at its point, and names no trigger or role") {

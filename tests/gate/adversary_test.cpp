@@ -80,8 +80,7 @@ TEST_CASE("adversary: each call of the parser's table succeeds with each of its 
             INFO(member);
             const std::string name(member);
             const std::string& text = sent[&route];
-            CHECK((name.empty() || text.find(name + "=") != std::string::npos ||
-                   text.find('"' + name + "\":") != std::string::npos));
+            CHECK((name.empty() || text.contains(name + "=") || text.contains('"' + name + "\":")));
         }
     }
 }
@@ -100,7 +99,7 @@ TEST_CASE("adversary: a transfer stops half-way, and a majority must recover bef
     CHECK(killed < minority_hangs);
     CHECK(minority_hangs < out.find("all faults end"));
     CHECK(killed < out.find("installs a snapshot"));
-    CHECK(out.find("installs a snapshot") != std::string::npos);
+    CHECK(out.contains("installs a snapshot"));
 }
 
 std::string story_of(const std::string& moves) {

@@ -109,7 +109,7 @@ TEST_CASE("change: a changed file is named if mixed runs leave out its part") {
          {"core/holder/session.cpp", "core/node/links.hpp", "serve/daemon/connections/peers.cpp"})
         CHECK(harness::files_left_out({file}).at(0).starts_with(file));
     const std::vector<std::string> many(8, "serve/daemon/main.cpp");
-    CHECK(harness::files_left_out(many).at(0).find(" and 3 more (") != std::string::npos);
+    CHECK(harness::files_left_out(many).at(0).contains(" and 3 more ("));
 }
 
 TEST_CASE("change: no failure is called pre-existing if old processes share changed code") {
@@ -263,9 +263,7 @@ TEST_CASE("change: runs with one version, or that the base fails alone, do not m
         report.failures.back().runs = failed_with_old;
         return std::ranges::count_if(
             harness::verdict_of(report).texts(harness::Status::Inconclusive),
-            [](const std::string& doubt) {
-                return doubt.find("tested an upgrade") != std::string::npos;
-            });
+            [](const std::string& doubt) { return doubt.contains("tested an upgrade"); });
     };
     CHECK(doubts(90, 5) == 0);
     CHECK(doubts(10, 0) == 1);

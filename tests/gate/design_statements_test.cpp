@@ -43,7 +43,7 @@ TEST_CASE("design: each report of the gate names it, whatever the result") {
         CHECK(verdict_of(report).has_passed() != interrupted);
         for (const std::string& text : {gate_text(report, {}), gate_markdown(report)})
             for (const char* reason : {"joint consensus", "leader leases"})
-                CHECK(text.find(reason) != std::string::npos);
+                CHECK(text.contains(reason));
         CHECK(nlohmann::json::parse(gate_json(report, {})).at("design") == changed.statements());
     }
 }

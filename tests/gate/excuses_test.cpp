@@ -30,7 +30,7 @@ TEST_CASE("excuses: a property that does not apply is not judged, and the report
         cases.expect("run --verbose " + run, 0, {why});
         const nlohmann::json report = property_in(cases, run, 0, property);
         CHECK(report.at("checks") == 0);
-        CHECK(report.value("not_judged", "").find(why) != std::string::npos);
+        CHECK(report.value("not_judged", "").contains(why));
     };
     const std::string node = "--set service=lockstepd ";
     leaves_out("--set service=etcd", "RAFT-3", "does not report");

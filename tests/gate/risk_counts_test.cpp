@@ -28,8 +28,7 @@ std::vector<json> events_in(const std::string& text) {
     std::vector<json> events;
     std::istringstream lines(text);
     for (std::string line; std::getline(lines, line);)
-        if (line.find(R"("event":"message)") == std::string::npos)
-            events.push_back(json::parse(line));
+        if (!line.contains(R"("event":"message)")) events.push_back(json::parse(line));
     return events;
 }
 

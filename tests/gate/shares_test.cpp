@@ -29,7 +29,7 @@ TEST_CASE("gate: the report has the processor time of each service") {
         "gate calm calm-on-lockstepd --corpus 2 --seeds 0 --json g.json --summary g.md -v");
     INFO(gate.out);
     CHECK(says(gate, "\n  services      "));
-    CHECK(folder.read("g.md").find("% of ") != std::string::npos);
+    CHECK(folder.read("g.md").contains("% of "));
     const auto services = nlohmann::json::parse(folder.read("g.json"))["summary"]["services"];
     REQUIRE(services.size() == 2);
     CHECK(services[0]["processor_ms"] >= services[1]["processor_ms"]);
@@ -45,10 +45,10 @@ TEST_CASE("gate: lockstepd gets most swarm runs of the catalogue, whose sum is l
     std::size_t of_lockstepd = 0;
     for (const std::string name : swarms) {
         INFO(name);
-        if (name.find("lockstepd") != std::string::npos)
+        if (name.contains("lockstepd"))
             ++of_lockstepd;
         else if (name != "no-pre-vote-chaos")  // lockstepd always asks for pre-votes
-            CHECK(swarms.dump().find('"' + name + "-on-lockstepd") != std::string::npos);
+            CHECK(swarms.dump().contains('"' + name + "-on-lockstepd"));
     }
     CHECK(2 * of_lockstepd > swarms.size());
     const auto& stage = report["summary"]["stages"].back();

@@ -38,7 +38,7 @@ TEST_CASE("took-place: an unrelated fault excuses no failure, and the repro lack
         { kind = "pause", aim = "n3", at = "5s", for = "1ms", clock = "frozen" })"));
     cases.gate("s.toml --out found", 1, {"BELIEF-1", "also fails without"});
     const std::string repro = "found/s-BELIEF-1-1.toml";
-    CHECK(cases.read(repro).find("kind = \"clock-") == std::string::npos);
+    CHECK(!cases.read(repro).contains("kind = \"clock-"));
     cases.expect("replay " + repro, 1, {"FAILS AGAIN"});
     cases.expect("run s.toml --seed 1", 1, {"also fails without", "FAILED"});
     cases.expect("explore s.toml --seeds 2 --no-out --shrink-for 1ms", 1, {"also fails without"});

@@ -36,7 +36,7 @@ void recount(const std::string& events, Counts& counts) {
     std::istringstream lines(events);
     std::string leader;
     for (std::string line; std::getline(lines, line);) {
-        if (line.find(R"("event":"message)") != std::string::npos) continue;
+        if (line.contains(R"("event":"message)")) continue;
         const json event = json::parse(line);
         const std::string kind = event.at("event");
         if (kind == "fault-started") ++counts[faults.at(event.at("fault"))];

@@ -96,8 +96,7 @@ void keeps_the_plan(const Scenario& scenario, std::uint64_t seed) {
 /// True if the explanation has a step at the fault's start, or names the fault in its cause.
 bool tells(const harness::Explanation& why, const Outcome& outcome, const sim::FaultPlan& plan,
            std::uint32_t fault) {
-    if (why.cause.find(harness::Names(outcome, plan).fault_at(fault, {})) != std::string::npos)
-        return true;
+    if (why.cause.contains(harness::Names(outcome, plan).fault_at(fault, {}))) return true;
     for (const harness::LoggedEvent& logged : outcome.log) {
         const auto* event = std::get_if<sim::WorldEvent>(&logged.what);
         const auto* started = event != nullptr ? std::get_if<sim::FaultStarted>(event) : nullptr;
@@ -144,7 +143,7 @@ TEST_CASE("written: a repro keeps drawn values that nobody may write by hand") {
         const Scenario scenario = parsed(text);
         for (std::uint64_t seed = 1; seed <= 200; ++seed) {
             const auto objection = scenario::check(repro_of(scenario, seed).scenario);
-            if (objection && objection->message.find(refused) != std::string::npos)
+            if (objection && objection->message.contains(refused))
                 return keeps_the_plan(scenario, seed);
         }
         FAIL("no seed draws: " << refused);
@@ -217,16 +216,14 @@ TEST_CASE("written: a repro that would not replay is not promised") {
         return harness::replay_doubt(repro);
     };
     CHECK(doubt([](Repro& r) { r.scenario.story = "the tested code says \x01\xff"; }) == "");
-    CHECK(doubt([](Repro& r) { ++r.digest; }).find("another run") != std::string::npos);
-    CHECK(doubt([](Repro& r) { r.scenario.faults.clear(); }).find("does not fail") !=
-          std::string::npos);
-    CHECK(doubt([](Repro& r) { r.scenario.faults[0].aim.name = "n9"; }).find("cannot be read") !=
-          std::string::npos);
+    CHECK(doubt([](Repro& r) { ++r.digest; }).contains("another run"));
+    CHECK(doubt([](Repro& r) { r.scenario.faults.clear(); }).contains("does not fail"));
+    CHECK(doubt([](Repro& r) { r.scenario.faults[0].aim.name = "n9"; }).contains("cannot be read"));
     harness::FailureFacts facts;
     facts.keep = "lockstep accept r.toml";
     facts.doubt = "the repro cannot be read";
-    CHECK(harness::failure_report(facts).find(facts.doubt) != std::string::npos);
-    CHECK(harness::failure_report(facts).find(facts.keep) == std::string::npos);
+    CHECK(harness::failure_report(facts).contains(facts.doubt));
+    CHECK(!harness::failure_report(facts).contains(facts.keep));
 }
 
 TEST_CASE("written: shrinking says that it removed nothing, and why") {
@@ -242,8 +239,8 @@ TEST_CASE("written: shrinking says that it removed nothing, and why") {
     CHECK(shrinking_remark(shrunk) == "");
     const auto calm = harness::shrink(harness::load_scenario("calm", {}).value(), 1,
                                       {properties::PropertyId::Fence2, "lost-update"});
-    CHECK(harness::reduction_text(calm).find("nothing was removed: the run did not fail again") !=
-          std::string::npos);
+    CHECK(
+        harness::reduction_text(calm).contains("nothing was removed: the run did not fail again"));
 }
 
 TEST_CASE("written: a repro begins with its faults, and still has every setting") {

@@ -75,8 +75,7 @@ TEST_CASE("kinds: a rare violation is kept and shown beside a frequent one") {
     CHECK(varied_failures(tally, 1).size() == 3);
     CHECK(kinds_by_name(tally).front().runs == 299);
     for (const std::string& text : {harness::batch_text(batch, {}), harness::batch_junit(batch)})
-        for (const char* command : {"--seed 250\n", "--seed 270\n"})
-            CHECK(text.find(command) != std::string::npos);
+        for (const char* command : {"--seed 250\n", "--seed 270\n"}) CHECK(text.contains(command));
 }
 
 TEST_CASE("kinds: many kinds are listed once each, with consequences last") {
@@ -95,7 +94,7 @@ TEST_CASE("kinds: many kinds are listed once each, with consequences last") {
     fail(1, 3, {PropertyId::Raft5, PropertyId::Lock1});
     fail(1, 4, {PropertyId::Lock2});
     fail(1, 5, {PropertyId::Raft4, PropertyId::Lock3});
-    CHECK(harness::batch_text(batch, {}).find("FAIL  one seed 1") != std::string::npos);
+    CHECK(harness::batch_text(batch, {}).contains("FAIL  one seed 1"));
     for (std::uint64_t seed = 10; seed < 16; ++seed) fail(0, seed, {PropertyId::Raft4});
 
     std::vector<std::string> rows;
@@ -106,9 +105,9 @@ TEST_CASE("kinds: many kinds are listed once each, with consequences last") {
                                            "LOCK-2/broke 1 4 true", "RAFT-1/broke 1 1 false",
                                            "LOCK-1/broke 1 3 false", "LOCK-3/broke 1 5 false"});
     const std::string text = harness::batch_text(batch, {});
-    CHECK(text.find("FAIL  6 kinds") != std::string::npos);
-    CHECK(text.find("LOCK-3/broke (after another failure)") != std::string::npos);
-    CHECK(text.find("FAIL  one seed 7") == std::string::npos);
+    CHECK(text.contains("FAIL  6 kinds"));
+    CHECK(text.contains("LOCK-3/broke (after another failure)"));
+    CHECK(!text.contains("FAIL  one seed 7"));
 }
 
 }  // namespace

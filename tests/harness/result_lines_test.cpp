@@ -46,7 +46,7 @@ Tally tally_of(const std::vector<Outcome>& outcomes, const std::vector<PropertyI
 }
 
 bool names(const std::vector<Tally>& tallies, const std::string& promise) {
-    return harness::held_lines(tallies).front().text.find(promise) != std::string::npos;
+    return harness::held_lines(tallies).front().text.contains(promise);
 }
 
 TEST_CASE("results: one violation takes mutual exclusion off the list, in any scenario") {

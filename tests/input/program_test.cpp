@@ -84,7 +84,7 @@ TEST_CASE("input: a typing mistake in TOML is named with its repair") {
         const auto read = scenario::parse_scenario("[lease]\n" + line + "\nz = 1\n", "s.toml");
         INFO(line << ": " << read.error().message);
         CHECK(read.error().line == 2);
-        CHECK(read.error().message.find(repair) != std::string::npos);
+        CHECK(read.error().message.contains(repair));
     }
 }
 

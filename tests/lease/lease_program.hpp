@@ -26,7 +26,7 @@ struct Advice {
     std::string screen;  ///< see words_of()
     nlohmann::json report;
 
-    bool says(const std::string& words) const { return screen.find(words) != std::string::npos; }
+    bool says(const std::string& words) const { return screen.contains(words); }
     bool keeps() const { return report.at("keep_now"); }
     bool is_supported() const { return report.at("supported"); }
     const nlohmann::json& advised() const {
@@ -57,8 +57,8 @@ public:
 
     /// Runs `lockstep lease` with a short --span and few --points, unless the arguments set them.
     Advice lease(const std::string& arguments) const {
-        const bool has_span = arguments.find("--span") != std::string::npos;
-        const bool has_points = arguments.find("--points") != std::string::npos;
+        const bool has_span = arguments.contains("--span");
+        const bool has_points = arguments.contains("--points");
         const char* span = few_or_all<const char*>(" --span 1d", " --span 8d");
         const char* points = few_or_all<const char*>(" --points 2", "");
         const program::Answer answer =

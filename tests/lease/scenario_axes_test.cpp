@@ -211,9 +211,9 @@ TEST_CASE("lease-axes: no cell of the CSV looks like a formula") {
     const Cases in;
     sweep(in, "four-faults --seeds 1 --lease 10s,40s --renew lease-30s --csv l.csv");
     const std::string csv = in.read("l.csv");
-    CHECK(csv.find("\n10,,") != std::string::npos);
-    CHECK(csv.find("\"with this lease, --renew") != std::string::npos);
-    for (const char* sign : {",-", ",\"-"}) CHECK(csv.find(sign) == std::string::npos);
+    CHECK(csv.contains("\n10,,"));
+    CHECK(csv.contains("\"with this lease, --renew"));
+    for (const char* sign : {",-", ",\"-"}) CHECK(!csv.contains(sign));
 }
 
 TEST_CASE("lease-axes: shifted faults keep their lengths and distances") {

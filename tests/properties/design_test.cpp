@@ -55,15 +55,15 @@ TEST_CASE("properties: a broken rule of the design names its promise, and the li
         INFO(evidence);
         for (const char* words : {"a rule of today's design", "RAFT-4 LeaderCompleteness",
                                   "design.waive(Rule::QuorumsAreMajorities, \"REASON\");"})
-            CHECK(evidence.find(words) != std::string::npos);
-        CHECK(evidence_of(of(reports, PropertyId::Raft1)).find("waive") == std::string::npos);
+            CHECK(evidence.contains(words));
+        CHECK(!evidence_of(of(reports, PropertyId::Raft1)).contains("waive"));
     }
 }
 
 TEST_CASE("properties: another service is not told to edit the table of our core") {
     const auto reports = elect_without_majority(nullptr);
     CHECK(of(reports, PropertyId::Raft8).verdict == Verdict::Violated);
-    CHECK(evidence_of(of(reports, PropertyId::Raft8)).find("waive") == std::string::npos);
+    CHECK(!evidence_of(of(reports, PropertyId::Raft8)).contains("waive"));
 }
 
 TEST_CASE("properties: a waiver drops its rule, and the outcome is still judged") {

@@ -154,7 +154,7 @@ TEST_CASE("luck: a tie excuses one timeout, and no sleep after it") {
     election.round(8, 8);
     election.round(40, 41);
     const std::string evidence = election.story.end(Avail3).first.value_or(Violation()).evidence;
-    CHECK(evidence.find("bad luck explains another 0.46") != std::string::npos);
+    CHECK(evidence.contains("bad luck explains another 0.46"));
 }
 
 TEST_CASE("properties: LIVE-4 objects if the fresh client gets no session") {

@@ -60,7 +60,7 @@ bool has_planted_bug() {
 }
 
 bool has(const std::string& text, std::string_view part) {
-    return text.find(part) != std::string::npos;
+    return text.contains(part);
 }
 
 std::string complaint_about_refusal(const ScenarioFile& file, const std::string& message) {

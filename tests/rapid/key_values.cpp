@@ -171,7 +171,7 @@ Duration KeyValues::draw_time(Prng& luck) const {
     scenario::DurationRange usual;
     if (scenario::parse(usual_value(), usual) || usual.max.ns == 0) {
         const std::array middles{microseconds(200), milliseconds(40), seconds(4)};
-        const bool is_in_list = key_.find('[') != std::string::npos;
+        const bool is_in_list = key_.contains('[');
         usual.max = is_in_list && luck.below(4) > 0 ? middles.back() : one_of(middles, luck);
     }
     // Scale up half of the short durations, to cover distant servers and slow disks.

@@ -60,9 +60,8 @@ std::vector<std::string> words_for(sim::FaultKind kind) {
 }
 
 bool mentions(const std::string& text, sim::FaultKind kind) {
-    return std::ranges::any_of(words_for(kind), [&](const std::string& word) {
-        return text.find(word) != std::string::npos;
-    });
+    return std::ranges::any_of(words_for(kind),
+                               [&](const std::string& word) { return text.contains(word); });
 }
 
 std::string story_of(const harness::Explanation& told) {

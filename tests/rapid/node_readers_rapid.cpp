@@ -169,7 +169,7 @@ void spell_and_parse(Luck& luck) {
     const bool as_meant = call.flaw().empty()
                               ? intent != nullptr && same(*intent, meant)
                               : refusal != nullptr && refusal->status == call.status() &&
-                                    refusal->body.find(call.flaw()) != std::string::npos &&
+                                    refusal->body.contains(call.flaw()) &&
                                     (refusal->status != 405 || refusal->allow == methods_of(route));
     LOCKSTEP_ASSERT(as_meant, "a server would misread {} {:.200} {:.200}; flaw: '{}'; answer: {}",
                     method, target, body, call.flaw(), refusal != nullptr ? refusal->body : "none");

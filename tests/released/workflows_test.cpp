@@ -21,6 +21,7 @@ printf '#!/bin/sh\nexec "%s" "$@"\n' "$PROGRAM" >unpacked/lockstep
 echo 'cp "$LOCKSTEP_ARCHIVE" "$3"' >bin/curl
 echo true >bin/git
 echo true >bin/apt-get
+echo true >bin/pip
 echo 'touch "$HOME/packages"' >repo/script/bootstrap
 echo 'test -n "$LOCKSTEP_ALL_CASES" || test "$1" = tests_large_life' >repo/script/test
 echo 'to=$(dirname "$0")/../build/$1
@@ -138,7 +139,7 @@ void check_workflow(const std::string& file, const Jobs& failing_after_a_violati
     INFO(file << "\n" << safe.log() << unsafe.log());
     CHECK(without_violation.empty());
     CHECK(with_violation == failing_after_a_violation);
-    CHECK(unsafe.log().find("FENCE-2 NoLostUpdate") != std::string::npos);
+    CHECK(unsafe.log().contains("FENCE-2 NoLostUpdate"));
 }
 
 }  // namespace

@@ -59,8 +59,8 @@ private:
 };
 
 bool has_step(const harness::Explanation& why, const std::string& words) {
-    return std::ranges::any_of(
-        why.story, [&](const auto& step) { return step.text.find(words) != std::string::npos; });
+    return std::ranges::any_of(why.story,
+                               [&](const auto& step) { return step.text.contains(words); });
 }
 
 TEST_CASE("moves: each kind of violation that the adversary can report has its sentence") {

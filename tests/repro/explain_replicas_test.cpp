@@ -188,7 +188,7 @@ TEST_CASE("explain: a crash names the change of members that is not committed") 
         return harness::last_steps(log.outcome(), log.settings()).cause;
     };
     CHECK(cause(6).ends_with("Entry 7 changes the members, and n2 had not committed it."));
-    CHECK(cause(7).find("Entry 7") == std::string::npos);
+    CHECK(!cause(7).contains("Entry 7"));
 }
 
 TEST_CASE("explain: an operator that cannot finish is shown with each server's members") {

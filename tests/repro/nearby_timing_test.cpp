@@ -82,7 +82,7 @@ TEST_CASE("timings: the adversary keeps the kinds and the servers of its moves")
         ++changed;
         const std::string moves = nearby->service_settings.begin()->second;
         CHECK(moves.starts_with("elect n2 "));
-        CHECK(moves.find("; kill leader ") != std::string::npos);
+        CHECK(moves.contains("; kill leader "));
         CHECK(nearby->run == written.run);
     }
     CHECK(changed > 15);

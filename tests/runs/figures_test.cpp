@@ -169,7 +169,7 @@ TEST_CASE("figures: one excused violation takes a promise away") {
     CHECK(held_text(tally).starts_with("no lost grant (GRANT-1, exercised in 1 run)"));
     test::set_verdict(test::report_of(outcome, id), properties::Verdict::Excused);
     tally.add(outcome);
-    CHECK(held_text(tally).find("GRANT-1") == std::string::npos);
+    CHECK(!held_text(tally).contains("GRANT-1"));
     CHECK(harness::verdict_of(tally).texts(harness::Status::Inconclusive).size() == 1);
 }
 
@@ -178,7 +178,7 @@ TEST_CASE("figures: an invalid scenario is a crash without figures") {
     invalid.cluster.servers = 0;
     const Outcome outcome = run(invalid, 1);
     CHECK(outcome.end == End::Crashed);
-    CHECK(outcome.end_detail.find("cluster.servers") != std::string::npos);
+    CHECK(outcome.end_detail.contains("cluster.servers"));
     CHECK(outcome.figures.runs == 0);
 }
 

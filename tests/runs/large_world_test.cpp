@@ -147,7 +147,7 @@ TEST_CASE("scale: a long queue of calls is worked off without an alarm") {
     int most_at_once = 0;
     for (const LoggedEvent& event : outcome.log)
         if (const auto* line = std::get_if<MessageLine>(&event.what);
-            line != nullptr && line->text.find("DELETE /locks/") != std::string::npos)
+            line != nullptr && line->text.contains("DELETE /locks/"))
             most_at_once = std::max(most_at_once, ++releases_at[event.at]);
     CHECK(most_at_once >= 60);
 }

@@ -108,8 +108,8 @@ TEST_CASE("age: the events of an old run have old terms, tokens and request numb
         service);
     CHECK(answer.code == 0);
     for (const char* field : {"\"term\":42949672", "\"token\":4294967", "\"index\":4294967"})
-        CHECK(answer.out.find(field) != std::string::npos);
-    if (service == "raft") CHECK(answer.out.find("\"seq\":4294967") != std::string::npos);
+        CHECK(answer.out.contains(field));
+    if (service == "raft") CHECK(answer.out.contains("\"seq\":4294967"));
 }
 
 TEST_CASE("defaults: the simulated servers have the settings that users get") {

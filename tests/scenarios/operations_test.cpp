@@ -148,7 +148,7 @@ TEST_CASE("scenario: a wrong operation or group is refused with its line and wha
     for (const auto& [text, expected] : cases) {
         const std::string said = refusal(text);
         CAPTURE(text, said, expected);
-        CHECK(said.find(expected) != std::string::npos);
+        CHECK(said.contains(expected));
     }
 }
 

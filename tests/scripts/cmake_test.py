@@ -6,7 +6,7 @@ import unittest
 
 from scratch import BUILD, ROOT, Scratch
 
-HEAD = "cmake_minimum_required(VERSION 3.22)\nproject(mine CXX)\n"
+HEAD = "cmake_minimum_required(VERSION 4.4)\nproject(mine CXX)\n"
 PUBLIC_HEADERS = {"testing.hpp", "catch2.hpp", "rapidcheck.hpp", "locks.hpp", "client.hpp", "lockstep.hpp",
                   "raft_kit.hpp", "core/server/server.hpp", "core/client/client.hpp"}
 PUBLIC_TARGETS = {"verify", "testing", "cli", "lock_client", "raft_kit", "server", "client", "core"}

@@ -109,7 +109,7 @@ class ChangedStatements(Scratch):
     while (false);
 """)
         source = self.write("counted.cpp", changes.counted[Path("core/a.cpp")])
-        subprocess.run(["c++", "-std=c++20", source, self.write("main.cpp", MAIN), "-o", self.folder / "a"], check=True)
+        subprocess.run(["c++", "-std=c++23", source, self.write("main.cpp", MAIN), "-o", self.folder / "a"], check=True)
         *ran, result = self.expect(0, "./a").stdout.split()
         self.assertEqual(result, "3")
         self.assertEqual(len(changes.statements), 13)

@@ -8,7 +8,7 @@ import unittest
 
 from scratch import BUILD, PRESETS, ROOT, Scratch
 
-PROJECT = """cmake_minimum_required(VERSION 3.22)
+PROJECT = """cmake_minimum_required(VERSION 4.4)
 project(small CXX)
 function(copied target file)
   add_executable(${target} main.cpp $<TARGET_OBJECTS:core>)

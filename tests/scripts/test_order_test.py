@@ -5,7 +5,7 @@ import unittest
 
 from scratch import PRESETS, Scratch
 
-PROJECT = """cmake_minimum_required(VERSION 3.22)
+PROJECT = """cmake_minimum_required(VERSION 4.4)
 project(small NONE)
 enable_testing()
 foreach(name IN ITEMS tests_cli tests_core)

@@ -194,7 +194,7 @@ TEST_CASE("all servers are replaced") {
 TEST_CASE("a thread that waits for its own lock is warned") {
     std::atomic<int> warnings = 0;
     Client client({.warn = [&](const std::string& text) {
-        if (text.find("not re-entrant") != std::string::npos) ++warnings;
+        if (text.contains("not re-entrant")) ++warnings;
     }});
     const Lock lock = got(client.acquire("a"));
     std::jthread([&] { (void)client.acquire("a", 10ms); }).join();
@@ -219,7 +219,7 @@ TEST_CASE("a crowd") {
             try {
                 served += call(stop) ? 1 : 0;
             } catch (const ClientError& error) {
-                refused += std::string(error.what()).find("ulimit -n") != std::string::npos ? 1 : 0;
+                refused += std::string(error.what()).contains("ulimit -n") ? 1 : 0;
             }
         });
     };

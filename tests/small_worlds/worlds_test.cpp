@@ -36,7 +36,7 @@ void check_lock_was_contested(const Reached& reached) {
 }
 
 bool tells(const Result& result, const std::string& words) {
-    return result.story.find(words) != std::string::npos;
+    return result.story.contains(words);
 }
 
 int faults_in(const Result& result) {

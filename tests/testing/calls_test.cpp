@@ -21,7 +21,7 @@ void check_holder(Worker& me, const std::optional<Lock>& lock) {
 }
 
 bool lists_something(const CheckResult& result) {
-    return result.text().find("Not judged") != std::string::npos;
+    return result.text().contains("Not judged");
 }
 
 using Work = std::function<void(Worker&, const std::optional<Lock>&)>;

@@ -75,7 +75,7 @@ TEST_CASE("generators: a late write that the store accepts breaks mutual exclusi
     };
     const CheckResult unfenced = result("none", MutualExclusion());
     CHECK(unfenced.kind() == CheckResult::Kind::Violated);
-    CHECK(unfenced.text().find("accepted a write with token") != std::string::npos);
+    CHECK(unfenced.text().contains("accepted a write with token"));
     CHECK(result("none", NoLostGrant()));
     CHECK(result("fenced", MutualExclusion()));
     CHECK(Test("fencing-writes-only").run(1).check(MutualExclusion()).kind() ==
@@ -97,7 +97,7 @@ TEST_CASE("generators: a limit that is missed under tight settings is no pass") 
                                  {}})
                           .run(1);
     CHECK(runs.check(NoViolation()).kind() == CheckResult::Kind::NotExercised);
-    CHECK(runs.check(NoViolation()).text().find("lease.ttl") != std::string::npos);
+    CHECK(runs.check(NoViolation()).text().contains("lease.ttl"));
 }
 
 }  // namespace lockstep::test::workers

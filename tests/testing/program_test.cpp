@@ -36,7 +36,7 @@ TEST_CASE("commands: a failing property writes one repro, and its command fails 
     const Bank bank;
     const std::string drawn = "DRAWN=" + how + " ";
     const std::string report = bank.expect(1, drawn + "RC_PARAMS=seed=1", "", "\nLOCKSTEP_REPRO=");
-    CHECK(report.find("FAIL calm seed") == std::string::npos);
+    CHECK(!report.contains("FAIL calm seed"));
     CHECK(shell("ls " + bank.path() + "/.lockstep/repros | wc -l").out == "1\n");
     const std::size_t begin = report.rfind("LOCKSTEP_REPRO=");
     const std::string line = report.substr(begin, report.find('\n', begin) - begin);
@@ -79,7 +79,7 @@ TEST_CASE("commands: a broken promise of the service does not hide one of the wo
         1, "OWN_SERVICE=1",
         "run calm --set service=post --set cluster.servers=1 --set service_settings.twice=true",
         "OWN-1/one-holder-v2");
-    CHECK(report.find("OWN-1/never-wakes") != std::string::npos);
+    CHECK(report.contains("OWN-1/never-wakes"));
 }
 
 TEST_CASE("commands: lease compares leases with the program's worker") {
@@ -113,7 +113,7 @@ TEST_CASE("commands: explore and gate test the program's worker and its promises
 TEST_CASE("commands: a repro names its worker, and another program refuses it") {
     const Bank bank;
     bank.expect(0, "", "shrink pause-past-lease --seed 1 --out r.toml", "no fencing token");
-    CHECK(bank.read("r.toml").find("worker = \"bank\"") != std::string::npos);
+    CHECK(bank.read("r.toml").contains("worker = \"bank\""));
     bank.expect(1, "", "replay r.toml", "FAILS AGAIN");
     bank.expect(0, "REPAIRED=1", "run r.toml", "as expected");
     bank.expect(0, "REPAIRED=1", "run calm --set cluster.clients=5", "as expected");
@@ -129,7 +129,7 @@ TEST_CASE("commands: gdb stops at the violation or at a time, and shows the work
                             "/script/gdb/lockstep.py -ex run -ex lockstep-fibers --args";
     const Bank bank;
     const std::string stop = bank.expect(0, "LOCKSTEP_BREAK=violation " + gdb, "", "SIGTRAP");
-    CHECK(stop.find("balance = std::optional") != std::string::npos);
+    CHECK(stop.contains("balance = std::optional"));
     bank.expect(0, gdb, "run pause-past-lease --break violation", "time: the store accepted");
     bank.expect(0, gdb, "run calm --break 5s", "stopped at 5.0");
 }

@@ -22,7 +22,7 @@ inline void expect(const CheckResult& result, CheckResult::Kind kind,
     for (std::string word; words >> word;) text += word + " ";
     for (const char* phrase : phrases) {
         INFO(phrase);
-        CHECK(text.find(phrase) != std::string::npos);
+        CHECK(text.contains(phrase));
     }
 }
 

@@ -39,7 +39,7 @@ TEST_CASE("verify: a pass says what was covered") {
     const auto text_of = [](const Test::Turn& work) {
         return holding(work).verify(without_faults).check(NoViolation());
     };
-    CHECK(text_of([](Worker& me) { me.random(4); }).text().find("sampled") == std::string::npos);
+    CHECK(!text_of([](Worker& me) { me.random(4); }).text().contains("sampled"));
     expect(text_of([](Worker& me) { me.random(5); }), Held, {"no fault", "sampled: random(n)"});
     expect(text_of([](Worker& me) { me.now(); }), Held, {"sampled: the times"});
     expect(text_of([](Worker& me) {
@@ -54,7 +54,7 @@ TEST_CASE("verify: the guide shows a true failure") {
     const std::string report = cases::payment(false).verify().check(NoViolation()).text();
     const std::string shown = report.substr(0, report.find(' ', report.find("LOCKSTEP_RUN=")));
     INFO(shown);
-    CHECK(guide.find(shown) != std::string::npos);
+    CHECK(guide.contains(shown));
 }
 
 TEST_CASE("verify: a search that is cut short passes only beyond what was demanded") {
@@ -148,8 +148,8 @@ TEST_CASE("verify: a bug that the orders with two faults cannot show does not wa
 TEST_CASE("verify: a rare call in an endless loop does not lengthen the story of an early bug") {
     const std::string report = cases::ids(false).verify().check(NoViolation()).text();
     CHECK(report.starts_with("FAIL verify with 2 faults"));
-    CHECK(report.find("writes ceiling = 8000") != std::string::npos);
-    CHECK(report.find("12000") == std::string::npos);
+    CHECK(report.contains("writes ceiling = 8000"));
+    CHECK(!report.contains("12000"));
 }
 
 TEST_CASE("verify: a rare call in an endless loop does not multiply the work of each random run") {

@@ -154,11 +154,11 @@ std::optional<HttpAnswer> HttpJudge::on_answer(std::size_t number, const node::R
                      "call {} {}, and gets the status {}", number + 1,
                      call.contradicts_itself ? "contradicts itself" : "is valid", response.status);
     if (response.status == 200)
-        LOCKSTEP_PROMISE(
-            stage_, kinds::notes_of_answer,
-            call.has_ignored == (response.body.find(R"("warning":)") != std::string::npos) &&
-                (!call.wants_members || response.body.find(R"("members":[)") != std::string::npos),
-            "the answer to call {} has a wrong warning, or lacks the members", number + 1);
+        LOCKSTEP_PROMISE(stage_, kinds::notes_of_answer,
+                         call.has_ignored == (response.body.contains(R"("warning":)")) &&
+                             (!call.wants_members || response.body.contains(R"("members":[)")),
+                         "the answer to call {} has a wrong warning, or lacks the members",
+                         number + 1);
     if (response.status == 409) on_conflict(call);
     if (response.status > 409) on_failure(call);
     if (call.verb == Verb::Acquire && call.is_refused()) models_[call.lock].on_refusal(call);

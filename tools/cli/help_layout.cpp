@@ -25,8 +25,7 @@ std::string take_examples(std::string& footer) {
 
 bool is_used_in(const std::string& examples, const CLI::Option* option) {
     return std::ranges::any_of(option->get_lnames(), [&](const std::string& name) {
-        return examples.find(" --" + name + " ") != std::string::npos ||
-               examples.find(" --" + name + "\n") != std::string::npos;
+        return examples.contains(" --" + name + " ") || examples.contains(" --" + name + "\n");
     });
 }
 

@@ -179,7 +179,7 @@ std::vector<DistinctFailure> distinct_failures(const GateReport& report,
             if (same == all.end()) same = all.insert(same, {i, 0, {}});
             same->runs += one.runs;
             const std::string& scenario = report.all.tallies[one.subject].scenario();
-            if (std::ranges::find(same->scenarios, scenario) == same->scenarios.end())
+            if (!std::ranges::contains(same->scenarios, scenario))
                 same->scenarios.push_back(scenario);
         }
     return all;

@@ -343,7 +343,7 @@ Result<MixedRuns> run_mixed(const GatePlan& plan, std::uint64_t runs,
     for (const CatalogueFile& file : catalogue_files()) {
         // Only scenarios with random faults (a [swarm] table) are needed. Search the text first,
         // because parsing all files would take a second.
-        if (file.text.find("\n[swarm") == std::string_view::npos) continue;
+        if (!file.text.contains("\n[swarm")) continue;
         const auto plain = load_scenario(std::string(file.name), {});
         if (plain && has_mixed_variant(plain.value()))
             names.push_back(fmt::format("{}{}", file.name, mixed_suffix));

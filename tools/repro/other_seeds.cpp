@@ -148,7 +148,7 @@ bool counts_if_retimed(Replay::Result result, const Repro& repro) {
 void adopt_result(Replay& result, Replay tried) {
     // What failed in an earlier run must still block a gate.
     for (const Fingerprint& why : result.found)
-        if (std::ranges::find(tried.found, why) == tried.found.end()) tried.found.push_back(why);
+        if (!std::ranges::contains(tried.found, why)) tried.found.push_back(why);
     result.result = tried.result;
     result.outcome = std::move(tried.outcome);
     result.found = std::move(tried.found);

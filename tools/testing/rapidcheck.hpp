@@ -60,8 +60,7 @@ inline rc::Gen<std::string> fault(const std::vector<std::string>& aims, std::chr
     return rc::gen::apply(
         [aims](std::int64_t kind, std::int64_t aim, std::int64_t at, std::int64_t lasts) {
             std::string keys = std::string("kind=") + kinds.at(static_cast<std::size_t>(kind));
-            if (keys.find(" aim=") == std::string::npos)
-                keys += " aim=" + aims.at(static_cast<std::size_t>(aim));
+            if (!keys.contains(" aim=")) keys += " aim=" + aims.at(static_cast<std::size_t>(aim));
             return keys + " at=" + std::to_string(at) + "ms for=" + std::to_string(lasts) + "ms";
         },
         between(0, std::ssize(kinds) - 1), between(0, std::ssize(aims) - 1), between(0, half_ms),

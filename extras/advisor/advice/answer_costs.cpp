@@ -319,7 +319,7 @@ std::vector<AnswerLine> comparison_lines(const SettingResult* recommended, const
     const bool is_range = !sweep.searched && !sweep.axes.empty();
     if (!sweep.is_list && recommended == nullptr) return {};
     const auto rows = sweep.is_list ? listed_rows(sweep)
-                      : is_range    ? range_rows(recommended, chooser, sweep)
+                      : is_range ? range_rows(recommended, chooser, sweep)
                                  : compared_rows(*recommended, chooser, sweep, conclusions.answer);
     if (rows.size() < 2) return {};
     std::string text;

@@ -12,7 +12,7 @@ namespace {
 bool knows_failovers(const Sweep& sweep) {
     return std::ranges::any_of(sweep.inputs, [](const Input& input) {
         return input.kind() == Input::Kind::Failovers &&
-               (input.measured || input.said.find('/') != std::string::npos);
+               (input.measured || input.said.contains('/'));
     });
 }
 
@@ -35,8 +35,7 @@ std::vector<StatedStop> stated_stops(const Sweep& sweep, const std::vector<Want>
     for (const Input& input : sweep.inputs) {
         if (!has_stops(input)) continue;
         Duration longest = longest_event(input);
-        if (input.kind() == Input::Kind::Failovers && !input.measured &&
-            input.said.find('x') == std::string::npos)
+        if (input.kind() == Input::Kind::Failovers && !input.measured && !input.said.contains('x'))
             longest = std::min(longest, longest_simulated_election);
         if (longest.ns > 0)
             stops.push_back({input.kind() == Input::Kind::Pauses, in_seconds(longest)});

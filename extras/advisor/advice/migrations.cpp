@@ -61,8 +61,8 @@ void migrate_report(Json& report) {
         report.emplace("deploys_a_month", stored_deploys_a_month(report));
     // Up to 0.3.0, only the command showed which rates were given.
     const auto command = report.at("command").get<std::string>();
-    report.emplace("crashes_by_default", command.find(" --crashes ") == std::string::npos);
-    report.emplace("deploys_by_default", command.find(" --deploys ") == std::string::npos);
+    report.emplace("crashes_by_default", !command.contains(" --crashes "));
+    report.emplace("deploys_by_default", !command.contains(" --deploys "));
     // Up to 0.8.0, only the inputs had round trips, and no percentile of them.
     if (!report.contains("slowest_round_trip_s"))
         report.emplace("slowest_round_trip_s", stored_slowest_round_trip_s(report));

@@ -80,7 +80,7 @@ public:
                                          harness::span_text(plan.now->lock_delay)));
         const lease::Source& failovers = plan.world.failovers;
         if (given("--failovers") && failovers.any() && !failovers.happens() &&
-            failovers.said.find('/') == std::string::npos)
+            !failovers.said.contains('/'))
             notes_.emplace_back(
                 "--failovers has no rate, so it changes only the figure 'failover adds'; write it "
                 "like '1/week x 3s'");

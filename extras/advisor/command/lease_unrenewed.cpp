@@ -82,7 +82,7 @@ std::optional<Error> read_jobs(const LeaseArguments& arguments,
             "a lock that is never renewed must outlast its jobs; add their lengths, as in {}",
             job_example));
     const auto jobs = lease::parse_rate("--job", arguments.job, {});
-    const bool has_rate = arguments.job.find('/') != std::string::npos;
+    const bool has_rate = arguments.job.contains('/');
     if (!jobs || jobs.value().longest < milliseconds(1) || (has_rate && jobs.value().per_day <= 0))
         return error_of(
             fmt::format("--job: found '{}'; expected lengths from 1 ms on, such as 10m, 2m..10m or "

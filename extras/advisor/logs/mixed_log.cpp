@@ -122,8 +122,7 @@ const Skipped* MixedLog::damage() const {
 /// Asking every format is slow, and the rows of a table differ mostly in their digits.
 const FormatEntry* MixedLog::format_of(std::string_view text) {
     // In brackets, the value of a digit can decide whether a line has a JVM's time stamp.
-    if (text.size() > longest_shape || text.find('[') != std::string_view::npos)
-        return recognised_format(text);
+    if (text.size() > longest_shape || text.contains('[')) return recognised_format(text);
     shape_ = text;
     for (char& c : shape_) c = c >= '0' && c <= '9' ? '0' : c;
     if (foreign_shapes_.contains(shape_)) return nullptr;

@@ -55,7 +55,7 @@ bool is_header_of_table(std::string_view line) {
     for (std::string_view rest = line; !rest.empty();) {
         const std::string_view field = rest.substr(0, rest.find_first_of(",;\t|"));
         const table::Name name = table::understand_name(field);
-        if (name.known() && (name.time || field.find(' ') == std::string_view::npos)) return true;
+        if (name.known() && (name.time || !field.contains(' '))) return true;
         rest.remove_prefix(std::min(field.size() + 1, rest.size()));
     }
     return false;

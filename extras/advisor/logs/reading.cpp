@@ -10,7 +10,7 @@ namespace lockstep::data {
 namespace {
 
 bool is_among(const FormatEntry& entry, std::initializer_list<const FormatEntry*> all) {
-    return std::ranges::find(all, &entry) != all.end();
+    return std::ranges::contains(all, &entry);
 }
 
 Measure measure_for(const FormatEntry& entry, const ReadOptions& options) {

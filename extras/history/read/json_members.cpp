@@ -34,10 +34,7 @@ public:
     using Visit = std::function<bool(const JsonMember&)>;
 
     ObjectWalk(std::string_view text, const Visit& visit, Problem& problem)
-        : text_(text),
-          has_escapes_(text.find('\\') != std::string_view::npos),
-          visit_(visit),
-          problem_(problem) {}
+        : text_(text), has_escapes_(text.contains('\\')), visit_(visit), problem_(problem) {}
 
     bool run(SharedParser& shared) {
         if (!passes('{')) return expected("", "a JSON object, {...}");
@@ -109,7 +106,7 @@ private:
 
     bool unquote(ondemand::value& json, JsonMember& member) {
         member.value = member.value.substr(1, member.value.size() - 2);
-        member.escaped = has_escapes_ && member.value.find('\\') != std::string_view::npos;
+        member.escaped = has_escapes_ && member.value.contains('\\');
         if (member.escaped) return unescaped(json.get_string(), member.value);
         return json.get_raw_json_string().error() == simdjson::SUCCESS || expected("", "a text");
     }
@@ -124,8 +121,7 @@ private:
     /// Wider than JSON: release 0.1.0 accepted words such as nan and +1 in notes.
     static bool is_bare_word(std::string_view token) {
         return std::ranges::all_of(token, [](char c) {
-            return (c >= '0' && c <= '9') ||
-                   std::string_view("+-.abcdefABCDEFlnrstu").find(c) != std::string_view::npos;
+            return (c >= '0' && c <= '9') || std::string_view("+-.abcdefABCDEFlnrstu").contains(c);
         });
     }
 

@@ -45,7 +45,7 @@ private:
     }
     static void expect_only(const Json& object, std::initializer_list<std::string_view> fields) {
         for (const auto& field : object.items())
-            expect(std::ranges::find(fields, field.key()) != fields.end(), field.key());
+            expect(std::ranges::contains(fields, field.key()), field.key());
     }
     static std::string bytes(const Json& object, const char* field) {
         const std::optional<std::string> value = from_base64(object.value(field, ""));

@@ -9,7 +9,7 @@ namespace lockstep::adapter {
 namespace {
 
 bool is_one_of(std::string_view name, std::initializer_list<std::string_view> names) {
-    return std::ranges::find(names, name) != names.end();
+    return std::ranges::contains(names, name);
 }
 
 std::string why_unknown(std::string_view name, const Setup& setup, std::size_t clients) {

@@ -21,7 +21,7 @@ constexpr Duration longest_leader_question = milliseconds(50);
 /// True if the fault acts on what `from` sends to `to`.
 bool acts_on(const PlayedFault& played, const Party& from, const Party& to) {
     const auto is_peer = [&](const Party& party) {
-        return std::ranges::find(played.peers, party) != played.peers.end();
+        return std::ranges::contains(played.peers, party);
     };
     return (played.target == from && is_peer(to) && played.fault.direction != sim::Direction::In) ||
            (played.target == to && is_peer(from) && played.fault.direction != sim::Direction::Out);

@@ -52,7 +52,7 @@ std::set<std::string> files_named_in(const Setup& setup) {
     for (const char c : text) {
         if (c == quote || (quote == 0 && (c == '\'' || c == '"'))) {
             quote = quote == 0 ? c : '\0';
-        } else if (quote != 0 || std::string_view(" \t\n=:;&|<>()").find(c) == std::string::npos) {
+        } else if (quote != 0 || !std::string_view(" \t\n=:;&|<>()").contains(c)) {
             word += c;
         } else {
             std::error_code unknown;
@@ -65,8 +65,7 @@ std::set<std::string> files_named_in(const Setup& setup) {
 
 bool is_program(const std::string& path) {
     const std::string name = fs::path(path).filename();
-    return ::access(path.c_str(), X_OK) == 0 && !name.ends_with(".so") &&
-           name.find(".so.") == std::string::npos;
+    return ::access(path.c_str(), X_OK) == 0 && !name.ends_with(".so") && !name.contains(".so.");
 }
 
 /// A repro has Lockstep's own hash anyway, and its path says nothing.

@@ -94,7 +94,7 @@ std::string table_text(std::vector<Field> fields, std::string_view table) {
 scenario::Wrong take(const scenario::Setting& setting, std::string& to) {
     to = setting.field.value;
     if (setting.field.shape != Shape::Text) return "a text in quotes";
-    if (to.find('\0') != std::string::npos) return "a text without a null character";
+    if (to.contains('\0')) return "a text without a null character";
     return std::nullopt;
 }
 scenario::Wrong take(const scenario::Setting& setting, Duration& to) {
@@ -135,7 +135,7 @@ std::optional<std::string> read_key(const scenario::Setting& setting, ReproFile&
             wrong = std::visit([&](auto* value) { return take(setting, *value); }, one.value);
     }
     if (wrong) return fmt::format("found \"{}\"; expected {}", setting.field.value, *wrong);
-    if (std::ranges::find(known, key) != known.end()) return std::nullopt;
+    if (std::ranges::contains(known, key)) return std::nullopt;
     const std::string guess = scenario::did_you_mean(key, known);
     const std::string table = key.substr(0, key.find('.')) + ".";
     std::erase_if(known, [&](const std::string& name) { return !name.starts_with(table); });

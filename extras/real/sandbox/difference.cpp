@@ -33,7 +33,7 @@ struct TraceLine {
 /// Reads a trace, and keeps the lines apart that only name a file outside the run's folder.
 std::string next_line(std::ifstream& trace, std::string& outside) {
     for (std::string line; std::getline(trace, line);) {
-        if (line.find("\toutside\t") == std::string::npos) return line;
+        if (!line.contains("\toutside\t")) return line;
         outside = TraceLine(line).bytes;
     }
     return "";
@@ -66,7 +66,7 @@ std::string first_difference(const std::filesystem::path& one, const std::filesy
         const std::string ours = next_line(first, outside);
         const std::string theirs = next_line(second, outside);
         if (ours == theirs) {
-            if (ours.find("\tspin\t") != std::string::npos) since_spin = 0;
+            if (ours.contains("\tspin\t")) since_spin = 0;
             continue;
         }
         TraceLine a(ours), b(theirs);

@@ -54,8 +54,7 @@ void add_name(Wire::Words& words, std::string_view name) {
     constexpr std::size_t most_names = 256;
     if (words.names.size() >= most_names) return;
     std::string shown = shown_value(name);
-    if (std::ranges::find(words.names, shown) == words.names.end())
-        words.names.push_back(std::move(shown));
+    if (!std::ranges::contains(words.names, shown)) words.names.push_back(std::move(shown));
 }
 
 void add_access(Wire::Words& whole, const Wire::Words& part) {
@@ -64,7 +63,7 @@ void add_access(Wire::Words& whole, const Wire::Words& part) {
 }
 
 bool is_among(std::string_view word, std::string_view list) {
-    if (word.empty() || word.find(' ') != std::string_view::npos) return false;
+    if (word.empty() || word.contains(' ')) return false;
     for (std::size_t at = 1; (at = list.find(word, at)) != std::string_view::npos; ++at)
         if (list[at - 1] == ' ' && list[at + word.size()] == ' ') return true;
     return false;

@@ -143,8 +143,8 @@ private:
     }
 
     void read_request(char type, Fields fields) {
-        if (std::string_view("PBDEC").find(type) != std::string_view::npos) await(Awaited::Step);
-        if (std::string_view("pQFS").find(type) != std::string_view::npos) await(Awaited::Ready);
+        if (std::string_view("PBDEC").contains(type)) await(Awaited::Step);
+        if (std::string_view("pQFS").contains(type)) await(Awaited::Ready);
         switch (type) {
             case '\0':
                 return read_start(fields);
@@ -328,7 +328,7 @@ private:
             default:
                 break;
         }
-        if (std::string_view("123TnCIs").find(type) != std::string_view::npos) finish_step();
+        if (std::string_view("123TnCIs").contains(type)) finish_step();
         return false;
     }
 

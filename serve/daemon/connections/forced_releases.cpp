@@ -23,7 +23,7 @@ void ForcedReleases::on_request(node::CallId call, const node::Request& request,
                                 const Stream& caller) {
     const std::string_view path = request.target.substr(0, request.target.find('?'));
     const std::string_view action = path.substr(path.rfind('/') + 1);
-    if (action != "revoke" && action.find('%') == std::string_view::npos) return;
+    if (action != "revoke" && !action.contains('%')) return;
     const auto target = node::parse_target(request.target);
     if (!target || target->segments.size() != 3 || target->segments[2] != "revoke") return;
     std::string who = caller.remote().text();

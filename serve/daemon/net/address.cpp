@@ -53,7 +53,7 @@ std::optional<std::uint32_t> ipv4_of(const SocketAddress& address) {
 }  // namespace
 
 std::string HostPort::text() const {
-    if (host.find(':') != std::string::npos) return fmt::format("[{}]:{}", host, port);
+    if (host.contains(':')) return fmt::format("[{}]:{}", host, port);
     return fmt::format("{}:{}", host, port);
 }
 

@@ -24,7 +24,7 @@ bool is_host_and_port(std::string_view text) {
     const std::string_view port = text.substr(brackets ? end + 1 : host.size());
     const auto is_allowed = [](char c) {
         return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
-               std::string_view("-._~%!$&'()*+,;=:").find(c) != std::string_view::npos;
+               std::string_view("-._~%!$&'()*+,;=:").contains(c);
     };
     return std::ranges::all_of(host, is_allowed) &&
            (port.empty() || (port.front() == ':' &&
@@ -150,7 +150,7 @@ void parse_request(std::string_view input, HttpRequest& request) {
     beast::error_code error;
     // Beast limits the request line and the headers separately.
     const bool long_head =
-        rest.size() >= max_head && rest.substr(0, max_head).find("\r\n\r\n") == std::string::npos;
+        rest.size() >= max_head && !rest.substr(0, max_head).contains("\r\n\r\n");
     const std::size_t used =
         parser.put(boost::asio::buffer(rest.data(), long_head ? max_head : rest.size()), error);
     const bool valid = !error || error == http::error::need_more;

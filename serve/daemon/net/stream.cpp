@@ -147,7 +147,7 @@ void Stream::queue_step() {
         if (count == 0) ended_ = true;
         if (ended_ || !problem_.empty()) return;
         const std::string_view hello(room.data(), count > 0 ? static_cast<std::size_t>(count) : 0);
-        for_member_ = for_member_ || hello.find(member_protocols) != std::string_view::npos;
+        for_member_ = for_member_ || hello.contains(member_protocols);
         // Plain HTTP begins with its method. Refusing it is cheap, and tells the caller why.
         const bool is_http = BIO_number_read(SSL_get_rbio(tls_.get())) == 0 && !hello.empty() &&
                              hello.front() >= 'A' && hello.front() <= 'Z';

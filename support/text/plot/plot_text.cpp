@@ -14,9 +14,9 @@ bool continues(char c) {
 /// The width of a character in hundredths of the font size.
 int width_of(char c) {
     if (continues(c)) return 0;
-    if (std::string_view("ijl.,:;'|!").find(c) != std::string_view::npos) return 30;
-    if (std::string_view("frt()/- I").find(c) != std::string_view::npos) return 40;
-    if (std::string_view("mwMW%").find(c) != std::string_view::npos) return 90;
+    if (std::string_view("ijl.,:;'|!").contains(c)) return 30;
+    if (std::string_view("frt()/- I").contains(c)) return 40;
+    if (std::string_view("mwMW%").contains(c)) return 90;
     return c >= 'A' && c <= 'Z' ? 70 : 59;
 }
 

@@ -185,7 +185,7 @@ TEST_CASE("etcd: the gateway's errors are told apart, and other bodies decide no
           Problem::Silence);
     const Response echo = etcd::read_response({.kind = Kind::Login, .password = "hush"}, 400,
                                               R"({"code":3,"message":"bad body: hush"})");
-    CHECK(echo.reason.find("hush") == std::string::npos);
+    CHECK(!echo.reason.contains("hush"));
 }
 
 }  // namespace lockstep::test::etcd_client

@@ -195,7 +195,7 @@ TEST_CASE("node: the keys . and .. get no new grants, but the other calls take t
     Nodes nodes(1);
     const HttpAnswer refused = nodes.call(1, "POST", "/locks/" + key + "/acquire", wanting("a"));
     CHECK(refused.status == 400);
-    CHECK(refused.body["error"].get<std::string>().find("may not be . or ..") != std::string::npos);
+    CHECK(refused.body["error"].get<std::string>().contains("may not be . or .."));
     CHECK(nodes.call(1, "GET", "/locks/" + key).status == 200);
     CHECK(nodes.call(1, "POST", "/locks/" + key + "/renew", holding("a", 1)).status == 409);
     CHECK(nodes.call(1, "DELETE", "/locks/" + key, holding("a", 1)).status == 409);

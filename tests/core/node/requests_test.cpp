@@ -71,7 +71,7 @@ TEST_CASE("node: a bad request is refused with its reason, and changes nothing")
             nodes.await(nodes.begin(1, {c.method, c.target, c.body, {}, node::Role::Admin}));
         INFO(answer.body);
         CHECK(answer.status == c.status);
-        CHECK(answer.body.value("error", "").find(c.words) != std::string::npos);
+        CHECK(answer.body.value("error", "").contains(c.words));
     }
     CHECK(nodes.table().applied() == before);
 }

@@ -256,7 +256,7 @@ TEST_CASE("lease-choice: a Kubernetes leader that releases has quick deploys, an
     CHECK(advice.figure(160, "release takeover p50") < 5);
     CHECK(advice.figure(160, "crash takeover p50") > 160);
     CHECK(cases.lockstep_says("lease --from report.json --emit kubernetes")
-              .out.find("Turn ReleaseOnCancel on") != std::string::npos);
+              .out.contains("Turn ReleaseOnCancel on"));
     // A cut-off leader tries to release for another 10 s, and works beside the next leader.
     const Advice trapped =
         cases.lease(leader + "--lease 15s --now 15s/10s/2s --partitions '9/day x 60s'");

@@ -218,7 +218,7 @@ TEST_CASE("lease-laws: the best setting does not depend on --now") {
             return;
         const std::string answer = advice.report.at("answer");
         const std::string first_line = answer.substr(0, answer.find('\n'));
-        RC_ASSERT(first_line.find(", unless you must survive ") != std::string::npos);
+        RC_ASSERT(first_line.contains(", unless you must survive "));
         const double outage_s = advice.advised().at("outage_borne_s");
         const double today_s = advice.report.at("now").at("outage_borne_s");
         RC_ASSERT(is_rounded(number_after(first_line, "outages of more than"), outage_s));
@@ -342,11 +342,11 @@ TEST_CASE("lease-laws: terminal, JSON and page agree") {
         RC_ASSERT(advice.screen.starts_with(first_line));
         std::string headline = first_line;
         if (first_line.starts_with("Two holders are possible")) {
-            RC_ASSERT(page.find("<p class=\"doubt\">" + first_line + "</p>") != std::string::npos);
+            RC_ASSERT(page.contains("<p class=\"doubt\">" + first_line + "</p>"));
             const std::string rest = answer.substr(first_line.size() + 1);
             headline = rest.substr(0, rest.find('\n'));
         }
-        RC_ASSERT(page.find("<p class=\"big\">" + headline + "</p>") != std::string::npos);
+        RC_ASSERT(page.contains("<p class=\"big\">" + headline + "</p>"));
         if (!advises(advice)) return;
         const Json& advised = advice.advised();
         const Json& prices = advice.report.at("prices");

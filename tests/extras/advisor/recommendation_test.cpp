@@ -290,7 +290,7 @@ TEST_CASE("lease-recommendation: --now takes a lease alone, and the preset suppl
         "(--now)";
     CHECK(cases.lease("--preset kubernetes --outages 0 --now 60s").says(assumed));
     CHECK(lease_program::words_of(cases.lockstep_says("lease --from report.json").out)
-              .find(assumed) != std::string::npos);
+              .contains(assumed));
     CHECK_FALSE(cases.lease("--preset kubernetes --outages 0 --now 60s/40s/8s").says("today you"));
     program::refuses("lease --preset consul --now 5s", "at least 10 s");
 }

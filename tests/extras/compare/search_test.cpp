@@ -157,7 +157,7 @@ TEST_CASE("search: rows recommend no token that can start again") {
     for (const auto& [service, token] : tokens) {
         const auto facts =
             compare::facts_of(compare::prepare({{service}, {"paused-holder"}, {}}).value(), 0);
-        CHECK(facts.token.find(token) != std::string::npos);
+        CHECK(facts.token.contains(token));
         CHECK(facts.fences == (token != "none"));
     }
 }
@@ -180,8 +180,8 @@ TEST_CASE("search: costs that were not measured are not zero") {
     const compare::CostsTable table = compare::costs_table(not_run.value());
     for (const std::string& cell : table.rows.front()) CHECK(cell == "-");
     const std::string json = compare::comparison_json(not_run.value(), {});
-    CHECK(json.find("p50_ns\": null") != std::string::npos);
-    CHECK(json.find("p50_ns\": 0") == std::string::npos);
+    CHECK(json.contains("p50_ns\": null"));
+    CHECK(!json.contains("p50_ns\": 0"));
 }
 
 }  // namespace lockstep::test::searching

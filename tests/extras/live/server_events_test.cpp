@@ -197,7 +197,7 @@ TEST_CASE("server-events: damaged and incomplete files are refused") {
     run.grant(2);
     run.text(1).replace(run.text(1).find(one[0]), one[0].size(), one[1]);
     INFO(run.objections());
-    CHECK(run.objections().find(one[2]) != std::string::npos);
+    CHECK(run.objections().contains(one[2]));
 }
 
 }  // namespace

@@ -154,7 +154,7 @@ TEST_CASE("designs: the kit's scenarios find and explain each broken promise") {
               "sent appended to an id that no server ever had"}}) {
         const std::string told = hunt(of_kit(bug.scenario, bug.flaw), bug.kind);
         INFO(bug.flaw << ": " << told);
-        CHECK(told.find(bug.words) != std::string::npos);
+        CHECK(told.contains(bug.words));
     }
 }
 
@@ -172,7 +172,7 @@ TEST_CASE("designs: the kit draws quick restarts, lasting losses and late copies
     for (std::uint64_t seed = 1; seed <= 30; ++seed)
         for (const std::string& line : harness::resolve(chaos, seed).drawn) drawn += line;
     for (const char* pattern : {"quick restarts", "is lost for long", "late copies"})
-        CHECK(drawn.find(pattern) != std::string::npos);
+        CHECK(drawn.contains(pattern));
 }
 
 TEST_CASE("designs: workers get the lock in the storms") {
@@ -204,10 +204,10 @@ TEST_CASE("designs: a stuck group tells its state, and each state has its finger
     const std::string leaderless = ending("grants-no-vote");
     INFO(refused << leaderless);
     CHECK(refused.starts_with("end/stuck-the-leader-refuses\n"));
-    CHECK(refused.find("the leader declines") != std::string::npos);
+    CHECK(refused.contains("the leader declines"));
     CHECK(leaderless.starts_with("end/stuck-no-leader\n"));
     for (const char* words : {"is in term", "its log is empty", "counts on n1, n2, n3", ": vote"})
-        CHECK(leaderless.find(words) != std::string::npos);
+        CHECK(leaderless.contains(words));
 }
 
 TEST_CASE("designs: availability is judged") {
@@ -257,7 +257,7 @@ TEST_CASE("designs: scenarios that the library or the lock would ignore are refu
     const std::string roles = "[service_settings]\nchange_every = '1s'\n";
     const auto says = [](const std::string& refusal, const char* words) {
         INFO(refusal);
-        CHECK(refusal.find(words) != std::string::npos);
+        CHECK(refusal.contains(words));
     };
     says(refusal_of("replica", transfer + add), "accepted");
     says(refusal_of("puppet", transfer), "does not transfer leadership");

@@ -67,7 +67,7 @@ TEST_CASE("host: a library keeps bytes of its own beside term and vote") {
 TEST_CASE("host: a founder's snapshot comes from no leader") {
     const std::string story = harness::tell_story(
         alone([](Puppet& p) { p.store().install_snapshot({1, 1, ""}); }), {}, {});
-    CHECK(story.find("installs a snapshot, up to index 1") != std::string::npos);
+    CHECK(story.contains("installs a snapshot, up to index 1"));
 }
 
 TEST_CASE("host: syncs end in order, and no step overtakes a blocking sync") {

@@ -89,7 +89,7 @@ TEST_CASE("judges: the election of the only voter counts once it has left a trac
         return violations_in(play(script,
                                   "servers = 1\nspares = 1\n[[fault]]\nkind = 'crash-kill'\naim = "
                                   "'n1'\nat = '2s'\nfor = '1s'"))
-                   .find("RAFT-1/") != std::string::npos;
+            .contains("RAFT-1/");
     };
     CHECK(!has_two_leaders([](Puppet&) {}));
     CHECK(has_two_leaders([](Puppet& p) { p.host.send(2, 0, ""); }));
@@ -402,7 +402,7 @@ TEST_CASE("judges: a library with files of its own reports, and is not judged on
     };
     const harness::Outcome outcome = play(forgets_vote, "servers = 3", "puppet-files");
     expect_in(outcome, "RAFT-7/vote-lost: server n1 restarted in term 1 with no vote");
-    CHECK(violations_in(outcome).find("RAFT-6") == std::string::npos);
+    CHECK(!violations_in(outcome).contains("RAFT-6"));
     const auto forgets_entry = [](Puppet& p) {
         p.host.report().recovered(0, 0, {}, {});
         p.at(1, {1}, [&] { p.host.report().appended({1, 0, "x"}); });

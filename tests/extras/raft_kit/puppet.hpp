@@ -111,7 +111,7 @@ inline std::string violations_in(const harness::Outcome& outcome) {
 inline void expect_in(const harness::Outcome& outcome, const std::string& words) {
     const std::string found = violations_in(outcome);
     INFO("expected " << words << "\nfound " << found);
-    CHECK(found.find(words) != std::string::npos);
+    CHECK(found.contains(words));
 }
 
 }  // namespace lockstep::test

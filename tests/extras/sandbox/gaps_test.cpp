@@ -22,7 +22,7 @@ TEST_CASE("gaps: the manual lists what the sandbox lacks") {
     page << std::ifstream(std::string(places::source_dir) + "/extras/real/sandbox/README.md")
                 .rdbuf();
     INFO("extras/real/sandbox/README.md must have this table:\n" << table);
-    CHECK(page.str().find(table + "\n") != std::string::npos);
+    CHECK(page.str().contains(table + "\n"));
 }
 
 TEST_CASE("gaps: each missing call gets its error, and is named unless it is harmless") {

@@ -73,9 +73,9 @@ void compare_case(const std::string& name) {
     INFO("sandbox-guest " << name);
     const Folder folder;
     const std::string real = run_on_kernel(guest_case(name, folder.path));
-    INFO((real.find(" has failed: ") != std::string::npos ? real : ""));
+    INFO((real.contains(" has failed: ") ? real : ""));
     CHECK(!real.empty());
-    CHECK(real.find(" has failed: ") == std::string::npos);
+    CHECK(!real.contains(" has failed: "));
     std::vector<std::string> digests;
     for (const std::uint64_t seed : {1, 2, 1}) {
         const Observed observed = run_in_world(name, seed);

@@ -169,8 +169,7 @@ TEST_CASE("machine: under the rules of a default container, runs repeat or the o
     };
     const std::string outcome = contained();
     INFO(outcome);
-    CHECK(
-        (outcome.starts_with("talked at ") || outcome.find("--security-opt") != std::string::npos));
+    CHECK((outcome.starts_with("talked at ") || outcome.contains("--security-opt")));
     CHECK(outcome == contained());
 }
 
@@ -182,14 +181,14 @@ TEST_CASE("machine: without ptrace, it says so and starts no guest") {
         return sandbox::why_unavailable();
     });
     INFO(why);
-    CHECK(why.find("ptrace") != std::string::npos);
+    CHECK(why.contains("ptrace"));
     const std::string outcome = apart([&] {
         forbid({SCMP_SYS(ptrace)});
         return talk(folder);
     });
     INFO(outcome);
     CHECK(outcome.starts_with("thrown: "));
-    CHECK(outcome.find("ptrace") != std::string::npos);
+    CHECK(outcome.contains("ptrace"));
 }
 
 }  // namespace lockstep::test::worlds

@@ -98,7 +98,7 @@ void Puppet::tell(const std::string& order) const {
 
 std::string Puppet::answer(Duration patience) {
     const Duration end = stage_.now() + patience;
-    while ((heard_ += started.output->receive()).find('\n') == std::string::npos) {
+    while (!(heard_ += started.output->receive()).contains('\n')) {
         if (stage_.now() >= end) return "silent";
         stage_.world->run_until(end.ns);
     }

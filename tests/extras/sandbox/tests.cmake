@@ -8,7 +8,7 @@ endif()
 file(GLOB guest_sources CONFIGURE_DEPENDS extras/sandbox/guest/*.cpp)
 lockstep_unity_files(guest_sources sandbox_guest 60 ${guest_sources})
 add_executable(sandbox-guest ${guest_sources})
-target_compile_features(sandbox-guest PRIVATE cxx_std_20)
+target_compile_features(sandbox-guest PRIVATE cxx_std_23)
 target_compile_options(sandbox-guest PRIVATE -O0 -g0 -Wall -Wextra -fno-exceptions
   -fno-threadsafe-statics)
 target_include_directories(sandbox-guest PRIVATE ${PROJECT_SOURCE_DIR})

@@ -19,7 +19,7 @@ std::string answer_in(sandbox::Options options, const std::string& order) {
 }
 
 bool mentions(const std::string& text, const std::string& word) {
-    return text.find(word) != std::string::npos;
+    return text.contains(word);
 }
 
 }  // namespace

@@ -25,7 +25,7 @@ TEST_CASE("verify cause: only a failure with the same words counts as the same")
     const RunResult silent = run_that_ends(adapter::Outcome::CheckFailed);
     CHECK(cause_beside(loud, loud)
               .ends_with("alone fails, too. Workers that start one after the other fail, too."));
-    CHECK(cause_beside(silent, silent).find(", too") == std::string::npos);
+    CHECK(!cause_beside(silent, silent).contains(", too"));
     CHECK(cause_beside(loud, run_that_ends(adapter::Outcome::Stuck))
               .ends_with("end as stuck, perhaps for another reason."));
     CHECK(cause_beside(loud, {}).ends_with("one after the other pass."));

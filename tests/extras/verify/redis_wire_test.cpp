@@ -149,7 +149,7 @@ TEST_CASE("wire: people get whole values, and the search gets their beginning") 
     CHECK(set("password a,b n 1").shown == "SET k password *** n 1");
     const std::string at_limit =
         std::string(longest_shown - 20, '.') + "db://a:" + std::string(50, 'z') + "@b" + start;
-    CHECK(public_text(set(at_limit), secrets).find('z') == std::string::npos);
+    CHECK(!public_text(set(at_limit), secrets).contains('z'));
 }
 
 // A decoder that starts again at each piece needs minutes for these.

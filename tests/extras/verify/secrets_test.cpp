@@ -219,7 +219,7 @@ TEST_CASE("wire: secrets are hidden in each line of a big log") {
     const std::string cut =
         secrets.hidden(std::string(63'980, '.') + "db://a:" + std::string(50, 'x') + "@" +
                        std::string(100'000, '.'));
-    CHECK(cut.find('x') == std::string::npos);
+    CHECK(!cut.contains('x'));
 }
 
 TEST_CASE("wire: a known secret is hidden in each spelling") {

@@ -228,8 +228,8 @@ TEST_CASE("libraries: DynamoDB's holder does not hold on after a timeout") {
 }
 
 TEST_CASE("libraries: the recommended tokens grow although the lock is deleted between turns") {
-    CHECK((systems::consul.token.find("ModifyIndex") != std::string::npos));
-    CHECK((systems::zookeeper.token.find("czxid") != std::string::npos));
+    CHECK((systems::consul.token.contains("ModifyIndex")));
+    CHECK((systems::zookeeper.token.contains("czxid")));
     for (const char* service : {"consul", "zookeeper"})
         CHECK(Runs(service, "", "cluster.clients=1 run.faults_for=20s", 1).held(PropertyId::Lock2));
 }

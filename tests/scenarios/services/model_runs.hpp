@@ -61,14 +61,14 @@ public:
             const std::string cause =
                 harness::explain(one, harness::resolve(scenario_, one.seed), *first).cause;
             UNSCOPED_INFO(cause);
-            return cause.find(words) != std::string::npos;
+            return cause.contains(words);
         });
     }
     bool notes(const std::string& words) const {
         for (const harness::Outcome& one : outcomes_)
             for (const harness::LoggedEvent& logged : one.log)
                 if (const auto* line = std::get_if<harness::MessageLine>(&logged.what);
-                    line != nullptr && line->text.find(words) != std::string::npos)
+                    line != nullptr && line->text.contains(words))
                     return true;
         return false;
     }

@@ -49,8 +49,8 @@ TEST_CASE("variants: each scenario of raft runs with lockstepd, unless lockstepd
             written.service = "lockstepd";
             // lockstepd accepts the settings of `backlog`, but never works that backlog off.
             CHECK(harness::check_service(written).has_value() == (name != "backlog"));
-            CHECK(error_of(name, {"service=lockstepd"}).find(why) != std::string::npos);
-            CHECK(error_of(variant, {}).find(why) != std::string::npos);
+            CHECK(error_of(name, {"service=lockstepd"}).contains(why));
+            CHECK(error_of(variant, {}).contains(why));
         }
     }
     CHECK(without == std::vector<std::string>{"backlog", "holds-without-margin",

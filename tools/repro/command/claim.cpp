@@ -19,7 +19,7 @@ constexpr std::string_view contrast_prefix = "claim.contrast.";
 Contrast contrast_from(const scenario::Setting& key) {
     Contrast contrast{key.field.key.substr(contrast_prefix.size()), "", {}};
     for (const std::string& word : key.words)
-        if (word.find('=') == std::string::npos)
+        if (!word.contains('='))
             contrast.scenario = word;
         else
             contrast.sets.push_back(word);

@@ -16,8 +16,7 @@ Place note_of_objection(const Telling& t) {
     for (Place place = 0; place < t.log.size(); ++place) {
         const auto* line = std::get_if<MessageLine>(&t.log.at(place).what);
         if (line != nullptr && world::is_objection(line->note) &&
-            t.log.time(place) == t.violation.at &&
-            t.violation.evidence.find(line->text) != std::string::npos)
+            t.log.time(place) == t.violation.at && t.violation.evidence.contains(line->text))
             return place;
     }
     return nowhere;

@@ -96,10 +96,10 @@ Place confirmed_empty(const Telling& t, Place taken, sim::ProcessId client, cons
         const auto* answer = std::get_if<MessageLine>(&t.log.at(place).what);
         if (answer == nullptr || answer->to != client ||
             t.log.process(place) != t.log.process(taken) ||
-            answer->text.find("key=" + key + " ") == std::string::npos)
+            !answer->text.contains("key=" + key + " "))
             continue;
-        const bool emptied = answer->text.find("met=true") != std::string::npos &&
-                             answer->text.find(key + " record=( value=0 0s") != std::string::npos;
+        const bool emptied = answer->text.contains("met=true") &&
+                             answer->text.contains(key + " record=( value=0 0s");
         return emptied ? place : nowhere;
     }
     return nowhere;

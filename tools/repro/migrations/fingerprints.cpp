@@ -48,7 +48,7 @@ std::string_view part_of(const Outcome& outcome, std::string_view word) {
         if (outcome.process_names[i] == word && i < outcome.process_kinds.size())
             return properties::to_string(outcome.process_kinds[i]);
     const auto& locks = outcome.lock_names;
-    return std::find(locks.begin(), locks.end(), word) == locks.end() ? "" : "lock";
+    return !std::ranges::contains(locks, word) ? "" : "lock";
 }
 
 bool is_hash(std::string_view word) {
@@ -121,7 +121,7 @@ std::string without_actors(const std::string& kind) {
     std::string rest;
     std::istringstream words(kind);
     for (std::string word; std::getline(words, word, '-');)
-        if (std::ranges::find(actors, word) == actors.end()) rest += word + "-";
+        if (!std::ranges::contains(actors, word)) rest += word + "-";
     return rest;
 }
 

@@ -28,7 +28,7 @@ Connection& connection() noexcept {
 std::string catch_filter(const std::string& name) {
     std::string filter;
     for (const char letter : name) {
-        if (std::string_view(",[]\\\"~").find(letter) != std::string_view::npos) filter += '\\';
+        if (std::string_view(",[]\\\"~").contains(letter)) filter += '\\';
         filter += letter;
     }
     const bool plain = filter.find_first_of("\\$`!") == std::string::npos;

@@ -150,8 +150,8 @@ bool AllOrders::repeat(std::string_view name) {
     };
     limits_.is_hasty = name.starts_with('H');
     if (limits_.is_hasty) name.remove_prefix(1);
-    habits_.read_names = name.find('N') != std::string_view::npos;
-    limits_.mixes_tasks = name.find('+') == std::string_view::npos;
+    habits_.read_names = name.contains('N');
+    limits_.mixes_tasks = !name.contains('+');
     if (!read(limits_.turns, "NS") || !read(limits_.rounds, "-+")) return false;
     is_single_ = true;
     is_cut_ = name.ends_with('Z');

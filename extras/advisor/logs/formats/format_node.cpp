@@ -104,7 +104,7 @@ private:
         const std::string_view figures = record.message.substr(0, record.message.find(" ms"));
         const std::size_t hash =
             std::hash<std::string_view>()(figures) ^ static_cast<std::size_t>(record.up.ns);
-        if (std::ranges::find(latest_, hash) != latest_.end()) return true;
+        if (std::ranges::contains(latest_, hash)) return true;
         latest_[collections_++ % latest_.size()] = hash;
         return false;
     }

@@ -7,7 +7,7 @@
 namespace lockstep::data {
 
 inline bool mentions(std::string_view line, std::string_view words) {
-    return line.find(words) != std::string_view::npos;
+    return line.contains(words);
 }
 
 inline bool mentions_any(std::string_view line, std::initializer_list<std::string_view> all) {

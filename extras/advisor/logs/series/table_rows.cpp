@@ -62,7 +62,7 @@ std::optional<Row> RowSplitter::take(std::string_view text, std::uint64_t line) 
         text_ = text;
     } else {
         text_.append("\n").append(text);
-        if (text.find('"') == std::string_view::npos) return std::nullopt;
+        if (!text.contains('"')) return std::nullopt;
     }
     std::ranges::replace(text_, '\0', '?');  // messages quote the fields
     auto fields = split_at(separator_, text_);
@@ -77,8 +77,7 @@ bool is_comment(std::string_view line) {
     const std::string_view field = line.substr(0, line.find_first_of(",;\t|"));
     if (is_one_of(field, "VALUE! N/A REF! DIV/0! NUM! NAME? WERT! NV BEZUG!")) return false;
     // "#ops,90s" is a row whose label begins with the mark.
-    if (!field.empty() && field.size() < line.size() && field.find(' ') == std::string_view::npos &&
-        !is_time(field)) {
+    if (!field.empty() && field.size() < line.size() && !field.contains(' ') && !is_time(field)) {
         const auto row = RowSplitter(line[field.size()]).take(line, 1);
         const auto is_value = [](const std::string& one) {
             return is_time(one) || any_length(one);
@@ -113,7 +112,7 @@ std::string folded(std::string_view text) {
 }
 
 bool is_one_of(std::string_view word, std::string_view list) {
-    if (word.empty() || word.find(' ') != std::string_view::npos) return false;
+    if (word.empty() || word.contains(' ')) return false;
     for (auto at = list.find(word); at != std::string_view::npos; at = list.find(word, at + 1)) {
         const std::size_t end = at + word.size();
         if ((at == 0 || list[at - 1] == ' ') && (end == list.size() || list[end] == ' '))

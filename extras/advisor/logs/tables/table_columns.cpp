@@ -242,7 +242,7 @@ private:
         const Positions dates = where([](const Profile& p) { return p.kind == Holds::Time; });
         if (find_times_since_start(dates) || dates.empty()) return;
         Positions times = where([](const Profile& p) { return p.kind == Holds::TimeOfDay; });
-        if (layout_.rows.front()[dates.front()].find(':') != std::string_view::npos)
+        if (layout_.rows.front()[dates.front()].contains(':'))
             std::erase_if(times, [this](std::size_t i) { return !all_[i].name.end; });
         times.insert(times.end(), dates.begin(), dates.end());
         // "Start" and "End" say more than "Created" and "Closed", which may be about a ticket.
@@ -309,7 +309,7 @@ private:
         return unit_of_word(name) != 0 ||
                std::ranges::any_of(
                    std::array{"dur", "length", "dauer", "outage", "down", "pause", "elapsed"},
-                   [&](const char* word) { return name.find(word) != std::string::npos; });
+                   [&](const char* word) { return name.contains(word); });
     }
 
     /// Returns no column if the choice is unclear, or if start and end give the lengths.

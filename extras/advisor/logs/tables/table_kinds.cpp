@@ -260,7 +260,7 @@ void RowKinds::see(const Row& row) {
     for (Watched& one : watched_) {
         const std::string_view field = row[one.column].substr(0, 200);
         if (field.empty() || one.values.size() == most_kinds) continue;
-        if (std::ranges::find(one.values, field, &Value::text) != one.values.end())
+        if (std::ranges::contains(one.values, field, &Value::text))
             one.repeats = true;
         else if (!is_blank(folded(field)))
             one.values.push_back({std::string(field), row.line});

@@ -75,7 +75,7 @@ std::vector<std::string> words_of_name(std::string_view name) {
     for (const char c : name) {
         if (c >= 'A' && c <= 'Z' && !spaced.empty() && spaced.back() >= 'a' && spaced.back() <= 'z')
             spaced += ' ';
-        spaced += std::string_view("_()[].,-@\n").find(c) == std::string_view::npos ? c : ' ';
+        spaced += !std::string_view("_()[].,-@\n").contains(c) ? c : ' ';
     }
     spaced = folded(spaced);
     std::vector<std::string> words;

@@ -21,7 +21,7 @@ std::string own_bug(const std::string& what) {
 }
 
 bool is_own_bug(const std::string& error) {
-    return error.find(admission) != std::string::npos;
+    return error.contains(admission);
 }
 
 void throw_if_own_bug(const std::string& error) {

@@ -18,8 +18,7 @@ bool Prober::is_answered() {
     if (!unsent_.empty()) unsent_.erase(0, connection_->send(unsent_));
     answer_ += connection_->receive();
     if (!connection_->is_open()) connection_.reset();
-    return is_there && answer_.find(probe_.before_version) != std::string::npos &&
-           answer_.find(probe_.ready) != std::string::npos;
+    return is_there && answer_.contains(probe_.before_version) && answer_.contains(probe_.ready);
 }
 
 }  // namespace lockstep::adapter

@@ -87,7 +87,7 @@ std::string mysql_advice(const std::string& error) {
     // FLUSH PRIVILEGES succeeds, but turns the checks on. Then nobody can log in.
     for (const char* refusal :
          {"--skip-grant-tables", "is not allowed to connect to this", "Access denied for user"})
-        if (error.find(refusal) != std::string::npos)
+        if (error.contains(refusal))
             return "\nThis MySQL accepts any user and password with all rights, so it cannot "
                    "manage users.\n"
                    "Leave out CREATE USER, ALTER USER, GRANT and FLUSH PRIVILEGES. To test with "

@@ -37,7 +37,7 @@ std::string_view variable_of(std::string_view entry) {
 
 bool is_passing(std::string_view name) {
     const auto is_listed = [](std::string_view word, const char* end) {
-        return passing_variables.find(" " + std::string(word) + end) != std::string_view::npos;
+        return passing_variables.contains(" " + std::string(word) + end);
     };
     for (std::size_t size = 1; size <= name.size(); ++size)
         if (is_listed(name.substr(0, size), "* ")) return true;

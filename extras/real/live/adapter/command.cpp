@@ -35,7 +35,7 @@ Error usage_error(std::string message) {
 std::optional<Error> choose_server(const Request& request, Setup& setup) {
     const Arguments& arguments = request.arguments;
     if (!arguments.server_command.empty()) {
-        if (arguments.server_command.find("{port}") == std::string::npos)
+        if (!arguments.server_command.contains("{port}"))
             return usage_error(
                 "--server-command: found no {port}; expected a command such as "
                 "'my-server --listen {host}:{port}'");
@@ -108,8 +108,7 @@ Result<std::vector<Choice>> fitting(const std::vector<Choice>& choices,
     std::vector<Choice> kept;
     for (Choice choice : choices) {
         choice.is_expected_to_fail =
-            std::ranges::find(expectations, choice.situation, &Expectation::situation) !=
-            expectations.end();
+            std::ranges::contains(expectations, choice.situation, &Expectation::situation);
         const std::string missing = what_is_missing(*choice.situation, setup);
         if (missing.empty())
             kept.push_back(choice);
@@ -129,7 +128,7 @@ Result<std::vector<Expectation>> expectations_of(const std::vector<std::string>&
         const Expectation one{situation_named(name),
                               result ? outcome_named(*result) : std::nullopt};
         if (one.situation == nullptr) return no_such_situation("--expect", name);
-        if (std::ranges::find(choices, one.situation, &Choice::situation) == choices.end())
+        if (!std::ranges::contains(choices, one.situation, &Choice::situation))
             return usage_error(
                 fmt::format("--expect: found {0}, which is not run; add {0} to --situation, or do "
                             "not expect it",
@@ -180,7 +179,7 @@ Result<Setup> setup_of(const Request& request) {
     setup.is_wrapper = !arguments.wrapper.empty();
     setup.command = setup.is_wrapper ? arguments.wrapper : arguments.adapter;
     setup.more_commands = arguments.more_adapters;
-    if (setup.is_wrapper && setup.command.find("{job}") == std::string::npos)
+    if (setup.is_wrapper && !setup.command.contains("{job}"))
         return usage_error(
             "--wrapper: found no {job}; expected a command such as 'etcdctl "
             "--endpoints {host}:{port} lock {lock} -- {job}'");

@@ -69,8 +69,8 @@ void gather_caveats(Row& row) {
         for (const std::string& caveat : one.verdict.caveats) {
             if (std::ranges::count(caveats, wording(caveat), wording) > 0) continue;
             caveats.push_back(caveat);
-            const bool is_told = one.verdict.text.find(caveat) != std::string::npos;
-            if (is_told && row.verdict.text.find(wording(caveat)) == std::string::npos)
+            const bool is_told = one.verdict.text.contains(caveat);
+            if (is_told && !row.verdict.text.contains(wording(caveat)))
                 row.verdict.text += "; " + caveat;
         }
 }
@@ -88,7 +88,7 @@ std::vector<std::string> missed_messages(const Row& row, const Setup& setup) {
         if (!play.target || !misses_message(play, one.verdict, setup) ||
             std::ranges::any_of(row.trials, hits))
             continue;
-        if (std::string name = name_of(*play.target); std::ranges::find(names, name) == names.end())
+        if (std::string name = name_of(*play.target); !std::ranges::contains(names, name))
             names.push_back(std::move(name));
     }
     return names;
@@ -122,9 +122,8 @@ void sum_up(Row& row, const Setup& setup, const std::vector<Expectation>& expect
         row.verdict.text += fmt::format(" (client-a has adapter {}, client-b adapter {})",
                                         first + 1, (first + 1) % count + 1);
     row.repeats = worst.repeats;
-    row.misses_expected =
-        row.verdict.outcome < Outcome::DidNotHit &&
-        std::ranges::find(expectations, &situation, &Expectation::situation) != expectations.end();
+    row.misses_expected = row.verdict.outcome < Outcome::DidNotHit &&
+                          std::ranges::contains(expectations, &situation, &Expectation::situation);
     row.also_in = worst.also_in;
     if (row.also_in != nullptr) row.verdict.text += "; it also fails without a fault";
     row.advice = advice_for(row.verdict, setup, row.also_in == nullptr ? situation : *row.also_in);
@@ -183,7 +182,7 @@ std::vector<Row> rows_of(const Plan& plan, const Setup& setup, const Results& re
         sum_up(row, setup, expectations, command);
         row.other_causes = other_causes_in(row, setup, expectations, command);
         row.missed = missed_messages(row, setup);
-        if (std::ranges::find(results.cut_short, choice) != results.cut_short.end())
+        if (std::ranges::contains(results.cut_short, choice))
             row.missed.push_back(
                 fmt::format("those after the first {} of a call", most_steps(setup)));
         // Half a situation can fail, but it cannot pass.
@@ -196,7 +195,7 @@ std::vector<Row> rows_of(const Plan& plan, const Setup& setup, const Results& re
 std::vector<std::string> not_tested(const Report& report, bool is_brief) {
     std::vector<std::string> gaps;
     const auto add = [&](const std::string& gap) {
-        if (std::ranges::find(gaps, gap) == gaps.end()) gaps.push_back(gap);
+        if (!std::ranges::contains(gaps, gap)) gaps.push_back(gap);
     };
     std::vector<std::string> left_out;
     std::vector<std::string> missed;

@@ -146,8 +146,7 @@ public:
     explicit Lockstepd(const Access& access) : Remote(access) {
         const bool tls = !access.certificate.empty() || !access.authority.empty();
         for (std::string& endpoint : access_.endpoints)
-            if (endpoint.find("://") == std::string::npos)
-                endpoint.insert(0, tls ? "https://" : "http://");
+            if (!endpoint.contains("://")) endpoint.insert(0, tls ? "https://" : "http://");
     }
 
     bool answers() override {

@@ -82,8 +82,7 @@ void Proxy::put_in_own_ports(std::string& reply) const {
     // digits fits the length that stands before it. Any other one is found as a way around the
     // proxy.
     const auto is_gap = [&](std::size_t at) {
-        return at < reply.size() &&
-               std::string_view(" \r\n:,").find(reply[at]) != std::string_view::npos;
+        return at < reply.size() && std::string_view(" \r\n:,").contains(reply[at]);
     };
     for (std::size_t server = 0; server < listeners_.size(); ++server) {
         const std::string real = std::to_string(server_ports_[server]);

@@ -76,9 +76,9 @@ std::string why_not_shifted(const std::vector<pid_t>& processes) {
         std::getline(std::ifstream(proc + "comm"), name);
         const std::string maps = beginning_of(proc + "maps", longest_maps);
         if (maps.empty() || name == job_name) continue;
-        if (beginning_of(proc + "exe", elf_notes_end).find(go_note) != std::string::npos)
+        if (beginning_of(proc + "exe", elf_notes_end).contains(go_note))
             return name + " is a Go program, which reads the clock past libfaketime";
-        if (maps.find("libfaketime") == std::string::npos)
+        if (!maps.contains("libfaketime"))
             return name + " has not loaded libfaketime; it may be linked statically";
     }
     return "";

@@ -97,7 +97,7 @@ std::string held_text(const SeedsReport& report) {
         if (row.result == name_of(Outcome::Passed)) grants += row.grants;
     const std::size_t seeds = report.seeds_with(name_of(Outcome::Passed)).size();
     if (seeds == 0) return "";
-    const bool has_permits = report.command.find(" --permits ") != std::string::npos;
+    const bool has_permits = report.command.contains(" --permits ");
     return fmt::format("in {} with {} grants: {}, and the lock worked again after the faults{}",
                        seeds_text(seeds), grouped(grants),
                        has_permits ? "no holder without a permit" : "mutual exclusion",

@@ -93,9 +93,7 @@ std::vector<std::string> SeedsReport::not_tested() const {
     if (!subject.own && !subject.setup.is_wrapper)
         gaps.emplace_back("a lease that ends while a check is delayed or paused");
     if (subject.setup.is_wrapper) gaps.emplace_back("a wrapper that dies without its job");
-    const auto has_option = [&](const char* name) {
-        return command.find(name) != std::string::npos;
-    };
+    const auto has_option = [&](const char* name) { return command.contains(name); };
     if (has_option(" --server-command ")) {
         if (!has_option(" --durable"))
             gaps.emplace_back("whether your server keeps its locks over a kill (--durable)");

@@ -115,12 +115,12 @@ Result<std::vector<std::string>> known_kinds(const std::vector<std::string>& wor
         std::string kind = has_situation ? word.substr(equals + 1) : word;
         if (const auto id = properties::property_of(kind))
             kind = properties::code_of(*id);
-        else if (std::ranges::find(results, kind) == results.end())
+        else if (!std::ranges::contains(results, kind))
             return Error{fmt::format("--expect: found '{}'; with seeds, expected a property such "
                                      "as LOCK-1, or one of {}",
                                      word, joined(results)),
                          {}};
-        if (std::ranges::find(kinds, kind) == kinds.end()) kinds.push_back(kind);
+        if (!std::ranges::contains(kinds, kind)) kinds.push_back(kind);
     }
     return kinds;
 }

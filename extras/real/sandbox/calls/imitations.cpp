@@ -73,7 +73,7 @@ Imitation part_of_process(const Call& call, const Process& process, std::string 
         if (thread->seen_id != process.seen_id) threads.push_back(std::to_string(thread->seen_id));
     if (rest.empty()) return folder_of(threads);
     const std::string thread = take_name(rest);
-    if (std::ranges::find(threads, thread) == threads.end()) return {};
+    if (!std::ranges::contains(threads, thread)) return {};
     if (rest == "/children" && thread != threads.front()) return text_file("");
     return rest.empty() ? folder_of({"children", "comm", "stat", "status"})
                         : file_of_process(call, process, rest);

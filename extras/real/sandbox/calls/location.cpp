@@ -40,7 +40,7 @@ Location translate(const Call& call, int folder, std::string path) {
         if (above == nullptr || path.empty()) return place;
         path = above->path + "/" + path;
     }
-    if (path.find("//") != std::string::npos && path.find("..") == std::string::npos)
+    if (path.contains("//") && !path.contains(".."))
         path = std::filesystem::path(path).lexically_normal();
     place.imitation = imitation_at(call, path);
     if (!place.imitation) {

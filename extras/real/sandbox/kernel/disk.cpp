@@ -55,7 +55,7 @@ std::string Disk::seen_path(const std::string& real) const {
 
 Area Disk::area_of(std::string real) const {
     if (!is_below(real, folder_)) return Area::Outside;
-    if (real.find("./") != std::string::npos) real = std::filesystem::path(real).lexically_normal();
+    if (real.contains("./")) real = std::filesystem::path(real).lexically_normal();
     return is_below(seen_path(real), shared_folder) ? Area::Shared : Area::Inside;
 }
 

@@ -23,7 +23,7 @@ File::~File() {
 }
 
 void File::wake_at_change(Thread& thread) {
-    if (std::ranges::find(sleepers_, &thread) == sleepers_.end()) sleepers_.push_back(&thread);
+    if (!std::ranges::contains(sleepers_, &thread)) sleepers_.push_back(&thread);
 }
 
 void File::changed(Events events) {

@@ -32,7 +32,7 @@ Duration processor_time_of(pid_t process) {
 bool sleeps_really(const Tracee& tracee) {
     std::string line;
     std::getline(std::ifstream(tracee.proc("stat")), line);
-    return line.find(") S ") != std::string::npos;
+    return line.contains(") S ");
 }
 
 /// Linux takes the handler away if a fault comes while its signal is blocked or ignored.

@@ -238,7 +238,7 @@ ExitCode run_verify(const VerifyArguments& arguments) {
     if (report.interrupted) report.error.clear();
     // The details of a run that does not repeat have this warning already.
     if (const std::string rdrand = sandbox::warning_of_rdrand();
-        !rdrand.empty() && report.doubt.find(rdrand) == std::string::npos)
+        !rdrand.empty() && !report.doubt.contains(rdrand))
         report.warnings.insert(rdrand);
     if (report.takes_turns) runner.workers.jobs = 1;
     const Teller tell{harness::printing_for(STDOUT_FILENO, exploring.verbose),

@@ -75,7 +75,7 @@ bool Output::has_forbidden_text(const std::string& bytes) {
     tail_ += bytes;
     std::size_t longest = 0;
     for (const std::string& text : site_.application.fail_on) {
-        if (!forbidden_ && tail_.find(text) != std::string::npos) forbidden_ = text;
+        if (!forbidden_ && tail_.contains(text)) forbidden_ = text;
         longest = std::max(longest, text.size());
     }
     tail_.erase(0, tail_.size() - std::min(tail_.size(), longest));
@@ -100,7 +100,7 @@ void Output::read(sandbox::Channel& channel, bool is_muted) {
         last_.add(shown);
         if (wanted && is_unfinished && line.find(*wanted) != line.npos)
             unfinished_ = {site_.happenings.size(), line};
-        if (wanted && line.find(*wanted) != std::string::npos)
+        if (wanted && line.contains(*wanted))
             tell_failure(site_.secrets.hidden(shown));
         else if (tells_of_dead_thread(line) && ++dead_threads_ <= most_dead_threads)
             site_.tell({.kind = Happening::Kind::Output,

@@ -37,8 +37,7 @@ std::string with_name(const std::string& who, const std::string& text) {
 }
 
 bool has_reply(const Request& request, std::string_view start) {
-    return request.reply.starts_with(start) ||
-           request.reply.find(fmt::format("; {}", start)) != std::string::npos;
+    return request.reply.starts_with(start) || request.reply.contains(fmt::format("; {}", start));
 }
 
 /// Knows the errors of Redis, and those of the databases, which the decoders begin with ERROR.

@@ -51,7 +51,7 @@ Result<std::vector<Setup>> servers_of(const Options& options) {
             "--server needs the name of its server, as in: lockstep verify redis --server PATH",
             {}};
     if (options.server_command.empty()) return servers;
-    if (options.server_command.find("{port}") == std::string::npos && options.server_ready.empty())
+    if (!options.server_command.contains("{port}") && options.server_ready.empty())
         return Error{
             "--server-command: found no {port}; expected a command such as 'my-server --listen "
             "{host}:{port}'. "

@@ -33,8 +33,7 @@ struct SuspectWrite {
 
 /// COMMIT and EXEC name the data of their transaction, but show no values.
 bool is_commit(const Request& request) {
-    return request.changes.empty() && request.text.find(' ') == std::string::npos &&
-           !request.names.empty();
+    return request.changes.empty() && !request.text.contains(' ') && !request.names.empty();
 }
 
 bool is_write(const Request& request) {

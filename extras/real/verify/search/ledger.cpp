@@ -61,7 +61,7 @@ void Ledger::add_case(const Case& one, const Episode& episode, const Played& pla
     report_.cases.push_back(row);
     if (const auto& recovery = played.result.observed.recovery; recovery && !recovery->needs_skip)
         slow_to_recover_from_.emplace(row.is_random || row.kinds.size() > 1 ? "several faults"
-                                      : row.kinds.empty()                   ? "late"
+                                      : row.kinds.empty() ? "late"
                                                           : traits_of(row.kinds[0]).name);
     if (!played.failed()) return;
     adapter::Finding* const finding = add_failure(report_.findings, row.number, played.common(),

@@ -26,7 +26,7 @@ std::string header_is(const std::string& name, const std::string& column = "") {
     options.column = column;
     const std::string notes = notes_on("time,\"" + name + "\"\n@,3\n@,1\n@,2\n", options);
     if (notes == "refused") return "refused";
-    return notes.find("warning") == std::string::npos ? "read" : "doubted";
+    return !notes.contains("warning") ? "read" : "doubted";
 }
 
 }  // namespace

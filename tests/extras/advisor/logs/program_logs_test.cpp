@@ -155,9 +155,8 @@ TEST_CASE("data: records of later JDKs that are mixed or damaged") {
 TEST_CASE("data: signs of a longer stop than any in the log are named") {
     const auto names = [](const std::string& text, std::string_view words) {
         const auto series = series_in(text);
-        return std::ranges::any_of(series.notes, [words](const std::string& note) {
-            return note.find(words) != std::string::npos;
-        });
+        return std::ranges::any_of(
+            series.notes, [words](const std::string& note) { return note.contains(words); });
     };
     const std::string young = "1.0: [GC 9K->1K(9K), 0.1 secs]";
     const std::string times = " [Times: user=0.10 sys=0.00, real=9.00 secs]\n";

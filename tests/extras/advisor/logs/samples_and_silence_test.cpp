@@ -141,7 +141,7 @@ TEST_CASE("data: a refusal names its cause, and a way out") {
     const auto names = [](const std::string& text, const char* words) {
         const std::string outcome = outcome_of(data::read_text("log", with_times(text), {}));
         INFO(outcome);
-        CHECK(outcome.find(words) != std::string::npos);
+        CHECK(outcome.contains(words));
     };
     CHECK(
         outcome_of_case("ping-german.txt").starts_with("2: this output of ping is not in English"));
@@ -155,7 +155,7 @@ TEST_CASE("data: a refusal names its cause, and a way out") {
         const std::string refusal = outcome_of(data::read_text("log", answer, {}));
         const std::string option = "--unit ms --pattern '";
         INFO(refusal);
-        REQUIRE(refusal.find(option) != std::string::npos);
+        REQUIRE(refusal.contains(option));
         data::ReadOptions as_advised;
         as_advised.unit = "ms";
         as_advised.pattern = refusal.substr(refusal.find(option) + option.size());
@@ -224,7 +224,7 @@ TEST_CASE("data: a pattern that is slow for many short lines is refused early") 
     data::ReadOptions options;
     options.pattern = R"(^(?:a+)+ (\d+ms))";
     const std::string outcome = outcome_of_case("pattern-slow.log", options);
-    CHECK(outcome.find("--pattern takes too long") != std::string::npos);
+    CHECK(outcome.contains("--pattern takes too long"));
     CHECK(std::stoi(outcome) < 10);
 }
 

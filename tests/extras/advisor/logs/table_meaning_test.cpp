@@ -88,7 +88,7 @@ TEST_CASE("tables: a refusal advises the rows that are down") {
         const std::string got =
             outcome_of(data::read_text("log", with_times(table), for_outages()));
         INFO(got);
-        CHECK(got.find(advice) != std::string::npos);
+        CHECK(got.contains(advice));
     };
     expect_advice("is_up", "1", "0", "is_up=0");
     expect_advice("is_down", "false", "true", "is_down=true");

@@ -63,8 +63,7 @@ void require_results(const std::vector<ToyCase>& cases) {
             CHECK(std::filesystem::exists(folder.path() + "/" +
                                           row.at("timeline").get<std::string>()));
             // That is the right answer on such a machine, and it is not a pass.
-            if (row.at("text").get<std::string>().find("the machine stalled") != std::string::npos)
-                continue;
+            if (row.at("text").get<std::string>().contains("the machine stalled")) continue;
             CHECK(row.at("result") == cases[i].result);
         }
     }
@@ -130,10 +129,10 @@ TEST_CASE("adapter: a failure is reported for people and for CI, and can be expe
     CHECK(says(failed,
                "calm: two-holders\n  happened   client-b was granted the lock while client-a"));
     CHECK(says(failed, "--ttl 60000ms --situation calm\n"));
-    CHECK(folder.read("report.xml").find("<failure") != std::string::npos);
+    CHECK(folder.read("report.xml").contains("<failure"));
     CHECK(folder.lockstep_says("check .lockstep/live/server-1/calm.jsonl").code == 1);
     CHECK(shell(test + " --expect calm=two-holders").code == 0);
-    CHECK(folder.read("report.xml").find("<failure") == std::string::npos);
+    CHECK(!folder.read("report.xml").contains("<failure"));
 }
 
 TEST_CASE("adapter: a client or server that does not work is named, with its last lines") {

@@ -309,7 +309,7 @@ TEST_CASE("adapter-kinds: finished results outlive a later trial that does not w
         const auto report = nlohmann::json::parse(folder.read("r.json"));
         CHECK(report.at("exit_code") == answer.code);
         CHECK(report.at("situations").at(0).at("result") == "passed");
-        CHECK(folder.read("r.xml").find("errors=\"1\"") != std::string::npos);
+        CHECK(folder.read("r.xml").contains("errors=\"1\""));
     }
 }
 

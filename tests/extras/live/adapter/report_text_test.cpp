@@ -40,7 +40,7 @@ void require_one_screen(const std::string& text) {
 }
 
 bool tells(const std::string& text, std::string_view part) {
-    return text.find(part) != std::string::npos;
+    return text.contains(part);
 }
 
 }  // namespace

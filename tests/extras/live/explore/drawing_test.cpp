@@ -139,7 +139,7 @@ TEST_CASE("explore-drawing: a fault that cannot be played is named") {
     Episode episode{1, 2, seconds(10), {sim::Fault{}}};
     sim::Fault& fault = episode.faults.front();
     const auto names = [&](const char* word) {
-        return why_unplayable(subject, episode).find(word) != std::string::npos;
+        return why_unplayable(subject, episode).contains(word);
     };
     fault.aim.name = "worker-b";
     CHECK(why_unplayable(subject, episode) == "");

@@ -71,7 +71,7 @@ std::string played_text(const Subject& subject, const Episode& episode) {
 }
 
 bool has_part(const std::string& text, const std::string& part) {
-    return text.find(part) != std::string::npos;
+    return text.contains(part);
 }
 
 }  // namespace

@@ -204,8 +204,8 @@ TEST_CASE("own-clients: a known bug is named only for its version, and only afte
         return adapter::known_causes(etcd, version,
                                      {"LOCK-1", {adapter::Outcome::TwoHolders}, at.ns}, {pause});
     };
-    CHECK(cause("etcd 3.4.23", milliseconds(6'100)).find("15247") != std::string::npos);
-    CHECK(cause("etcd 3.5.16", milliseconds(6'100)).find("has the fix") != std::string::npos);
+    CHECK(cause("etcd 3.4.23", milliseconds(6'100)).contains("15247"));
+    CHECK(cause("etcd 3.5.16", milliseconds(6'100)).contains("has the fix"));
     CHECK(cause("ZooKeeper 3.8.0", milliseconds(6'100)).empty());
     CHECK(cause("etcd 3.4.23", milliseconds(500)).empty());
     CHECK(cause("etcd 3.4.23", seconds(60)).empty());

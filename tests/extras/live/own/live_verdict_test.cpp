@@ -103,9 +103,9 @@ TEST_CASE("live: a cut that has no effect is an error") {
 TEST_CASE("live: a version is blamed only for its own bugs") {
     CHECK_FALSE(EtcdVersion("etcd 3.4.37").checks_own_key);
     CHECK(EtcdVersion("etcd 3.5.0").checks_own_key);
-    CHECK(EtcdVersion("etcd 3.4.30").known_bug(true).find("15247") != std::string::npos);
-    CHECK(EtcdVersion("etcd 3.4.31").known_bug(true).find("11456") != std::string::npos);
-    CHECK(EtcdVersion("etcd 3.5.12").known_bug(true).find("15247") != std::string::npos);
+    CHECK(EtcdVersion("etcd 3.4.30").known_bug(true).contains("15247"));
+    CHECK(EtcdVersion("etcd 3.4.31").known_bug(true).contains("11456"));
+    CHECK(EtcdVersion("etcd 3.5.12").known_bug(true).contains("15247"));
     CHECK(EtcdVersion("etcd 3.5.12").known_bug(false).empty());
     for (const char* fixed : {"etcd 3.5.13", "etcd 3.6.0-rc.1", "etcd 4.0.0", "etcd "})
         CHECK(EtcdVersion(fixed).known_bug(true).empty());
@@ -124,8 +124,8 @@ TEST_CASE("live: a distant etcd is accepted, and a missing one gets no hint abou
     const auto etcd = etcd_factory()(access);
     const std::string refused =
         etcd->await_answer([] { return false; }, {}).value_or(Error{}).message;
-    CHECK(refused.find("connect") != std::string::npos);
-    CHECK(refused.find("password") == std::string::npos);
+    CHECK(refused.contains("connect"));
+    CHECK(!refused.contains("password"));
     REQUIRE(::listen(listener, 4) == 0);
     const Child server = Child::function([&]() -> int { serve_from_afar(listener); });
     ::close(listener);

@@ -158,7 +158,7 @@ TEST_CASE("seeds: exploring finds the usual mistakes, and its advice names them"
             std::string_view(lock).ends_with("release") ? "--first-seed 100 " : "";
         CHECK(project.explore(lock, from + "--seeds 200 --fail-fast --json a.json").code == 1);
         INFO(project.json("a.json").at("failures").dump());
-        CHECK(project.read("a.json").find(advice) != std::string::npos);
+        CHECK(project.read("a.json").contains(advice));
     }
     CHECK(LockProject().explore("deadline", "--seeds 20").code == 0);
 }
@@ -227,7 +227,7 @@ TEST_CASE("seeds: an adapter that does not start is said once, and is no pass") 
     CHECK(says(answer, "KeyError"));
     CHECK(answer.out.find("KeyError") == answer.out.rfind("KeyError"));
     CHECK(project.json("a.json").at("exit_code") == 2);
-    CHECK(project.read("a.xml").find("<error") != std::string::npos);
+    CHECK(project.read("a.xml").contains("<error"));
 }
 
 }  // namespace lockstep::test::program

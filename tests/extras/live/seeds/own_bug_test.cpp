@@ -43,7 +43,7 @@ bool runs_an_engine(pid_t process) {
 }
 
 bool is_first_client(pid_t process) {
-    return first_line_about(process, "cmdline").find("client-1") != std::string::npos;
+    return first_line_about(process, "cmdline").contains("client-1");
 }
 
 /// Runs `live redis`, and aborts those of its processes that `is_victim` chooses.
@@ -68,14 +68,14 @@ TEST_CASE("own-bug: an assertion, a stray exception and an exit of a child are L
     CHECK(error_of_child([] {}).empty());
     const std::string failed = error_of_child([] { LOCKSTEP_ASSERT(false, "planted"); });
     CHECK(is_own_bug(failed));
-    CHECK(failed.find("planted") != std::string::npos);
+    CHECK(failed.contains("planted"));
     CHECK(is_own_bug(error_of_child([] { throw std::runtime_error("stray"); })));
     CHECK(is_own_bug(error_of_child([] { throw 1; })));
     CHECK(is_own_bug(error_of_child([] { ::_exit(0); })));
     CHECK(error_of_child([] { throw Refusal("theirs"); }) == "theirs");
     const std::string killed = error_of_child([] { std::raise(SIGKILL); });
     CHECK_FALSE(is_own_bug(killed));
-    CHECK(killed.find("signal 9") != std::string::npos);
+    CHECK(killed.contains("signal 9"));
 }
 
 TEST_CASE("own-bug: it does not count as a run that differs") {
@@ -102,7 +102,7 @@ TEST_CASE("seeds: a story reaches its violation, however much follows") {
     story[50] = {{}, "the violation", true};
     for (std::size_t i = 100; i < story.size(); ++i) story[i].text = std::string(i, 'x');
     CHECK(story_text(story, 12).ends_with("the violation\n"));
-    CHECK(story_text(story, story.size()).find("...") == std::string::npos);
+    CHECK(!story_text(story, story.size()).contains("..."));
 }
 
 TEST_CASE("seeds: a story has one gap, and only the faults that matter") {
@@ -122,9 +122,9 @@ TEST_CASE("seeds: a story has one gap, and only the faults that matter") {
     INFO(text);
     CHECK(std::ranges::count(text, '\n') == 10);
     CHECK(text.find("...") == text.rfind("..."));
-    CHECK(text.find("client-a is cut off") != std::string::npos);
-    CHECK(text.find("client-a is paused") == std::string::npos);
-    CHECK(text.find(" ends") == std::string::npos);
+    CHECK(text.contains("client-a is cut off"));
+    CHECK(!text.contains("client-a is paused"));
+    CHECK(!text.contains(" ends"));
 }
 
 }  // namespace lockstep::adapter

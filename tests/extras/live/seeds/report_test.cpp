@@ -46,7 +46,7 @@ bool summary_has(const SeedsReport& report, const std::string& text) {
     std::istringstream words(summary_text(report, {}));
     std::string unwrapped;
     for (std::string word; words >> word;) unwrapped += word + " ";
-    return unwrapped.find(text) != std::string::npos;
+    return unwrapped.contains(text);
 }
 
 }  // namespace
@@ -63,7 +63,7 @@ TEST_CASE("seeds: only seeds that exercised the lock pass") {
     for (const auto& runs : {std::vector{still}, std::vector{calm}, std::vector{still, calm},
                              std::vector{run_with(Outcome::DidNotHit)}}) {
         CHECK(report_of(runs).exit_code() == ExitCode::Inconclusive);
-        CHECK(report_junit(report_of(runs)).find("<error") != std::string::npos);
+        CHECK(report_junit(report_of(runs)).contains("<error"));
     }
     CHECK(report_of({still, still}, {}, {{1, 2}}).exit_code() == ExitCode::Inconclusive);
     CHECK(summary_has(report_of({good, run_with(Outcome::ServerLimit)}), "server-limit in seed 2"));
@@ -74,11 +74,10 @@ TEST_CASE("seeds: reports keep the reasons of doubtful seeds, and the missing ca
     missed.result.lacks = {"python3 called frob"};
     const SeedsReport report = report_of({run_with(Outcome::Passed), missed, missed});
     CHECK(summary_has(report, "2 seeds: the verdict"));
-    CHECK(report_json(report).find(
-              R"("did_not_hit":[{"text":"the verdict","seeds":2}],"lacks":[{)") !=
-          std::string::npos);
-    CHECK(report_junit(report).find("python3 called frob") != std::string::npos);
-    CHECK(report.command_for(2).find(" --ttl 2s ") != std::string::npos);
+    CHECK(report_json(report).contains(
+        R"("did_not_hit":[{"text":"the verdict","seeds":2}],"lacks":[{)"));
+    CHECK(report_junit(report).contains("python3 called frob"));
+    CHECK(report.command_for(2).contains(" --ttl 2s "));
 }
 
 TEST_CASE("seeds: a repro names a file of the project, and hashes what the commands use") {

@@ -62,7 +62,7 @@ void require_rows(const std::string& options, const std::string& situations,
         CHECK(row.at("result") == result);
         CHECK(std::filesystem::exists(folder.path() + "/" + row.at("timeline").get<std::string>()));
         const auto said = row.at("text").get<std::string>() + row.at("advice").get<std::string>();
-        for (const std::string& word : words) CHECK(said.find(word) != std::string::npos);
+        for (const std::string& word : words) CHECK(said.contains(word));
     }
 }
 

@@ -116,9 +116,9 @@ TEST_CASE("simulate: a library's failed assertion shows, even if the adapter cat
     };
     const nlohmann::json thrown = row_of("adapter impatient");
     CHECK(thrown.at("result") == "crashed");
-    CHECK(thrown.at("advice").get<std::string>().find("hides the bug") != std::string::npos);
+    CHECK(thrown.at("advice").get<std::string>().contains("hides the bug"));
     const std::string caught = row_of("adapter impatient catches-all").at("text");
-    CHECK(caught.find("no wait outlasts a lease") != std::string::npos);
+    CHECK(caught.contains("no wait outlasts a lease"));
 }
 
 TEST_CASE("simulate: each kind of fault catches its flaw", "[long]") {
@@ -220,7 +220,7 @@ TEST_CASE("simulate: a client that spins ends the test with its name") {
         return 0;
     }).wait();
     INFO(folder.read("error"));
-    CHECK(folder.read("error").find("client-a") != std::string::npos);
+    CHECK(folder.read("error").contains("client-a"));
 }
 
 TEST_CASE("simulate: nothing remains after kill -9") {
@@ -245,7 +245,7 @@ TEST_CASE("simulate: nothing remains after kill -9") {
 TEST_CASE("simulate: guests get no variable that differs between two shells") {
     const auto has = [](const std::string& entry) {
         const std::vector<std::string> all = adapter::users_environment("node");
-        return std::ranges::find(all, entry) != all.end();
+        return std::ranges::contains(all, entry);
     };
     for (const auto& [name, is_kept] : {std::pair{"WINDOWID", false},
                                         {"CI_JOB_OF_LOCKSTEP", false},
@@ -263,7 +263,7 @@ TEST_CASE("simulate: a command gets each variable that it names") {
     ::setenv("CI_JOB_LOCKSTEP_DIR", "/here", 1);
     const auto gets_it = [](const std::string& command) {
         const std::vector<std::string> all = adapter::users_environment("/sandbox/a", command);
-        return std::ranges::find(all, "CI_JOB_LOCKSTEP_DIR=/here") != all.end();
+        return std::ranges::contains(all, "CI_JOB_LOCKSTEP_DIR=/here");
     };
     CHECK(gets_it("node $CI_JOB_LOCKSTEP_DIR/lock.js"));
     CHECK(gets_it("echo $$ ${CI_JOB_LOCKSTEP_DIR}"));
@@ -292,7 +292,7 @@ TEST_CASE("simulate: files that runs share change no run of PostgreSQL", "[long]
             folder.write(name + ".digest", std::to_string(engine->world().digest()));
             return 0;
         }).wait();
-        CHECK(folder.read(name + ".log").find("creating subdirectories") == std::string::npos);
+        CHECK(!folder.read(name + ".log").contains("creating subdirectories"));
         return folder.read(name + ".digest");
     };
     const std::string alone = digest_of("alone");

@@ -125,7 +125,7 @@ TEST_CASE("follow-up: a pass without skips excuses a failure only if its faults 
 TEST_CASE("follow-up: a late recovery gets a longer --for only if time alone brings nothing new") {
     FollowedCase one;
     FollowedCase::recover(one.played, seconds(200));
-    CHECK(excuse_in(one.settled()).find("set --for 271s") != std::string::npos);
+    CHECK(excuse_in(one.settled()).contains("set --for 271s"));
     one.again = one.played;
     CHECK(excuse_in(one.settled()).starts_with("more-rounds"));
 }
@@ -138,11 +138,11 @@ TEST_CASE("follow-up: a recovery that needs a skip gets no longer --for, and is 
         one.end_again_as(adapter::Outcome::CheckFailed);
         const std::string excuse = excuse_in(one.settled());
         CHECK(excuse.starts_with("skipped-time"));
-        CHECK(excuse.find("--for") == std::string::npos);
+        CHECK(!excuse.contains("--for"));
     }
     SECTION("the workers recover without skips, too") {
         FollowedCase::recover(one.unskipped.emplace(one.played), seconds(200));
-        CHECK(excuse_in(one.settled()).find("set --for 271s") != std::string::npos);
+        CHECK(excuse_in(one.settled()).contains("set --for 271s"));
     }
     SECTION("nobody waited for the data that was being renewed") {
         one.end_again_as(adapter::Outcome::CheckFailed);

@@ -73,7 +73,7 @@ std::multiset<std::uint64_t> digests_of(const Report& report) {
 }
 
 bool verdict_has(const Report& report, const char* text) {
-    return summary_text(report, {}).find(text) != std::string::npos;
+    return summary_text(report, {}).contains(text);
 }
 
 }  // namespace
@@ -159,7 +159,7 @@ TEST_CASE("search: a failure that is set aside is no pass") {
     REQUIRE(report.exit_code() == harness::ExitCode::AsExpected);
     report.set_aside.emplace_back().runs = {1};
     CHECK(report.exit_code() == harness::ExitCode::Inconclusive);
-    CHECK(report_junit(report).find("<error") != std::string::npos);
+    CHECK(report_junit(report).contains("<error"));
 }
 
 TEST_CASE("search: the first outage strikes all programs, and a later one a single program") {
