@@ -201,6 +201,11 @@ Simulation::Simulation(scenario::Resolved settings, const RunOptions& options)
 Simulation::~Simulation() = default;
 
 void Simulation::add_processes() {
+    world_.network().set_default(settings_.client_link);
+    constexpr std::size_t operator_and_probe = 2;
+    world_.network().reserve(static_cast<std::uint32_t>(
+        settings_.servers.size() + settings_.clients.size() + settings_.resources.size() +
+        settings_.rude_clients.size() + operator_and_probe));
     for (std::size_t i = 0; i < settings_.servers.size(); ++i)
         world_.add_process(settings_.servers[i], sim::ProcessKind::Server,
                            [this, i](sim::Process& p) { return service_->make_server(p, i); });
@@ -242,7 +247,6 @@ void Simulation::add_processes() {
 }
 
 void Simulation::set_links() {
-    world_.network().set_default(settings_.client_link);
     const auto servers = static_cast<std::uint32_t>(settings_.servers.size());
     for (std::uint32_t from = 1; from <= servers; ++from)
         for (std::uint32_t to = 1; to <= servers; ++to)

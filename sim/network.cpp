@@ -20,24 +20,25 @@ std::uint32_t sum(std::uint32_t model, std::int64_t trouble) {
 void Network::add_process() {
     LOCKSTEP_ASSERT(messages_.in_use() == 0, "a process is added while {} messages are in flight",
                     messages_.in_use());
-    if (world_.processes() <= count_) return;
-    // Each growth copies all links. With one process at a time, 256 locks would take a second.
-    constexpr std::uint32_t few = 16;
-    std::vector<Link> before = std::exchange(links_, {});
-    const std::uint32_t had = count_;
-    count_ += had < few ? 1 : had / 3;
-    links_.resize(std::size_t{count_} * count_);
+    if (world_.processes() > count_) reserve(world_.processes() + count_ / 3);
+}
+
+void Network::reserve(std::uint32_t processes) {
+    LOCKSTEP_ASSERT(messages_.in_use() == 0, "links are added while {} messages are in flight",
+                    messages_.in_use());
+    if (processes <= count_) return;
+    const std::vector<Link> before = std::exchange(links_, {});
+    const std::uint32_t had = std::exchange(count_, processes);
+    Link fresh;
+    fresh.model = default_;
+    combine(fresh);
+    links_.reserve(std::size_t{count_} * count_);
     for (std::uint32_t from = 0; from < count_; ++from)
         for (std::uint32_t to = 0; to < count_; ++to) {
-            Link& link = links_[std::size_t{from} * count_ + to];
-            if (from < had && to < had) {
-                link = before[std::size_t{from} * had + to];
-            } else {
-                link.from = ProcessId(from + 1);
-                link.to = ProcessId(to + 1);
-                link.model = default_;
-                combine(link);
-            }
+            Link& link = links_.emplace_back(
+                from < had && to < had ? before[std::size_t{from} * had + to] : fresh);
+            link.from = ProcessId(from + 1);
+            link.to = ProcessId(to + 1);
             link.back = to * count_ + from;
         }
 }

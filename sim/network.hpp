@@ -146,6 +146,9 @@ public:
     Network(const Network&) = delete;
     Network& operator=(const Network&) = delete;
 
+    /// Makes the links for this many processes at once. Adding processes one by one copies all
+    /// links again and again.
+    void reserve(std::uint32_t processes);
     /// Applies to messages that are sent from now on.
     void set_model(ProcessId from, ProcessId to, const LinkModel& model);
     /// Sets the model of all links that have no model of their own.

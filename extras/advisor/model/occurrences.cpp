@@ -21,11 +21,9 @@ Duration exponential(Duration mean, std::uint64_t luck) {
     std::uint64_t fraction = 0;
     for (int bit = 0; bit < 24; ++bit) {
         mantissa = (mantissa * mantissa) >> 31;
-        fraction <<= 1;
-        if (mantissa >= (std::uint64_t{1} << 32)) {
-            mantissa >>= 1;
-            fraction |= 1;
-        }
+        const std::uint64_t digit = mantissa >> 32;  // 0 or 1; a branch would be mispredicted
+        mantissa >>= digit;
+        fraction = (fraction << 1) | digit;
     }
     const auto minus_log2 = ((static_cast<std::uint64_t>(zeros) + 1) << 24) - fraction;
     constexpr std::uint64_t ln2 = 11'629'080;  // in units of 2^-24
