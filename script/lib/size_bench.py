@@ -1,6 +1,6 @@
 """Times each command on a small input, and on one that is ten times as large in one size.
 
-usage: size_bench.py PROGRAM [WORD...]   only the rows that contain one of the words
+usage: size_bench.py BUILD [WORD...]   only the rows that contain one of the words
 """
 
 import json
@@ -19,6 +19,7 @@ class Row:
     small: int
     command: str  # {n} is the size
     setup: str = ""  # runs first, and is not timed
+    program: str = "lockstep"
 
 
 LOSES = "faults-{n}.toml --set resource.fencing=none"
@@ -44,6 +45,10 @@ ROWS = [
     Row("leases", 3, "lease four-faults --lease 2s..60s --points {n} --seeds 20"),
     Row("pauses a day", 10_000, "lease --pauses '{n}/day x 10ms'"),
     Row("holders", 1000, "check holders-{n}.jsonl"),
+    *(Row(size, small, f"{matcher} {arguments}", program="bench/bench_matchers")
+      for matcher, runs in (("verify", 5000), ("explore", 20))
+      for size, small, arguments in (("workers", 2, f"{{n}} 1 1 {runs}"), ("calls", 2, f"3 {{n}} 1 {runs}"),
+                                     ("locks", 2, f"3 1 {{n}} {runs}"), ("runs", runs, "3 1 1 {n}"))),
 ]
 
 
@@ -81,8 +86,8 @@ def measure(program: Path, command: str, folder: Path) -> tuple[float, float]:
 def main() -> None:
     if len(sys.argv) < 2 or sys.argv[1].startswith("-"):
         sys.exit(__doc__)
-    program, words = Path(sys.argv[1]).resolve(), sys.argv[2:]
-    print(f"{'command':<9}{'size':<30}{'seconds':>16}{'ratio':>7}{'megabytes':>14}")
+    build, words = Path(sys.argv[1]).resolve(), sys.argv[2:]
+    print(f"{'command':<9}{'size':<36}{'seconds':>16}{'ratio':>7}{'megabytes':>14}")
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)
         for faults in 5, 20, 200:
@@ -92,7 +97,7 @@ def main() -> None:
         for row in ROWS:
             if words and not any(word in row.command for word in words):
                 continue
-            results = []
+            program, results = build / row.program, []
             for n in row.small, row.small * 10:
                 if row.setup:
                     measure(program, row.setup.format(n=n), folder)
@@ -100,8 +105,9 @@ def main() -> None:
             (small_s, small_mb), (large_s, large_mb) = results
             remark = ", failing" if row.command.startswith("run") and "=none" in row.command else \
                 ", --html" if "--html" in row.command else ""
+            remark += "" if row.program == "lockstep" else ", in C++"
             size = f"{row.small:,} to {row.small * 10:,} {row.size}{remark}"
-            print(f"{row.command.split()[0]:<9}{size:<30}{small_s:8.2f}{large_s:8.2f}{large_s / small_s:7.1f}"
+            print(f"{row.command.split()[0]:<9}{size:<36}{small_s:8.2f}{large_s:8.2f}{large_s / small_s:7.1f}"
                   f"{small_mb:7.0f}{large_mb:7.0f}", flush=True)
 
 
