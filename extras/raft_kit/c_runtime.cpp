@@ -73,9 +73,9 @@ Block& checked_block(void* bytes, const char* function) {
 
 CRuntime::~CRuntime() {
     if (running() == this) leave();
-    for (Block* block : retired_) std::free(block->memory);
+    for (const Block* block : retired_) std::free(block->memory);
     while (blocks_ != nullptr) {
-        Block* const block = blocks_;
+        const Block* const block = blocks_;
         blocks_ = block->next;
         std::free(block->memory);
     }
@@ -124,7 +124,7 @@ void CRuntime::retire(Block& block) {
     retired_.push_back(&block);
     retired_bytes_ += sizeof(Block) + block.size;
     while (retired_bytes_ > retired_at_most) {
-        Block* const oldest = retired_.front();
+        const Block* const oldest = retired_.front();
         retired_.pop_front();
         retired_bytes_ -= sizeof(Block) + oldest->size;
         std::free(oldest->memory);

@@ -121,9 +121,12 @@ std::string complaint_about_run(const Scenario& scenario, const Outcome& outcome
     if (has(outcome.end_detail, "steps in one instant")) return "hang: " + outcome.end_detail;
     if (!must_pass(scenario, outcome) || code == ExitCode::Inconclusive) return "";
     for (const properties::Report& report : outcome.reports)
-        if (report.verdict == properties::Verdict::Violated)
-            return fmt::format("{}/{}: {}", properties::code_of(report.id), report.first->kind,
-                               report.first->evidence);
+        if (report.verdict == properties::Verdict::Violated) {
+            const auto& first = report.first;
+            if (!first) return "a violation without evidence";
+            return fmt::format("{}/{}: {}", properties::code_of(report.id), first->kind,
+                               first->evidence);
+        }
     const bool is_dear = outcome.steps > affordable_steps;
     return outcome.end == End::Finished || is_dear ? "" : "stuck: " + outcome.end_detail;
 }

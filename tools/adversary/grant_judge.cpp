@@ -174,10 +174,11 @@ void GrantJudge::apply(const raft::Entry& entry) {
         throw Broken(kinds::entry_unreadable,
                      fmt::format("the committed entry {} is no command", entry.index.value));
     if (!audit_) return;
+    auto& auditor = *audit_;
     follow_queues();
     stage_.page.checked(properties::PropertyId::Audit1);
     try {
-        audit_->applied(entry, hashes_.back(), table_.state_hash());
+        auditor.applied(entry, hashes_.back(), table_.state_hash());
     } catch (const audit::Objection& objection) {
         throw Broken(objection.kind(), objection.what());
     }

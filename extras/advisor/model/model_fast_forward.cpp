@@ -28,14 +28,14 @@ void Model::unsettle(Duration length) {
 void Model::on_idle(Duration wait) {
     const sim::SimTime now = world_.now();
     if (!fast_forward_ || now < settled_at_ || !holder_lives() || losing_) return;
+    FastForward& forward = *fast_forward_;
     // The one message is the answer that the holder is handling.
     if (!service_->has_lock(held_by_) || world_.network().in_flight() != 1) return;
     const sim::SimTime until =
         std::min(next_probe_, *std::min_element(next_at_.begin() + Outages, next_at_.end()));
     while (coming_pauses_.back().at < until) draw_pause(until);
-    const auto leap =
-        fast_forward_->leap(now + fast_forward_->simulated(wait), until, coming_pauses_);
-    holder_->postpone(fast_forward_->on_clock(leap.by));
+    const auto leap = forward.leap(now + forward.simulated(wait), until, coming_pauses_);
+    holder_->postpone(forward.on_clock(leap.by));
     service_->postpone(leap.by);
     if (leap.pauses == 0) return;
     for (std::size_t i = 0; i < leap.pauses; ++i) {

@@ -116,12 +116,12 @@ public:
         std::vector<Reply> all;
         std::string_view rest = received_;
         for (bool goes_on = true; goes_on && !is_tunnel_;) {
-            if (!response_) response_.emplace();
-            if (!response_->got_some())
-                response_->skip(!awaited_.empty() && awaited_.front().method == "HEAD");
-            goes_on = response_->read(rest);
-            if (!has_replied_ && is_reply(*response_, goes_on)) all.push_back(reply_of(*response_));
-            if (!response_->is_done()) continue;
+            auto& response = response_ ? *response_ : response_.emplace();
+            if (!response.got_some())
+                response.skip(!awaited_.empty() && awaited_.front().method == "HEAD");
+            goes_on = response.read(rest);
+            if (!has_replied_ && is_reply(response, goes_on)) all.push_back(reply_of(response));
+            if (!response.is_done()) continue;
             response_.reset();
             has_replied_ = false;
         }

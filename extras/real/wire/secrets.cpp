@@ -402,7 +402,7 @@ std::vector<std::string> parts_of_url(std::string_view url) {
 }  // namespace
 
 Secrets::Secrets(std::string_view commands) {
-    for (char** entry = environ; *entry != nullptr; ++entry) {
+    for (char* const* entry = environ; *entry != nullptr; ++entry) {
         const std::string_view text = *entry;
         const std::size_t equals = text.find('=');
         const std::string name(text.substr(0, equals));
