@@ -4,7 +4,8 @@
 include(GNUInstallDirs)
 include(CheckCXXSourceCompiles)
 function(file_of_compiler variable name)
-  execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=${name}
+  separate_arguments(options UNIX_COMMAND "${CMAKE_CXX_COMPILER_ARG1}")
+  execute_process(COMMAND ${CMAKE_CXX_COMPILER} ${options} -print-file-name=${name}
     OUTPUT_VARIABLE path OUTPUT_STRIP_TRAILING_WHITESPACE)
   set(${variable} "${path}" PARENT_SCOPE)
 endfunction()

@@ -1,4 +1,4 @@
-cmake_policy(VERSION 3.22)
+cmake_policy(VERSION 4.4)
 
 # lockstep_write_forwarders(SOURCES FOLDER): writes a forwarding header into FOLDER for each short
 # name in cmake/headers.txt. Sets `forwarders` to these names, and `needed` to the listed headers in

@@ -58,6 +58,11 @@ if(LOCKSTEP_QUICK_BUILD AND PROJECT_IS_TOP_LEVEL)
   endif()
 endif()
 
+# Programs that need some shared libraries must still start on a system with an older libstdc++.
+if(LOCKSTEP_STATIC)
+  add_link_options(-static-libstdc++ -static-libgcc)
+endif()
+
 # Makes file names in messages start at the root of the checkout.
 list(APPEND own_options -fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
 find_program(LOCKSTEP_CCACHE ccache)

@@ -29,7 +29,7 @@ set(CPACK_DEBIAN_DEV_PACKAGE_NAME liblockstep-dev)
 set(CPACK_DEBIAN_DEV_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_DEV_DESCRIPTION
   "Headers and libraries to test your own code in the simulator, and the client of lockstepd.")
-set(CPACK_DEBIAN_DEV_PACKAGE_RECOMMENDS "g++, cmake, lockstep")
+set(CPACK_DEBIAN_DEV_PACKAGE_RECOMMENDS lockstep)
 # Types of fmt are a part of the libraries' interface, and change with its major version.
 math(EXPR next_fmt "${fmt_VERSION_MAJOR} + 1")
 set(dev_depends "libfmt-dev (>= ${fmt_VERSION_MAJOR})" "libfmt-dev (<< ${next_fmt})"

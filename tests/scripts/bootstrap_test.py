@@ -66,6 +66,12 @@ class Bootstrap(Scratch):
         self.bootstrap(0)
         self.assertEqual(self.calls(), ["apt-get update", "apt-get install", "conda"])
 
+    def test_further_packages_do_not_hide_a_compiler_that_is_too_old(self):
+        self.machine(root=True, apt="")
+        self.assertIn("g++ 16", self.bootstrap(1, "--gate"))
+        self.write("in-apt", "program")
+        self.bootstrap(0, "--gate")
+
     def test_a_changed_environment_is_installed_again(self):
         self.machine(conda="micromamba")
         self.bootstrap(0)

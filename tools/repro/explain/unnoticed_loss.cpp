@@ -1,9 +1,7 @@
 // Explains how a holder lost its lock without noticing, for services that report few events.
 #include "core/base/format.hpp"
 #include "core/base/in_seconds.hpp"
-#include "harness/built_in.hpp"
 #include "harness/services.hpp"
-#include "scenarios/services/lockstepd/settings.hpp"
 #include "tools/repro/explain/telling.hpp"
 
 #include <algorithm>
@@ -177,9 +175,9 @@ const SpanTale* forgetful_restart(const Telling& t, const HoldTale& hold, Place 
 
 /// A cluster that is restored from a backup knows no grant, by design. It must wait instead.
 bool blame_restore(Telling& t, const HoldTale& hold, Place by) {
-    if (t.settings.service != name_of_built_in("lockstepd") || hold.freed < by) return false;
+    if (hold.freed < by) return false;
     const Duration lost =
-        std::min(services::lockstepd::lost_at.in(t.settings), t.settings.faults_for);
+        std::min(rules_of(t.settings.service).lost_at(t.settings), t.settings.faults_for);
     if (lost == Duration()) return false;
     for (Place place = 0; place < by; ++place) {
         const auto* line = std::get_if<MessageLine>(&t.log.at(place).what);
