@@ -197,10 +197,11 @@ void LogFile::begin_compaction(const Persist& persist) {
 // Each piece has a sync of its own. One sync of the whole file would delay those of the records.
 void LogFile::write_piece() {
     LOCKSTEP_ASSERT(compaction_, "file={}", file_);
-    const auto rest = compaction_->parts.state.bytes().subspan(compaction_->written);
-    const auto piece = rest.first(std::min(rest.size(), compaction_->piece));
+    Compaction& compaction = *compaction_;
+    const auto rest = compaction.parts.state.bytes().subspan(compaction.written);
+    const auto piece = rest.first(std::min(rest.size(), compaction.piece));
     if (!append_to_new(piece)) return storage_failed(true);
-    compaction_->written += piece.size();
+    compaction.written += piece.size();
     disk_.sync(new_file_, Sync::Piece);
 }
 
