@@ -85,6 +85,7 @@ int measure_all(const std::vector<std::string>& words) {
 }  // namespace
 }  // namespace lockstep
 
+// NOLINTNEXTLINE(bugprone-exception-escape): a broken benchmark should end with its exception
 int main(int argc, char** argv) {
     return lockstep::measure_all({argv + 1, argv + argc});
 }

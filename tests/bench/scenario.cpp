@@ -15,6 +15,7 @@
 #include <ctime>
 #include <string>
 
+// NOLINTNEXTLINE(bugprone-exception-escape): a broken benchmark should end with its exception
 int main(int argc, char** argv) {
     namespace harness = lockstep::harness;
     namespace services = lockstep::services;

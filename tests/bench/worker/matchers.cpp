@@ -15,7 +15,7 @@ int main(int count, char** words) {
         std::cerr << "usage: bench_matchers verify|explore WORKERS CALLS LOCKS RUNS\n";
         return 2;
     }
-    const auto workers = static_cast<std::uint32_t>(std::stoul(given[1]));
+    const int workers = std::stoi(given[1]);
     const std::uint64_t calls = std::stoul(given[2]);
     const std::uint64_t locks = std::stoul(given[3]);
     const auto runs = static_cast<std::uint32_t>(std::stoul(given[4]));

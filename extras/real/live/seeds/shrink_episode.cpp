@@ -43,7 +43,9 @@ sim::FaultPlan renamed(sim::FaultPlan faults, std::string_view from, std::string
     for (sim::Fault& fault : faults) {
         rename(fault.aim.name);
         for (std::string& peer : fault.peers) rename(peer);
-        if (fault.trigger && fault.trigger->where) rename(fault.trigger->where->name);
+        auto& trigger = fault.trigger;
+        if (!trigger) continue;
+        if (auto& where = trigger->where) rename(where->name);
     }
     return faults;
 }

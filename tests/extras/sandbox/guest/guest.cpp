@@ -236,6 +236,7 @@ const char* folder() {
 }
 
 void become(const char* name) {
+    // NOLINTNEXTLINE(clang-analyzer-optin.taint.GenericTaint): the test sets this variable
     MUST(execl(program(), program(), name, nullptr));
 }
 
