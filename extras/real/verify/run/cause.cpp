@@ -219,7 +219,7 @@ private:
         });
         const Hint* const last = missing.empty() ? nullptr : missing.back();
         std::ranges::stable_sort(missing, {}, &Hint::relevance);
-        missing.resize(std::min<std::size_t>(missing.size(), 2));
+        while (missing.size() > 2) missing.pop_back();
         // Workers that cannot go on often lack the last request, which would free a lock.
         if (last != nullptr && !is_users_objection(failure_.verdict.outcome) &&
             missing.front() != last)
