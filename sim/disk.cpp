@@ -94,7 +94,7 @@ bool Disk::append(std::string_view file, std::span<const std::byte> bytes) {
     File& to = file_of(inode(file));
     if (!bytes.empty()) {
         to.pending.push_back({to.bytes.size(), {}, block_size_});
-        to.bytes.insert(to.bytes.end(), bytes.begin(), bytes.end());
+        to.bytes.append_range(bytes);  // when insert() grows the vector, it copies byte by byte
     }
     if (world_.disks_traced()) done_with(DiskOperation::Append);
     return true;
@@ -399,7 +399,7 @@ void Disk::lose_writes(File& file, std::uint64_t kept, Prng* tearing) {
             file.bytes.erase(from, file.bytes.end());
         } else {
             torn.clear();
-            file.bytes.insert(file.bytes.end(), write.cut.begin(), write.cut.end());
+            file.bytes.append_range(write.cut);
         }
         file.pending.pop_back();
     }
@@ -496,7 +496,7 @@ std::optional<std::vector<std::byte>> Disk::durable_content(std::string_view nam
         if (write->cut.empty())
             bytes.resize(write->before);
         else
-            bytes.insert(bytes.end(), write->cut.begin(), write->cut.end());
+            bytes.append_range(write->cut);
     }
     const Range block = block_in_flight(file);
     for (std::uint64_t i = block.from; i < std::min<std::uint64_t>(block.to, bytes.size()); ++i)

@@ -27,7 +27,7 @@ public:
 
     /// Adds records that no file has yet.
     void add(std::span<const std::byte> records) {
-        bytes_.insert(bytes_.end(), records.begin(), records.end());
+        bytes_.append_range(records);
     }
     /// Adds bytes that go straight into the log file. The first call has the whole Head.
     void add_written(std::span<const std::byte> bytes);

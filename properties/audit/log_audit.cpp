@@ -42,7 +42,7 @@ void LogAudit::on_append(const std::string& file, Bytes bytes, std::size_t synce
     if (!files_.contains(file)) begin_version(file, {});
     Version& version = versions_[files_.at(file)];
     if (synced > 0) version.witnesses.push_back({version.bytes.size(), bytes.size(), synced});
-    version.bytes.insert(version.bytes.end(), bytes.begin(), bytes.end());
+    version.bytes.append_range(bytes);
 }
 
 void LogAudit::on_truncate(const std::string& file, std::size_t size) {

@@ -31,7 +31,7 @@ Appender::Appender(const File& folder, const std::string& name, const File& file
 void Appender::append(const File& file, std::span<const std::byte> bytes) {
     const std::uint64_t start = start_of_block(size_);
     const std::uint64_t end = size_ + bytes.size();
-    last_block_.insert(last_block_.end(), bytes.begin(), bytes.end());
+    last_block_.append_range(bytes);
     if (end < unpadded_size) {
         file.write_at(size_, bytes);
     } else {

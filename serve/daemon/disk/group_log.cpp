@@ -85,7 +85,7 @@ bool GroupLog::append(const std::string& file, std::span<const std::byte> bytes)
         end_appends();
         appended_to_ = file;
     }
-    appended_.insert(appended_.end(), bytes.begin(), bytes.end());
+    appended_.append_range(bytes);
     sizes_[file] += bytes.size();
     return true;
 }
