@@ -13,7 +13,10 @@
 #include "scenarios/format/toml_hints.hpp"
 #include "support/input/document.hpp"
 
+// clang-format off
+#include <exception>  // toml11 3.7 forgets it
 #include <toml.hpp>
+// clang-format on
 
 #include <algorithm>
 #include <filesystem>
