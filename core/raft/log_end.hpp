@@ -26,9 +26,7 @@ public:
     explicit LogEnd(std::size_t block_size = 1) : block_size_(block_size) {}
 
     /// Adds records that no file has yet.
-    void add(std::span<const std::byte> records) {
-        bytes_.append_range(records);
-    }
+    void add(std::span<const std::byte> records) { bytes_.append_range(records); }
     /// Adds bytes that go straight into the log file. The first call has the whole Head.
     void add_written(std::span<const std::byte> bytes);
 
