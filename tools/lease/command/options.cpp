@@ -197,6 +197,9 @@ private:
                                           sweep = sweep_, reading = reading_group_] {
             for (const CLI::Option* option : command.get_options()) {
                 if (option->count() == 0) continue;
+                // Newer versions of CLI11 also list the program's options, such as --no-config.
+                if (command.get_parent()->get_option_no_throw(option->get_name()) == option)
+                    continue;
                 arguments.given.push_back(option->get_name());
                 if (option->get_group() == reading)
                     arguments.given_for_reading.push_back(option->get_name());
