@@ -14,7 +14,7 @@
 #include "support/input/document.hpp"
 
 // clang-format off
-#include <exception>  // toml11 3.7 forgets it
+#include <exception>  // toml11 3.7 needs this header, but does not include it
 #include <toml.hpp>
 // clang-format on
 

@@ -197,7 +197,7 @@ private:
                                           sweep = sweep_, reading = reading_group_] {
             for (const CLI::Option* option : command.get_options()) {
                 if (option->count() == 0) continue;
-                // Newer versions of CLI11 also list the program's options, such as --no-config.
+                // Skips options that all commands share, such as --no-config. CLI11 2.7 lists them.
                 if (command.get_parent()->get_option_no_throw(option->get_name()) == option)
                     continue;
                 arguments.given.push_back(option->get_name());

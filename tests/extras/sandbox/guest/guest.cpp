@@ -236,7 +236,8 @@ const char* folder() {
 }
 
 void become(const char* name) {
-    // NOLINTNEXTLINE(clang-analyzer-optin.taint.GenericTaint): the test sets this variable
+    // The path comes from GUEST_PROGRAM, which only the test sets.
+    // NOLINTNEXTLINE(clang-analyzer-optin.taint.GenericTaint)
     MUST(execl(program(), program(), name, nullptr));
 }
 
