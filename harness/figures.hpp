@@ -44,8 +44,8 @@ struct Figures {
     std::uint64_t still_waiting = 0;     ///< acquires that were open at the end
     std::uint64_t longest_queue = 0;     ///< most open acquires of one lock at the same time
     TimeWithoutService without_service;  ///< the longest
-    /// The longest time without work (harness/checks/work_gaps.hpp). Absent if work is not defined,
-    /// as for a user's worker, and in the stored results of earlier releases.
+    /// The longest time without work (properties/progress/work_gaps.hpp). Absent if work is not
+    /// defined, as for a user's worker, and in the stored results of earlier releases.
     std::optional<TimeWithoutService> without_work = {};
 
     std::uint64_t grants() const { return acquires.total(); }

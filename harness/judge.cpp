@@ -2,13 +2,13 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
-#include "harness/checks/survival_check.hpp"
-#include "harness/checks/work_gaps.hpp"
 #include "harness/meters/marks.hpp"
 #include "harness/own_worker.hpp"
 #include "harness/services.hpp"
 #include "properties/locks/updates.hpp"
 #include "properties/progress/survival.hpp"
+#include "properties/progress/survival_check.hpp"
+#include "properties/progress/work_gaps.hpp"
 #include "scenarios/format/scenario_fields.hpp"
 
 #include <algorithm>

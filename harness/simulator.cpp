@@ -1,7 +1,7 @@
 #include "harness/simulator.hpp"
 
 #include "harness/checks/run_excuses.hpp"
-#include "harness/checks/survival_check.hpp"
+#include "harness/checks/work_checks.hpp"
 #include "harness/effects.hpp"
 #include "harness/meters/downtime_meter.hpp"
 #include "harness/meters/effect_meter.hpp"
@@ -44,7 +44,7 @@ public:
         properties::Ledger& ledger = simulation_.ledger();
         meter_.stalls().write_to(ledger);
         if (waits_.applies()) simulation_.observe(waits_);
-        survival_ = std::make_unique<SurvivalCheck>(settings_, simulation_.service(), ledger);
+        survival_ = std::make_unique<SurvivalObserver>(settings_, simulation_.service(), ledger);
         if (survival_->applies()) simulation_.observe(*survival_);
         simulation_.observe(effects_);
         if (has_downtime()) simulation_.observe(downtime_);
@@ -74,7 +74,7 @@ private:
     DowntimeMeter downtime_;
     EffectMeter effects_;
     WaitMeter waits_;
-    std::unique_ptr<SurvivalCheck> survival_;
+    std::unique_ptr<SurvivalObserver> survival_;
     Simulation simulation_;  ///< last, because its observers must outlive it
 };
 
@@ -94,7 +94,7 @@ void Simulator::finish(Outcome& outcome) {
         if (!meter_.had_rivals()) outcome.effects.add(Effect::RunsWithoutRival);
         survival_->report(ledger, outcome);
         waits_.report(ledger, outcome);
-        figures_->work_gaps().judge(ledger, outcome);
+        judge_work_gaps(figures_->work_gaps(), settings_, ledger, outcome);
     }
     if (outcome.exercise.no_grant)
         if (const auto obstacle = obstacle_of(settings_, may_have_tied))

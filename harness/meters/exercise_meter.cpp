@@ -1,5 +1,6 @@
 #include "harness/meters/exercise_meter.hpp"
 
+#include "harness/checks/work_checks.hpp"
 #include "scenarios/format/run_length.hpp"
 #include "scenarios/world/hindrances_of.hpp"
 #include "sim/fault_traits.hpp"
@@ -199,7 +200,7 @@ void ContentionMeter::report(Exercise& exercise) const {
 ExerciseMeter::ExerciseMeter(const scenario::Resolved& settings, bool random_faults,
                              world::Observer* next)
     : work_(settings, random_faults),
-      stalls_(settings),
+      stalls_(make_stall_check(settings)),
       warns_of_stalls_(!random_faults || !stalls_.applies()),
       contention_(settings),
       next_(next) {
@@ -234,7 +235,7 @@ bool ExerciseMeter::ignores_kind(std::size_t kind) const {
 
 void ExerciseMeter::on_event(const world::Stamp& stamp, const events::Event& event) {
     work_.on(stamp, event);
-    stalls_.on(stamp, event);
+    stalls_.on(in_group(stamp), event);
     contention_.on(stamp, event);
     if (strength_) strength_->on(stamp, event);
     if (next_ != nullptr) next_->on_event(stamp, event);
@@ -242,7 +243,7 @@ void ExerciseMeter::on_event(const world::Stamp& stamp, const events::Event& eve
 
 void ExerciseMeter::on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) {
     work_.on(stamp, event);
-    stalls_.on(stamp, event);
+    stalls_.on(in_group(stamp), event);
     if (strength_) strength_->on(stamp, event);
     if (next_ != nullptr) next_->on_world_event(stamp, event);
 }

@@ -1,9 +1,9 @@
 #pragma once
 
 #include "core/base/flat_map.hpp"
-#include "harness/checks/stall_check.hpp"
 #include "harness/meters/strength_meter.hpp"
 #include "harness/outcome.hpp"
+#include "properties/progress/stall_check.hpp"
 #include "scenarios/format/resolve.hpp"
 #include "scenarios/world/recorder.hpp"
 
@@ -68,7 +68,7 @@ public:
     /// The run must have finished.
     Exercise exercise() const;
     bool had_rivals() const { return contention_.contended(); }
-    StallCheck& stalls() { return stalls_; }
+    properties::StallCheck& stalls() { return stalls_; }
 
     void on_event(const world::Stamp& stamp, const events::Event& event) override;
     void on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) override;
@@ -81,7 +81,7 @@ public:
 
 private:
     WorkMeter work_;
-    StallCheck stalls_;
+    properties::StallCheck stalls_;
     /// Random faults leave dead holders and unused grants behind. Only `stalls_` can tell the time
     /// that these explain.
     bool warns_of_stalls_;

@@ -1,5 +1,6 @@
 #include "harness/meters/figure_meter.hpp"
 
+#include "harness/checks/work_checks.hpp"
 #include "sim/network.hpp"
 
 #include <algorithm>
@@ -13,7 +14,7 @@ FigureMeter::FigureMeter(const scenario::Resolved& settings, const sim::World& w
     : world_(world),
       first_client_(settings.servers.size() + 1),
       clients_(settings.clients.size()),
-      work_gaps_(settings) {
+      work_gaps_(make_work_gaps(settings)) {
     figures_.without_service.seed = settings.seed;
 }
 
@@ -71,7 +72,7 @@ void FigureMeter::give_up(Demand& lock) {
 // Gaps in the work
 
 inline void FigureMeter::report_use(LockId lock) {
-    using enum WorkGaps::Use;
+    using enum properties::WorkGaps::Use;
     const Demand& demand = locks_[lock.value];
     work_gaps_.on_use({now_, {}, ordinal_}, lock,
                       demand.holding > 0  ? Held
@@ -84,7 +85,8 @@ void FigureMeter::on_work(const world::Stamp& stamp) {
     if (clients_.empty()) return;
     const LockId lock(
         static_cast<std::uint32_t>(stamp.process.value - first_client_ - clients_.size() + 1));
-    work_gaps_.on_work(stamp, lock, lock.value < locks_.size() && locks_[lock.value].asking > 0);
+    work_gaps_.on_work(in_group(stamp), lock,
+                       lock.value < locks_.size() && locks_[lock.value].asking > 0);
 }
 
 // Requests
@@ -265,7 +267,9 @@ const Figures& FigureMeter::finish() {
         measure_gap(lock);
         figures_.still_waiting += lock.asking;
     }
-    figures_.without_work = work_gaps_.finish({now_, {}, ordinal_});
+    work_gaps_.finish({now_, {}, ordinal_});
+    if (const auto [length, from] = work_gaps_.longest(); work_gaps_.applies())
+        figures_.without_work = {length, Duration{from.ns}, figures_.without_service.seed};
     figures_.runs = 1;
     figures_.measured = Duration{now_.ns};
     figures_.messages = world_.network().sent();

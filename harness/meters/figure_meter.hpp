@@ -1,7 +1,7 @@
 #pragma once
 
-#include "harness/checks/work_gaps.hpp"
 #include "harness/figures.hpp"
+#include "properties/progress/work_gaps.hpp"
 #include "scenarios/format/resolve.hpp"
 #include "scenarios/world/recorder.hpp"
 
@@ -24,7 +24,7 @@ public:
 
     /// Ends the measurement, unless it ended when the workers were told to finish.
     const Figures& finish();
-    const WorkGaps& work_gaps() const { return work_gaps_; }
+    const properties::WorkGaps& work_gaps() const { return work_gaps_; }
 
     void on_event(const world::Stamp& stamp, const events::Event& event) override;
     void on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) override;
@@ -88,7 +88,7 @@ private:
     std::uint64_t ordinal_ = 0;  ///< of the event at `now_`
     /// The first grant or fault. Until then the cluster only starts, which is no outage.
     sim::SimTime started_ = sim::SimTime::never();
-    WorkGaps work_gaps_;
+    properties::WorkGaps work_gaps_;
     Figures figures_;
 };
 

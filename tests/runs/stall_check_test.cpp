@@ -1,6 +1,7 @@
-#include "harness/checks/stall_check.hpp"
+#include "properties/progress/stall_check.hpp"
 
 #include "harness/catalogue.hpp"
+#include "harness/checks/work_checks.hpp"
 #include "harness/judge.hpp"
 #include "harness/services.hpp"
 #include "properties/facts/decide.hpp"
@@ -42,7 +43,7 @@ struct Story {
     }
     template <class Event>
     Story& at(std::int64_t second, sim::ProcessId process, const Event& event) {
-        check.on({sim::SimTime() + seconds(second), process, ++ordinal}, event);
+        check.on({{sim::SimTime() + seconds(second), process, ++ordinal}}, event);
         return *this;
     }
     Story& asks(std::int64_t second) {
@@ -63,7 +64,7 @@ struct Story {
 
     const scenario::Resolved settings;
     properties::Ledger ledger;
-    StallCheck check{settings};
+    properties::StallCheck check = make_stall_check(settings);
     std::uint64_t ordinal = 0;
 };
 

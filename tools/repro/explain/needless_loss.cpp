@@ -1,6 +1,6 @@
 // Explains why a healthy holder lost its lock or stayed idle, which workload.must_survive forbids.
 #include "core/base/format.hpp"
-#include "harness/checks/survival_check.hpp"
+#include "properties/progress/survival_check.hpp"
 #include "tools/repro/explain/telling.hpp"
 
 #include <algorithm>

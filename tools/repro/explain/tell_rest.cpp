@@ -2,9 +2,9 @@
 // explanation of their own.
 #include "core/base/format.hpp"
 #include "core/base/in_seconds.hpp"
-#include "harness/checks/survival_check.hpp"
 #include "properties/progress/liveness.hpp"
 #include "properties/progress/survival.hpp"
+#include "properties/progress/survival_check.hpp"
 #include "tools/repro/explain/traces/traces.hpp"
 
 #include <algorithm>

@@ -1,9 +1,9 @@
 // Explains why a client waited too long for a lock.
 #include "core/base/format.hpp"
 #include "core/base/in_seconds.hpp"
-#include "harness/checks/work_gaps.hpp"
 #include "harness/services.hpp"
 #include "harness/unused_settings.hpp"
+#include "properties/progress/work_gaps.hpp"
 #include "scenarios/format/known_systems.hpp"
 #include "scenarios/format/scenario_values.hpp"
 #include "tools/repro/explain/blocked_lock.hpp"

@@ -1,9 +1,7 @@
 #pragma once
 
-#include "harness/outcome.hpp"
 #include "properties/facts/ledger.hpp"
-#include "scenarios/format/resolve.hpp"
-#include "scenarios/world/recorder.hpp"
+#include "properties/progress/workers.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -14,7 +12,7 @@ namespace lockstep::kinds {
 inline const ViolationKind too_long_without_work{Live5, "too-long-without-work"};
 }  // namespace lockstep::kinds
 
-namespace lockstep::harness {
+namespace lockstep::properties {
 
 /// Measures the longest time without work, and holds it against workload.work_within (LIVE-5).
 ///
@@ -34,20 +32,36 @@ public:
     /// What the workers do with a lock.
     enum class Use : std::uint8_t { None, Asked, Held };
 
-    explicit WorkGaps(const scenario::Resolved& settings);
+    struct Terms {
+        std::size_t locks = 0;  ///< that guard work; zero if work is not defined for this run
+        Duration limit;
+        Duration hold;
+        Duration rest;
+        Duration unseen_turn;  ///< the longest turn with a lock that guards nothing
+        Duration election;     ///< the longest election timeout
+        Duration faults_for;
+    };
+    struct Longest {
+        Duration length;
+        sim::SimTime from;
+    };
+
+    WorkGaps(Terms terms, Workers workers);
 
     /// A worker asks for a session or a lock.
-    void begin(const world::Stamp& now);
-    void on_request(const world::Stamp& now, LockId lock);
-    void on_use(const world::Stamp& now, LockId lock, Use use);
+    void begin(const Stamp& now);
+    void on_request(const Stamp& now, LockId lock);
+    void on_use(const Stamp& now, LockId lock, Use use);
     /// The lock's resource has accepted a write or a call.
-    void on_work(const world::Stamp& now, LockId lock, bool has_waiters);
-    /// Returns the longest time without work, or std::nullopt if work is not defined for this run.
-    std::optional<TimeWithoutService> finish(const world::Stamp& now);
+    void on_work(const Stamp& now, LockId lock, bool has_waiters);
+    void finish(const Stamp& now);
 
-    /// Adds the violation of the limit, or else the reason why the run could not have shown one.
-    /// The outcome must have its effects already.
-    void judge(properties::Ledger& ledger, Outcome& outcome) const;
+    bool applies() const { return !gaps_.empty(); }
+    const Longest& longest() const { return longest_; }
+    /// True if the workers stopped before a gap could have passed the limit.
+    bool is_cut_short() const { return is_cut_short_; }
+    /// Records the earliest violation of the limit. Returns false if there is none.
+    bool report_miss(LedgerPage& page) const;
 
 private:
     struct Gap {
@@ -73,22 +87,19 @@ private:
 
     bool has_gap(LockId lock) const { return lock.value < gaps_.size(); }
     bool has_choice() const { return gaps_.size() > 2; }
-    void count(const world::Stamp& now, LockId lock);
-    void lengthen(const world::Stamp& now, LockId lock, Duration by);
-    void restart(const world::Stamp& now, LockId lock);
+    void count(const Stamp& now, LockId lock);
+    void lengthen(const Stamp& now, LockId lock, Duration by);
+    void restart(const Stamp& now, LockId lock);
     std::string evidence_of(const Miss& miss) const;
-    bool has_skipped_ticks(const Outcome& outcome) const;
 
-    const scenario::Resolved& settings_;
-    const Duration limit_;
-    const Duration hold_;
-    const Duration rest_;
+    const Terms terms_;
+    const Workers workers_;
     /// By LockId, and first the gap of all locks. Empty if work is not defined.
     std::vector<Gap> gaps_;
     sim::SimTime began_ = sim::SimTime::never();
-    TimeWithoutService longest_;
+    Longest longest_;
     std::optional<Miss> miss_;  ///< the earliest
     bool is_cut_short_ = false;
 };
 
-}  // namespace lockstep::harness
+}  // namespace lockstep::properties
