@@ -11,7 +11,7 @@ namespace lockstep::harness {
 /// Adds a service that comes with Lockstep. Each program adds those that it needs, so that it need
 /// not compile the others. A user's service of this name keeps the name. A second call does
 /// nothing.
-void add_built_in(world::BuiltInService service, MakeEngine engine = nullptr);
+void add_built_in(world::BuiltInService service, const EngineKind* engine = nullptr);
 
 /// `call` runs before a scenario is refused because this program lacks its service.
 void on_unknown_service(void (*call)());
@@ -20,8 +20,5 @@ void on_unknown_service(void (*call)());
 const world::ServiceRules& rules_of(std::string_view service);
 /// Returns the service that every program has, and for which the catalogue is written.
 const std::string& catalogue_service();
-
-/// True if the service's runs have moves in place of faults, because the adversary makes them.
-bool is_adversary(const std::string& service);
 
 }  // namespace lockstep::harness

@@ -2,11 +2,9 @@
 
 #include "core/base/format.hpp"
 #include "harness/services.hpp"
-#include "harness/simulator.hpp"
 #include "sim/process.hpp"
 
 #include <algorithm>
-#include <utility>
 
 namespace lockstep::harness {
 namespace {
@@ -28,9 +26,7 @@ const char* way_it_got_stuck(sim::RunEnd end) {
 
 std::unique_ptr<Engine> make_engine(const scenario::Scenario& scenario, std::uint64_t seed,
                                     const RunOptions& options) {
-    scenario::Resolved settings = harness::resolve(scenario, seed);
-    const MakeEngine own = find_service(settings.service)->engine;
-    return (own != nullptr ? own : make_simulator)(scenario, std::move(settings), options);
+    return engine_of(scenario.service).make(scenario, harness::resolve(scenario, seed), options);
 }
 
 bool RunClock::advance(sim::SimTime to) {

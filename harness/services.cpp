@@ -6,6 +6,7 @@
 #include "harness/bound_rafts.hpp"
 #include "harness/built_in.hpp"
 #include "harness/server_naming.hpp"
+#include "harness/simulator.hpp"
 #include "harness/unused_settings.hpp"
 #include "harness/worker_run.hpp"
 #include "harness/worker_scenario.hpp"
@@ -32,7 +33,7 @@ using Words = std::vector<std::string>;
 constexpr std::array<const char*, 3> resource_requests{"write", "read", "call"};
 constexpr std::array<const char*, 3> resource_replies{"write-reply", "read-reply", "call-reply"};
 
-ServiceEntry entry_of(std::string name, world::BuiltInService service, MakeEngine engine) {
+ServiceEntry entry_of(std::string name, world::BuiltInService service, const EngineKind* engine) {
     return {std::move(name),          service.make,
             std::move(service.face),  std::move(service.name),
             std::move(service.rules), engine};
@@ -538,12 +539,13 @@ void on_unknown_service(void (*call)()) {
     this_program().on_unknown_service = call;
 }
 
-bool is_adversary(const std::string& service) {
+const EngineKind& engine_of(std::string_view service) {
+    static constexpr EngineKind simulator{make_simulator, true, true};
     const ServiceEntry* entry = find_service(service);
-    return entry != nullptr && entry->engine != nullptr;
+    return entry != nullptr && entry->engine != nullptr ? *entry->engine : simulator;
 }
 
-void add_built_in(world::BuiltInService service, MakeEngine engine) {
+void add_built_in(world::BuiltInService service, const EngineKind* engine) {
     if (std::ranges::count(registry(), service.name, &ServiceEntry::built_in_as) > 0) return;
     std::string name = free_name(service.name);
     registry().insert(first_added(), entry_of(std::move(name), std::move(service), engine));

@@ -40,10 +40,20 @@ namespace lockstep::harness {
 class Engine;
 struct RunOptions;
 
-/// Creates the engine for one run. The scenario outlives it.
-using MakeEngine = std::unique_ptr<Engine> (*)(const scenario::Scenario& scenario,
-                                               scenario::Resolved settings,
-                                               const RunOptions& options);
+/// The simulator or the adversary, and what a tool may assume about its runs.
+struct EngineKind {
+    /// Creates the engine for one run. The scenario outlives it.
+    std::unique_ptr<Engine> (*make)(const scenario::Scenario& scenario, scenario::Resolved settings,
+                                    const RunOptions& options);
+    /// Its faults stand in a plan, so a tool can leave each out to find a failure's cause.
+    /// Otherwise each seed draws moves.
+    bool has_fault_plan;
+    /// Workers use a store under their locks, and the times of a run are realistic.
+    bool has_workers;
+};
+
+/// Returns the simulator if this program has no service of that name.
+const EngineKind& engine_of(std::string_view service);
 
 struct ServiceEntry {
     std::string name;
@@ -52,7 +62,7 @@ struct ServiceEntry {
     /// The usual name of a service that comes with Lockstep. Empty for a service that was added.
     std::string built_in_as = {};
     std::shared_ptr<const world::ServiceRules> rules = {};
-    MakeEngine engine = nullptr;  ///< null: the simulator, which calls `make`
+    const EngineKind* engine = nullptr;  ///< null: the simulator, which calls `make`
 };
 
 /// Returns all services of this program: `raft` first, then the models of known services, then the

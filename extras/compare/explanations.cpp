@@ -5,7 +5,7 @@
 #include "extras/compare/verdict.hpp"
 #include "harness/meters/marks.hpp"
 #include "harness/services.hpp"
-#include "tools/repro/explain/explanation.hpp"
+#include "tools/repro/narrator.hpp"
 
 #include <array>
 #include <utility>

@@ -4,8 +4,8 @@
 #include "scenarios/format/scenario_toml.hpp"
 #include "tests/guest/post.hpp"
 #include "tests/support/catch.hpp"
-#include "tools/repro/explain/explanation.hpp"
 #include "tools/repro/fingerprint.hpp"
+#include "tools/repro/narrator.hpp"
 
 #include <algorithm>
 #include <cstddef>

@@ -13,6 +13,7 @@
 #include "tests/support/effort.hpp"
 #include "tools/repro/cause_finder.hpp"
 #include "tools/repro/every_fault.hpp"
+#include "tools/repro/narrator.hpp"
 #include "tools/repro/shrink/shrunk_failure.hpp"
 
 #include <algorithm>

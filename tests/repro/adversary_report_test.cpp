@@ -45,7 +45,7 @@ public:
         const properties::Violation violation{
             id, {}, 2, "worker-a still holds job with token 3", std::nullopt, kind};
         log_.outcome().reports = {{.id = id, .first = violation, .needs = {}}};
-        return harness::tell_moves(log_.outcome(), violation);
+        return harness::tell_moves(log_.outcome(), {}, violation);
     }
     harness::Outcome& outcome() { return log_.outcome(); }
 
@@ -127,7 +127,7 @@ TEST_CASE("moves: a replaced leader's answer comes with its successor's election
     for (int i = 0; i < 20; ++i) note(n3, NoteKind::Fault, fmt::format("FAULT: number {} hits", i));
     note(n1, NoteKind::Plain, "is asked whether it still leads");
     const auto why = harness::tell_moves(
-        log.outcome(), {PropertyId::Quorum1, {}, 0, "n1 confirms", std::nullopt, "any"});
+        log.outcome(), {}, {PropertyId::Quorum1, {}, 0, "n1 confirms", std::nullopt, "any"});
     for (const char* words : {"is killed", "its vote for term 2", "leads term 2"})
         CHECK(has_step(why, words) != has_stepped_down);
 }
@@ -139,7 +139,7 @@ TEST_CASE("moves: no cause is guessed for an unknown kind, or for a crash") {
     CHECK(why.cause.ends_with("Lockstep does not know the cause."));
     run.outcome().end = harness::End::Crashed;
     run.outcome().end_detail = "assertion failed: x";
-    const auto crash = harness::tell_last_moves(run.outcome());
+    const auto crash = harness::tell_last_moves(run.outcome(), {});
     CHECK_THAT(crash.cause, Catch::Contains("assertion failed: x") && Catch::Contains("not know"));
     CHECK(crash.story.back().decisive);
 }
@@ -149,7 +149,9 @@ TEST_CASE("moves: only a minimal repro needs its faults") {
     scenario::Resolved settings;
     const auto faults_of = [&](const char* moves, bool is_minimal) {
         settings.service_settings = {{"moves", moves}};
-        return harness::faults_of_moves(log.outcome(), settings, is_minimal);
+        harness::Explanation told;
+        harness::add_faults_of_moves(told, log.outcome(), settings, is_minimal);
+        return told.cause;
     };
     const char* two = "elect n1 all 0; power-loss n1 all 7; late n2 0 0";
     CHECK(faults_of(two, true) == "It needs a power loss and a late message.");

@@ -2,7 +2,7 @@
 
 #include "tests/harness/fixtures.hpp"
 #include "tests/support/as_event.hpp"
-#include "tools/repro/explain/explanation.hpp"
+#include "tools/repro/narrator.hpp"
 
 #include <algorithm>
 #include <type_traits>

@@ -2,7 +2,7 @@
 #include "tests/repro/explain_logs.hpp"
 #include "tests/support/catch.hpp"
 #include "tools/repro/explain/failure_report.hpp"
-#include "tools/repro/explain/last_steps.hpp"
+#include "tools/repro/narrator.hpp"
 
 #include <initializer_list>
 #include <string>

@@ -4,8 +4,8 @@
 #include "tests/support/catch.hpp"
 #include "tests/support/effort.hpp"
 #include "tools/repro/explain/chronicle.hpp"
-#include "tools/repro/explain/explanation.hpp"
 #include "tools/repro/explain/failure_report.hpp"
+#include "tools/repro/narrator.hpp"
 
 #include <algorithm>
 #include <sstream>

@@ -1,7 +1,7 @@
 #include "tests/repro/explain_logs.hpp"
 #include "tests/support/catch.hpp"
 #include "tools/repro/explain/causality.hpp"
-#include "tools/repro/explain/explanation.hpp"
+#include "tools/repro/narrator.hpp"
 
 #include <algorithm>
 

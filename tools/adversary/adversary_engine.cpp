@@ -208,9 +208,11 @@ world::ServiceFace adversary_face() {
 }  // namespace adversary
 
 void add_adversary() {
+    static constexpr harness::EngineKind engine{
+        .make = adversary::make_adversary, .has_fault_plan = false, .has_workers = false};
     harness::add_built_in({adversary::service_name, nullptr, adversary::adversary_face(),
                            std::make_unique<adversary::AdversaryRules>()},
-                          adversary::make_adversary);
+                          &engine);
 }
 
 }  // namespace lockstep::services

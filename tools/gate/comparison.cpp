@@ -2,7 +2,6 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
-#include "harness/built_in.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/explore/stop_signals.hpp"
 #include "harness/report/export_json.hpp"
@@ -122,9 +121,7 @@ std::vector<ComparedScenario> scenarios_to_compare(const GatePlan& plan, bool ar
     }
     if (!all.empty()) return all;
     for (std::size_t i = 0; i < plan.scenarios.size(); ++i)
-        // Skip the service `adversary`. Its scheduler controls every message and clock, so its
-        // timings say nothing about performance.
-        if (!is_adversary(plan.scenarios[i].service))
+        if (engine_of(plan.scenarios[i].service).has_workers)
             all.push_back({plan.scenarios[i], plan.repeats[i]});
     return all;
 }

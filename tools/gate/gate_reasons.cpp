@@ -1,5 +1,5 @@
-#include "harness/built_in.hpp"
 #include "harness/explore/stop_signals.hpp"
+#include "harness/services.hpp"
 #include "harness/verdict/crash_kind.hpp"
 #include "harness/verdict/failure_kinds.hpp"
 #include "tools/gate/gate_runs.hpp"
@@ -125,7 +125,7 @@ private:
                              return other.why == one.why && (!plan_.pr || other.also == one.also);
                          });
         // These fingerprints say too little, so the baseline must be asked about each seed.
-        const bool has_no_cause = is_adversary(plan_.scenarios[one.subject].service);
+        const bool has_no_cause = !engine_of(plan_.scenarios[one.subject].service).has_fault_plan;
         const bool vague = one.why.property
                                ? !one.why.cause && !has_no_cause
                                : lacks_place(one.evidence) || one.why.kind.starts_with("stuck");

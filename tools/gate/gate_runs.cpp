@@ -1,12 +1,12 @@
 #include "tools/gate/gate_runs.hpp"
 
 #include "core/base/hash.hpp"
-#include "harness/built_in.hpp"
 #include "harness/control_run.hpp"
 #include "harness/explore/determinism.hpp"
 #include "harness/own_worker.hpp"
 #include "harness/services.hpp"
 #include "harness/verdict/failure_kinds.hpp"
+#include "scenarios/world/service_rules.hpp"
 #include "tools/gate/plan_weights.hpp"
 #include "tools/gate/probes.hpp"
 #include "tools/gate/seed_order.hpp"
@@ -100,9 +100,14 @@ SeedOrder swarm_order(const GatePlan& plan, std::uint64_t first_seed, std::uint6
     return order;
 }
 
+/// Without a fault plan, each seed draws its own moves. Such a scenario is a search of its own.
+bool draws_moves(const scenario::Scenario& scenario) {
+    return !engine_of(scenario.service).has_fault_plan;
+}
+
 /// True if each seed has the same settings and faults, so that a further seed shows little.
 bool draws_nothing(const scenario::Scenario& scenario) {
-    return !scenario.swarm && scenario.draws.empty() && !is_adversary(scenario.service);
+    return !scenario.swarm && scenario.draws.empty() && !draws_moves(scenario);
 }
 
 struct SampledRun {
@@ -287,7 +292,7 @@ private:
     }
 
     Lane lane_of(std::size_t subject) const {
-        if (plan_.adversary_seeds > 0 && is_adversary(plan_.scenarios[subject].service))
+        if (plan_.adversary_seeds > 0 && draws_moves(plan_.scenarios[subject]))
             return Lane::Adversary;
         const bool draws = plan_.swarm_seeds > 0 && std::ranges::binary_search(swarms_, subject);
         return draws ? Lane::Swarms : Lane::Fixed;
@@ -428,7 +433,7 @@ private:
         RandomSearch swarms{"the swarms"};
         for (std::size_t i = 0; i < plan_.scenarios.size(); ++i) {
             const std::uint64_t runs = report_.fresh.tallies[i].runs();
-            if (is_adversary(plan_.scenarios[i].service)) {
+            if (draws_moves(plan_.scenarios[i])) {
                 report_.searches.push_back(
                     {plan_.scenarios[i].name, runs,
                      std::min(share_of(i, plan_.min_random_runs),
@@ -589,8 +594,7 @@ std::uint64_t usual_swarm_seeds(const GatePlan& plan) {
 }
 
 std::uint64_t usual_random_runs(const GatePlan& plan) {
-    const auto adversaries = std::ranges::count_if(
-        plan.scenarios, [](const auto& scenario) { return is_adversary(scenario.service); });
+    const auto adversaries = std::ranges::count_if(plan.scenarios, draws_moves);
     return std::min(least_random_runs, least_runs_of_one * (swarm_subjects(plan).size() +
                                                             static_cast<std::size_t>(adversaries)));
 }

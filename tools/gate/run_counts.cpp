@@ -1,6 +1,5 @@
 #include "tools/gate/run_counts.hpp"
 
-#include "harness/built_in.hpp"
 #include "harness/meters/strength_meter.hpp"
 #include "harness/services.hpp"
 #include "harness/verdict/promises.hpp"
@@ -144,7 +143,7 @@ void count_run(std::vector<RunCounts>& all, const std::vector<scenario::Scenario
         counts.broken.merge(broken);
     } else {
         count_sound_run(counts, outcome, is_fenced);
-        if (is_adversary(scenario.service)) ++counts.of_adversary;
+        if (outcome.is_of_adversary) ++counts.of_adversary;
     }
 }
 

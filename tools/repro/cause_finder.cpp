@@ -1,6 +1,5 @@
 #include "tools/repro/cause_finder.hpp"
 
-#include "harness/built_in.hpp"
 #include "harness/services.hpp"
 #include "harness/verdict/failure_kinds.hpp"
 #include "scenarios/format/resolve.hpp"
@@ -229,8 +228,7 @@ Cause CauseFinder::worst_trouble(const Wanted& wanted, std::size_t count) {
 
 std::optional<Cause> CauseFinder::cause_of(const Fingerprint& why) {
     const auto at = failed_at(rerun(strikes_.size()).outcome, why, true);
-    // The adversary has no plan from which faults could be left out.
-    if (!why.property || !at || is_adversary(scenario_.service)) return std::nullopt;
+    if (!why.property || !at || !engine_of(scenario_.service).has_fault_plan) return std::nullopt;
     // Later faults did not matter.
     const auto before = std::count_if(strikes_.begin(), strikes_.end(),
                                       [&](const Strike& strike) { return strike.at <= *at; });

@@ -2,13 +2,10 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
-#include "harness/built_in.hpp"
 #include "harness/services.hpp"
 #include "sim/fault_parts.hpp"
 #include "sim/fault_traits.hpp"
-#include "tools/repro/explain/last_steps.hpp"
 #include "tools/repro/explain/phrases.hpp"
-#include "tools/repro/explain/tell_moves.hpp"
 #include "tools/repro/needed_faults.hpp"
 
 #include <algorithm>
@@ -124,13 +121,15 @@ ToldFaults tell_faults(Explanation& told, const Chronicle& log, const scenario::
 
 Explanation with_every_fault(Explanation told, const Outcome& outcome,
                              const scenario::Resolved& settings, bool is_minimal) {
-    if (told.story.empty()) return told;
-    if (is_adversary(settings.service)) {  // its faults are in no plan
-        if (const std::string faults = faults_of_moves(outcome, settings, is_minimal);
-            !faults.empty())
-            add_to_cause(told, faults);
-        return told;
-    }
+    if (!told.story.empty())
+        narrator_of(settings.service).add_faults(told, outcome, settings, is_minimal);
+    return told;
+}
+
+}  // namespace
+
+void add_planned_faults(Explanation& told, const Outcome& outcome,
+                        const scenario::Resolved& settings, bool is_minimal) {
     const Chronicle log(outcome);
     const Phrases words(log, settings);
     auto [struck, left_out] =
@@ -147,10 +146,7 @@ Explanation with_every_fault(Explanation told, const Outcome& outcome,
     if (left_out > 0)
         add_to_cause(told, fmt::format("The story leaves out {} of the repro's {} faults.",
                                        left_out, sim::count_whole_faults(settings.plan)));
-    return told;
 }
-
-}  // namespace
 
 Explanation explain_repro(const Outcome& outcome, const scenario::Resolved& settings,
                           const properties::Violation& violation) {
@@ -166,12 +162,13 @@ Explanation explain_with_faults(const scenario::Scenario& scenario, const Outcom
                                 const properties::Violation& violation,
                                 const std::function<bool()>& stop) {
     const scenario::Resolved settings = harness::resolve(scenario, outcome.seed);
+    const bool can_leave_out = engine_of(scenario.service).has_fault_plan;
     // Do not assume that a repro needs all its faults: it may have been edited, or never shrunk.
     if (scenario.repro)
         return explain_repro(outcome, settings, violation,
-                             needs_each_fault(scenario, outcome, violation, stop));
+                             can_leave_out && needs_each_fault(scenario, outcome, violation, stop));
     Explanation told = explain(outcome, settings, violation);
-    if (told.story.empty()) return told;
+    if (told.story.empty() || !can_leave_out) return told;
     if (const auto needed = needed_faults(scenario, outcome, violation, stop))
         (void)tell_faults(
             told, Chronicle(outcome), settings,

@@ -1,12 +1,16 @@
 #pragma once
 
-#include "tools/repro/explain/explanation.hpp"
+#include "tools/repro/narrator.hpp"
 
 #include <functional>
 
 /// Explanations that name each fault that the failure needs, in the story and in the cause, even if
 /// no event shows what the fault contributed. Such a story may have more than ten steps.
 namespace lockstep::harness {
+
+/// Narrator::add_faults for the simulator.
+void add_planned_faults(Explanation& told, const Outcome& outcome,
+                        const scenario::Resolved& settings, bool is_minimal);
 
 /// Like explain(), for a repro. Shrinking has left only the faults that its failure needs.
 Explanation explain_repro(const Outcome& outcome, const scenario::Resolved& settings,

@@ -102,7 +102,6 @@ bool leave_out_stretches(FaultTrials& trials, Positions& needed, std::size_t len
 
 bool needs_each_fault(const scenario::Scenario& scenario, const Outcome& outcome,
                       const properties::Violation& violation, const std::function<bool()>& stop) {
-    if (outcome.is_of_adversary) return false;
     const Positions struck = struck_until(outcome, violation.at);
     FaultTrials trials(scenario, outcome, violation, stop);
     if (!trials.still_fails(struck)) trials.run_to_end();
@@ -117,7 +116,6 @@ bool needs_each_fault(const scenario::Scenario& scenario, const Outcome& outcome
 std::optional<Positions> needed_faults(const scenario::Scenario& scenario, const Outcome& outcome,
                                        const properties::Violation& violation,
                                        const std::function<bool()>& stop) {
-    if (outcome.is_of_adversary) return std::nullopt;
     Positions needed = struck_until(outcome, violation.at);
     FaultTrials trials(scenario, outcome, violation, stop);
     if (!needed.empty() && trials.fails_without_faults()) return Positions();

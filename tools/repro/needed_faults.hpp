@@ -11,7 +11,8 @@
 namespace lockstep::harness {
 
 /// Returns the positions in the plan of the faults that the violation needs: the seed fails in the
-/// same way with only these, but not if any one of them is left out. `outcome` must have a log.
+/// same way with only these, but not if any one of them is left out. `outcome` must have a log, and
+/// its engine a fault plan.
 ///
 /// Returns std::nullopt if `stop` ended the search, or if it would take more than a few seconds.
 /// That limit counts events, so the result is the same on every machine.

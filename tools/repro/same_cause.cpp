@@ -1,8 +1,7 @@
 #include "tools/repro/same_cause.hpp"
 
-#include "harness/built_in.hpp"
 #include "harness/services.hpp"
-#include "tools/repro/explain/explanation.hpp"
+#include "tools/repro/narrator.hpp"
 
 namespace lockstep::harness {
 namespace {
@@ -10,7 +9,7 @@ namespace {
 /// For the adversary and for audits, the kind of violation is all that decides the cause.
 bool can_have_suspect(const scenario::Scenario& scenario, const Fingerprint& why) {
     return why.property && properties::judged_by_events(*why.property) &&
-           !is_adversary(scenario.service);
+           engine_of(scenario.service).has_fault_plan;
 }
 
 }  // namespace

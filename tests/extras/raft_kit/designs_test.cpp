@@ -4,9 +4,8 @@
 #include "tests/extras/raft_kit/puppet.hpp"
 #include "tests/extras/raft_kit/replica_binding.hpp"
 #include "tests/extras/raft_kit/toy_raft.hpp"
-#include "tools/repro/explain/explanation.hpp"
-#include "tools/repro/explain/last_steps.hpp"
 #include "tools/repro/fingerprint.hpp"
+#include "tools/repro/narrator.hpp"
 
 #include <cstdint>
 #include <set>

@@ -4,6 +4,7 @@
 #include "tests/scenarios/services/model_runs.hpp"
 #include "tests/support/effort.hpp"
 #include "tests/support/places.hpp"
+#include "tools/repro/narrator.hpp"
 
 #include <string>
 #include <vector>

@@ -10,7 +10,7 @@ TEST_CASE("libraries: each lock with a lease loses an unfenced update under a lo
         "{kind='pause', aim='trigger', for='55s', when={point='before-write', nth=1}}";
     for (const harness::ServiceEntry& service : harness::services()) {
         if (service.built_in_as.empty() || !service.face.excludes ||
-            service.face.locks_by_connection || harness::is_adversary(service.name))
+            service.face.locks_by_connection || !harness::engine_of(service.name).has_workers)
             continue;
         INFO(service.name);
         CHECK(Runs(service.name, "", "run.faults_for=20s", 1).held(PropertyId::Fence2));

@@ -5,7 +5,7 @@
 #include "scenarios/format/scenario_fields.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/scenario_text.hpp"
-#include "tools/repro/explain/explanation.hpp"
+#include "tools/repro/narrator.hpp"
 
 #include <algorithm>
 #include <sstream>

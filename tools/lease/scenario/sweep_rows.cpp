@@ -1,7 +1,6 @@
 #include "tools/lease/scenario/sweep_rows.hpp"
 
 #include "core/base/format.hpp"
-#include "harness/built_in.hpp"
 #include "harness/services.hpp"
 #include "harness/unused_settings.hpp"
 #include "scenarios/format/pinned_check.hpp"
@@ -68,7 +67,7 @@ public:
           seeds_to_check_(std::ranges::any_of(scenario.draws, draws_client_times) ? seeds : 1) {}
 
     std::optional<Error> objection() const {
-        if (harness::is_adversary(service_.name))
+        if (!harness::engine_of(service_.name).has_workers)
             return Error{
                 "the adversary has no workers whose lease could expire; try the scenario "
                 "four-faults",

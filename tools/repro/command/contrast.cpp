@@ -7,7 +7,7 @@
 #include "harness/verdict/verdict_of_runs.hpp"
 #include "support/text/text.hpp"
 #include "tools/repro/command/contrast_figures.hpp"
-#include "tools/repro/explain/explanation.hpp"
+#include "tools/repro/narrator.hpp"
 #include "tools/repro/story/story_writer.hpp"
 
 #include <algorithm>

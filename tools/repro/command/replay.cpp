@@ -1,5 +1,4 @@
 #include "core/base/format.hpp"
-#include "harness/built_in.hpp"
 #include "harness/explore/crash_log.hpp"
 #include "harness/explore/failing_control.hpp"
 #include "harness/explore/isolated.hpp"
@@ -16,6 +15,7 @@
 #include "tools/repro/command/commands.hpp"
 #include "tools/repro/every_fault.hpp"
 #include "tools/repro/explain/failure_report.hpp"
+#include "tools/repro/narrator.hpp"
 #include "tools/repro/never_passes.hpp"
 #include "tools/repro/original_trial.hpp"
 #include "tools/repro/repro.hpp"
@@ -283,7 +283,7 @@ void print_next_step(const ReplayArguments& arguments, const Repro& repro, const
         fmt::print("  one seed can hold by luck; try more: {} confirm {}\n", program, file);
     else if (replay.result != Replay::Result::NoLongerExercises)
         fmt::print("  replay it again after a fix, or see it: {} run {} {}\n", program, file,
-                   harness::is_adversary(repro.scenario.service) ? "--verbose" : "--html why.html");
+                   harness::narrator_of(repro.scenario.service).view_option);
 }
 
 /// Prints where the events first differ from those of another run. Returns an error if the other

@@ -2,7 +2,6 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
-#include "harness/built_in.hpp"
 #include "harness/debugger.hpp"
 #include "harness/explore/determinism.hpp"
 #include "harness/explore/explore_store.hpp"
@@ -32,8 +31,8 @@
 #include "tools/repro/every_fault.hpp"
 #include "tools/repro/explain/chronicle.hpp"
 #include "tools/repro/explain/failure_report.hpp"
-#include "tools/repro/explain/last_steps.hpp"
 #include "tools/repro/fingerprint.hpp"
+#include "tools/repro/narrator.hpp"
 #include "tools/repro/story/story.hpp"
 #include "tools/repro/timeline/timeline.hpp"
 
@@ -272,9 +271,10 @@ std::string next_step(const scenario::Scenario& scenario, const Outcome& outcome
     if (!repeat.until.empty() || code == ExitCode::Undecided) return "";
     std::string command = harness::repeat_command(repeat, outcome.seed);
     const bool failed = code == ExitCode::Violated || first_violation(outcome) != nullptr;
-    if (failed && scenario.repro && harness::is_adversary(scenario.service))
-        return fmt::format("  all steps  {} --verbose\n", command);
-    if (failed && scenario.repro) return fmt::format("  timeline   {} --html why.html\n", command);
+    if (failed && scenario.repro) {
+        const harness::Narrator& narrator = harness::narrator_of(scenario.service);
+        return fmt::format("  {:11}{} {}\n", narrator.view_label, command, narrator.view_option);
+    }
     const std::size_t verb = harness::program_word(harness::program_name()).size() + 1;
     command.replace(verb, std::string_view("run").size(), failed ? "shrink" : "explore");
     if (failed) return fmt::format("  shrink     {}\n", command);

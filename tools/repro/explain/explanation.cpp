@@ -1,7 +1,6 @@
 #include "tools/repro/explain/explanation.hpp"
 
 #include "core/base/format.hpp"
-#include "harness/built_in.hpp"
 #include "harness/verdict/tally.hpp"
 #include "properties/facts/excuses.hpp"
 #include "properties/facts/property_traits.hpp"
@@ -12,7 +11,6 @@
 #include "tools/repro/explain/one_group.hpp"
 #include "tools/repro/explain/overload.hpp"
 #include "tools/repro/explain/tell_background.hpp"
-#include "tools/repro/explain/tell_moves.hpp"
 #include "tools/repro/explain/tell_versions.hpp"
 #include "tools/repro/explain/traces/traces.hpp"
 #include "tools/repro/explain/versions.hpp"
@@ -454,9 +452,8 @@ std::string due_text(const Telling& t) {
 
 }  // namespace
 
-Explanation explain(const Outcome& outcome, const scenario::Resolved& settings,
-                    const properties::Violation& violation) {
-    if (is_adversary(settings.service)) return tell_moves(outcome, violation);
+Explanation tell_events(const Outcome& outcome, const scenario::Resolved& settings,
+                        const properties::Violation& violation) {
     std::optional<Outcome> of_group;
     if (violation.group) of_group = seen_by_group(outcome, *violation.group);
     const Chronicle log(of_group ? *of_group : outcome);

@@ -43,9 +43,8 @@ struct Explanation {
     std::string versions = {};  ///< which server ran which version; empty without an upgrade
 };
 
-/// The outcome must have a log with messages. `violation` must be the first violation of one of its
-/// reports.
-Explanation explain(const Outcome& outcome, const scenario::Resolved& settings,
-                    const properties::Violation& violation);
+/// Explains a run of the simulator.
+Explanation tell_events(const Outcome& outcome, const scenario::Resolved& settings,
+                        const properties::Violation& violation);
 
 }  // namespace lockstep::harness

@@ -1,9 +1,7 @@
 #include "tools/repro/explain/last_steps.hpp"
 
 #include "core/base/format.hpp"
-#include "harness/built_in.hpp"
 #include "support/text/text.hpp"
-#include "tools/repro/explain/tell_moves.hpp"
 #include "tools/repro/explain/tell_versions.hpp"
 #include "tools/repro/explain/versions.hpp"
 
@@ -167,10 +165,8 @@ std::string last_input(const Chronicle& log, const Phrases& words, sim::ProcessI
     return "";
 }
 
-Explanation last_steps(const Outcome& outcome, const scenario::Resolved& settings) {
+Explanation tell_last_events(const Outcome& outcome, const scenario::Resolved& settings) {
     Explanation out;
-    if (outcome.log.empty()) return out;
-    if (is_adversary(settings.service)) return tell_last_moves(outcome);
     const Chronicle log(outcome);
     const Phrases words(log, settings);
     out.at = sim::SimTime{} + outcome.simulated;

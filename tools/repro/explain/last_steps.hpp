@@ -8,9 +8,8 @@
 
 namespace lockstep::harness {
 
-/// Tells what happened last in a run that crashed or got stuck. The result has no property.
-/// Its story is empty if the outcome has no log.
-Explanation last_steps(const Outcome& outcome, const scenario::Resolved& settings);
+/// For a run of the simulator that crashed or got stuck. Its log must not be empty.
+Explanation tell_last_events(const Outcome& outcome, const scenario::Resolved& settings);
 
 /// Returns the places before `end` that tell best what the process did last, the latest first.
 /// Without a process, returns those of all processes.

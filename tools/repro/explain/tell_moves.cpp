@@ -59,7 +59,8 @@ void add_sentence(std::string& text, const std::string& sentence) {
 
 }  // namespace
 
-Explanation tell_moves(const Outcome& outcome, const properties::Violation& violation) {
+Explanation tell_moves(const Outcome& outcome, const scenario::Resolved& /*settings*/,
+                       const properties::Violation& violation) {
     std::vector<MoveNote> notes = notes_until(outcome, violation.at);
     // The judge's last note has what it knows about the cause.
     std::string facts;
@@ -96,7 +97,7 @@ Explanation tell_moves(const Outcome& outcome, const properties::Violation& viol
     return out;
 }
 
-Explanation tell_last_moves(const Outcome& outcome) {
+Explanation tell_last_moves(const Outcome& outcome, const scenario::Resolved& /*settings*/) {
     const sim::SimTime end = sim::SimTime{} + outcome.simulated;
     std::vector<MoveNote> notes = notes_until(outcome, sim::SimTime::never());
     const bool crashed = outcome.end == End::Crashed && !notes.empty();
@@ -111,8 +112,8 @@ Explanation tell_last_moves(const Outcome& outcome) {
     return out;
 }
 
-std::string faults_of_moves(const Outcome& outcome, const scenario::Resolved& settings,
-                            bool is_minimal) {
+void add_faults_of_moves(Explanation& told, const Outcome& outcome,
+                         const scenario::Resolved& settings, bool is_minimal) {
     using enum scenario::Move::Kind;
     constexpr std::array<std::pair<scenario::Move::Kind, std::string_view>, 20> words{
         {{PowerLoss, "a power loss"},
@@ -140,8 +141,9 @@ std::string faults_of_moves(const Outcome& outcome, const scenario::Resolved& se
     for (const auto& [kind, text] : words)
         if (std::ranges::count(moves, kind, &scenario::Move::kind) > 0) faults.emplace_back(text);
     if (!faults.empty())
-        return fmt::format("{} {}.", is_minimal ? "It needs" : "Its moves include",
-                           Phrases::listed(faults));
+        return add_sentence(told.cause,
+                            fmt::format("{} {}.", is_minimal ? "It needs" : "Its moves include",
+                                        Phrases::listed(faults)));
     // Other moves can depose a leader, and each run ends with a minority that hangs.
     const std::vector<MoveNote> notes = notes_until(outcome, sim::SimTime::never());
     const auto tells_fault = [](const MoveNote& note) {
@@ -149,7 +151,7 @@ std::string faults_of_moves(const Outcome& outcome, const scenario::Resolved& se
     };
     const bool is_calm = std::ranges::none_of(notes, tells_fault) &&
                          std::ranges::count(moves, Elect, &scenario::Move::kind) <= 1;
-    return is_calm ? "It needs no fault." : "";
+    if (is_calm) add_sentence(told.cause, "It needs no fault.");
 }
 
 }  // namespace lockstep::harness

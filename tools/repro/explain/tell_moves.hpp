@@ -2,18 +2,17 @@
 
 #include "tools/repro/explain/explanation.hpp"
 
-#include <string>
-
 /// Explains runs of the adversary, whose log consists of notes.
 namespace lockstep::harness {
 
-Explanation tell_moves(const Outcome& outcome, const properties::Violation& violation);
+Explanation tell_moves(const Outcome& outcome, const scenario::Resolved& settings,
+                       const properties::Violation& violation);
 /// For a run that crashed or got stuck.
-Explanation tell_last_moves(const Outcome& outcome);
+Explanation tell_last_moves(const Outcome& outcome, const scenario::Resolved& settings);
 
-/// Returns a sentence about the faults among the moves of a repro, or "". Set `is_minimal` if the
+/// Adds a sentence about the faults among the moves of a repro. Set `is_minimal` if the
 /// failure is gone without any one move.
-std::string faults_of_moves(const Outcome& outcome, const scenario::Resolved& settings,
-                            bool is_minimal);
+void add_faults_of_moves(Explanation& told, const Outcome& outcome,
+                         const scenario::Resolved& settings, bool is_minimal);
 
 }  // namespace lockstep::harness

@@ -2,14 +2,11 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
-#include "harness/built_in.hpp"
 #include "harness/judge.hpp"
 #include "harness/services.hpp"
 #include "harness/unused_settings.hpp"
 #include "properties/facts/property_traits.hpp"
-#include "scenarios/format/moves.hpp"
 #include "scenarios/format/scenario_fields.hpp"
-#include "tools/adversary/settings.hpp"
 #include "tools/repro/nearby_timing.hpp"
 #include "tools/repro/shrink/candidates.hpp"
 
@@ -78,10 +75,8 @@ std::string default_in(const Scenario& scenario, const std::string& key) {
 std::vector<scenario::Field> told_settings(const Shrunk& shrunk) {
     // These keys say what is tested, and do not tune it.
     std::set<std::string> untold{"workload.worker"};
-    if (is_adversary(shrunk.scenario.service))
-        for (const char* name : {scenario::moves_setting, services::adversary::layer.name,
-                                 services::adversary::length.name})
-            untold.insert(std::string(service_table) + name);
+    for (const std::string& name : shrunk.engine_settings)
+        untold.insert(std::string(service_table) + name);
     for (const Scenario* one : {&shrunk.original, &shrunk.scenario})
         for (const UnusedSetting& unused : unused_settings(*one, {})) untold.insert(unused.key);
     std::vector<scenario::Field> told = scenario::fields(shrunk.original);

@@ -2,7 +2,7 @@
 #include "scenarios/format/moves.hpp"
 
 #include "core/base/prng.hpp"
-#include "harness/built_in.hpp"
+#include "harness/services.hpp"
 #include "scenarios/format/scenario_fields.hpp"
 #include "tools/adversary/settings.hpp"
 #include "tools/repro/shrink/search.hpp"
@@ -82,11 +82,6 @@ void with_smaller_cluster(Candidates& to) {
 }
 
 }  // namespace
-
-std::size_t count_moves(const Scenario& scenario, std::uint64_t seed) {
-    if (!is_adversary(scenario.service)) return 0;
-    return services::adversary::moves_of(harness::resolve(scenario, seed)).size();
-}
 
 /// Holds the shortest list that still fails.
 class Search::MoveList {

@@ -13,9 +13,6 @@ namespace lockstep::harness {
 /// Offers candidates of one kind.
 using Stage = void (*)(Candidates&);
 
-/// Returns zero unless the scenario is one of the adversary.
-std::size_t count_moves(const Scenario& scenario, std::uint64_t seed);
-
 /// Looks for the simplest scenario that fails. A derived class says how candidates are run, and
 /// chooses the stages.
 class Search {

@@ -1,12 +1,12 @@
 #include "tools/repro/shrink/shrink.hpp"
 
-#include "harness/built_in.hpp"
 #include "harness/explore/crash_log.hpp"
 #include "harness/explore/isolated.hpp"
 #include "harness/services.hpp"
 #include "properties/facts/property_traits.hpp"
 #include "sim/fault_parts.hpp"
 #include "sim/fault_traits.hpp"
+#include "tools/adversary/settings.hpp"
 #include "tools/repro/cause_finder.hpp"
 #include "tools/repro/explain/lost_grant.hpp"
 #include "tools/repro/same_cause.hpp"
@@ -52,15 +52,6 @@ constexpr std::array<Stage, 3> stages_for_other_seeds{without_faults, without_op
 
 Duration since_start(sim::SimTime at) {
     return at - sim::SimTime{};
-}
-
-ScenarioSize size_of(const Scenario& scenario, sim::SimTime failed) {
-    return {sim::count_whole_faults(scenario.faults),
-            scenario.cluster.servers,
-            scenario.cluster.clients,
-            scenario.cluster.locks,
-            since_start(failed),
-            count_moves(scenario, 1)};
 }
 
 /// Returns the first multiple of `unit` that is greater than `d`.
@@ -123,14 +114,21 @@ auto members_of(FailureTimes& times) {
 
 /// Runs all candidates in child processes: the tested code has a bug, and may crash or hang in any
 /// of them.
-class Shrinker final : Search {
+class Shrinker : protected Search {
 public:
     Shrinker(const Fingerprint& why, const ShrinkOptions& options)
         : why_(why), options_(options), begun_(Clock::now()) {}
 
     Shrunk shrink(const Scenario& scenario, std::uint64_t seed);
 
-private:
+protected:
+    /// Makes `current_` as small as possible. `first` is its run, and `result` has its violations.
+    virtual void reduce(const Outcome& first, Shrunk& result) = 0;
+    virtual ScenarioSize size() const {
+        return {sim::count_whole_faults(current_.faults), current_.cluster.servers,
+                current_.cluster.clients, current_.cluster.locks, since_start(failed_)};
+    }
+
     bool over() const override {
         return (options_.budget.count() > 0 && elapsed() >= options_.budget) ||
                tried_ >= options_.most_tries || (options_.stop && options_.stop());
@@ -148,11 +146,6 @@ private:
     std::optional<std::size_t> take_first(const std::vector<Trial>& trials, bool to_its_end);
     void tell();
     std::optional<sim::SimTime> time_of_loss(const Trial& trial, sim::SimTime failed) const;
-    void keep_lost_grant();
-    void shrink_faults();
-    void drop_all_faults();
-    void cut_to_failure();
-    bool one_removal_still_fails();
     void forget_other_expectations();
     std::vector<std::string> needed_settings(const Shrunk& shrunk, std::uint64_t first_seed) const;
 
@@ -175,6 +168,37 @@ private:
     std::uint64_t step_limit_ = 0;
     std::uint64_t tried_ = 0;
     std::uint64_t taken_ = 0;
+};
+
+/// For the simulator.
+class FaultShrinker final : public Shrinker {
+public:
+    using Shrinker::Shrinker;
+
+private:
+    void reduce(const Outcome& first, Shrunk& result) override;
+    void keep_lost_grant();
+    void drop_all_faults();
+    void cut_to_failure();
+    bool one_removal_still_fails();
+};
+
+/// For the adversary.
+class MoveShrinker final : public Shrinker {
+public:
+    using Shrinker::Shrinker;
+
+private:
+    void reduce(const Outcome& /*first*/, Shrunk& result) override {
+        result.engine_settings = {scenario::moves_setting, services::adversary::layer.name,
+                                  services::adversary::length.name};
+        shrink_moves();
+    }
+    ScenarioSize size() const override {
+        ScenarioSize all = Shrinker::size();
+        all.moves = services::adversary::moves_of(harness::resolve(current_, 1)).size();
+        return all;
+    }
 };
 
 /// Returns the time of the failure, or std::nullopt if the run does not fail.
@@ -255,8 +279,7 @@ std::optional<std::size_t> Shrinker::take_first(const std::vector<Trial>& trials
 }
 
 void Shrinker::tell() {
-    if (options_.on_progress)
-        options_.on_progress({tried_, taken_, size_of(current_, failed_), elapsed()});
+    if (options_.on_progress) options_.on_progress({tried_, taken_, size(), elapsed()});
 }
 
 /// Runs in the child. Returns when the trial loses as much as it must, or std::nullopt.
@@ -282,7 +305,7 @@ std::optional<sim::SimTime> Shrinker::time_of_loss(const Trial& trial, sim::SimT
 
 /// The smallest run that loses a log entry loses a dull one, such as the opening of a session. So
 /// if these faults can lose a grant, all candidates must do that, and the story shows the harm.
-void Shrinker::keep_lost_grant() {
+void FaultShrinker::keep_lost_grant() {
     const Scenario scenario = current_;
     std::vector<Trial> trials{{&scenario, seed_}};
     for (std::uint64_t seed = 1; seed <= other_seeds / 2; ++seed)
@@ -294,7 +317,7 @@ void Shrinker::keep_lost_grant() {
 }
 
 /// Without faults, the failure may come much later than `patience` allows.
-void Shrinker::drop_all_faults() {
+void FaultShrinker::drop_all_faults() {
     Scenario calm = current_;
     calm.faults.clear();
     if (calm != current_ && may_follow(current_, calm)) take_first({{&calm, seed_}}, true);
@@ -302,7 +325,7 @@ void Shrinker::drop_all_faults() {
 
 /// Removes what comes after the failure. Also removes the quiet period, if the property is judged
 /// without one.
-void Shrinker::cut_to_failure() {
+void FaultShrinker::cut_to_failure() {
     seen_on_the_way_ = true;  // assumed; the next run checks it
     const Duration at = since_start(failed_);
     seen_on_the_way_ = failure_time(run(false)).has_value();
@@ -325,7 +348,7 @@ void Shrinker::cut_to_failure() {
 
 /// Tries once more to remove each single fault, member and session. Runs each of these scenarios to
 /// its end, however late it fails. If one still fails, continues from it and returns true.
-bool Shrinker::one_removal_still_fails() {
+bool FaultShrinker::one_removal_still_fails() {
     const auto list = simpler(current_);
     std::vector<Trial> trials;
     for (const Candidate& candidate : list)
@@ -377,7 +400,13 @@ std::vector<std::string> Shrinker::needed_settings(const Shrunk& shrunk,
     return needed;
 }
 
-void Shrinker::shrink_faults() {
+void FaultShrinker::reduce(const Outcome& first, Shrunk& result) {
+    const bool loses_entries = std::ranges::contains(
+        result.original_violations, properties::PropertyId::Raft4, &properties::Violation::id);
+    if (why_.property && loses_entries) keep_lost_grant();
+    keeps_two_holders_ = why_.property && can_lead_to_two_holders(*why_.property) &&
+                         must_lose_ == LostInFailover::NoGrant && two_holders_at(first).has_value();
+    if (keeps_two_holders_) failed_ = failure_time(first).value_or(failed_);
     if (why_.cause == Cause()) drop_all_faults();
     cut_to_failure();
     do {
@@ -409,7 +438,7 @@ Shrunk Shrinker::shrink(const Scenario& scenario, std::uint64_t seed) {
     if (fatal_) outcome.simulated = time_survived(current_, seed_, options_.stop);
     const auto failed = failure_time(outcome);
     failed_ = failed.value_or(sim::SimTime{} + outcome.simulated);
-    result.before = size_of(current_, failed_);
+    result.before = size();
     result.failed_again = failed.has_value() || outcome.end == End::OutOfTime;
     if (failed) {
         if (why_.property) step_limit_ = outcome.steps * most_longer + free_steps;
@@ -419,19 +448,7 @@ Shrunk Shrinker::shrink(const Scenario& scenario, std::uint64_t seed) {
         suspect_shows_in_events_ =
             why_.cause && !suspect_.empty() &&
             CauseFinder(current_, seed_, limits(true)).suspect(why_) == suspect_;
-        const bool loses_entries =
-            std::ranges::count(result.original_violations, properties::PropertyId::Raft4,
-                               &properties::Violation::id) > 0;
-        if (is_adversary(current_.service)) {
-            shrink_moves();
-        } else {
-            if (why_.property && loses_entries) keep_lost_grant();
-            keeps_two_holders_ = why_.property && can_lead_to_two_holders(*why_.property) &&
-                                 must_lose_ == LostInFailover::NoGrant &&
-                                 two_holders_at(outcome).has_value();
-            if (keeps_two_holders_) failed_ = failure_time(outcome).value_or(failed_);
-            shrink_faults();
-        }
+        reduce(outcome, result);
         result.minimal = !over();
         forget_other_expectations();
         outcome = why_.property && !before_bad_end_ ? harness::run(current_, seed_)
@@ -441,7 +458,7 @@ Shrunk Shrinker::shrink(const Scenario& scenario, std::uint64_t seed) {
     result.scenario = current_;
     result.seed = seed_;
     result.outcome = std::move(outcome);
-    result.after = size_of(current_, failed_);
+    result.after = size();
     // From here on, a run counts as failing even if no lock has two holders.
     keeps_two_holders_ = false;
     if (failed) result.needed_settings = needed_settings(result, seed);
@@ -454,7 +471,9 @@ Shrunk Shrinker::shrink(const Scenario& scenario, std::uint64_t seed) {
 
 Shrunk shrink(const scenario::Scenario& scenario, std::uint64_t seed, const Fingerprint& why,
               const ShrinkOptions& options) {
-    return Shrinker(why, options).shrink(scenario, seed);
+    return engine_of(scenario.service).has_fault_plan
+               ? FaultShrinker(why, options).shrink(scenario, seed)
+               : MoveShrinker(why, options).shrink(scenario, seed);
 }
 
 std::string shrinking_remark(const Shrunk& shrunk) {

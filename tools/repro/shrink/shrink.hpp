@@ -62,6 +62,9 @@ struct Shrunk {
     /// Texts such as "resource.fencing = none". With the default of any one of these settings, the
     /// shrunk scenario ran with several seeds, and did not have the failure.
     std::vector<std::string> needed_settings = {};
+    /// The keys of `[service_settings]` that say what the engine plays, and do not tune the
+    /// service.
+    std::vector<std::string> engine_settings = {};
 };
 
 /// Finds the smallest scenario that still fails for the same reason (the fingerprint). The failing

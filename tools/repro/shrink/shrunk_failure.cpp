@@ -12,7 +12,7 @@
 #include "support/text/paths.hpp"
 #include "support/text/program_word.hpp"
 #include "tools/repro/every_fault.hpp"
-#include "tools/repro/explain/last_steps.hpp"
+#include "tools/repro/narrator.hpp"
 #include "tools/repro/never_passes.hpp"
 #include "tools/repro/shrink/changes.hpp"
 

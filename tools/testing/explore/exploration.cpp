@@ -1,6 +1,5 @@
 // Test::explore and Test::run: the seeds of a test, and their verdict.
 #include "core/base/format.hpp"
-#include "harness/built_in.hpp"
 #include "harness/catalogue.hpp"
 #include "harness/control_run.hpp"
 #include "harness/debugger.hpp"
@@ -310,7 +309,7 @@ std::string Exploration::doubt(const std::string& name) const {
         std::string why = doubt_about(plan_, evidence_, name);
         if (!why.empty() || name != mutual_exclusion) return why;
         // The adversary's runs have no store. There, rising tokens (LOCK-2) stand in for fencing.
-        const bool has_store = !harness::is_adversary(scenario_.service);
+        const bool has_store = harness::engine_of(scenario_.service).has_workers;
         if (judged_.contains(has_store ? PropertyId::Fence1 : PropertyId::Lock2)) return "";
     }
     if (judged_.contains(ids.front())) return "";
