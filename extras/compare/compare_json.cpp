@@ -47,7 +47,7 @@ Json search_json(const Trial& trial) {
 Json trial_json(const Comparison& comparison, std::size_t row, std::size_t column) {
     const Trial& trial = comparison.trial(row, column);
     Json json{{"trouble", comparison.columns[column].scenario},
-              {"word", word_of(trial)},
+              {"word", grade_of(trial) == Grade::Unproven ? "unproven" : word_of(trial)},
               {"verdict", verdict_of(trial)}};
     if (!trial.impossible.empty()) {
         json["impossible"] = trial.impossible;

@@ -18,7 +18,8 @@ std::vector<Meaning> legend_of(const Comparison& comparison) {
         {"two", "two clients held the lock at the same time", Grade::Bad},
         {"stuck", "clients waited far longer than usual for a lock that nobody held", Grade::Bad},
         {"broken", "the service broke a promise, but no client came to harm", Grade::Bad},
-        {"unproven", "no harm, but the fault was too weak, or no work was done", Grade::Unproven},
+        {"inconclusive", "no harm, but the fault was too weak, or no work was done",
+         Grade::Unproven},
         {"crashed", "the simulation failed", Grade::Bad},
         {"-", "this cannot happen to the service, or did not happen", Grade::NotExercised},
     }};

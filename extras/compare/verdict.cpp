@@ -133,7 +133,7 @@ std::string word_of(const Trial& trial) {
         case Grade::Good:
             return "held";
         case Grade::Unproven:
-            return "unproven";
+            return "inconclusive";
         case Grade::Fenced:
             return "fencing";
         case Grade::NotExercised:

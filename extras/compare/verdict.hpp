@@ -22,7 +22,7 @@ Grade grade_of(const Trial& trial);
 bool is_bad(const Trial& trial);
 harness::Tone tone_of(Grade grade);
 
-/// "held", "lost", "fencing", "two", "stuck", "broken", "unproven" or "-"
+/// "held", "lost", "fencing", "two", "stuck", "broken", "inconclusive" or "-"
 std::string word_of(const Trial& trial);
 /// The number behind the word: "from 46 s" or "up to 1 h". Without a search: "4 of 150", "for 34.5
 /// s" if the lock was stuck, or "".

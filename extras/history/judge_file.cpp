@@ -14,7 +14,7 @@ void apply_doubt(const UnitDoubt& doubt, HistoryReport& report) {
     report.warnings.push_back(doubt.warning);
     if (doubt.spoils == UnitDoubt::Spoils::Nothing) return;
     const std::string reason =
-        "the verdicts depend on a doubtful unit; add --" + doubt.warning.kind;
+        "the verdicts depend on a unit that may be wrong; add --" + doubt.warning.kind;
     for (const PropertyId id : {PropertyId::Lock1, PropertyId::Lock3, PropertyId::Belief1,
                                 PropertyId::Lin1, PropertyId::Live5}) {
         Finding& finding = report.findings[static_cast<std::size_t>(id)];

@@ -87,10 +87,8 @@ std::string name_of(const Finding& finding) {
 
 std::string finding_text(const HistoryReport& report, const Finding& finding, const Paint& paint) {
     const bool violated = finding.state == State::Violated;
-    std::string out = "  " +
-                      paint(violated ? Tone::Bad : Tone::Warn,
-                            fmt::format("{:<8}  {}", to_string(finding.state), name_of(finding))) +
-                      "\n";
+    const std::string title = (violated ? "violated  " : "undecided ") + name_of(finding);
+    std::string out = "  " + paint(violated ? Tone::Bad : Tone::Warn, title) + "\n";
     out += evidence_text(report, violated ? finding.violation : finding.doubt, paint);
     const std::uint64_t count = violated ? finding.violations : finding.undecided;
     if (count > 1) out += fmt::format("            and {} more like this\n", grouped(count - 1));

@@ -322,7 +322,7 @@ void Linearity::look(std::uint64_t line, std::int64_t now) {
     findings_.undecided(PropertyId::Lin1, now, {line}, 0,
                         "a line that ends each call that stays open, even with type unknown", [] {
                             return std::string(
-                                "LIN-1 is not judged after this line: a call stays open, so more "
+                                "LIN-1 is undecided after this line: a call stays open, so more "
                                 "than 100,000 grants and calls would have to be kept");
                         });
     over_ = true;

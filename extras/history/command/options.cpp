@@ -51,10 +51,10 @@ void add_check(CommandLine& line) {
         ->type_name("FILE");
     command->footer(
         "See docs/other-locks/history-format.md for the format, record.md for recording.\n"
-        "A property is undecidable if the history does not show enough to check it.\n"
+        "A property is undecided if the history does not show enough to check it.\n"
         "Several files are merged by time. Files of `lockstepd run --events` work, too.\n"
-        "Exit codes: 0 held, 1 violated, 2 bad input, 3 undecidable, or nothing to check,\n"
-        "4 inconclusive: nobody got the lock, or a unit is doubtful.\n"
+        "Exit codes: 0 held, 1 violated, 2 bad input, 3 undecided, or nothing to check,\n"
+        "4 inconclusive: nobody got the lock, or a unit may be wrong.\n"
         "\n"
         "Examples:\n"
         "  lockstep check history.jsonl\n"

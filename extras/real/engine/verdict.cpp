@@ -20,7 +20,7 @@ constexpr std::array<OutcomeName, 17> outcome_names{{
     {"passed", "passed"},
     {"blocks", "blocks"},
     {"server-limit", "limit of the server"},
-    {"not-tested", "not tested"},
+    {"not-tested", "not exercised"},
     {"did-not-hit", "the fault did not hit"},
     {"left-unused", "left unused"},
     {"lost-without-need", "lost without need"},

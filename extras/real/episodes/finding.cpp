@@ -31,7 +31,7 @@ std::string headline_of(const Finding& finding) {
 std::string failure_line(const Finding& finding, const harness::Printing& printing) {
     return fmt::format("{}{}  {}\n",
                        finding.excuse.empty() ? printing.paint(harness::Tone::Bad, "FAIL")
-                                              : printing.paint(harness::Tone::Warn, "SET ASIDE"),
+                                              : printing.paint(harness::Tone::Warn, "INCONCLUSIVE"),
                        finding.names_seed ? fmt::format(" seed {}", finding.run) : "",
                        headline_of(finding));
 }

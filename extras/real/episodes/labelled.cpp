@@ -4,12 +4,16 @@
 
 #include <algorithm>
 #include <sstream>
+#include <utility>
 
 namespace lockstep::adapter {
 
 std::string labelled(std::string_view label, const std::string& text, std::size_t width) {
     constexpr std::size_t label_width = 11;
     std::string out;
+    // A label that is too long for its column gets its own line.
+    if (label.size() >= label_width && !text.empty())
+        out = fmt::format("  {}\n", std::exchange(label, ""));
     std::istringstream lines(text);
     for (std::string line; std::getline(lines, line); label = "")
         out += fmt::format("  {:<{}}{}\n", label, label_width,

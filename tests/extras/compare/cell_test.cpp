@@ -1,6 +1,8 @@
 #include "extras/compare/cell.hpp"
 
+#include "extras/compare/compare_json.hpp"
 #include "extras/compare/verdict.hpp"
+#include "tests/extras/compare/compared.hpp"
 #include "tests/harness/fixtures.hpp"
 #include "tests/support/catch.hpp"
 
@@ -80,7 +82,10 @@ TEST_CASE("compare: runs without work prove nothing, with or without fencing") {
     idle.exercise.no_work = true;
     Trial trial;
     trial.cell.add(idle, normal, false);
-    CHECK(compare::word_of(trial) == "unproven");
+    CHECK(compare::word_of(trial) == "inconclusive");
+    compare::Comparison comparison = compared({{"redis"}, {"paused-worker"}, {}}, 1);
+    comparison.trials[0].cell = trial.cell;
+    CHECK(compare::comparison_json(comparison, {}).contains("\"unproven\""));
     trial.cell.add(with_violation(2, PropertyId::Fence2), normal, false);
     trial.fenced.emplace().add(idle, normal, false);
     CHECK(compare::word_of(trial) == "lost");

@@ -55,7 +55,9 @@ TEST_CASE("histories: lockstep check answers with its exit code") {
         0, "2 files  11 operations");
     // From a release to the next grant it is 200 ms.
     says("$LOCKSTEP check $DATA/handover.jsonl --clock-error 50ms", 0, "clock error 50 ms");
-    says("$LOCKSTEP check $DATA/handover.jsonl --clock-error 150ms", 3, "undecidable");
+    says("$LOCKSTEP check $DATA/handover.jsonl --clock-error 150ms", 3, "undecided ");
+    says("$LOCKSTEP check $DATA/handover.jsonl --clock-error 150ms --json", 3,
+         R"("verdict":"undecidable")");
     says("echo '{\"time\":1,\"process\":\"a\",\"op\":\"lost\"}' | $LOCKSTEP check -", 2,
          "the history has no operation");
     says(
@@ -99,7 +101,7 @@ TEST_CASE("histories: lockstep run writes what lockstep check reads") {
          1, "violated  FENCE-2");
     // From the release to the next grant it is a few milliseconds.
     says("$LOCKSTEP run calm --history " + file + " && $LOCKSTEP check " + file, 0, "held ");
-    says("$LOCKSTEP check " + file + " --clock-error 5ms", 3, "undecidable  BELIEF-1");
+    says("$LOCKSTEP check " + file + " --clock-error 5ms", 3, "undecided BELIEF-1");
     std::filesystem::remove(path);
 }
 
@@ -135,7 +137,7 @@ TEST_CASE("histories: one thing changed in a right history is found") {
     changed(R"(/"id":"renew-4-6","op":"renew","type":"ok"/s/"ok"/"no"/)", 1, "violated  LOCK-3");
     changed(R"(/"op":"release"/d)", 1, "violated  LIN-1");
     const std::string release = R"(/"id":"release-2-3","op":"release","type":"ok"/)";
-    changed(release + R"(s/"ok"/"no"/)", 3, "undecidable  LIN-1");
+    changed(release + R"(s/"ok"/"no"/)", 3, "undecided LIN-1");
     changed(release + R"(s/"ok"/"unknown"/)", 0, "note      LOCK-1");
     std::filesystem::remove(path);
 }

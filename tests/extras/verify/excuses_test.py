@@ -26,7 +26,7 @@ class Recoveries(Verifying):
         self.says(output, "passes with a longer recovery")
         command += advice_in(output, "--longest-recovery")
         output = self.verify(4, *command, "--for", "10s", "--junit", "r.xml")
-        self.assertRegex(output, r"INCONCLUSIVE .* 1 failure is set aside")
+        self.assertRegex(output, r"INCONCLUSIVE .* 1 failure is inconclusive")
         self.assertRegex((self.folder / "r.xml").read_text(), "(?s)slow-recovery.*<error")
         self.says(self.replay(1, output), "FAILS AGAIN", "the same as in the repro")
         for shard, code in ((1, 0), (2, 4)):
@@ -35,7 +35,8 @@ class Recoveries(Verifying):
             part = self.folder / f"{shard}.json"
             self.assertEqual(json.loads(part.read_text())["exit_code"], code)
             part.write_text(json.dumps(json.loads(part.read_text()) | {"strict": False, "exit_code": 0}))
-        self.says(self.lockstep(4, "merge", "2.json", "1.json"), "1 failure is set aside", "set --for")
+        self.says(self.lockstep(4, "merge", "2.json", "1.json"), "1 failure is inconclusive", "set --for")
+        self.assertRegex((self.folder / "2.json").read_text(), r'(?s)(?=.*"set_aside")(?=.*"set-aside")')
         self.verify(0, *command, *advice_in(output, "--for"))
 
     def test_a_lock_that_outlives_its_holder_passes_neither_a_search_nor_a_replay(self):
@@ -46,8 +47,8 @@ class Recoveries(Verifying):
         self.script("worker", worker.format(""))
         failure = self.verify(1, *command)
         self.script("worker", worker.format("ex 30"))
-        self.says(self.verify(4, *command), "INCONCLUSIVE", "SET ASIDE check-failed")
-        self.says(self.replay(4, failure), "INCONCLUSIVE", "a search sets it aside")
+        self.says(self.verify(4, *command), "its excuse may hide a bug", "INCONCLUSIVE check-failed")
+        self.says(self.replay(4, failure), "INCONCLUSIVE", "a search calls it inconclusive")
 
     def test_the_advice_lets_no_bug_vanish_in_further_rounds(self):
         program = SET_ASIDE["capped_history"]

@@ -152,7 +152,7 @@ while True:
     except OSError:
         if not WRONG: held.remove(token)
 db("EVAL", IF_MINE + "redis.call('del', 'lock')", 0, token)'''},
-        ("SET ASIDE stuck", "still repeats `PEXPIREAT lock", "Stop the renewals")),
+        ("INCONCLUSIVE stuck", "still repeats `PEXPIREAT lock", "Stop the renewals")),
     "capped_history": Program(
         ("redis", *WORKER, "--for", "3s"),
         '[ "$(redis-cli llen bills)" != 0 ] && ' + equals("redis-cli lrange bills 0 -1 | uniq -d | wc -l", 0),

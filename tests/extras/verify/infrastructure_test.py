@@ -126,7 +126,7 @@ class Dear(Verifying):
         if "postgres" in program.arguments and not shutil.which("psql"):
             self.skipTest("PostgreSQL is not installed")
         if mode == "repaired":
-            self.assertNotIn("not judged", self.verify_program(0, program, mode, *FIRST_PART))
+            self.assertNotIn("inconclusive", self.verify_program(0, program, mode, *FIRST_PART))
         elif name in FAILING:
             self.says(self.verify_program(1, program, mode, *FIRST_PART), *program.story)
         else:

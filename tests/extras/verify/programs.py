@@ -212,5 +212,5 @@ while True:
         ("--server-command", "./api {host} {port}", *WORKER), equals('curl -fsS "$SERVER_URL"', 1),
         {"api": web_server(("self.keys.add(key)", "len(self.keys)")),
          "worker": SHELL + '[ $1 = wrong ] || key=order-1\nexec curl -fsS -H "Key: $key" -d amount=5 "$SERVER_URL"'},
-        ("restarts of the server went untested",)),
+        ("restarts of the server were not exercised",)),
 }

@@ -181,7 +181,8 @@ class Controls(Verifying):
         output = self.verify(4, "redis", "--worker", "./worker", "--faults", "kill,pause", "--seeds", "0",
                              "--max-faults", "1",
                              "--check", equals("redis-cli get report", 1))
-        self.says(output, "not judged", "whose check comes as late")
+        self.assertRegex(output, "(case is|cases are) inconclusive")
+        self.says(output, "whose check comes as late")
 
     def test_a_mark_that_expires_is_not_blamed_and_a_bug_beside_it_is(self):
         command = ("redis", "--worker", "./worker >/dev/null", "--copies", "2", "--faults", "pause,late", "--seeds",

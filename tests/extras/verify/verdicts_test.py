@@ -22,7 +22,7 @@ class Verdicts(Verifying):
             return
         output = self.verify_program(0, program, mode, "--max-runs", "150")
         self.says(output, *(program.story if program in FALSE_ALARMS.values() else ()))
-        self.assertNotIn("not judged", output)
+        self.assertNotIn("inconclusive", output)
 
 
 def add_test(name, program, mode):

@@ -43,7 +43,7 @@ class Findings(Verifying):
         output = self.verify(0, *PAIR, ONE_PAYMENT, "--faults", "kill,lost-reply", "--seeds", "2",
                              "--max-runs", "80")
         self.says(output, "met kill and lost-reply:", "redis: get paid",
-                  "sampled several faults at once", "not tested pause, late, cut, clock-step, restart")
+                  "sampled several faults at once", "not exercised pause, late, cut, clock-step, restart")
 
     def test_a_worker_that_hangs_for_good_fails(self):
         self.script("worker", 'until [ "$(redis-cli -e setnx lock 1)" = 1 ]; do sleep 300; done\nredis-cli del lock')

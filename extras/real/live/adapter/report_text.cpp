@@ -106,7 +106,7 @@ public:
             add_causes();
         add_passes();
         add_warnings();
-        add("not tested", joined(not_tested(report_, !printing_.verbose), "; "));
+        add("not exercised", joined(not_tested(report_, !printing_.verbose), "; "));
         add_next_step();
         return text_;
     }

@@ -120,7 +120,7 @@ ExitCode live_table(const LiveArguments& arguments, live::TestOptions options) {
                         : fmt::format("it is not installed. Type: {}", service.servers->install));
             continue;
         }
-        for (Cells& row : rows) row.push_back({"not tested"});
+        for (Cells& row : rows) row.push_back({"not exercised"});
         rows.front().back().text = service.name;
         live::TestResult real;
         auto row = rows.begin();

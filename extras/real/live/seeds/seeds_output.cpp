@@ -168,7 +168,7 @@ std::string summary_text(const SeedsReport& report, const harness::Printing& pri
                                      report.processor_text()));
     text += labelled("lacking", joined(report.lacks, "\n"), width);
     if (tells_all && !report.is_single)
-        text += labelled("not tested", joined(report.not_tested(), "; "), width);
+        text += labelled("not exercised", joined(report.not_tested(), "; "), width);
     if (printing.verbose && !report.is_single) text += "\n" + rows_text(report, printing.paint);
     return text;
 }

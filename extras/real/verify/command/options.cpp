@@ -118,7 +118,7 @@ void add_verify(CommandLine& line) {
     command->footer(
         "Runs the servers and your commands under simulated time. They find the servers in\n"
         "variables such as REDIS_URL, DATABASE_URL and PGHOST, or at the usual local ports.\n"
-        "Exits with 1 if a run fails, and with 4 if a failure is set aside with an excuse.\n"
+        "Exits with 1 if a run fails, and with 4 if an excuse makes a failure inconclusive.\n"
         "\n"
         "Examples:\n"
         "  lockstep verify redis postgres --setup ./setup --worker ./worker --copies 2 --check "

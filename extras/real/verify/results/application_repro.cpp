@@ -61,11 +61,10 @@ std::optional<adapter::Played> ApplicationRepro::play(const adapter::Workers& wo
     if (!played->failed() && played->result.requests() == 0)
         played->result.verdict = {adapter::Outcome::DidNotHit, "no program made a request"};
     if (const std::optional<Recovery> recovery = played->result.observed.recovery)
-        played->result.verdict = {
-            adapter::Outcome::NotTested,
-            fmt::format(
-                "the run fails, and passes only with {} more than --for, so a search sets it aside",
-                length_text(recovery->given))};
+        played->result.verdict = {adapter::Outcome::NotTested,
+                                  fmt::format("the run fails, and passes only with {} more than "
+                                              "--for, so a search calls it inconclusive",
+                                              length_text(recovery->given))};
     return played->common();
 }
 

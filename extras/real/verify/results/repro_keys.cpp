@@ -18,7 +18,7 @@ using Texts = std::vector<std::string>;
 /// The version of the repro file format of `verify`.
 /// - Format 3 was the first. It stored the faults at requests as TOML tables.
 /// - Format 4 added the search's decisions (struct Choices).
-/// - Format 5 added infrastructure faults, and failures that the report lists as "set aside".
+/// - Format 5 added infrastructure faults, and failures that the report lists as "inconclusive".
 /// - Format 6 added planned failovers and vanishing servers. It also added outages that hit all
 ///   programs, or that do not begin at a send.
 constexpr std::uint64_t newest_format = 6;

@@ -35,11 +35,11 @@ std::string rest_text(const Report& report) {
     };
     std::vector<std::string> parts;
     if (!report.set_aside.empty())
-        parts.push_back(are(report.failures_set_aside(), "failure", "set aside"));
+        parts.push_back(are(report.failures_set_aside(), "failure", "inconclusive"));
     if (!coverage.is_listed) parts.emplace_back("all other cases are left");
     if (const std::uint64_t left = coverage.all().left; left > 0 && coverage.is_listed)
         parts.push_back(are(left, "case", "left"));
-    if (coverage.not_judged > 0) parts.push_back(are(coverage.not_judged, "case", "not judged"));
+    if (coverage.not_judged > 0) parts.push_back(are(coverage.not_judged, "case", "inconclusive"));
     if (coverage.missing_shards > 0)
         parts.push_back(are(coverage.missing_shards, "part", "missing"));
     if (coverage.is_limited)
@@ -231,7 +231,7 @@ std::string summary_text(const Report& report, const harness::Printing& printing
     if (code == ExitCode::AsExpected) {
         text += labelled("held", held_text(report), width) + requests_text(report, printing);
         text += labelled("sampled", joined(report.sampled(), "; "), width);
-        text += labelled("not tested", joined(report.not_tested(), "; "), width);
+        text += labelled("not exercised", joined(report.not_tested(), "; "), width);
         text += labelled("time", report.processor_text() + " of processor time");
     }
     for (const std::string& warning : report.warnings) text += labelled("warning", warning, width);

@@ -398,8 +398,8 @@ std::vector<std::string> Controls::warnings() const {
             "check fail. To test the full length, let the data live longer");
     for (const auto& [kind, name] : left_out_) {
         all.push_back(fmt::format(
-            "{} of {} went untested, because one after a run without faults makes the check fail, "
-            "too{}",
+            "{} of {} were not exercised, because one after a run without faults makes the check "
+            "fail, too{}",
             kind == sim::FaultKind::CrashKill ? "restarts" : "clock steps", server_called(name),
             kind == sim::FaultKind::CrashKill ? ". To test them, let it keep its data in {dir}"
                                               : ""));

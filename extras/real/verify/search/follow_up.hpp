@@ -13,7 +13,7 @@
 namespace lockstep::verify {
 
 /// Decides the result of each test case, and records it in the Ledger. The result is a pass, a
-/// failure, or "set aside": a failure for which the tested program may not be to blame.
+/// failure, or "inconclusive": a failure for which the tested program may not be to blame.
 /// Deciding can take extra runs, for example to see whether a failure repeats.
 class FollowUp {
 public:

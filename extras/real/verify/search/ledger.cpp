@@ -50,7 +50,7 @@ std::uint64_t Ledger::next_number() const {
 
 void Ledger::add_case(const Case& one, const Episode& episode, const Played& played,
                       bool is_set_aside) {
-    LOCKSTEP_ASSERT(!is_set_aside || !played.failed(), "case {} both fails and is set aside",
+    LOCKSTEP_ASSERT(!is_set_aside || !played.failed(), "case {} both fails and is inconclusive",
                     one.ticket);
     ++report_.coverage[part_of(one.priority.lane)].tried;
     if (played.result.verdict.outcome == adapter::Outcome::NotTested) ++report_.coverage.not_judged;
@@ -164,7 +164,7 @@ std::string Ledger::recovery_text(bool has_news) const {
         "work must not hide, add --longest-recovery 0s to make this a failure.{}",
         listed({slow_to_recover_from_.begin(), slow_to_recover_from_.end()}),
         adapter::option_text(subject_.application.stop_after + longest_recovery_),
-        may_hide ? " But first look at the other failure that is set aside, which a longer --for "
+        may_hide ? " But first look at the other inconclusive failure, which a longer --for "
                    "may hide."
                  : "");
 }

@@ -35,7 +35,7 @@ public:
     void excuse_by_difference(const Episode& episode, const Played& failure);
     /// For a failure that a limit or Ctrl-C has kept from being judged.
     void cut_short(Episode episode, const RunResult& failure);
-    /// For each failure that the report lists as "set aside", adds the reason and advice for the
+    /// For each failure that the report lists as "inconclusive", adds the reason and advice for the
     /// user. Call this after the search, because the advice depends on all runs.
     void finish(const Controls& controls);
 

@@ -282,7 +282,8 @@ TEST_CASE("adapter-kinds: a failed start is tried again, and the result says wha
     CHECK(answer.code == 0);
     CHECK(says(answer, "trying calm again"));
     CHECK(says(answer, "1 of 1 done: calm"));
-    CHECK(says(answer, "not tested 12 other situations; networks, servers and clocks"));
+    CHECK(says(answer,
+               "not exercised\n             12 other situations; networks, servers and clocks"));
     CHECK(says(answer, "file operations (--simulate)"));
 }
 
