@@ -173,7 +173,7 @@ std::string why_inapplicable(properties::PropertyId id, const Scenario& s) {
         drawn == s.draws.end()
             ? s.cluster.shards > 1
             : std::ranges::any_of(drawn->values, [](const auto& n) { return n != "1"; });
-    return shards ? "it is not judged with shards" : "";
+    return shards ? "it is not checked with shards" : "";
 }
 
 std::string why_inapplicable(Mark mark, const Scenario& s) {

@@ -59,7 +59,7 @@ Verdict doubts_of_assumptions(const Tally& tally) {
                 broken.first_seed);
         else if (broken.with_one_unjudged > 0 && !has_own_goal &&
                  !has_judged_a_promise(tally, broken))
-            harm = "no run could judge mutual exclusion under fencing or lost grants";
+            harm = "no run could check mutual exclusion under fencing or lost grants";
         else
             continue;
         verdict.add(Status::Inconclusive,

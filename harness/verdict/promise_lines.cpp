@@ -52,7 +52,7 @@ PromiseLine line_of(std::span<const Tally> tallies, PromiseId id, bool is_fenced
 const char* word_for(PromiseResult result) {
     if (result == PromiseResult::Held) return "held";
     if (result == PromiseResult::Broken) return "broken";
-    return result == PromiseResult::Excused ? "excused" : "not tested";
+    return result == PromiseResult::Excused ? "excused" : "not exercised";
 }
 
 std::string risk_text(std::span<const Tally> tallies, PromiseId id) {

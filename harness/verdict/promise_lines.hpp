@@ -17,7 +17,7 @@ struct PromiseLine {
     std::string text;         ///< for example, "in 120 runs; fencing had to act in 46"
 };
 
-/// Returns "held", "broken", "excused" or "not tested".
+/// Returns "held", "broken", "excused" or "not exercised".
 const char* word_for(PromiseResult result);
 
 /// Returns one report line for each of these promises:

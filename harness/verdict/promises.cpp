@@ -163,9 +163,9 @@ std::vector<std::string> held_doubts(const Tally& tally) {
     for (const auto& [mark, count] : tally.marks())
         if (mark.starts_with(unjudged_mark))
             doubts.push_back(fmt::format(
-                "mutual exclusion was {}. Put a me.check() of the lock before such a request, or "
-                "name it with Test::harmless()",
-                mark));
+                "mutual exclusion is inconclusive: {}. Put a me.check() of the lock before such a "
+                "request, or name it with Test::harmless()",
+                mark.substr(unjudged_mark.size())));
     for (const PropertyId id : tally.demands().held) {
         const PropertyTally& verdicts = verdicts_on(tally, id);
         if (verdicts.violated > 0 && !tally.demands().expects(id)) continue;

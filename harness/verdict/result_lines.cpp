@@ -249,7 +249,7 @@ std::string property_counts(std::span<const Tally> tallies) {
         if (showing_of(tallies, std::span(&id, 1), conclusive).held()) ++held;
     }
     std::string text = fmt::format("of all properties, {} held", held);
-    if (not_exercised > 0) text += "; " + count_of(not_exercised, "was", "were") + " not tested";
+    if (not_exercised > 0) text += "; " + count_of(not_exercised, "was", "were") + " not exercised";
     return text;
 }
 
@@ -265,7 +265,7 @@ std::string unproven_text(std::span<const Tally> tallies) {
         return id != PropertyId::Belief1 && is_unproven(id);
     });
     return fmt::format(
-        "a broken assumption leaves {} unproven{}",
+        "a broken assumption leaves {} inconclusive{}",
         count_of(static_cast<std::uint64_t>(count), "more property", "more properties"),
         main == main_promise_ids().end() ? ""
                                          : fmt::format(", including \"{}\"", promise_words(*main)));

@@ -43,11 +43,11 @@ std::string_view end_word(End end) {
 std::string labelled(std::string_view label, std::string_view text, const Printing& how,
                      Tone tone = Tone::Plain) {
     return fmt::format("  {}  {}\n", how.paint(tone, fmt::format("{:<9}", label)),
-                       wrapped(text, text_column, how.width));
+                       wrapped(text, std::max(text_column, label.size() + 4), how.width));
 }
 
 std::string_view label_of(const Report& report) {
-    return doubt_about(report) != nullptr ? "in doubt" : properties::to_string(report.verdict);
+    return doubt_about(report) != nullptr ? "inconclusive" : properties::to_string(report.verdict);
 }
 
 std::string violation_text(const Report& report, bool intended, const Printing& how) {
@@ -93,7 +93,7 @@ std::string violations_text(const Outcome& outcome, const Demands& demands, cons
     std::string out;
     for (const Report* report : std::span(all).first(told))
         out += violation_text(*report, demands.expects(report->id), how);
-    for (const std::string_view label : {"violated", "in doubt", "excused"}) {
+    for (const std::string_view label : {"violated", "inconclusive", "excused"}) {
         std::vector<std::string> names;
         for (const Report* report : std::span(all).subspan(told))
             if (label_of(*report) == label)

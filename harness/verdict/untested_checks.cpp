@@ -19,7 +19,7 @@ std::vector<std::string> unworkable_settings(const Effects& effects) {
                                      ? ""
                                      : fmt::format(" in {} of {} runs", grouped(effects[effect]),
                                                    grouped(effects[Effect::Runs]));
-        parts.push_back(fmt::format("progress was not tested{}{}, because {}. {}", runs,
+        parts.push_back(fmt::format("progress was not exercised{}{}, because {}. {}", runs,
                                     effects[Effect::Grants] == 0 ? ", and nobody got a lock" : "",
                                     row_of(excuse).reason, row_of(excuse).advice));
     }
@@ -43,7 +43,7 @@ std::string with_untested_checks(const Effects& effects, const std::string& warn
             "that limit. Lower it, or choose another workload.kind");
     if (in_all_runs(Effect::WaitsUnopposed))
         parts.emplace_back(
-            "workload.served_within was not tested, because no rival and no fault made a worker "
+            "workload.served_within was not exercised, because no rival and no fault made a worker "
             "wait. Raise cluster.clients, or limit a takeover with workload.work_within");
     if (effects[Effect::WorkCutShort] > 0)
         parts.emplace_back(
@@ -51,11 +51,11 @@ std::string with_untested_checks(const Effects& effects, const std::string& warn
             "run.quiet higher, or to auto");
     if (in_all_runs(Effect::WorkUnopposed))
         parts.emplace_back(
-            "workload.work_within was not tested, because no holder crashed or lost its lock, and "
-            "nothing else held up the work for long. Aim a fault at \"holder\"");
+            "workload.work_within was not exercised, because no holder crashed or lost its lock, "
+            "and nothing else held up the work for long. Aim a fault at \"holder\"");
     if (in_all_runs(Effect::HoldsUnopposed))
         parts.emplace_back(
-            "workload.must_survive was not tested, because no fault put a healthy holder at "
+            "workload.must_survive was not exercised, because no fault put a healthy holder at "
             "risk. A paused or crashed holder is not healthy. Aim a fault at the servers or at "
             "the links to them, and let workload.hold outlast it");
     if (in_all_runs(Effect::HoldsWithoutLock))

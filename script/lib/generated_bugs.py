@@ -3,10 +3,10 @@
 All bugs are compiled into one program, each behind a switch. The same command continues after an
 interruption. A bug that the default exploration does not find is one of:
 
-  tested       a unit or property test of the core fails
-  harmless     tests/mutants/harmless.md argues that no run could break a promise
-  not reached  the change never altered a value or skipped a statement: widen the scenarios
-  not judged   it did, and no property objected
+  tested        a unit or property test of the core fails
+  harmless      tests/mutants/harmless.md argues that no run could break a promise
+  not reached   the change never altered a value or skipped a statement: widen the scenarios
+  inconclusive  it did, and no property objected
 
 Exit codes: 1 too few were found (--at-least), or a harmless change failed; 2 bad input, or the
 program fails without a bug.
@@ -208,7 +208,7 @@ def measure(search: Search, tests: CoreTests, bugs: Bugs, harmless: set[str],
         elif test and change.name not in harmless:
             state, how = "tested", f"fails {test}"
         else:
-            missed = "not judged" if number in reached else "not reached"
+            missed = "inconclusive" if number in reached else "not reached"
             state, how = "harmless" if change.name in harmless else missed, ""
         states[state].append(change.name)
         print(f"{number:4} {change.name:24} {state:12} {how}".rstrip())
@@ -240,7 +240,7 @@ def main() -> int:
     share = 100 * found / harmful if harmful else 100
     print(f"\n{found} of {harmful} bugs found by exploring for {options.at_most} processor seconds "
           f"({share:.1f}%), harmless ones aside; the tests find {len(states['tested'])} more")
-    for state in ("tested", "harmless", "not reached", "not judged"):
+    for state in ("tested", "harmless", "not reached", "inconclusive"):
         print(f"{len(states[state]):4} {state:12}", *states[state])
     print(f"reproduce  LOCKSTEP_BUG=NUMBER {program} run SCENARIO --seed N")
     return 1 if states["NOT HARMLESS"] or share < options.at_least else 0

@@ -244,7 +244,7 @@ TEST_CASE("first-scenario: explain knows a word as the output prints it") {
     };
     const std::pair<const char*, const char*> terms[] = {
         {"minimums", "minimum"},   {"stories", "story"},          {"unseen expiries", "unseen"},
-        {"allowance", "unseen"},   {"not exercised", "property"}, {"not judged", "judge"},
+        {"allowance", "unseen"},   {"not exercised", "property"}, {"undecided", "undecided"},
         {"pinned", "pin"},         {"decisive", "decisive"},      {"idle lock", "idle lock"},
         {"contrasts", "contrast"}, {"situations", "situation"},   {"turns", "turn"},
         {"delay", "delay"},        {"delay", "fault class"},      {"losses", "expiry"},

@@ -154,7 +154,7 @@ TEST_CASE("incidents: new leaders restart a dead holder's lease, and the cause s
               {"no work was done", "cause .*Its lease is 15 s", "!each new leader"});
     in.expect(gate + " --no-shrink" + limit, 1, {"LIVE-5/too-long-without-work"});
     in.expect(gate + limit + " --set lease.checkpoint_every=2s", 0, {"!_within"});
-    in.expect(gate + " --set cluster.clients=1", 0, {"warning .*served_within was not tested"});
+    in.expect(gate + " --set cluster.clients=1", 0, {"warning .*served_within was not exercised"});
     in.expect(
         gate + " --set cluster.clients=1 --set 'fault[1].for=2s' --set lease.checkpoint_every=2s",
         0, {"!warning"});
@@ -230,7 +230,7 @@ TEST_CASE("incidents: work_within leaves out the workload's own times, and nothi
                  "kind=payments --set resource.kind=endpoint"})) {
         const std::string sets = std::string(" --set workload.") + workload;
         in.expect("run calm.toml --set workload.work_within=4s" + sets, 0,
-                  {"warning .*work_within was not tested"});
+                  {"warning .*work_within was not exercised"});
         in.expect("run crash.toml --set workload.work_within=4s" + sets, 1,
                   {"no work was done", "cause .*stays taken after its holder has stopped"});
         in.expect("run crash.toml --set workload.work_within=30s" + sets, 0,
@@ -255,7 +255,7 @@ TEST_CASE("incidents: work_within names other causes, or says why it cannot fail
     in.expect("run s.toml --set workload.work_within=1h --set run.quiet=60s", 0,
               {"warning .*work_within. Set run.quiet"});
     in.expect("run s.toml --set 'fault[1].aim=follower'", 0,
-              {"warning .*work_within was not tested"});
+              {"warning .*work_within was not exercised"});
     in.expect("run adversary-server --set workload.work_within=5s", 2,
               {"workload.work_within: leave it out"});
 }
@@ -305,7 +305,7 @@ TEST_CASE("incidents: must_survive sees a loss that only the servers know of") {
     for (const char* service : {"redis --set cluster.servers=1", "redis-failover", "redlock"}) {
         in.expect(restart + service, 1, {"violated +LIVE-5"});
         in.expect(restart + service + " --set service_settings.appendonly=yes", 0,
-                  {"!not tested, because"});
+                  {"!not exercised, because"});
     }
     in.expect(restart + "redlock --set 'fault[1].aim=n1'", 0, {});
 }
@@ -321,7 +321,7 @@ TEST_CASE("incidents: must_survive fails if a holder keeps its lock and stays id
                                     "--set 'fault[1].aim=servers' --set 'fault[1].for=1s' ") +
                                 more;
         in.expect(run, 1, {"violated +LIVE-5", "cause .*no longer works"});
-        in.expect(run + " --set workload.mistake=none", 0, {"!not tested, because"});
+        in.expect(run + " --set workload.mistake=none", 0, {"!not exercised, because"});
     }
 }
 
@@ -334,7 +334,7 @@ TEST_CASE("incidents: a long wait does not hide the idle holder that causes it")
 
 TEST_CASE("incidents: the output says why must_survive could not fail") {
     const Incidents in;
-    const char* untested = "warning .*must_survive was not tested";
+    const char* untested = "warning .*must_survive was not exercised";
     in.expect("run chubby-grace.toml --set 'fault[1].aim=holder' --set 'fault[1].kind=pause'", 0,
               {untested});
     // The successor holds the lock for most of this pause.
@@ -363,7 +363,7 @@ TEST_CASE("incidents: models keep the locks that their real clients keep, and no
           "'fault[1].for=60s'",
           "dynamodb-slow-answers.toml --set service=chubby --set 'fault[1].extra=5s' --set "
           "'fault[1].for=90s'"})
-        in.expect(explore + kept, 0, {" 0 holders were interrupted", "!not tested, because"});
+        in.expect(explore + kept, 0, {" 0 holders were interrupted", "!not exercised, because"});
     for (const char* lost :
          {"kubernetes-refused.toml --set 'fault[1].for=80s'", "dynamodb-heartbeat-hangs.toml",
           "chubby-grace.toml --set 'fault[1].for=60s'",
@@ -378,7 +378,7 @@ TEST_CASE("incidents: models survive a refused connection, a lonely server and s
     const Incidents in;
     for (const std::string name :
          {"kubernetes-refused", "etcd-lonely-follower", "dynamodb-slow-answers"})
-        in.expect("run " + name + ".toml --seed 2", 0, {"!not tested, because"});
+        in.expect("run " + name + ".toml --seed 2", 0, {"!not exercised, because"});
     in.expect("run dynamodb-heartbeat-hangs.toml", 1, {"violated +LIVE-5"});
 }
 
@@ -451,7 +451,7 @@ TEST_CASE("incidents: a gate's sentences add up, and do not contradict each othe
     const Incidents in;
     in.expect("gate chaos --seeds 8 --corpus 2", 0, {"PASSED  10 runs .8 new seeds, 2 fixed"});
     in.expect("gate late-write --seeds 5 --corpus 0 --set resource.fencing=write_only", 0,
-              {"late writes refused", "not tested mutual exclusion under fencing",
+              {"late writes refused", "not exercised\n +mutual exclusion under fencing",
                "each read and write"});
 }
 

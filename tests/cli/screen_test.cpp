@@ -55,7 +55,7 @@ TEST_CASE("screen: a green gate says what it tested, and what weakens that") {
         CHECK(says(gate, text));
     const Answer unfenced = folder.lockstep_says("gate fencing-none --corpus 2 --seeds 0");
     CHECK(says(unfenced, "on purpose in fencing-none"));
-    CHECK(says(unfenced, "not tested mutual exclusion under fencing"));
+    CHECK(says(unfenced, "not exercised\n             mutual exclusion under fencing"));
     CHECK_FALSE(says(unfenced, "never two holders"));
 }
 
@@ -90,14 +90,14 @@ TEST_CASE("screen: a promise of one service is not credited to another") {
     CHECK_FALSE(says(folder.lockstep_says("merge m"), "own lock service"));
 }
 
-TEST_CASE("screen: a promise that a broken assumption leaves unproven is named") {
+TEST_CASE("screen: a promise that a broken assumption leaves inconclusive is named") {
     const Folder folder;
     for (const char* command : {"run disks-that-lie", "explore disks-that-lie --seeds 1"}) {
         const Answer answer = folder.lockstep_says(command);
-        CHECK(says(answer, "24 more properties unproven, including \"no lost grant\""));
-        CHECK(says(answer, " held; 17 were not tested"));
+        CHECK(says(answer, "24 more properties inconclusive, including \"no lost grant\""));
+        CHECK(says(answer, " held; 17 were not exercised"));
     }
-    CHECK_FALSE(says(lockstep_says("run calm"), "unproven"));
+    CHECK_FALSE(says(lockstep_says("run calm"), "inconclusive"));
 }
 
 TEST_CASE("screen: a story keeps its faults, and has plain words for them") {

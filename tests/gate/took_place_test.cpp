@@ -132,7 +132,7 @@ TEST_CASE("took-place: a broken assumption must leave a promise to judge") {
         R"(fault = [{ kind = "disk-rot", aim = "n3", at = "2s" }, { kind = "failover", at = "20s", for = "5s" }]
         )";
     cases.write("s.toml", rot);
-    cases.gate("s.toml", 4, {"no run could judge", "disk-dishonest"});
+    cases.gate("s.toml", 4, {"no run could check", "disk-dishonest"});
     cases.write("s.toml", rot + "marks.required = ['disk-dishonest']");
     cases.gate("s.toml", 0, {});
     cases.write("s.toml", "swarm.kinds = ['disk-rot']");

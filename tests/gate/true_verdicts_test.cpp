@@ -176,8 +176,8 @@ TEST_CASE("verdicts: a folder stands for its scenarios") {
 
 TEST_CASE("verdicts: time limits allow for coarse timers and distant servers") {
     const Cases cases;
-    cases.gate("coarse-timers-deadline.toml", 0, {"!progress was not tested"});
-    cases.gate("distant-servers.toml", 0, {"!progress was not tested"});
+    cases.gate("coarse-timers-deadline.toml", 0, {"!progress was not exercised"});
+    cases.gate("distant-servers.toml", 0, {"!progress was not exercised"});
     cases.gate("coarse-timers-election.toml", 4,
                {"too few different election timeouts", "nobody got a lock"});
     cases.write("slow.toml", R"(service = "lockstepd"
@@ -197,7 +197,7 @@ TEST_CASE("verdicts: time limits allow for coarse timers and distant servers") {
     // check that the cluster makes progress.
     cases.expect("run distant-servers.toml --set run.slack=300ms", 1, {"AVAIL-1"});
     cases.expect("run coarse-timers-election.toml --set raft.election_timeout_max=600ms", 0,
-                 {"!progress was not tested"});
+                 {"!progress was not exercised"});
 }
 
 TEST_CASE("verdicts: the notice of a grant gets the time that a slow network needs") {
@@ -236,7 +236,7 @@ TEST_CASE("verdicts: time limits allow for frequent snapshots on a slow disk") {
         lease.ttl = "5s"
         cluster = { clients = 3, sessions = 4, shards = 3 }
         workload = { kind = "election", think = "50ms", wait_max = "0s" })");
-    cases.expect("run s.toml", 0, {"!progress was not tested"});
+    cases.expect("run s.toml", 0, {"!progress was not exercised"});
 }
 
 TEST_CASE("verdicts: a lease that is too short for the real client makes a run inconclusive") {
@@ -247,7 +247,7 @@ TEST_CASE("verdicts: a lease that is too short for the real client makes a run i
         lease.ttl = "1s"
         workload.wait_max = "0s")");
     cases.expect("run s.toml", 4, {"may be too tight", "Raise lease.ttl"});
-    cases.expect("run s.toml --set lease.ttl=3s", 0, {"!progress was not tested"});
+    cases.expect("run s.toml --set lease.ttl=3s", 0, {"!progress was not exercised"});
     // A single server is quick enough, so a late call is not excused.
     cases.expect("run s.toml --set cluster.servers=1 --set run.slack=20ms", 1, {"AVAIL-1"});
 }
@@ -261,7 +261,7 @@ TEST_CASE("verdicts: a forwarded call that outlasts an election timeout is incon
     const std::string run = "run s.toml --seed 2147";
     cases.expect(run, 4,
                  {"a server forwards", "Raise raft.election_timeout_min", "!raft.heartbeat"});
-    cases.expect(run + " --set raft.election_timeout_min=2s", 0, {"!progress was not tested"});
+    cases.expect(run + " --set raft.election_timeout_min=2s", 0, {"!progress was not exercised"});
     cases.expect(run + " --set run.slack=300ms", 1, {"AVAIL-1"});
     cases.write("attempts.toml", R"(service = "lockstepd"
         service_settings.client = "wrapper"

@@ -140,8 +140,10 @@ TEST_CASE("counts: a run that could not have broken fencing has not tested it") 
                                 "resource.fencing=write_only", "resource.kind=row"}) {
         const Answer gate = gate_of_three(std::string("calm --set ") + setting);
         INFO(gate.out);
-        CHECK(says(gate, "not tested mutual exclusion under fencing"));
+        CHECK(says(gate, "not exercised\n             mutual exclusion under fencing"));
     }
+    CHECK(
+        says(gate_of_three("calm --set resource.kind=row --json -"), R"("result": "not tested")"));
 }
 
 TEST_CASE("counts: copies of a write are no further late writes") {

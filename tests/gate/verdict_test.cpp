@@ -91,7 +91,7 @@ TEST_CASE("verdict: a user's worker comes first, and no run is credited to other
     INFO(told);
     std::size_t at = 0;
     for (const char* next : {"your worker orders, in 1 run",
-                             "not tested mutual exclusion under fencing   no two workers",
+                             "not exercised mutual exclusion under fencing   no two workers",
                              "Lockstep's own lock service, in 1 run",
                              "held       mutual exclusion under fencing   in 1 run"}) {
         at = told.find(next, at);

@@ -191,6 +191,12 @@ TEST_CASE("leases: other services show their own renewals and limits") {
     CHECK(kubernetes[0].at("renewal_s") == 2);
     CHECK(kubernetes[0].at("deadline_s") == 12);
     CHECK(kubernetes[0].at("promises") == "not tested");
+    const Folder folder;
+    folder.write("pause.toml", one_pause);
+    const Answer table =
+        folder.lockstep_says("lease pause.toml --seeds 1 --lease 15s --set service=kubernetes");
+    CHECK(says(table, "not exercised"));
+    CHECK_FALSE(says(table, "not tested"));
 }
 
 TEST_CASE("leases: bad input says what to type") {

@@ -100,7 +100,7 @@ TEST_CASE("applications: a remote function must not refer to the worker's variab
             "add", [rows, id = me.new_id()](Counter& c) { c.count += rows.empty() ? 0 : 1; });
     });
     for (const CheckResult& result : both(by_value))
-        expect(result, NotExercised, {"Not judged", "s.remote<"});
+        expect(result, NotExercised, {"Inconclusive: ", "s.remote<"});
     const auto counts = [](const State& s) { return s.remote<Counter>().count >= 0; };
     expect_kind(both(by_value.always("counts", counts)), Held);
     struct Derived : Counter {

@@ -21,7 +21,7 @@ void check_holder(Worker& me, const std::optional<Lock>& lock) {
 }
 
 bool lists_something(const CheckResult& result) {
-    return result.text().contains("Not judged");
+    return result.text().contains("Inconclusive: ");
 }
 
 using Work = std::function<void(Worker&, const std::optional<Lock>&)>;
@@ -124,7 +124,7 @@ TEST_CASE("calls: no name decides about a call after a failed acquire") {
                 me.call(name(me, lock), has_key ? me.name() : "");
             };
             expect(verdict_on(audit), NotExercised,
-                   {"Not judged: calls after a failed acquire", "me.check(", "me.note()"});
+                   {"Inconclusive: calls after a failed acquire", "me.check(", "me.note()"});
             const auto checked = [=](Worker& me, const std::optional<Lock>& lock) {
                 check_holder(me, lock), audit(me, lock);
             };
@@ -226,7 +226,7 @@ TEST_CASE("calls: a claim counts in its own grant, for the turn and for its task
         if (own && me.store().overwrite(me.name(), 1, own->token())) me.call("ping");
     };
     expect(verdict_on_holders(under_other_lock), NotExercised,
-           {"Not judged", "another lock's token"});
+           {"Inconclusive: ", "another lock's token"});
 }
 
 TEST_CASE("calls: no sleep decides about a leader that ignores its lock, but a check does") {
@@ -245,7 +245,7 @@ TEST_CASE("calls: no sleep decides about a leader that ignores its lock, but a c
         });
     };
     expect(leader(false, false), NotExercised,
-           {has_keys ? "keys that no other worker sent" : "Not judged: further late calls",
+           {has_keys ? "keys that no other worker sent" : "Inconclusive: further late calls",
             R"(me.check("only the holder calls", lock && lock->held());)"});
     expect(leader(true, false), Violated, {"only the holder calls"});
     const CheckResult repaired = leader(true, true);
@@ -306,7 +306,7 @@ TEST_CASE("calls: a check beside a false held() guards no call") {
             me.sleep(2s);
         }
     };
-    expect(verdict_on_holders(deaf), NotExercised, {"Not judged: further late calls"});
+    expect(verdict_on_holders(deaf), NotExercised, {"Inconclusive: further late calls"});
 }
 
 TEST_CASE("calls: another token, or a change before the grant, is no sure claim") {
@@ -348,7 +348,7 @@ TEST_CASE("calls: a service that no promise reads is listed, until it is read or
     };
     const Test test = after_acquire(counts);
     expect(test.verify(few_runs).check(MutualExclusion()), NotExercised,
-           {"Not judged: what the remote call \"count turn\" does", "me.check(", "me.note()"});
+           {"Inconclusive: what the remote call \"count turn\" does", "me.check(", "me.note()"});
     expect(test.harmless("count").verify(few_runs).check(MutualExclusion()), Held, {});
     const auto reads = [](const State& s) { return s.remote<Tickets>().next >= 0; };
     const CheckResult read = test.always("counts", reads).verify(few_runs).check(MutualExclusion());
@@ -389,7 +389,7 @@ TEST_CASE("calls: a request to a class that hides its changes is listed") {
     for (const Test& test :
          {with_claim(take_next), with_claim([](Worker& me) { return peek(me).has_value(); })})
         expect(test.verify(few_runs).check(MutualExclusion()), NotExercised,
-               {"Not judged: late calls after a request that may be no claim"});
+               {"Inconclusive: late calls after a request that may be no claim"});
 }
 
 TEST_CASE("calls: a claim that its service has refused is none") {

@@ -151,7 +151,7 @@ TEST_CASE("no guess: keys are private if no other holder sends them, whatever th
     const CheckResult declared =
         verdict(deaf_leader(from_hash).common_keys(), MutualExclusion(), few);
     expect(declared, Held, {"Declared: all holders choose the same idempotency keys"});
-    CHECK(!declared.text().contains("Not judged"));
+    CHECK(!declared.text().contains("Inconclusive: "));
 
     const auto greet = [](Worker& me) {
         auto lock = me.locks().acquire("greeter");

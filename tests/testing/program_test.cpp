@@ -56,12 +56,13 @@ TEST_CASE("commands: the gate names what held, and what the matcher leaves out")
     const Answer two{0, bank.expect(0, "REPAIRED=1 TWO_PROMISES=1", gate,
                                     "held       mutual exclusion under fencing   in 4 runs")};
     CHECK(says(two, "no lost grant                    in 4 runs"));
-    CHECK(says(two, "not tested no lost update                   the matcher"));
+    CHECK(says(two, "not exercised\n             no lost update                   the matcher"));
     const Answer updates{0, bank.expect(0, "REPAIRED=1 ONLY=FENCE-2", gate,
                                         "held       no lost update                   in 4 runs")};
-    CHECK(says(updates, "not tested mutual exclusion under fencing   the matcher"));
+    CHECK(
+        says(updates, "not exercised\n             mutual exclusion under fencing   the matcher"));
     CHECK(says(updates, "no lost grant                    the matcher"));
-    CHECK_FALSE(says({0, bank.expect(0, "REPAIRED=1", gate, "PASSED")}, "not tested"));
+    CHECK_FALSE(says({0, bank.expect(0, "REPAIRED=1", gate, "PASSED")}, "not exercised"));
 }
 
 TEST_CASE("commands: a call that is not judged makes the runs inconclusive") {
@@ -69,9 +70,11 @@ TEST_CASE("commands: a call that is not judged makes the runs inconclusive") {
     for (const char* command :
          {"gate --corpus 4 --seeds 0 --twice 0", "explore --seeds 4 --no-out"}) {
         bank.expect(4, "REPAIRED=1 HARMLESS=other", command,
-                    "not judged: calls after a failed acquire");
+                    "mutual exclusion is inconclusive: calls after a failed acquire");
         bank.expect(0, "REPAIRED=1 HARMLESS=busy", command, "mutual exclusion");
     }
+    bank.expect(4, "REPAIRED=1 HARMLESS=other", "explore --seeds 4 --no-out --json -",
+                R"("mark": "not judged: calls after a failed acquire")");
 }
 
 TEST_CASE("commands: a broken promise of the service does not hide one of the worker") {

@@ -34,10 +34,10 @@ class Slips(unittest.TestCase):
     def test_catch2_fails_with_what_was_not_judged(self):
         for code, output, _, _ in self.outputs("slips_catch", "not judged"):
             self.assertNotEqual(code, 0, output)
-            self.assertIn("Not judged: further late calls after a claim", output)
+            self.assertIn("Inconclusive: further late calls after a claim", output)
             self.assertIn('me.check("only the holder calls", lock && lock->held());', output)
         for _, output, _, _ in self.outputs("slips_catch", "right"):
-            self.assertNotIn("Not judged", output)
+            self.assertNotIn("Inconclusive: ", output)
 
     def test_a_failed_assertion_is_reported_once_with_a_story_and_repeats(self):
         for program, test, report in (("slips_catch", "check", "CHECK( lock.held() )"),

@@ -47,7 +47,7 @@ void add_upgrades(const Upgrades& upgrades, std::vector<ResultLine>& lines) {
     if (upgrades.has_same_core) {
         lines.push_back(
             {"upgrades",
-             fmt::format("not tested: core/ is the same as in commit {}, so there is no second "
+             fmt::format("not exercised: core/ is the same as in commit {}, so there is no second "
                          "version. {} had rolling restarts",
                          upgrades.base, counted(upgrades.runs, "run"))});
         for (const std::string& gap : upgrades.gaps) lines.push_back({"upgrades", gap, Tone::Warn});
@@ -55,7 +55,7 @@ void add_upgrades(const Upgrades& upgrades, std::vector<ResultLine>& lines) {
     }
     if (upgrades.runs == 0) {
         lines.push_back(
-            {"upgrades", "not tested: no run had servers of both versions", Tone::Warn});
+            {"upgrades", "not exercised: no run had servers of both versions", Tone::Warn});
         return;
     }
     lines.push_back(

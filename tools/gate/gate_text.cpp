@@ -59,8 +59,9 @@ std::string verdict_block(const GateReport& report, const Printing& how) {
     for (const ResultLine& line : lines) {
         if (line.text.empty()) continue;
         const bool repeats = std::exchange(above, line.label) == line.label;
-        out += fmt::format("  {} {}\n",
-                           how.paint(line.tone, fmt::format("{:<10}", repeats ? "" : line.label)),
+        const std::string label = fmt::format("{:<10}", repeats ? "" : line.label);
+        const std::string gap = label.size() > 10 ? "\n" + std::string(13, ' ') : " ";
+        out += fmt::format("  {}{}{}\n", how.paint(line.tone, label), gap,
                            wrapped(printable(line.text), 13, how.width));
     }
     return out;

@@ -129,7 +129,7 @@ void add_untested_promises(const ScenarioSweep& sweep, std::span<const harness::
         if (std::ranges::any_of(tallies, [id](const harness::Tally& row) {
                 return row.promise(id)[PromiseResult::Held] == 0;
             }))
-            notes.push_back(fmt::format("\"{}\" was not tested: {}.",
+            notes.push_back(fmt::format("\"{}\" was not exercised: {}.",
                                         properties::named_promise(id).words,
                                         why_not_tested(promise_counts(tallies, id), id)));
 }

@@ -25,7 +25,7 @@ struct RowFigures {
     std::optional<Estimate> takeover_p99;
     std::optional<Duration> without_work;  ///< the longest of all runs
     std::optional<double> renewals_a_minute;
-    std::string promises;  ///< "held", "BROKEN in 3 runs"
+    std::string promises;  ///< as in JSON and CSV: "held", "BROKEN in 3 runs"
 };
 RowFigures figures_of(const ScenarioSweep& sweep, const LeaseRow& row);
 

@@ -14,6 +14,7 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
+#include <string_view>
 
 namespace lockstep::lease {
 namespace {
@@ -55,7 +56,10 @@ Cells cells_of(const ScenarioSweep& sweep, const LeaseRow& row) {
     const std::string renewal = interval ? hundredths(in_seconds(*interval)) : "-";
     if (!row.refusal.empty())
         return {lease, renewal, "-", "-", "-", "-", "-", "-", "-", "-", "not run"};
-    const RowFigures figures = figures_of(sweep, row);
+    RowFigures figures = figures_of(sweep, row);
+    constexpr std::string_view in_json = "not tested";
+    if (const std::size_t at = figures.promises.find(in_json); at != std::string::npos)
+        figures.promises.replace(at, in_json.size(), "not exercised");
     const auto count = [](std::optional<std::uint64_t> n) { return n ? grouped(*n) : "-"; };
     const auto takeover = [](const std::optional<Estimate>& time) {
         return time ? tenths(time->value) : "-";

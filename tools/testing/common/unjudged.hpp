@@ -10,7 +10,7 @@
 namespace lockstep::own {
 
 /// Begins each entry of the list.
-inline constexpr std::string_view not_judged = "Not judged: ";
+inline constexpr std::string_view not_judged = "Inconclusive: ";
 
 /// Each lists what the matchers with these names could not judge about that promise, and what the
 /// user can do about it. Returns "" if there is nothing to list.

@@ -314,7 +314,7 @@ std::string Exploration::doubt(const std::string& name) const {
     }
     if (judged_.contains(ids.front())) return "";
     return fmt::format(
-        "no run could judge {0}: the service {1} does not show it, or the runs never came to it. "
+        "no run could check {0}: the service {1} does not show it, or the runs never came to it. "
         "`lockstep explain {0}` says what it needs",
         properties::code_of(ids.front()), scenario_.service);
 }
