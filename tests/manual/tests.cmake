@@ -18,5 +18,6 @@ if(TARGET lockstepd)
 endif()
 python_test(tests_manual.code manual ${CMAKE_CURRENT_LIST_DIR}/code_test.py)
 python_test(tests_manual.interface manual ${CMAKE_CURRENT_LIST_DIR}/interface_test.py)
+python_test(tests_manual.words manual ${CMAKE_CURRENT_LIST_DIR}/words_test.py)
 python_test(tests_manual.links manual ${CMAKE_CURRENT_LIST_DIR}/links_test.py
   LOCKSTEP_CMAKE=${CMAKE_COMMAND} LOCKSTEP_COMPONENTS=${components})
