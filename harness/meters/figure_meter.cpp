@@ -4,7 +4,6 @@
 #include "sim/network.hpp"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 #include <variant>
 
@@ -77,7 +76,8 @@ inline void FigureMeter::report_use(LockId lock) {
     work_gaps_.on_use({now_, {}, ordinal_}, lock,
                       demand.holding > 0  ? Held
                       : demand.asking > 0 ? Asked
-                                          : None);
+                                          : None,
+                      demand.suspended > 0);
 }
 
 /// The resources follow the clients, and lock k guards resource k.
@@ -114,6 +114,16 @@ void FigureMeter::end_requests(Client& client, Ends ends) {
         request = requests.back();
         requests.pop_back();
     }
+}
+
+template <class Ends>
+void FigureMeter::end_suspended(Client& client, Ends ends) {
+    std::erase_if(client.suspended, [&](const Request& hold) {
+        if (!ends(hold)) return false;
+        --locks_[hold.lock.value].suspended;
+        report_use(hold.lock);
+        return true;
+    });
 }
 
 void FigureMeter::on_called(Client& client, const events::AcquireCalled& call) {
@@ -155,7 +165,7 @@ void FigureMeter::on_told(Client& client, const events::GrantTold& told) {
 }
 
 void FigureMeter::resume(Client& client, SessionId session) {
-    std::erase_if(client.suspended, [&](const Request& hold) {
+    end_suspended(client, [&](const Request& hold) {
         if (hold.session != session) return false;
         locks_[hold.lock.value].failing_since = sim::SimTime::never();
         for (Demand* demand : {&locks_[hold.lock.value], &all_}) {
@@ -163,7 +173,6 @@ void FigureMeter::resume(Client& client, SessionId session) {
             ++demand->holding;
         }
         client.requests.push_back(hold);
-        report_use(hold.lock);
         return true;
     });
 }
@@ -209,7 +218,7 @@ void FigureMeter::on_rare_event(Client& client, const events::Event& event) {
         const auto is_lost = [loss](const Request& r) {
             return r.held && r.session == loss->session && r.lock == loss->lock;
         };
-        std::erase_if(client.suspended, is_lost);
+        end_suspended(client, is_lost);
         return end_requests(client, is_lost);
     }
     if (std::holds_alternative<events::OpenSent>(event)) work_gaps_.begin({now_, {}, ordinal_});
@@ -241,18 +250,22 @@ void FigureMeter::on_world_event(const world::Stamp& stamp, const sim::WorldEven
         const auto is_over = [deadline](const Request& r) {
             return r.held && r.session.value == deadline->key;
         };
-        std::ranges::copy_if(client->requests, std::back_inserter(client->suspended), is_over);
+        for (const Request& hold : client->requests) {
+            if (!is_over(hold)) continue;
+            client->suspended.push_back(hold);
+            ++locks_[hold.lock.value].suspended;
+        }
         end_requests(*client, is_over);
         // If the deadline belongs to a single grant, the client loses that lock permanently. In
         // contrast, a renewal can restore the locks after a session's deadline (handled above).
         const auto is_over_for_good = [deadline](const Request& r) {
             return r.held && events::grant_deadline_key(r.lock, r.token) == deadline->key;
         };
-        std::erase_if(client->suspended, is_over_for_good);
+        end_suspended(*client, is_over_for_good);
         end_requests(*client, is_over_for_good);
     } else if (std::holds_alternative<sim::ProcessStopped>(event)) {
         end_requests(*client, [](const Request&) { return true; });
-        client->suspended.clear();
+        end_suspended(*client, [](const Request&) { return true; });
         set_asking(client->opening, false);
     }
 }

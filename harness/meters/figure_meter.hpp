@@ -49,6 +49,7 @@ private:
     struct Demand {
         std::uint32_t asking = 0;
         std::uint32_t holding = 0;
+        std::uint32_t suspended = 0;  ///< counted only for single locks
         sim::SimTime unserved_since;
         /// When the last worker stopped asking. A retry at that instant continues the gap.
         sim::SimTime left_at = sim::SimTime::never();
@@ -67,6 +68,8 @@ private:
     void on_rare_event(Client& client, const events::Event& event);
     template <class Ends>
     void end_requests(Client& client, Ends ends);
+    template <class Ends>
+    void end_suspended(Client& client, Ends ends);
     void set_asking(bool& flag, bool asking);
 
     void ask(Demand& demand) const;

@@ -26,7 +26,7 @@ void WorkGaps::count(const Stamp& now, LockId lock) {
     // A request that waits longer than an election shows that the lock was blocked all along.
     if (gap.use == Use::Asked && now.at - gap.asked_at > terms_.election)
         passed += std::exchange(gap.left_alone, {});
-    if (lock && has_choice() && gap.use == Use::None && gap.was_refused)
+    if (lock && has_choice() && gap.use == Use::None && gap.was_refused && !gap.is_overdue)
         gap.left_alone += passed;
     else
         lengthen(now, lock, passed);
@@ -68,7 +68,7 @@ void WorkGaps::on_request(const Stamp& now, LockId lock) {
     if (!gaps_[lock.value].is_open()) restart(now, lock);
 }
 
-void WorkGaps::on_use(const Stamp& now, LockId lock, Use use) {
+void WorkGaps::on_use(const Stamp& now, LockId lock, Use use, bool is_overdue) {
     if (!has_gap(lock)) return;
     count(now, lock);
     Gap& gap = gaps_[lock.value];
@@ -77,6 +77,7 @@ void WorkGaps::on_use(const Stamp& now, LockId lock, Use use) {
     if (gap.use != Use::None) gap.was_refused = gap.use == Use::Asked;
     if (gap.use != Use::Asked) gap.asked_at = now.at;
     gap.use = use;
+    gap.is_overdue = is_overdue;
     if (has_choice() && use == Use::None && !gap.is_wanted) gap.from = sim::SimTime::never();
 }
 
@@ -86,7 +87,7 @@ void WorkGaps::on_work(const Stamp& now, LockId lock, bool has_waiters) {
     if (!has_choice()) return;
     restart(now, LockId());
     gaps_[lock.value].is_wanted = has_waiters;
-    on_use(now, lock, gaps_[lock.value].use);
+    on_use(now, lock, gaps_[lock.value].use, gaps_[lock.value].is_overdue);
 }
 
 void WorkGaps::finish(const Stamp& now) {

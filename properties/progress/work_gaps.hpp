@@ -25,8 +25,9 @@ namespace lockstep::properties {
 ///
 /// Workers that choose among several locks may leave one alone for any time. So such a lock has no
 /// gap from the end of a turn that wrote until the next request for it. After a request that
-/// failed, the time until the next one counts only if that one fails or waits, too. Instead, one
-/// further gap lasts from each request or write of any lock to the next.
+/// failed, the time until the next one counts only if that one fails or waits, too, or while a
+/// former holder is still in its turn. Instead, one further gap lasts from each request or write of
+/// any lock to the next.
 class WorkGaps {
 public:
     /// What the workers do with a lock.
@@ -51,7 +52,8 @@ public:
     /// A worker asks for a session or a lock.
     void begin(const Stamp& now);
     void on_request(const Stamp& now, LockId lock);
-    void on_use(const Stamp& now, LockId lock, Use use);
+    /// `is_overdue`: a worker's deadline for the lock has passed, and it does not know that yet.
+    void on_use(const Stamp& now, LockId lock, Use use, bool is_overdue);
     /// The lock's resource has accepted a write or a call.
     void on_work(const Stamp& now, LockId lock, bool has_waiters);
     void finish(const Stamp& now);
@@ -74,7 +76,8 @@ private:
         Duration rest_left = {};
         Use use = Use::None;
         bool was_refused = false;  ///< the last turn ended without the lock
-        bool is_wanted = false;    ///< a worker has asked for the lock, and no work has followed
+        bool is_overdue = false;
+        bool is_wanted = false;  ///< a worker has asked for the lock, and no work has followed
 
         bool is_open() const { return from != sim::SimTime::never(); }
     };

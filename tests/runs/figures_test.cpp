@@ -1,7 +1,10 @@
 #include "harness/figures.hpp"
 
+#include "harness/meters/figure_meter.hpp"
+#include "harness/services.hpp"
 #include "harness/verdict/promises.hpp"
 #include "harness/verdict/verdict_of_runs.hpp"
+#include "sim/fiber.hpp"
 #include "tests/harness/fixtures.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/effort.hpp"
@@ -140,6 +143,44 @@ TEST_CASE("figures: a paused worker holds its lock only until the deadline of it
         fault = [{ kind = "pause", aim = "holder", at = "10s", for = "20s" },
                  { kind = "pause", aim = "servers", at = "10001ms", for = "20s" }])");
     CHECK(run(scenario, 1).figures.without_service.length.ns > seconds(17).ns);
+}
+
+TEST_CASE("figures: a rival that gives up does not shorten the time without work") {
+    // The holder stands still for 60 s before its write. Meanwhile, the other lock sees work.
+    const scenario::Resolved settings =
+        harness::resolve(test::scenario_from(R"(cluster = { servers = 3, clients = 2, locks = 2 }
+        workload = { hold = "1s", think = "1s" })"),
+                         1);
+    const sim::ProcessId holder(4);
+    const sim::ProcessId rival(5);
+    const sim::ProcessId store(6);
+    const sim::ProcessId other_store(7);
+    const LockId job(1);
+    const LockId other(2);
+    sim::StackPool stacks;
+    world::Recorder recorder;
+    const sim::World world(1, stacks, recorder);
+    for (const bool has_rival : {false, true}) {
+        FigureMeter meter(settings, world);
+        const auto at = [](std::int64_t second, sim::ProcessId process) {
+            return world::Stamp{sim::SimTime{} + seconds(second), process};
+        };
+        meter.on_event(at(0, holder), events::AcquireCalled{job, SessionId(1), {}, {}});
+        meter.on_event(at(0, holder), events::AcquireReturned{
+                                          job, SessionId(1), {}, events::AcquireOutcome::Granted});
+        for (std::int64_t second = 1; second < 60; ++second) {
+            if (second == 10) meter.on_world_event(at(10, holder), sim::DeadlinePassed{1});
+            const LockId asked = has_rival && second == 11 ? job : other;
+            meter.on_event(at(second, rival), events::AcquireCalled{asked, SessionId(2), {}, {}});
+            meter.on_event(
+                at(second, rival),
+                events::AcquireReturned{asked, SessionId(2), {}, events::AcquireOutcome::TimedOut});
+            meter.on_event(at(second, other_store), events::WriteAccepted{});
+        }
+        meter.on_event(at(60, store), events::WriteAccepted{});
+        INFO(has_rival);
+        CHECK(meter.work_gaps().longest().length == seconds(60 - 1 - 1));
+    }
 }
 
 TEST_CASE("figures: sums and rates") {
