@@ -87,7 +87,7 @@ std::uint32_t first_added_index(const Source& source) {
 Occurrences::Occurrences(const Source& source, std::uint64_t seed, Duration least)
     : source_(source), prng_(seed), seed_(seed), below_(counts_below(source.series)) {
     for (const Source& part : source.added)
-        added_.emplace_back(part, hash_words(seed, hash_name("added") + added_.size()));
+        added_.emplace_back(part, hash_words(seed, hash_name("added") + added_.size()), least);
     const data::Series& series = source.series;
     if (replayed(source)) {
         Duration sum{};
@@ -105,6 +105,9 @@ Occurrences::Occurrences(const Source& source, std::uint64_t seed, Duration leas
     const std::uint64_t count = series.points.empty() ? below_.back() : series.points.size();
     if (count > 0)
         mean_gap_ = series.observed / static_cast<std::int64_t>(count);
+    else if (source.longest < least)
+        left_out_share_ = source.per_day *
+                          static_cast<double>((source.shortest + source.longest).ns) / 2 / 86'400e9;
     else if (source.per_day > 0)
         mean_gap_ = Duration{std::llround(86'400e9 / source.per_day)};
 }
@@ -165,7 +168,8 @@ Duration Occurrences::left_out_before(Duration place) const {
 }
 
 Duration Occurrences::left_out(sim::SimTime from, sim::SimTime to) const {
-    Duration sum{};
+    Duration sum{std::llround(left_out_share_ * static_cast<double>((to - from).ns))};
+    for (const Occurrences& part : added_) sum += part.left_out(from, to);
     if (!replayed(source_) || left_out_sum_.back().ns == 0) return sum;
     const std::int64_t observed = source_.series.observed.ns;
     while (from < to) {

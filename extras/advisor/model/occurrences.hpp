@@ -29,13 +29,15 @@ std::uint32_t first_added_index(const Source& source);
 /// rates, come as a Poisson process.
 class Occurrences {
 public:
-    /// Leaves out the points of a timed series that are shorter than `least`.
+    /// Leaves out the points of a timed series that are shorter than `least`. Leaves out an
+    /// assumed rate if all its events are that short.
     Occurrences(const Source& source, std::uint64_t seed, Duration least = {});
 
     /// Returns the next event, in the order of their times. Its time is SimTime::never() if there
     /// are no more events.
     Occurrence next();
-    /// Returns the sum of the lengths that were left out and begin between `from` and `to`.
+    /// Returns the sum of the lengths that were left out and begin between `from` and `to`. For an
+    /// assumed rate, that is the expected sum.
     Duration left_out(sim::SimTime from, sim::SimTime to) const;
     /// Returns the places in the observation at which the first `rounds` rounds begin.
     std::vector<Duration> phases(std::size_t rounds) const;
@@ -61,6 +63,7 @@ private:
     std::size_t given_ = 0;  ///< how many events of the current round were returned
     // For other sources.
     Duration mean_gap_{};
+    double left_out_share_ = 0;         ///< of all time
     std::vector<std::uint64_t> below_;  ///< for each bucket, how many lengths lie before it
     // For Source::added.
     std::vector<Occurrences> added_;

@@ -78,6 +78,34 @@ TEST_CASE("lease-data: short ones of a trace are left out, and summed up to the 
     }
 }
 
+TEST_CASE("lease-data: an assumed rate of short events is summed up, and not drawn") {
+    Source often;
+    often.per_day = 86'400;
+    often.shortest = milliseconds(5);
+    often.longest = milliseconds(15);
+    const sim::SimTime end{seconds(20'000).ns};
+    Duration drawn{};
+    for (const Occurrence& one : first(often, 30'000))
+        if (one.at < end) drawn += one.length;
+    Occurrences none(often, 1, milliseconds(16));
+    CHECK(none.next().at == sim::SimTime::never());
+    CHECK(static_cast<double>(none.left_out({}, end).ns) ==
+          Approx(static_cast<double>(drawn.ns)).epsilon(0.03));
+    Occurrences all(often, 1, milliseconds(15));
+    CHECK(all.next().at == first(often, 1)[0].at);
+    CHECK(all.left_out({}, end).ns == 0);
+
+    // Rare long events beside them come at the same times as before.
+    Source both;
+    both.per_day = 2;
+    both.shortest = both.longest = seconds(20);
+    const Occurrence rare = first(both, 1)[0];
+    both.added = {often};
+    Occurrences some(both, 1, milliseconds(16));
+    CHECK(some.next().at == rare.at);
+    CHECK(some.left_out({}, end) == none.left_out({}, end));
+}
+
 TEST_CASE("lease-data: samples without times come at random, as often as they were seen") {
     Source source = trace();
     source.series.timed = false;
