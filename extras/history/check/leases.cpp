@@ -259,6 +259,7 @@ void Leases::token_rises(const OpenCall& call, const End& end, Lock& lock) {
 /// The process asked for the lock again and had not released its earlier grant. So it knew or
 /// assumed that the earlier grant was over.
 void Leases::ask_anew(const OpenCall& call, const End& end, Lock& lock) {
+    if (!may_hold(call)) return;
     std::erase_if(lock.grants, [&](Grant& mine) {
         if (mine.process != call.process) return false;
         const bool in_force = !mine.over || terms_.self_renewing;

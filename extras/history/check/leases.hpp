@@ -152,6 +152,10 @@ private:
     static std::uint64_t key_of(std::uint32_t process, std::uint32_t lock) {
         return std::uint64_t{process} << 32 | lock;
     }
+    /// False spares a search among the lock's grants. Without recorded releases, they are many.
+    bool may_hold(const OpenCall& call) const {
+        return holders_.contains(key_of(call.process, call.lock));
+    }
     Past& past(std::uint32_t process, std::uint32_t lock) { return pasts_[key_of(process, lock)]; }
     std::uint32_t session_of(const std::string& name);
     void leave(Grant& grant);

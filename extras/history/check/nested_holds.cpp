@@ -29,7 +29,7 @@ void Leases::nest(const OpenCall& call, const End& end) {
 }
 
 void Leases::hint_at_nesting(const OpenCall& call, const End& end) {
-    if (terms_.reentrant) return;
+    if (terms_.reentrant || !may_hold(call)) return;
     const Grant* outer = find(call, {}, {call.mode.value, true});
     if (outer == nullptr || (outer->over && !terms_.self_renewing)) return;
     if (terms_.permits > 1 || (!outer->shared && at(call.lock).last_holder != call.process)) return;

@@ -12,13 +12,19 @@ void Overlaps::begin(const Span& span, std::int64_t now, const Found& found) {
 
 void Overlaps::end(std::uint64_t grant, std::int64_t to, std::uint64_t line, Ending ending,
                    std::int64_t now, const Found& found) {
-    for (Hold& hold : holds_) {
-        if (hold.span.grant != grant || hold.reading != Reading::Plain || hold.span.to <= to)
-            continue;
-        hold.span.to = std::max(to, hold.span.from);
-        hold.span.to_line = line;
-        hold.span.ending = ending;
-        first_end_ = std::min(first_end_, hold.span.to);
+    const auto is_meant = [grant](const Hold& h) {
+        return h.span.grant == grant && h.reading == Reading::Plain;
+    };
+    // Holds mostly end in the order in which they began, so the search goes on behind the last one.
+    const auto last = holds_.begin() + std::min(last_ended_, std::ssize(holds_));
+    auto hold = std::find_if(last, holds_.end(), is_meant);
+    if (hold == holds_.end()) hold = std::ranges::find_if(holds_, is_meant);
+    if (hold != holds_.end() && hold->span.to > to) {
+        last_ended_ = hold - holds_.begin();
+        hold->span.to = std::max(to, hold->span.from);
+        hold->span.to_line = line;
+        hold->span.ending = ending;
+        first_end_ = std::min(first_end_, hold->span.to);
     }
     settle(now, found);
 }

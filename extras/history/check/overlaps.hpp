@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <utility>
@@ -112,6 +113,7 @@ private:
     std::int64_t error_;
     std::vector<Hold> holds_;
     std::int64_t first_end_ = INT64_MIN;  ///< no hold has ended earlier
+    std::ptrdiff_t last_ended_ = 0;       ///< only a hint
     Settled settled_;
 };
 
