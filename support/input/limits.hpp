@@ -3,7 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 
-/// The limits on users' files. docs/data-formats.md states them for users.
+/// The limits on users' files. docs/data-formats.md states the main ones.
 namespace lockstep::data::limits {
 
 inline constexpr std::size_t mebibyte = std::size_t{1} << 20;

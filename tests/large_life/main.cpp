@@ -1,4 +1,4 @@
-// One large life: three members with the default limits meet each limit of docs/server/service.md
+// One large life: three members with the default limits meet each documented limit of lockstepd
 // once. The simulator's runs are small, so they miss a constant that a change brings with it. The
 // numbers here are those of the manual, and not those of the code.
 #include "tests/large_life/callers.hpp"

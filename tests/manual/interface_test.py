@@ -16,9 +16,8 @@ BUILD = Path(os.environ.get("LOCKSTEP_BUILD", ROOT / "build/dev"))
 MANUAL = [ROOT / "README.md", *ROOT.glob("docs/**/*.md"), *ROOT.glob("examples/*/*.md")]
 PROGRAMS = ("lockstep", "lockstepd", "lockstepctl")
 OPTION = re.compile(r"(?<![\w-])--[a-z][a-z0-9-]*")
-OF_OTHER_PROGRAMS = {"--auto-compaction-retention", "--bump-revision", "--cap-add", "--config-file",
-                     "--emulated-version", "--gcc-install-dir", "--listen-client-http-urls", "--mark-compacted",
-                     "--no-fencing", "--security-opt", "--timestamps"}
+OF_OTHER_PROGRAMS = {"--auto-compaction-retention", "--bump-revision", "--cap-add", "--emulated-version",
+                     "--gcc-install-dir", "--mark-compacted", "--no-fencing", "--security-opt", "--timestamps"}
 
 # For each section of docs/json.md, commands that write its keys. They run among stored files.
 REPORTS = {

@@ -130,7 +130,7 @@ void HttpJudge::on_failure(const HttpCall& call) {
                          call.method, call.target);
         return;
     }
-    // docs/protocol.md: a server remembers that all members have a release with watches.
+    // A server remembers that all members have a release with watches.
     const auto was_watch_here = [&](const HttpCall& other) {
         return other.verb == Verb::Watch && other.fate.server == call.fate.server &&
                other.succeeded_before(call.fate.sent.step);
@@ -151,7 +151,7 @@ void HttpJudge::on_failure(const HttpCall& call) {
                                ? call.verb >= Verb::OpenSession && call.verb <= Verb::CloseSession
                                : call.verb == Verb::OpenSession && !call.key.empty();
     const bool may_be_partial = has_steps && call.fate.status == 504;
-    // docs/server/http.md: watches need to know the release of every member.
+    // Watches need to know the release of every member.
     const bool may_lack_release = call.fate.status == 501 && stage_.has_unstarted_member();
     LOCKSTEP_PROMISE(stage_, kinds::healthy_cluster_serves,
                      !stage_.serves_calmly(call.fate.server, call.fate.sent.time) ||

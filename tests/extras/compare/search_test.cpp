@@ -84,7 +84,7 @@ TEST_CASE("search: each column breaks a lock that holds without faults") {
 }
 
 TEST_CASE("search: breaking points are within 20% of those of real servers") {
-    // docs/other-locks/compare.md says how these were measured.
+    // extras/models/README.md says how these were measured.
     const std::map<std::string, Strength> real{
         {"redis", 20'700}, {"etcd", 41'500}, {"zookeeper", 27'500}, {"consul", 37'600}};
     for (const auto& [service, measured] : real)
