@@ -558,7 +558,6 @@ void Simulation::report(Outcome& outcome, bool may_have_tied) const {
     outcome.triggers = {injector_->triggers().waited, injector_->triggers().met};
     outcome.checkpoints = world_.checkpoints();
     report_names(world_, settings_, outcome);
-    if (log_) outcome.log = log_->events;
     if (application_) application_->report(outcome);
 }
 

@@ -83,6 +83,7 @@ void Simulator::finish(Outcome& outcome) {
     if (has_downtime() && outcome.end != End::Crashed)
         outcome.downtime = downtime_.finish(simulation_.simulated_world().now());
     const bool may_have_tied = !downtime_.has_kept_first_leaders();
+    outcome.log = take_log();
     simulation_.report(outcome, may_have_tied);
     if (outcome.end == End::Finished) outcome.exercise = meter_.exercise();
     if (outcome.exercise.no_work)

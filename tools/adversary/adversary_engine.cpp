@@ -32,7 +32,10 @@ public:
 
     void observe(world::Observer& observer) override { recorder_.add(observer); }
     void run() override;
-    void finish(harness::Outcome& outcome) override { report_so_far(outcome); }
+    void finish(harness::Outcome& outcome) override {
+        outcome.log = take_log();
+        report_so_far(outcome);
+    }
     void report_so_far(harness::Outcome& outcome) const override;
     std::vector<harness::LoggedEvent> take_log() override {
         return log_ ? std::exchange(log_->events, {}) : std::vector<harness::LoggedEvent>();
@@ -82,7 +85,6 @@ void Adversary::report_so_far(harness::Outcome& outcome) const {
     for (std::size_t i = 0; i < harness::mark_count; ++i)
         outcome.marks.push_back({std::string(to_string(static_cast<harness::Mark>(i)))});
     harness::report_names(world_, settings_, outcome);
-    if (log_) outcome.log = log_->events;
     outcome.reports = decide(recorder_.ledger(),
                              {settings_.expected_violations, false, options_.is_known_difference});
 }
