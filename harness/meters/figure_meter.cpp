@@ -118,12 +118,19 @@ void FigureMeter::end_requests(Client& client, Ends ends) {
 
 template <class Ends>
 void FigureMeter::end_suspended(Client& client, Ends ends) {
+    if (client.suspended.empty()) return;
     std::erase_if(client.suspended, [&](const Request& hold) {
         if (!ends(hold)) return false;
         --locks_[hold.lock.value].suspended;
         report_use(hold.lock);
         return true;
     });
+}
+
+template <class Ends>
+void FigureMeter::end_turns(Client& client, Ends ends) {
+    end_suspended(client, ends);
+    end_requests(client, ends);
 }
 
 void FigureMeter::on_called(Client& client, const events::AcquireCalled& call) {
@@ -164,9 +171,27 @@ void FigureMeter::on_told(Client& client, const events::GrantTold& told) {
             request.token = told.token;
 }
 
+/// If the deadline belongs to a single grant, the client loses that lock permanently. In contrast,
+/// a renewal can restore the locks after a session's deadline.
+void FigureMeter::suspend(Client& client, std::uint64_t deadline) {
+    const auto is_own = [deadline](const Request& r) {
+        return events::grant_deadline_key(r.lock, r.token) == deadline;
+    };
+    const auto is_over = [&](const Request& r) {
+        return r.held && (r.session.value == deadline || is_own(r));
+    };
+    for (const Request& hold : client.requests) {
+        if (!is_over(hold)) continue;
+        client.suspended.push_back(hold);
+        ++locks_[hold.lock.value].suspended;
+    }
+    for (Request& hold : client.suspended) hold.is_final = hold.is_final || is_own(hold);
+    end_requests(client, is_over);
+}
+
 void FigureMeter::resume(Client& client, SessionId session) {
     end_suspended(client, [&](const Request& hold) {
-        if (hold.session != session) return false;
+        if (hold.session != session || hold.is_final) return false;
         locks_[hold.lock.value].failing_since = sim::SimTime::never();
         for (Demand* demand : {&locks_[hold.lock.value], &all_}) {
             measure_gap(*demand);
@@ -202,7 +227,7 @@ void FigureMeter::on_event(const world::Stamp& stamp, const events::Event& event
     else if (const auto* answer = std::get_if<events::AcquireReturned>(&event))
         on_returned(*client, *answer);
     else if (const auto* release = std::get_if<events::ReleaseCalled>(&event))
-        end_requests(*client, [release](const Request& r) {
+        end_turns(*client, [release](const Request& r) {
             return r.held && r.session == release->session && r.lock == release->lock;
         });
     else if (const auto* moved = std::get_if<events::DeadlineMoved>(&event))
@@ -215,11 +240,9 @@ void FigureMeter::on_event(const world::Stamp& stamp, const events::Event& event
 
 void FigureMeter::on_rare_event(Client& client, const events::Event& event) {
     if (const auto* loss = std::get_if<events::LossTold>(&event)) {
-        const auto is_lost = [loss](const Request& r) {
+        return end_turns(client, [loss](const Request& r) {
             return r.held && r.session == loss->session && r.lock == loss->lock;
-        };
-        end_suspended(client, is_lost);
-        return end_requests(client, is_lost);
+        });
     }
     if (std::holds_alternative<events::OpenSent>(event)) work_gaps_.begin({now_, {}, ordinal_});
     // A shard's client first waits for a session in the shard of the lock.
@@ -227,7 +250,7 @@ void FigureMeter::on_rare_event(Client& client, const events::Event& event) {
         wait != nullptr && !wait->given_up)
         work_gaps_.on_request({now_, {}, ordinal_}, wait->lock);
     if (const auto* close = std::get_if<events::CloseCalled>(&event))
-        end_requests(client, [close](const Request& r) { return r.session == close->session; });
+        end_turns(client, [close](const Request& r) { return r.session == close->session; });
     else if (std::holds_alternative<events::OpenSent>(event))
         set_asking(client.opening, true);
     else if (std::holds_alternative<events::SessionTold>(event))
@@ -247,25 +270,9 @@ void FigureMeter::on_world_event(const world::Stamp& stamp, const sim::WorldEven
     Client* client = client_of(stamp.process);
     if (client == nullptr) return;
     if (const auto* deadline = std::get_if<sim::DeadlinePassed>(&event)) {
-        const auto is_over = [deadline](const Request& r) {
-            return r.held && r.session.value == deadline->key;
-        };
-        for (const Request& hold : client->requests) {
-            if (!is_over(hold)) continue;
-            client->suspended.push_back(hold);
-            ++locks_[hold.lock.value].suspended;
-        }
-        end_requests(*client, is_over);
-        // If the deadline belongs to a single grant, the client loses that lock permanently. In
-        // contrast, a renewal can restore the locks after a session's deadline (handled above).
-        const auto is_over_for_good = [deadline](const Request& r) {
-            return r.held && events::grant_deadline_key(r.lock, r.token) == deadline->key;
-        };
-        end_suspended(*client, is_over_for_good);
-        end_requests(*client, is_over_for_good);
+        suspend(*client, deadline->key);
     } else if (std::holds_alternative<sim::ProcessStopped>(event)) {
-        end_requests(*client, [](const Request&) { return true; });
-        end_suspended(*client, [](const Request&) { return true; });
+        end_turns(*client, [](const Request&) { return true; });
         set_asking(client->opening, false);
     }
 }

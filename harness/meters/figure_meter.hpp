@@ -38,11 +38,13 @@ private:
         LockId lock;
         bool held = false;
         FencingToken token = {};
+        bool is_final = false;  ///< no renewal can save this suspended hold
     };
     struct Client {
         std::vector<Request> requests;
-        std::vector<Request>
-            suspended;  ///< holds past their deadline; a grace period may save them
+        /// Holds past their deadline, of which the worker knows nothing. A grace period may save
+        /// them.
+        std::vector<Request> suspended;
         bool opening = false;
     };
     /// The demand for one lock, or for all locks.
@@ -70,6 +72,9 @@ private:
     void end_requests(Client& client, Ends ends);
     template <class Ends>
     void end_suspended(Client& client, Ends ends);
+    template <class Ends>
+    void end_turns(Client& client, Ends ends);
+    void suspend(Client& client, std::uint64_t deadline);
     void set_asking(bool& flag, bool asking);
 
     void ask(Demand& demand) const;

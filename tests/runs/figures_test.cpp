@@ -12,6 +12,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -145,41 +146,56 @@ TEST_CASE("figures: a paused worker holds its lock only until the deadline of it
     CHECK(run(scenario, 1).figures.without_service.length.ns > seconds(17).ns);
 }
 
-TEST_CASE("figures: a rival that gives up does not shorten the time without work") {
-    // The holder stands still for 60 s before its write. Meanwhile, the other lock sees work.
-    const scenario::Resolved settings =
-        harness::resolve(test::scenario_from(R"(cluster = { servers = 3, clients = 2, locks = 2 }
+/// A holder stands still from the start, and its `deadline` passes at 10 s. At 11 s, a rival may
+/// ask for the same lock and give up. That lock's next write comes at 60 s, and the other lock has
+/// one each second. Returns the longest time without work.
+Duration gap_behind_holder(std::uint64_t deadline, bool has_rival,
+                           const std::optional<events::Event>& at_20s = {}) {
+    const scenario::Resolved settings = harness::resolve(test::scenario_from(R"(
+        cluster = { servers = 3, clients = 2, locks = 2 }
         workload = { hold = "1s", think = "1s" })"),
-                         1);
+                                                         1);
     const sim::ProcessId holder(4);
     const sim::ProcessId rival(5);
     const sim::ProcessId store(6);
     const sim::ProcessId other_store(7);
-    const LockId job(1);
-    const LockId other(2);
     sim::StackPool stacks;
     world::Recorder recorder;
     const sim::World world(1, stacks, recorder);
-    for (const bool has_rival : {false, true}) {
-        FigureMeter meter(settings, world);
-        const auto at = [](std::int64_t second, sim::ProcessId process) {
-            return world::Stamp{sim::SimTime{} + seconds(second), process};
-        };
-        meter.on_event(at(0, holder), events::AcquireCalled{job, SessionId(1), {}, {}});
-        meter.on_event(at(0, holder), events::AcquireReturned{
-                                          job, SessionId(1), {}, events::AcquireOutcome::Granted});
-        for (std::int64_t second = 1; second < 60; ++second) {
-            if (second == 10) meter.on_world_event(at(10, holder), sim::DeadlinePassed{1});
-            const LockId asked = has_rival && second == 11 ? job : other;
-            meter.on_event(at(second, rival), events::AcquireCalled{asked, SessionId(2), {}, {}});
-            meter.on_event(
-                at(second, rival),
-                events::AcquireReturned{asked, SessionId(2), {}, events::AcquireOutcome::TimedOut});
-            meter.on_event(at(second, other_store), events::WriteAccepted{});
-        }
-        meter.on_event(at(60, store), events::WriteAccepted{});
-        INFO(has_rival);
-        CHECK(meter.work_gaps().longest().length == seconds(60 - 1 - 1));
+    FigureMeter meter(settings, world);
+    const auto at = [](std::int64_t second, sim::ProcessId process) {
+        return world::Stamp{sim::SimTime{} + seconds(second), process};
+    };
+    const auto ask = [&](const world::Stamp& stamp, LockId lock, events::AcquireOutcome outcome) {
+        const SessionId session(stamp.process == holder ? 1 : 2);
+        meter.on_event(stamp, events::AcquireCalled{lock, session, {}, {}});
+        meter.on_event(stamp, events::AcquireReturned{lock, session, {}, outcome});
+    };
+    ask(at(0, holder), LockId(1), events::AcquireOutcome::Granted);
+    for (std::int64_t second = 1; second < 60; ++second) {
+        if (second == 10) meter.on_world_event(at(10, holder), sim::DeadlinePassed{deadline});
+        if (second == 20 && at_20s) meter.on_event(at(20, holder), *at_20s);
+        ask(at(second, rival), LockId(has_rival && second == 11 ? 1 : 2),
+            events::AcquireOutcome::TimedOut);
+        meter.on_event(at(second, other_store), events::WriteAccepted{});
+    }
+    meter.on_event(at(60, store), events::WriteAccepted{});
+    return meter.work_gaps().longest().length;
+}
+
+TEST_CASE("figures: a rival that gives up does not shorten the time without work") {
+    const std::uint64_t of_session = 1;
+    for (const std::uint64_t deadline : {of_session, events::grant_deadline_key(LockId(1), {})}) {
+        INFO(deadline);
+        // One hold and one rest are the workload's own.
+        CHECK(gap_behind_holder(deadline, false) == seconds(60 - 2));
+        CHECK(gap_behind_holder(deadline, true) == seconds(60 - 2));
+        // After the holder's turn, the workers only leave the lock alone.
+        CHECK(
+            gap_behind_holder(deadline, true, events::ReleaseCalled{LockId(1), SessionId(1), {}}) ==
+            seconds(20 - 2));
+        CHECK(gap_behind_holder(deadline, true, events::CloseCalled{SessionId(1)}) ==
+              seconds(20 - 2));
     }
 }
 

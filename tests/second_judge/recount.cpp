@@ -65,15 +65,13 @@ void Recount::follow_turns(const Event& event) {
     for (Turn& turn : turns_) {
         if (event.name == "grant-told" && is_meant(turn)) turn.token = event.number("token");
         if (event.name == "acquire-returned" && is_meant(turn)) turn.is_held = true;
-        if (event.name == "deadline-moved" && in_session(turn)) turn.is_overdue = false;
+        if (event.name == "deadline-moved" && in_session(turn)) turn.is_overdue = turn.is_final;
         if (turn.is_held && turn.worker == event.process && key == turn.session.second)
             turn.is_overdue = true;
+        if (turn.is_held && turn.worker == event.process && key >= key_of_grant &&
+            (key & token_in_key) == turn.token)
+            turn.is_overdue = turn.is_final = true;
     }
-    // The deadline of a single grant is final.
-    std::erase_if(turns_, [&](const Turn& turn) {
-        return turn.is_held && turn.worker == event.process && key >= key_of_grant &&
-               (key & token_in_key) == turn.token;
-    });
 }
 
 Nanoseconds Recount::left_alone_from(int lock, Nanoseconds time) const {

@@ -48,6 +48,7 @@ private:
         std::uint64_t token = 0;
         bool is_held = false;
         bool is_overdue = false;  ///< its deadline has passed, but a renewal may still save it
+        bool is_final = false;    ///< unless that was the deadline of the single grant
     };
     struct Span {
         Nanoseconds from = 0;
