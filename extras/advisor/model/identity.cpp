@@ -3,6 +3,7 @@
 #include "core/base/hash.hpp"
 #include "extras/advisor/model/disk_stalls.hpp"
 #include "extras/advisor/model/excerpts.hpp"
+#include "extras/advisor/model/occurrences.hpp"
 
 #include <bit>
 
@@ -70,6 +71,11 @@ void add(Hash& hash, const Source& source) {
     for (const Source& part : source.added) add(hash, part);
 }
 
+void add_summed_up(Hash& hash, const Source& pauses, const Setting& setting) {
+    for (const Source* part : parts_of(pauses))
+        if (is_summed_up(*part, shortest_pause(setting))) hash.add(part->longest);
+}
+
 }  // namespace
 
 std::uint64_t identity_of(const SweepPlan& plan) {
@@ -95,6 +101,10 @@ std::uint64_t identity_of(const SweepPlan& plan) {
     if (const std::uint64_t stalls = count_stalls(world.disk.series)) hash.add(stalls);
     // Releases up to 0.4.0 replayed the incident of an excerpt again and again.
     if (plan.spreads_excerpts && Excerpts(with_disk_stalls(world)).any()) hash.add(excerpt_recurs);
+    // Releases up to 0.10.0 drew each of the tiny pauses of an assumed rate.
+    for (const auto* settings : {&plan.settings, &plan.marked})
+        for (const Setting& setting : *settings) add_summed_up(hash, world.pauses, setting);
+    if (plan.now) add_summed_up(hash, world.pauses, *plan.now);
     // Runs of the whole cluster may differ from release to release.
     if (plan.fidelity == Fidelity::Full) hash.add(std::string(LOCKSTEP_VERSION));
     return hash.value();

@@ -82,7 +82,7 @@ private:
     void unsettle(Duration length);
     void happen(Chain chain, const Occurrence& what);
     void pause(const Occurrence& what);
-    Duration too_short() const { return setting_.lease / 1'000; }
+    Duration too_short() const { return shortest_pause(setting_); }
     void pass_over(const Occurrence& what);
     void outage(const Occurrence& what, Harm::Kind kind);
     void crash(const Occurrence& what);

@@ -105,7 +105,7 @@ Occurrences::Occurrences(const Source& source, std::uint64_t seed, Duration leas
     const std::uint64_t count = series.points.empty() ? below_.back() : series.points.size();
     if (count > 0)
         mean_gap_ = series.observed / static_cast<std::int64_t>(count);
-    else if (source.longest < least)
+    else if (is_summed_up(source, least))
         left_out_share_ = source.per_day *
                           static_cast<double>((source.shortest + source.longest).ns) / 2 / 86'400e9;
     else if (source.per_day > 0)

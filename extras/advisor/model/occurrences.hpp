@@ -20,6 +20,15 @@ struct Occurrence {
 
 std::uint32_t first_added_index(const Source& source);
 
+/// The model does not simulate a shorter pause, and only adds up its time.
+inline Duration shortest_pause(const Setting& setting) {
+    return setting.lease / 1'000;
+}
+/// True for an assumed rate whose events are all shorter than `least`.
+inline bool is_summed_up(const Source& part, Duration least) {
+    return !part.from_series() && part.per_day > 0 && part.longest < least;
+}
+
 /// Determines when the events of a source happen in simulated time, and how long they take. This
 /// depends only on the seed and the source, so all settings meet the same events at the same times.
 ///
