@@ -9,6 +9,7 @@
 #include "scenarios/format/run_length.hpp"
 #include "scenarios/world/hindrances_of.hpp"
 #include "scenarios/world/service_abilities.hpp"
+#include "sim/fault_traits.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -104,8 +105,13 @@ properties::SurvivalCheck::Terms survival_terms(const scenario::Resolved& settin
         .idleness = stretch(settings.ttl, settings.drift_bound) + settings.slack,
         .election = settings.live1_bound(),
         .voters = settings.first_servers(),
-        .plan = settings.plan,
+        .stops_target = {},
         .has_dropped = nullptr};
+    for (const sim::Fault& fault : settings.plan) {
+        const sim::FaultEffect effect = sim::effect_of(fault.kind);
+        terms.stops_target.push_back(effect == sim::FaultEffect::Pause ||
+                                     effect == sim::FaultEffect::Crash);
+    }
     if (const auto* records = dynamic_cast<const world::LockRecords*>(&service))
         terms.has_dropped = std::bind_front(&world::LockRecords::has_dropped, records);
     return terms;

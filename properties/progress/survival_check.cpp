@@ -4,7 +4,6 @@
 #include "properties/facts/context.hpp"
 #include "properties/facts/excuses.hpp"
 #include "properties/progress/survival.hpp"
-#include "sim/fault_traits.hpp"
 
 #include <algorithm>
 #include <variant>
@@ -12,10 +11,8 @@
 namespace lockstep::properties {
 namespace {
 
-bool stops_its_target(std::span<const sim::Fault> plan, std::uint32_t fault) {
-    if (fault >= plan.size()) return false;
-    const sim::FaultEffect effect = sim::effect_of(plan[fault].kind);
-    return effect == sim::FaultEffect::Pause || effect == sim::FaultEffect::Crash;
+LedgerPage& open_page(Ledger& ledger) {
+    return ledger.open({.assumes_nothing = true, .comes_last = true});
 }
 
 }  // namespace
@@ -25,7 +22,7 @@ SurvivalCheck::SurvivalCheck(Terms terms, Workers workers, Hindrances hindrances
       workers_(workers),
       health_(terms_.ttl),
       hindrances_(std::move(hindrances)),
-      page_(ledger.open({.assumes_nothing = true, .comes_last = true})) {}
+      page_(open_page(ledger)) {}
 
 void SurvivalCheck::on(const GroupStamp& stamp, const events::Event& event) {
     if (std::holds_alternative<events::BecameLeader>(event)) elected_ = stamp.at;
@@ -54,7 +51,7 @@ void SurvivalCheck::judge(const GroupStamp& stamp) {
     if (terms_.has_dropped) find_dropped(stamp);
     if (!terms_.must_survive) return;
     // A hold that lasts for a lease within a fault is tested, even if it ends before the fault.
-    sim::SimTime first_fault = terms_.plan.empty() ? sim::SimTime{} : stamp.at;
+    sim::SimTime first_fault = terms_.stops_target.empty() ? sim::SimTime{} : stamp.at;
     for (const auto& [fault, began] : faults_) first_fault = std::min(first_fault, began);
     for (const Hold& hold : holds_) {
         judge_idleness(stamp, hold, false);
@@ -170,9 +167,11 @@ void SurvivalCheck::follow_work(const GroupStamp& stamp, const events::Event& ev
 void SurvivalCheck::follow_faults(const GroupStamp& stamp, const sim::WorldEvent& event) {
     const auto* started = std::get_if<sim::FaultStarted>(&event);
     // A fault that stops a worker excuses that worker, and does not hinder any other holder.
-    if (started != nullptr &&
-        !(workers_.has(stamp.process) && stops_its_target(terms_.plan, started->fault)))
-        faults_[started->fault] = stamp.at;
+    const auto stops_worker = [&](std::uint32_t fault) {
+        return workers_.has(stamp.process) && fault < terms_.stops_target.size() &&
+               terms_.stops_target[fault];
+    };
+    if (started != nullptr && !stops_worker(started->fault)) faults_[started->fault] = stamp.at;
     const auto* ended = std::get_if<sim::FaultEnded>(&event);
     if (ended == nullptr || !faults_.contains(ended->fault)) return;
     for (const Hold& hold : holds_)

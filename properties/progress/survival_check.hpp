@@ -6,12 +6,10 @@
 #include "properties/facts/hindrances.hpp"
 #include "properties/facts/ledger.hpp"
 #include "properties/progress/workers.hpp"
-#include "sim/fault.hpp"
 #include "sim/world_events.hpp"
 
 #include <cstdint>
 #include <functional>
-#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -42,7 +40,8 @@ public:
         Duration idleness;       ///< how much longer a holder may be idle
         Duration election;       ///< the limit of LIVE-1
         std::size_t voters = 0;
-        std::span<const sim::Fault> plan;
+        /// For each planned fault: it pauses or crashes its target.
+        std::vector<bool> stops_target;
         /// True if the servers no longer have this grant. Null if the service cannot tell.
         std::function<bool(LockId, SessionId, sim::ProcessId)> has_dropped;
     };
