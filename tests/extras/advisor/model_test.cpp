@@ -115,12 +115,16 @@ TEST_CASE("lease: a stop within the lease costs nothing but its own time") {
 TEST_CASE("lease: stops too short to matter are counted, and not simulated") {
     Conditions world;
     world.pauses.per_day = 1e6;
-    world.pauses.shortest = world.pauses.longest = milliseconds(10);
-    const RawResult raw = two_days(of(seconds(15)), world);
-    CHECK(counts(raw).losses == 0);
-    CHECK(without_holder(raw) == Approx(20'000).epsilon(0.01));
-    CHECK(raw.happened[0].at(0) == Approx(2e6).epsilon(0.01));
-    CHECK(raw.steps < 300'000);
+    // If the longest could matter, each one is drawn. Otherwise only their time is added up.
+    for (const std::int64_t longest : {15, 10}) {
+        world.pauses.shortest = milliseconds(20 - longest);
+        world.pauses.longest = milliseconds(longest);
+        const RawResult raw = two_days(of(seconds(15)), world);
+        CHECK(counts(raw).losses == 0);
+        CHECK(without_holder(raw) == Approx(20'000).epsilon(0.01));
+        if (longest == 15) CHECK(raw.happened[0].at(0) == Approx(2e6).epsilon(0.01));
+        CHECK(raw.steps < 300'000);
+    }
     // Simulated, they come to the same.
     world.pauses.per_day = 1e5;
     const auto share = without_holder(two_days(of(seconds(6)), world));
