@@ -18,9 +18,11 @@ function(lockstep_precompile name)
   target_compile_options(${target} PRIVATE ${given_OPTIONS} "SHELL:-x c++-header")
   # g++ recognises a header with `#pragma once` by its bytes. So ccache must not take an old result
   # after the change of a comment, as it would if it compared the preprocessed text.
+  # Unless ccache knows that the compiler is g++, it also demands equal times of the files, and so
+  # no other checkout gets the result.
   if(CMAKE_CXX_COMPILER_LAUNCHER)
-    set_property(TARGET ${target}
-      PROPERTY CXX_COMPILER_LAUNCHER env CCACHE_DEPEND=1 ${CMAKE_CXX_COMPILER_LAUNCHER})
+    set_property(TARGET ${target} PROPERTY CXX_COMPILER_LAUNCHER
+      env CCACHE_DEPEND=1 CCACHE_COMPILERTYPE=gcc ${CMAKE_CXX_COMPILER_LAUNCHER})
   endif()
   add_custom_command(OUTPUT ${header}.gch DEPENDS ${target} $<TARGET_OBJECTS:${target}>
     COMMAND ${CMAKE_COMMAND} -E create_symlink $<TARGET_OBJECTS:${target}> ${header}.gch
