@@ -49,7 +49,7 @@ std::string verdict_block(const GateReport& report, const Printing& how) {
     for (ResultLine& line : change_and_probe_lines(report, how.verbose))
         lines.push_back(std::move(line));
     if (report.further_fixed_runs > 0)
-        lines.push_back({"note", "A kind of fault had not fired, so the gate added fixed seeds."});
+        lines.push_back({"note", "The gate added fixed seeds, to try its faults further."});
     if (report.fresh.exploration.total > 0)
         lines.push_back({"seeds", seeds_sentence(report.base, report.base_from)});
 

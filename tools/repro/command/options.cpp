@@ -99,9 +99,8 @@ void add_digest(CommandLine& line) {
     add_sets(command, arguments.sets);
     command->footer(
         "Prints lines of `scenario seed digest`. A digest is a hash of the run.\n"
-        "All builds for which `lockstep version` shows the same plan epoch must\n"
-        "print the same lines. The exit code is 1 if a run crashes. With --twice, it is 4\n"
-        "if a digest differs.\n"
+        "All builds of one commit must print the same lines. The exit code is 1 if a run\n"
+        "crashes. With --twice, it is 4 if a digest differs.\n"
         "\n"
         "Examples:\n"
         "  lockstep digest --seeds 50 > g++.txt\n"
