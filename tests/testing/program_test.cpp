@@ -132,7 +132,9 @@ TEST_CASE("commands: gdb stops at the violation or at a time, and shows the work
                             "/script/gdb/lockstep.py -ex run -ex lockstep-fibers --args";
     const Bank bank;
     const std::string stop = bank.expect(0, "LOCKSTEP_BREAK=violation " + gdb, "", "SIGTRAP");
-    CHECK(stop.contains("balance = std::optional"));
+    // Not every compiler installs the printers that gdb needs for the first form.
+    CHECK(
+        (stop.contains("balance = std::optional") || stop.contains("balance = {<std::_Optional")));
     bank.expect(0, gdb, "run pause-past-lease --break violation", "time: the store accepted");
     bank.expect(0, gdb, "run calm --break 5s", "stopped at 5.0");
 }
