@@ -3,6 +3,7 @@
 #include "properties/audit/objection.hpp"
 
 #include <algorithm>
+#include <cstring>
 
 namespace lockstep::kinds {
 const ViolationKind damaged_log_is_refused{
@@ -22,7 +23,7 @@ namespace {
 
 bool share_part(LogAudit::Bytes a, LogAudit::Bytes b, std::size_t offset, std::size_t size) {
     return offset + size <= std::min(a.size(), b.size()) &&
-           std::ranges::equal(a.subspan(offset, size), b.subspan(offset, size));
+           (size == 0 || std::memcmp(&a[offset], &b[offset], size) == 0);
 }
 
 }  // namespace
@@ -34,6 +35,12 @@ void LogAudit::begin_version(const std::string& file, Bytes bytes) {
 
 void LogAudit::on_read(const std::string& file, Bytes content) {
     files_.clear();
+    // A server in a crash loop reads the same bytes again and again. Such a version shows nothing
+    // that the one before it does not, and each start would have to compare with it.
+    while (versions_.size() > 1 && versions_.back().witnesses.empty() &&
+           share_part(versions_.back().bytes, versions_.end()[-2].bytes, 0,
+                      versions_.back().bytes.size()))
+        versions_.pop_back();
     read_ = versions_.size();
     begin_version(file, content);
 }

@@ -60,4 +60,12 @@ TEST_CASE("audit: a server leaves a log that it refuses as it is") {
           "refused-log-is-unchanged");
 }
 
+TEST_CASE("audit: a crash loop forgets no witness") {
+    LogAudit audit = four_records();
+    for (int life = 0; life < 1'000; ++life) audit.on_read("log", bytes("aabbccdd"));
+    CHECK(start(audit, "aabbccdd", 8).empty());
+    CHECK(start(audit, "aa?bccdd", 2) == "damaged-log-is-refused");
+    CHECK(start(audit, "aa?bccdd", 8) == "damaged-log-is-refused");
+}
+
 }  // namespace lockstep::audit::tests::logs
