@@ -148,9 +148,14 @@ bool may_lack_margin(const Team& team, double lease_s) {
     return is_narrow(paused) || is_narrow(cut_off);
 }
 
+/// A shorter lease of client-go leaves less than 3 s for a reply, which can give two leaders.
+bool is_safe(const Team& team, double lease_s) {
+    return !team.kubernetes || lease_s >= 6;
+}
+
 bool is_beaten(const Team& team, double lease_s) {
     return std::ranges::any_of(team.leases_s, [&](int other) {
-        return !may_lack_margin(team, other) &&
+        return is_safe(team, other) && !may_lack_margin(team, other) &&
                is_surely_worse(team, expected_of(team, lease_s), expected_of(team, other));
     });
 }
@@ -198,6 +203,7 @@ TEST_CASE("lease-cheapest: no listed lease is cheaper than the recommended one",
         const auto report = nlohmann::json::parse(answer.out);
         const double chosen_s = setting_at(report, "settings", "chosen").at("lease_s");
         CAPTURE(chosen_s);
+        CHECK(is_safe(team, chosen_s));
         CHECK_FALSE(is_beaten(team, chosen_s));
         const std::string text = report.at("answer");
         const std::string advice = fmt::format("Use a lease of {} s", chosen_s);
@@ -218,7 +224,7 @@ TEST_CASE("lease-cheapest: no listed lease is cheaper than the recommended one",
             check_lost_time(team, lease_s, report.at("lost_s_a_month").at(index++));
         winners.insert(report.at("chosen").get<std::size_t>());
         for (const int lease_s : team.leases_s)
-            wrong_leases_ruled_out += is_beaten(team, lease_s) ? 1 : 0;
+            wrong_leases_ruled_out += !is_safe(team, lease_s) || is_beaten(team, lease_s) ? 1 : 0;
     }
     // The check is sharp: of three wrong leases it rejects two, and no fixed choice would pass.
     CHECK(wrong_leases_ruled_out >= 2 * teams);
