@@ -130,6 +130,8 @@ TEST_CASE("crash: a run that is too long for a log still gets its story", "[long
 
 TEST_CASE("crash: regressions cannot damage the processes of later runs", "[long]") {
     const Bench bench;
+    // Otherwise the gate demands further runs in one process, to see that the fault has an effect.
+    bench.write("s.toml", bench.read("s.toml") + "may_be_harmless = true\n");
     std::filesystem::create_directory(bench.path() + "/kept");
     REQUIRE(bench.crashing("CRASH=entry", "shrink s.toml --for 1ms --out a.toml").code == 0);
     const auto as_of_another_build = [&](const std::string& file) {
