@@ -5,6 +5,7 @@ import importlib.util
 import os
 import pathlib
 import random
+import re
 import shutil
 import subprocess
 import sys
@@ -17,6 +18,8 @@ SKIPPED = 77
 LOCKSTEP = pathlib.Path(os.environ.get("LOCKSTEP_BUILD", "build/dev")).resolve() / "lockstep"
 CASES = pathlib.Path(__file__).resolve().parent / "cases"
 DAILY_PAUSE = ("--pauses", "1/day x 14s", "--lease", "5s,15s,60s", "--jobs", "1", "--failovers", "0")
+
+TWO_HOLDERS = r"Two holders are possible .*?\.\s"
 
 
 def missing_tool() -> str:
@@ -103,7 +106,7 @@ class PageTest(unittest.TestCase):
 
     def assert_chosen(self, lease: str, after: str = "") -> None:
         advice = rf"(Use|Keep|Change to|Change to a renewal.*\nWith it, keep) a lease of {lease} s"
-        self.assertRegex(self.text(".answer"), f"^{after}{advice}")
+        self.assertRegex(self.text(".answer"), f"^({TWO_HOLDERS})?{after}{advice}")
         self.assertRegex(self.text("#lost-time .winner th"), f"^{lease}/[^\n]*$")
 
     def is_green(self) -> bool:
@@ -145,6 +148,11 @@ class PageTest(unittest.TestCase):
                     self.assert_same_answer(" ".join(self.lease(*options).split()))
 
     def assert_same_answer(self, said: str) -> None:
+        warning = re.match(TWO_HOLDERS, said)
+        self.assertEqual(warning is not None, "Two holders are possible" in self.text(".answer"), said)
+        if warning:
+            self.assertIn(warning[0].strip(), self.text(".answer"))
+            said = said[warning.end():]
         self.assertTrue(said.startswith(self.text(".answer .big")), self.text(".answer .big") + "\n" + said)
         # The simulated takeovers differ by chance with the rate of crashes.
         for line in self.text("#new-lines p, #new-lost-time").splitlines():
