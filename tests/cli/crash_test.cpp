@@ -1,4 +1,5 @@
 // What the commands say when the tested code ends its process. See tests/planted/crashing.cpp.
+#include "core/base/format.hpp"
 #include "tests/cli/program.hpp"
 #include "tests/repro/timeline/unpacked.hpp"
 #include "tests/support/effort.hpp"
