@@ -230,7 +230,12 @@ Exercise ExerciseMeter::exercise() const {
 }
 
 bool ExerciseMeter::ignores_kind(std::size_t kind) const {
-    return world::is_routine(kind) && (next_ == nullptr || next_->ignores_kind(kind));
+    // Each turn has these, too, and none of the meters reads them.
+    const auto is = [kind](const events::Event& event) { return event.index() == kind; };
+    const bool is_unread = is(events::Answered{}) || is(events::ReadAccepted{}) ||
+                           is(events::MayActAsked{}) || is(events::WriteTold{});
+    return (world::is_routine(kind) || is_unread) &&
+           (next_ == nullptr || next_->ignores_kind(kind));
 }
 
 void ExerciseMeter::on_event(const world::Stamp& stamp, const events::Event& event) {
