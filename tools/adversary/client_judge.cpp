@@ -89,9 +89,11 @@ Duration time_to_stop(Duration lease) {
 
 Process& ClientJudge::add_process(std::size_t caller, Duration lease) {
     const auto renewals = static_cast<std::int64_t>(renewals_in_lease.in(stage_.settings));
+    // The real clients refuse other intervals.
+    const Duration every = std::max(lease / renewals, holder::most_frequent_renewal);
+    const bool is_chosen = renewals != renewals_by_default && holder::allows_renewal(every, lease);
     return processes_.emplace_back(
-        Process{processes_.size() + 1, caller, lease,
-                renewals == renewals_by_default ? Duration() : lease / renewals});
+        Process{processes_.size() + 1, caller, lease, is_chosen ? every : Duration()});
 }
 
 Claim& ClientJudge::on_request(Process& process, std::size_t lock, holder::Wish wish) {
@@ -420,13 +422,12 @@ void ClientJudge::check_wait(const Claim& claim) {
                other->asked.step < claim.asked.step;
     });
     if (state.taken || follows_own) return;
-    from = std::max({from, claim.first_since, state.began.time});
+    from = std::max({from, claim.first_since, state.began.time, claim.process->dead_wait_until});
     const Grant* revoked = claim.process->has_left_call ? last_revoked(claim) : nullptr;
     if (revoked != nullptr && revoked->began.step > claim.asked.step && !is_used(*revoked)) {
         // The client may never have heard of this grant: its connection is dead, and renewals list
-        // no revoked grant. `lockstepctl lock` then needs TCP's keepalive, which is not simulated.
-        if (!http_.model(claim.lock).call_for(*revoked).keeps_place) return;
-        // docs/server/client.md: the library repeats its call, later if it has waited long.
+        // no revoked grant. docs/server/client.md: it repeats its call, later if it has waited
+        // long.
         const Duration waited = revoked->began.time - claim.asked.time;
         from = std::max(from, revoked->began.time + std::max(claim.process->lease, waited) * 2);
     }

@@ -46,6 +46,9 @@ struct Process {
     std::optional<sim::SimTime> met_dead_connection{};
     /// An acquire waits on at a server, which has not noticed that the connection is dead.
     bool has_left_call = false;
+    /// Until then, a wait of `lockstepctl lock` sits on a dead connection. A repeat would lose its
+    /// place in the queue, so it cannot ask again before TCP's keepalive has ended the connection.
+    sim::SimTime dead_wait_until{};
     bool has_met_cluster = false;  ///< one of its calls was decided
     /// When its application last gave it work after a time with none. An idle client makes no
     /// calls.

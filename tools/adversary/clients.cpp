@@ -28,8 +28,14 @@ namespace {
 constexpr std::uint64_t most_calls_in_a_second = 600;
 /// docs/server/client.md: a shorter lease need not survive a connection that dies silently.
 constexpr Duration shortest_lease_for_dead_connections = milliseconds(1'500);
+/// docs/server/service.md: TCP's keepalive ends a dead connection within this time.
+constexpr Duration keepalive = seconds(60);
 /// The longest pause between a client's retries (docs/server/client.md).
 constexpr Duration longest_backoff = seconds(10);
+
+bool ends_with_connection(const holder::Call& call) {
+    return call.verb == holder::Call::Verb::Acquire && call.wait.ns > 0 && !call.keeps_place;
+}
 
 HttpCall meaning_of(const holder::Call& call, const Process& process, const Stage& stage) {
     // In the order of holder::Call::Verb.
@@ -188,11 +194,14 @@ void Clients::forget_connections() {
     for (Seat& seat : seats_) {
         for (auto& [server, dead] : seat.idle) dead = true;
         for (const std::size_t place : seat.open) {
-            connections_[place].dead = true;
+            Connection& connection = connections_[place];
             Process& process = seat.application->process;
+            connection.dead = true;
+            connection.timeout = std::min(connection.timeout, seat.application->now() + keepalive);
             process.met_dead_connection = stage.now.time;
-            if (connections_[place].call.verb == holder::Call::Verb::Acquire)
-                process.has_left_call = true;
+            if (connection.call.verb == holder::Call::Verb::Acquire) process.has_left_call = true;
+            if (ends_with_connection(connection.call))
+                process.dead_wait_until = seat.application->simulated(connection.timeout);
         }
     }
 }
@@ -339,7 +348,10 @@ void Clients::post(std::size_t place, Packet::Part part) {
 }
 
 void Clients::close(std::size_t place) {
-    std::erase(std::exchange(connections_[place].seat, nullptr)->open, place);
+    Connection& connection = connections_[place];
+    if (connection.dead && ends_with_connection(connection.call))
+        connection.seat->application->process.dead_wait_until = stage.now.time;
+    std::erase(std::exchange(connection.seat, nullptr)->open, place);
 }
 
 void Clients::answer(std::size_t place, const holder::Answer& answer) {
