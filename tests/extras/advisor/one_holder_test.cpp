@@ -266,6 +266,17 @@ TEST_CASE("one-holder: --emit keeps the deadline of the program's own timer") {
     CHECK(advice.says(fmt::format("Your own timer must stop the work {:g} s", times.deadline)));
 }
 
+TEST_CASE("one-holder: the advised lease is longer than the program's own timer") {
+    const std::string system = GENERATE("--preset redisson", "--preset etcd", "--preset consul",
+                                        "--preset zookeeper", "--emit etcd");
+    const std::string question = "--pauses '1/day x 2s' --span 5d --deadline 10s " + system;
+    const Advice advice = Cases().lease(question);
+    CHECK(times_of(advice.advised()).deadline == 10);
+    CHECK(advice.lease_s() > 10);
+    CHECK_FALSE(advice.says("Two holders are possible"));
+    program::refuses("lease --lease 10s " + question, "its whole lease of 10 s");
+}
+
 TEST_CASE("one-holder: the answer names only deadlines that exist, and options that were given") {
     const Cases in;
     const std::string pauses = "--pauses '1/day x 9s' --span 1d ";

@@ -368,6 +368,18 @@ Result<Setting> candidate_of(const Setting& setting, const Choices& choices) {
     return with_safe_deadline(emitted.value().setting, choices);
 }
 
+/// To with_times(), a deadline as long as the lease means that the program has none. One that the
+/// user gave must not get lost in this way.
+Result<Setting> keeping_deadline(Result<Setting> tried, const Choices& choices) {
+    if (!tried || has_free_deadline(choices) || !has_fixed_deadline(tried.value()) ||
+        is_of_own_clients(tried.value()))
+        return tried;
+    return Error{fmt::format("the holder would work for its whole lease of {}; expected a shorter "
+                             "deadline",
+                             harness::span_text(tried.value().lease)),
+                 "", 0, 0};
+}
+
 /// Returns all possible combinations, with `points` values for each range. `why` receives the
 /// reason why the first impossible setting was left out.
 std::vector<Setting> grid(const Choices& choices, std::size_t points, std::string& why) {
@@ -391,7 +403,7 @@ std::vector<Setting> grid(const Choices& choices, std::size_t points, std::strin
                                 harness::span_text(lease));
                         continue;
                     }
-                    const auto tried = candidate_of(setting, choices);
+                    const auto tried = keeping_deadline(candidate_of(setting, choices), choices);
                     if (!tried && why.empty()) why = tried.error().message;
                     if (tried && std::ranges::find(settings, tried.value()) == settings.end())
                         settings.push_back(tried.value());
