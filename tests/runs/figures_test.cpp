@@ -1,6 +1,8 @@
 #include "harness/figures.hpp"
 
+#include "harness/catalogue.hpp"
 #include "harness/meters/figure_meter.hpp"
+#include "harness/report/export_json.hpp"
 #include "harness/services.hpp"
 #include "harness/verdict/promises.hpp"
 #include "harness/verdict/verdict_of_runs.hpp"
@@ -119,6 +121,23 @@ TEST_CASE("figures: they equal a count from the trace") {
                   two_digits_up(waits[(waits.size() * percent - 1) / 100]));
         CHECK(figures.longest_queue == longest_queue_in(trace));
         if (failed == 0) CHECK(figures.without_service.length.ns == longest_gap_in(trace).ns);
+    }
+}
+
+TEST_CASE("figures: the events that the meters skip would not change the report") {
+    // Beside an observer that skips nothing, the meters get all events, too.
+    struct Everything final : world::Observer {
+        void on_event(const world::Stamp&, const events::Event&) override {}
+        void on_world_event(const world::Stamp&, const sim::WorldEvent&) override {}
+    } everything;
+    for (const char* name : {"four-faults", "chaos", "lockstepd-chaos"}) {
+        const auto scenario = load_scenario(name, {});
+        REQUIRE(scenario);
+        const auto report = [&](world::Observer* observer) {
+            return outcome_json(run(scenario.value(), 1, {.observer = observer}), {}, {name, {}},
+                                {});
+        };
+        CHECK(report(nullptr) == report(&everything));
     }
 }
 
