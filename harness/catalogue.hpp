@@ -12,6 +12,7 @@ namespace lockstep::harness {
 /// A scenario file that was embedded when the program was built. Its folder in scenarios/ says what
 /// it is for:
 ///
+/// * `adversaries`: one for each layer that the adversary plays against.
 /// * `catalogue`: the scenarios that `explore` and `gate` run if none are named.
 /// * `claims`: one for each thing that is commonly said about locks (docs/claims.md).
 /// * `histories`: the faults under which real servers were recorded (docs/other-locks/compare.md).

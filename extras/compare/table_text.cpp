@@ -235,10 +235,10 @@ std::string table_text(const Comparison& comparison, const Printing& how) {
     if (comparison.exploration.interrupted)
         out += fmt::format(
             "\n{}: interrupted after {} runs; \"-\" stands for what was not measured\n",
-            how.paint(Tone::Warn, "incomplete"), harness::grouped(comparison.exploration.done));
+            how.paint(Tone::Warn, "undecided"), harness::grouped(comparison.exploration.done));
     else if (comparison.exploration.done < comparison.exploration.total)
         out += fmt::format("\n{}: only {} of {} runs have finished\n",
-                           how.paint(Tone::Warn, "incomplete"),
+                           how.paint(Tone::Warn, "undecided"),
                            harness::grouped(comparison.exploration.done),
                            harness::grouped(comparison.exploration.total));
     if (comparison.with_costs()) out += "\n" + costs(comparison, narrow);

@@ -280,7 +280,7 @@ std::string end_line(const Batch& batch, Status status, const Printing& how) {
         how_it_went =
             how.paint(Tone::Bad, fmt::format("{} of {} FAILED", grouped(failed), grouped(runs)));
     else if (status == Status::Undecided)
-        how_it_went = how.paint(Tone::Warn, "unfinished");
+        how_it_went = how.paint(Tone::Warn, "undecided");
     else if (status == Status::Inconclusive)
         how_it_went = how.paint(Tone::Bad, "as expected, but inconclusive (see above)");
     // Count only new runs: stored results of an earlier exploration took no time in this one.

@@ -55,9 +55,8 @@ std::string counts_json(std::span<const Tally> tallies) {
     JsonObject promises;
     for (const properties::PromiseId id : counted_promises) {
         const PromiseCounts counts = promise_counts(tallies, id);
-        const std::string word = word_for(counts.result());
         JsonObject one;
-        one.text("result", word == "not exercised" ? "not tested" : word)
+        one.text("result", word_for(counts.result(), "not tested"))
             .number("held", counts[PromiseResult::Held])
             .number("held_beyond_drift_bound", counts.of_held[Effect::RunsBeyondDriftBound])
             .number("grants", counts.of_held[Effect::Grants])

@@ -49,10 +49,10 @@ PromiseLine line_of(std::span<const Tally> tallies, PromiseId id, bool is_fenced
 
 }  // namespace
 
-const char* word_for(PromiseResult result) {
+const char* word_for(PromiseResult result, const char* not_exercised) {
     if (result == PromiseResult::Held) return "held";
     if (result == PromiseResult::Broken) return "broken";
-    return result == PromiseResult::Excused ? "excused" : "not exercised";
+    return result == PromiseResult::Excused ? "excused" : not_exercised;
 }
 
 std::string risk_text(std::span<const Tally> tallies, PromiseId id) {

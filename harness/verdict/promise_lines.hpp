@@ -17,8 +17,8 @@ struct PromiseLine {
     std::string text;         ///< for example, "in 120 runs; fencing had to act in 46"
 };
 
-/// Returns "held", "broken", "excused" or "not exercised".
-const char* word_for(PromiseResult result);
+/// Returns "held", "broken", "excused" or `not_exercised`, for which JSON has another word.
+const char* word_for(PromiseResult result, const char* not_exercised = "not exercised");
 
 /// Returns one report line for each of these promises:
 /// - "mutual exclusion under fencing" and "no lost grant" always appear.

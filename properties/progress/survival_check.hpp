@@ -31,7 +31,8 @@ public:
     struct Terms {
         /// Without it, the check only counts the unreported losses.
         bool must_survive = false;
-        /// Nothing says how often a user's own worker writes.
+        /// True if a holder that writes nothing counts as a failure. False for a user's own worker,
+        /// which may hold a lock without writing.
         bool knows_work = false;
         bool shares_turns = false;  ///< one turn takes several locks
         Duration ttl;

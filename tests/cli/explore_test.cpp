@@ -160,7 +160,7 @@ TEST_CASE("cli: a run that hangs is given up, not judged", "[long]") {
     INFO(answer.out);
     CHECK(answer.code == 3);
     CHECK(says(answer, "GAVE UP  calm seed 2"));
-    CHECK(says(answer, "3 runs: unfinished"));
+    CHECK(says(answer, "3 runs: undecided"));
 }
 
 TEST_CASE("cli: a seed that was given up is tried again by the same command", "[long]") {

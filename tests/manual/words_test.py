@@ -14,8 +14,7 @@ STORED = {
     "extras/history/report.cpp": {"undecidable"},
     "harness/own_worker.hpp": {"not judged: "},
     "harness/report/counts_json.cpp": {"not tested"},
-    "tools/lease/scenario/scenario_figures.cpp": {"not tested", "fencing not tested", "grants not tested"},
-    "tools/lease/scenario/scenario_report.cpp": {"not tested"},
+    "tools/lease/scenario/scenario_figures.cpp": {"not tested"},
 }
 
 

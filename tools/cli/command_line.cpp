@@ -49,7 +49,7 @@ constexpr const char* first_steps =
     "\n"
     "Exit codes: 0 as expected (also a violation that the scenario intends), 1 a\n"
     "property was violated, 2 bad input, 3 undecided (interrupted, out of time),\n"
-    "4 inconclusive (the run did not exercise what it must, or digests differ).";
+    "4 inconclusive (the runs show neither a pass nor a failure).";
 
 std::string about_unknown_command(const CLI::App& app, const std::string& word) {
     std::vector<std::string> names;

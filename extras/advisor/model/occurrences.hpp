@@ -72,7 +72,7 @@ private:
     std::size_t given_ = 0;  ///< how many events of the current round were returned
     // For other sources.
     Duration mean_gap_{};
-    double left_out_share_ = 0;         ///< of all time
+    double left_out_share_ = 0;  ///< the share of all time that the omitted short events take
     std::vector<std::uint64_t> below_;  ///< for each bucket, how many lengths lie before it
     // For Source::added.
     std::vector<Occurrences> added_;

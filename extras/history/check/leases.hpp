@@ -152,7 +152,8 @@ private:
     static std::uint64_t key_of(std::uint32_t process, std::uint32_t lock) {
         return std::uint64_t{process} << 32 | lock;
     }
-    /// False spares a search among the lock's grants. Without recorded releases, they are many.
+    /// False if the process certainly does not hold the lock. That spares a search among the lock's
+    /// grants, which are many if the history records no releases.
     bool may_hold(const OpenCall& call) const {
         return holders_.contains(key_of(call.process, call.lock));
     }

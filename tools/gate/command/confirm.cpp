@@ -135,7 +135,7 @@ void print(const harness::Repro& repro, const Confirmed& own, const Confirmed& o
                    arguments.sets.empty() ? "edit the repro so that its faults hit somebody"
                                           : "`replay` with the same --set says what is missing");
     if (others.runs < seeds)
-        fmt::print("unfinished: {} of {} runs gave a result\n", harness::grouped(others.runs),
+        fmt::print("undecided: only {} of {} runs gave a result\n", harness::grouped(others.runs),
                    harness::grouped(seeds));
 }
 

@@ -91,24 +91,6 @@ std::optional<Estimate> takeover_quantile(const LeaseRow& row, double share) {
     return Estimate{quantile(row.takeovers, share), quantile_interval(row.takeovers, share)};
 }
 
-std::string promises_text(const LeaseRow& row) {
-    if (row.broken_runs > 0)
-        return fmt::format("BROKEN in {} run{}", harness::grouped(row.broken_runs),
-                           row.broken_runs == 1 ? "" : "s");
-    const auto with = [&](PromiseResult result) {
-        return std::ranges::count_if(
-            both_promises, [&](PromiseId id) { return row.tally.promise(id)[result] > 0; });
-    };
-    std::string text = with(PromiseResult::Held) == 0 ? "not tested" : "held";
-    if (with(PromiseResult::Held) == 1)
-        text = row.tally.promise(PromiseId::NoLostGrant)[PromiseResult::Held] > 0
-                   ? "fencing not tested"
-                   : "grants not tested";
-    if (with(PromiseResult::Excused) > 0) text = "excused";
-    if (row.failure) return text + ", but a run FAILED";
-    return row.tally.doubtful().empty() ? text : text + ", but a time limit was missed";
-}
-
 void add_notes_on(const LeaseRow& row, std::vector<std::string>& notes) {
     const auto add = [&](const std::string& what) {
         if (!what.empty())
@@ -221,6 +203,24 @@ void add_notes_on_renewals(const ScenarioSweep& sweep, std::vector<std::string>&
 
 }  // namespace
 
+std::string promises_text(const LeaseRow& row, const std::string& not_exercised) {
+    if (row.broken_runs > 0)
+        return fmt::format("BROKEN in {} run{}", harness::grouped(row.broken_runs),
+                           row.broken_runs == 1 ? "" : "s");
+    const auto with = [&](PromiseResult result) {
+        return std::ranges::count_if(
+            both_promises, [&](PromiseId id) { return row.tally.promise(id)[result] > 0; });
+    };
+    std::string text = with(PromiseResult::Held) == 0 ? not_exercised : "held";
+    if (with(PromiseResult::Held) == 1)
+        text = row.tally.promise(PromiseId::NoLostGrant)[PromiseResult::Held] > 0
+                   ? "fencing " + not_exercised
+                   : "grants " + not_exercised;
+    if (with(PromiseResult::Excused) > 0) text = "excused";
+    if (row.failure) return text + ", but a run FAILED";
+    return row.tally.doubtful().empty() ? text : text + ", but a time limit was missed";
+}
+
 RowFigures figures_of(const ScenarioSweep& sweep, const LeaseRow& row) {
     RowFigures figures;
     if (row.tally.runs() == 0) return figures;
@@ -237,7 +237,7 @@ RowFigures figures_of(const ScenarioSweep& sweep, const LeaseRow& row) {
         time > 0 && reports_renewals(row))
         figures.renewals_a_minute = static_cast<double>(effects[Effect::Renewals]) * 60 / time;
     if (const auto& gap = row.tally.figures().without_work) figures.without_work = gap->length;
-    figures.promises = promises_text(row);
+    figures.promises = promises_text(row, "not tested");
     return figures;
 }
 

@@ -27,6 +27,8 @@ struct RowFigures {
     std::optional<double> renewals_a_minute;
     std::string promises;  ///< as in JSON and CSV: "held", "BROKEN in 3 runs"
 };
+/// What became of both promises. JSON and CSV have another word for `not_exercised` than text.
+std::string promises_text(const LeaseRow& row, const std::string& not_exercised);
 RowFigures figures_of(const ScenarioSweep& sweep, const LeaseRow& row);
 
 /// Returns the interval at which the row's client renewed. If the row did not run because its

@@ -56,10 +56,7 @@ Cells cells_of(const ScenarioSweep& sweep, const LeaseRow& row) {
     const std::string renewal = interval ? hundredths(in_seconds(*interval)) : "-";
     if (!row.refusal.empty())
         return {lease, renewal, "-", "-", "-", "-", "-", "-", "-", "-", "not run"};
-    RowFigures figures = figures_of(sweep, row);
-    constexpr std::string_view in_json = "not tested";
-    if (const std::size_t at = figures.promises.find(in_json); at != std::string::npos)
-        figures.promises.replace(at, in_json.size(), "not exercised");
+    const RowFigures figures = figures_of(sweep, row);
     const auto count = [](std::optional<std::uint64_t> n) { return n ? grouped(*n) : "-"; };
     const auto takeover = [](const std::optional<Estimate>& time) {
         return time ? tenths(time->value) : "-";
@@ -74,7 +71,7 @@ Cells cells_of(const ScenarioSweep& sweep, const LeaseRow& row) {
             takeover(figures.takeover_p99),
             figures.without_work ? tenths(in_seconds(*figures.without_work)) : "-",
             figures.renewals_a_minute ? fmt::format("{:.1f}", *figures.renewals_a_minute) : "-",
-            figures.promises};
+            promises_text(row, "not exercised")};
 }
 
 std::vector<std::string> introduction(const ScenarioSweep& sweep) {
