@@ -100,7 +100,8 @@ bool Checker::on(const Record& record) {
         if (record.kind == Kind::No || record.kind == Kind::Unknown)
             return refuse(fmt::format("type: found '{}'; a line with op lost needs no type",
                                       to_string(record.kind)));
-        if (record.kind == Kind::Ok) return true;  // the call has reported the loss
+        const bool is_end = record.kind == Kind::Ok;
+        if (std::exchange(processes_[process].has_said_lost, !is_end) && is_end) return true;
         OpenCall said;
         said.op = Op::Lost;
         said.process = process;
@@ -239,12 +240,27 @@ bool Checker::merge(const Record& record, OpenCall& open) {
            refuse(fmt::format("{0}: differs from the {0} of {1}", differs, called(open, record)));
 }
 
+/// Otherwise the calls without a name would count for another lock, and could hide two holders.
+bool Checker::names_lock_like_others(const OpenCall& open) {
+    const bool renews_lock = open.op == Op::Renew && open.session.empty();
+    if (open.op != Op::Acquire && open.op != Op::Release && !renews_lock) return true;
+    const bool is_named = open.lock != no_number && !lock_names_.name_of(open.lock).empty();
+    if (names_locks_.value_or(is_named) == is_named) {
+        names_locks_ = is_named;
+        return true;
+    }
+    return refuse(fmt::format(
+        "lock: this {} names {}, but an earlier call {}; name the lock in "
+        "each call, or in none",
+        to_string(open.op), is_named ? "a lock" : "no lock", is_named ? "does not" : "does"));
+}
+
 bool Checker::end(const Record& record, std::uint32_t number) {
     Process& process = processes_[number];
     std::size_t position = 0;
     if (!find(record, process, position)) return false;
     OpenCall& open = process.calls[position];
-    if (!merge(record, open)) return false;
+    if (!merge(record, open) || !names_lock_like_others(open)) return false;
     finish_call(record, open);
     // The order of the calls does not matter, so the last call takes the place of the ended call.
     process.hashes[position] = process.hashes.back();
@@ -262,6 +278,9 @@ void Checker::finish_call(const Record& record, OpenCall& open) {
         waits_.ended(open, end);
     }
     units_.ended(open, end);
+    // A renewal that names no TTL keeps that of its lease.
+    if (open.op == Op::Renew && !open.ttl && terms_.ttl == 0)
+        if (const std::int64_t ttl = leases_.last_ttl(open); ttl > 0) open.ttl = ttl;
     leases_.ended(open, end);
     linearity_.ended(open, end);
     if (open.op == Op::Write || open.op == Op::Read) {

@@ -65,12 +65,14 @@ private:
     struct Process {
         std::vector<std::uint64_t> hashes;  ///< hashes of the ids of `calls`, in the same order
         std::vector<OpenCall> calls;
+        bool has_said_lost = false;  ///< in a line whose `ok` may follow
     };
 
     bool in_order(const Record& record);
     void fault(const Record& record);
     bool call(const Record& record, std::uint32_t process);
     bool end(const Record& record, std::uint32_t process);
+    bool names_lock_like_others(const OpenCall& open);
     bool find(const Record& record, const Process& process, std::size_t& position);
     bool merge(const Record& record, OpenCall& open);
     void begin(OpenCall& open, std::string_view resource);
@@ -94,8 +96,9 @@ private:
     Listener* listener_ = nullptr;
     std::uint64_t last_line_ = 0;
     std::uint64_t operations_ = 0;
-    std::uint64_t seen_ops_ = 0;  ///< one bit for each kind of operation
-    bool nameless_lock_ = false;  ///< the history has one lock and does not name it
+    std::uint64_t seen_ops_ = 0;       ///< one bit for each kind of operation
+    bool nameless_lock_ = false;       ///< the history has one lock and does not name it
+    std::optional<bool> names_locks_;  ///< what the first call about a lock did
     std::int64_t first_ = -1;
     std::int64_t now_ = 0;  ///< the latest timestamp so far
     std::string problem_;

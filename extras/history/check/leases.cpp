@@ -128,6 +128,7 @@ void Leases::begin_lease(Grant& grant, const OpenCall& call) {
     any_deadline_ = any_deadline_ || ttl > 0;
     if (call.session.empty()) {
         grant.deadline = deadline;
+        grant.ttl = ttl;
         return;
     }
     grant.session = session_of(call.session);
@@ -142,6 +143,7 @@ void Leases::begin_lease(Grant& grant, const OpenCall& call) {
         session.renewed = call.time;
         session.renewed_line = call.line;
         session.deadline = deadline;
+        session.ttl = ttl;
     }
 }
 

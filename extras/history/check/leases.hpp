@@ -45,6 +45,8 @@ public:
 
     /// True if this granted acquire lies inside a hold of a reentrant lock. Ask before `ended`.
     bool is_nested(const OpenCall& call, const End& end);
+    /// Returns the latest TTL of the lease that this renewal is about, or zero.
+    std::int64_t last_ttl(const OpenCall& renewal);
     /// Until when the known holders may keep the lock from others. INT64_MAX: until they release.
     std::int64_t taken_until(std::uint32_t lock) const;
     /// Returns "lock job", or "the lock" if it has no name.
@@ -64,6 +66,7 @@ private:
         std::int64_t deadline = INT64_MAX;  ///< the service may not end the session earlier
         std::int64_t renewed = -1;          ///< when the last answered renewal was sent
         std::uint64_t renewed_line = 0;
+        std::int64_t ttl = 0;
         std::uint32_t grants = 0;
         /// Locks with grants in this session; a lock may be here twice.
         std::vector<std::uint32_t> locks;
@@ -76,6 +79,7 @@ private:
         std::uint32_t session = no_number;
         Maybe<std::uint64_t> token;
         std::int64_t deadline = INT64_MAX;  ///< of this grant alone; its session has another
+        std::int64_t ttl = 0;
         std::uint64_t call_line = 0;
         std::uint64_t line = 0;  ///< line of the answer
         std::int64_t time = 0;

@@ -66,6 +66,14 @@ std::uint64_t Leases::renewed_line_of(const Grant& grant) const {
     return sessions_[grant.session].renewed_line;
 }
 
+std::int64_t Leases::last_ttl(const OpenCall& renewal) {
+    if (!renewal.session.empty()) return sessions_[session_of(renewal.session)].ttl;
+    if (renewal.lock == no_number) return 0;
+    const Grant* grant = find(renewal, {}, renewal.mode);
+    if (grant == nullptr) return 0;
+    return grant->session == no_number ? grant->ttl : sessions_[grant->session].ttl;
+}
+
 void Leases::renewed(const OpenCall& call, const End& end) {
     const std::int64_t ttl = ttl_of(call);
     if (ttl <= 0) return;
@@ -82,6 +90,7 @@ void Leases::renewed(const OpenCall& call, const End& end) {
             if (call.mode && call.shared() != grant.shared) continue;
             pass_deadlines(call.lock, end.time);
             grant.deadline = deadline;
+            grant.ttl = ttl;
             grant.renewed = call.time;
             grant.renewed_line = call.line;
             renew_grant(call.lock, grant, call, end);
@@ -94,6 +103,7 @@ void Leases::renewed(const OpenCall& call, const End& end) {
     for (const std::uint32_t lock : locks) pass_deadlines(lock, end.time);
     Session& session = sessions_[number];
     session.deadline = deadline;
+    session.ttl = ttl;
     session.renewed = call.time;
     session.renewed_line = call.line;
     for (const std::uint32_t lock : locks)

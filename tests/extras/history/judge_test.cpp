@@ -80,6 +80,41 @@ TEST_CASE("histories: a grant that is dropped violates GRANT-1") {
     CHECK(of(both, PropertyId::Grant1).violation.text.find("process b") != std::string::npos);
 }
 
+TEST_CASE("histories: a renewal without a TTL keeps that of its lease") {
+    const std::string what = GENERATE(R"("lock":"job")", R"("lock":"job","session":"s")");
+    const auto violated_by_grant_at = [&](std::int64_t ms) {
+        return in_state(
+            report_of(line(1'000, "a", "acquire", "call", what + R"(,"ttl":10000000000)") +
+                      line(1'010, "a", "acquire", "ok") + line(9'000, "a", "renew", "call", what) +
+                      line(9'010, "a", "renew", "ok") +
+                      line(ms, "b", "acquire", "call", R"("lock":"job")") +
+                      line(ms + 10, "b", "acquire", "ok")),
+            State::Violated);
+    };
+    CHECK(violated_by_grant_at(18'000) == "LOCK-1 LOCK-3 BELIEF-1 LIN-1");
+    CHECK(violated_by_grant_at(19'100).empty());
+}
+
+TEST_CASE("histories: calls with and without the name of a lock are refused together") {
+    const std::string op = GENERATE("acquire", "renew", "release");
+    const auto mixed =
+        judged(line(0, "a", "acquire", "call", R"("lock":"job")") + line(1, "a", "acquire", "ok") +
+               line(2, "b", op, "call") + line(3, "b", op, "ok"));
+    REQUIRE_FALSE(mixed);
+    CHECK(mixed.error().message.starts_with("lock: this " + op + " names no lock"));
+}
+
+TEST_CASE("histories: a loss counts once, whichever types its lines have") {
+    const auto gets = [](std::int64_t ms, const char* process) {
+        return line(ms, process, "acquire", "call") + line(ms + 1, process, "acquire", "ok");
+    };
+    const std::string lone = gets(0, "a") + line(10, "a", "lost", "ok") + gets(20, "b");
+    CHECK(in_state(report_of(lone), State::Violated).empty());
+    const std::string regained = gets(0, "a") + line(5, "a", "lost", "call") + gets(7, "a") +
+                                 line(10, "a", "lost", "ok") + gets(20, "b");
+    CHECK(state(report_of(regained), PropertyId::Belief1) == State::Violated);
+}
+
 TEST_CASE("histories: a late renewal that is answered yes says that the lease had gone on") {
     // It was promised until 11.0; the next renewal is sent at 11.5.
     std::string moved = with(data("handover.jsonl"), "9000000000, ", "11500000000, ");
