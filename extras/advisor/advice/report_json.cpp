@@ -193,7 +193,8 @@ void put_answer(Json& json, const Sweep& sweep, const Conclusions& conclusions) 
     json["front"] = front(sweep);
     if (const auto bend = knee(sweep, front(sweep)); bend && !withholds_advice(sweep))
         json["knee"] = *bend;
-    if (conclusions.answer.chosen) json["chosen"] = *conclusions.answer.chosen;
+    if (conclusions.answer.chosen && !advice_is_barred(sweep, conclusions))
+        json["chosen"] = *conclusions.answer.chosen;
     put_costs(json, sweep, conclusions);
     if (conclusions.checked)
         json["observed"] = {{"losses", conclusions.observed->losses},

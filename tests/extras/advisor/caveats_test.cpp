@@ -106,6 +106,12 @@ TEST_CASE("lease-caveats: without inputs, there are rows and no advice") {
     }
 }
 
+TEST_CASE("lease-caveats: JSON chooses nothing if the user's count refutes the model") {
+    const std::string question = "--pauses '1/day x 14s' --span 8d --now 60s --observed ";
+    CHECK(Cases().lease(question + "'0 losses in 30d'").report.contains("chosen"));
+    CHECK_FALSE(Cases().lease(question + "'300 losses in 30d'").report.contains("chosen"));
+}
+
 TEST_CASE("lease-caveats: losses that the real client avoids are called an upper bound") {
     const Cases cases;
     const std::string pauses = "--preset kubernetes --pauses '1/day x 12s' --span 8d ";
