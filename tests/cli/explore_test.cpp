@@ -214,6 +214,9 @@ TEST_CASE("cli: exports are whole files, or the only thing on standard output") 
     const Answer one = folder.lockstep_says("run calm --json /dev/full");
     CHECK(one.code == 3);
     CHECK(says(one, "UNDECIDED"));
+    CHECK(folder.lockstep_says("lease four-faults --lease 2s --seeds 2 --json /dev/full").code ==
+          3);
+    CHECK(folder.lockstep_says("lease --pauses '1/day x 2s' --span 1d --csv /dev/full").code == 3);
 }
 
 }  // namespace lockstep::test::program

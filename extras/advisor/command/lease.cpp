@@ -282,8 +282,9 @@ ExitCode advise(const LeaseArguments& arguments) {
                                  [&] { return lease::sweep_json(sweep, conclusions); },
                                  [&] { return lease::sweep_page(sweep, conclusions); },
                                  [&] { return lease::plots(sweep, conclusions); }};
-    if (const auto error = write_lease_files(arguments, contents)) return bad_input(*error);
+    const bool whole = write_lease_files(arguments, contents);
     print(arguments, plan, sweep, conclusions, settings);
+    if (!whole) return ExitCode::Undecided;
     if (part) return ExitCode::AsExpected;
     if (lease::withholds_advice(sweep) || (lease::none_fits(sweep) && !conclusions.answer.keep_now))
         return ExitCode::Undecided;

@@ -7,11 +7,10 @@
 namespace lockstep::cli {
 namespace {
 
-std::optional<Error> write_if_named(OutputFile file, const std::function<std::string()>& content) {
-    if (!file || !content) return std::nullopt;
+bool write_if_named(OutputFile file, const std::function<std::string()>& content) {
+    if (!file || !content) return true;
     file.write(content());
-    if (std::string why = file.close(); !why.empty()) return Error{std::move(why), {}};
-    return std::nullopt;
+    return close_outputs({&file});
 }
 
 OutputFile plot_file(const std::string& folder, const std::string& name) {
@@ -31,27 +30,22 @@ std::optional<Error> check_lease_files(const LeaseArguments& arguments,
     std::filesystem::create_directories(arguments.plots, error);
     if (error)
         return Error{"--plots: cannot create this folder: " + error.message(), arguments.plots};
-    // The results decide which other plots there are. write_plot() checks each of them.
+    // The results decide which other plots there are. Each is checked when it is written.
     for (const char* name : {"losses", "takeover"})
         if (auto refusal = plot_file(arguments.plots, name).check()) return refusal;
     return std::nullopt;
 }
 
-std::optional<Error> write_plot(const std::string& folder, const lease::Plot& plot) {
-    return write_if_named(plot_file(folder, plot.name), [&] { return plot.svg; });
-}
-
-std::optional<Error> write_lease_files(const LeaseArguments& arguments,
-                                       const LeaseContents& contents) {
+bool write_lease_files(const LeaseArguments& arguments, const LeaseContents& contents) {
     // A file that cannot be written must not cost the user the others.
-    for (const auto& error : {write_if_named({"--csv", arguments.csv}, contents.csv),
-                              write_if_named({"--json", arguments.json}, contents.json),
-                              write_if_named({"--html", arguments.html}, contents.html)})
-        if (error) return error;
-    if (arguments.plots.empty()) return std::nullopt;
-    for (const lease::Plot& plot : contents.plots())
-        if (auto error = write_plot(arguments.plots, plot)) return error;
-    return std::nullopt;
+    bool whole = write_if_named({"--csv", arguments.csv}, contents.csv);
+    whole &= write_if_named({"--json", arguments.json}, contents.json);
+    whole &= write_if_named({"--html", arguments.html}, contents.html);
+    if (!arguments.plots.empty())
+        for (const lease::Plot& plot : contents.plots())
+            whole &=
+                write_if_named(plot_file(arguments.plots, plot.name), [&] { return plot.svg; });
+    return whole;
 }
 
 bool to_standard_output(const LeaseArguments& arguments) {

@@ -25,10 +25,8 @@ struct LeaseContents {
     std::function<std::string()> html = {};
     std::function<std::vector<lease::Plot>()> plots = {};
 };
-/// Returns the first error.
-std::optional<Error> write_lease_files(const LeaseArguments& arguments,
-                                       const LeaseContents& contents);
-std::optional<Error> write_plot(const std::string& folder, const lease::Plot& plot);
+/// Prints an error and returns false if a file could not be written.
+bool write_lease_files(const LeaseArguments& arguments, const LeaseContents& contents);
 
 bool to_standard_output(const LeaseArguments& arguments);
 

@@ -163,12 +163,14 @@ ExitCode report_sweep(const LeaseArguments& arguments, const lease::ScenarioSwee
     if (!to_standard_output(arguments))
         fmt::print("{}",
                    scenario_text(sweep, harness::printing_for(STDOUT_FILENO, arguments.verbose)));
-    const auto error = write_lease_files(
+    const bool whole = write_lease_files(
         arguments, {.csv = [&] { return scenario_csv(sweep); },
                     .json = [&] { return scenario_json(sweep, version_number()); },
                     .html = [&] { return scenario_page(sweep); },
                     .plots = [&] { return lease::plots_of(scenario_drawings(sweep)); }});
-    return error ? bad_input(*error) : exit_code(verdict_of(sweep));
+    harness::Verdict verdict = verdict_of(sweep);
+    if (!whole) verdict.add(harness::Status::Undecided, "a report was not written");
+    return exit_code(verdict);
 }
 
 }  // namespace

@@ -332,6 +332,7 @@ ExitCode replay(const ReplayArguments& arguments) {
         own = fatal && is_own_run(repro, replay) ? replay : harness::replay(repro, options);
     if (replay.outcome.end == harness::End::OutOfTime || own.outcome.end == harness::End::OutOfTime)
         return ExitCode::Undecided;
+    harness::Verdict verdict = verdict_of(replay);
     if (events) {
         harness::event_lines(own.outcome,
                              harness::resolve(scenario_of(repro, own), repro.seed).plan,
@@ -339,8 +340,9 @@ ExitCode replay(const ReplayArguments& arguments) {
                                  events.write(line);
                                  events.write("\n");
                              });
-        if (const std::string why = events.close(); !why.empty()) return bad_input(Error{why, {}});
-        if (events.is_standard_output()) return exit_code(verdict_of(replay));
+        if (!close_outputs({&events}))
+            verdict.add(harness::Status::Undecided, "a report was not written");
+        if (events.is_standard_output()) return exit_code(verdict);
     }
     const Paint paint = harness::paint_for(STDOUT_FILENO);
     if (replay.outcome.end == harness::End::Crashed)
@@ -348,7 +350,6 @@ ExitCode replay(const ReplayArguments& arguments) {
     print_result(repro, replay, paint, arguments.verbose);
     if (!replay.left_out.empty())
         fmt::print("  {}\n", harness::control_text({{}, {}, replay.left_out}));
-    harness::Verdict verdict = verdict_of(replay);
     if (!arguments.sets.empty()) verdict.add(print_repair(arguments, repro, replay), "the repair");
     print_seeds(repro, replay, !arguments.sets.empty());
     if (wants_events && !is_own_run(repro, replay))
