@@ -74,7 +74,7 @@ void add_access_options(CLI::App& app, Options& options) {
         ->type_name("TEXT")
         ->envname("LOCKSTEP_ETCD_PREFIX");
     app.add_flag("--fixed-servers", options.fixed_servers,
-                 "Use only the --server addresses, such as a proxy (LOCKSTEP_FIXED_SERVERS=1)");
+                 "Lock and watch only at the --server addresses (LOCKSTEP_FIXED_SERVERS=1)");
     add("--timeout", options.timeout, "TIME", "How long to retry during an outage (default 10s)");
 }
 

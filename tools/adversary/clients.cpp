@@ -220,7 +220,7 @@ void Clients::overload(Choices& choices) {
 }
 
 void Clients::slow_down(Choices& choices) {
-    // docs/server/client.md: after 5 s, the client takes a connection for dead.
+    // docs/server/client.md: after 5 s, the client tries a new connection.
     constexpr Duration slowest_answer = milliseconds(4500);
     constexpr std::array<std::int64_t, 4> percent_of_lease{7, 18, 0, 0};
     const std::int64_t percent = percent_of_lease.at(choices.below(percent_of_lease.size()));
