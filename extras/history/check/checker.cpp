@@ -100,8 +100,8 @@ bool Checker::on(const Record& record) {
         if (record.kind == Kind::No || record.kind == Kind::Unknown)
             return refuse(fmt::format("type: found '{}'; a line with op lost needs no type",
                                       to_string(record.kind)));
-        const bool is_end = record.kind == Kind::Ok;
-        if (std::exchange(processes_[process].has_said_lost, !is_end) && is_end) return true;
+        if (record.kind != Kind::Ok) processes_[process].calls_lost = true;
+        if (record.kind == Kind::Ok && processes_[process].calls_lost) return true;
         OpenCall said;
         said.op = Op::Lost;
         said.process = process;
@@ -179,6 +179,8 @@ bool Checker::call(const Record& record, std::uint32_t number) {
     open.ttl = record.ttl;
     open.mode = record.mode;
     if (!record.lock.empty()) open.lock = lock_names_.number_of(record.lock);
+    if ((open.op == Op::Acquire || open.op == Op::Release) && !names_lock_like_others(open))
+        return false;
     begin(open, record.resource);
     if (listener_ != nullptr) listener_->called(open);
     return true;
@@ -242,8 +244,6 @@ bool Checker::merge(const Record& record, OpenCall& open) {
 
 /// Otherwise the calls without a name would count for another lock, and could hide two holders.
 bool Checker::names_lock_like_others(const OpenCall& open) {
-    const bool renews_lock = open.op == Op::Renew && open.session.empty();
-    if (open.op != Op::Acquire && open.op != Op::Release && !renews_lock) return true;
     const bool is_named = open.lock != no_number && !lock_names_.name_of(open.lock).empty();
     if (names_locks_.value_or(is_named) == is_named) {
         names_locks_ = is_named;
@@ -260,7 +260,11 @@ bool Checker::end(const Record& record, std::uint32_t number) {
     std::size_t position = 0;
     if (!find(record, process, position)) return false;
     OpenCall& open = process.calls[position];
-    if (!merge(record, open) || !names_lock_like_others(open)) return false;
+    if (!merge(record, open)) return false;
+    // Only its `ok` may name the session of a renewal.
+    const bool renews_lock =
+        open.op == Op::Renew && record.kind == Kind::Ok && open.session.empty();
+    if (renews_lock && !names_lock_like_others(open)) return false;
     finish_call(record, open);
     // The order of the calls does not matter, so the last call takes the place of the ended call.
     process.hashes[position] = process.hashes.back();
@@ -278,9 +282,7 @@ void Checker::finish_call(const Record& record, OpenCall& open) {
         waits_.ended(open, end);
     }
     units_.ended(open, end);
-    // A renewal that names no TTL keeps that of its lease.
-    if (open.op == Op::Renew && !open.ttl && terms_.ttl == 0)
-        if (const std::int64_t ttl = leases_.last_ttl(open); ttl > 0) open.ttl = ttl;
+    if (open.op == Op::Renew && end.kind == Kind::Ok) leases_.complete(open);
     leases_.ended(open, end);
     linearity_.ended(open, end);
     if (open.op == Op::Write || open.op == Op::Read) {

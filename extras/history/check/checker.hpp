@@ -65,7 +65,7 @@ private:
     struct Process {
         std::vector<std::uint64_t> hashes;  ///< hashes of the ids of `calls`, in the same order
         std::vector<OpenCall> calls;
-        bool has_said_lost = false;  ///< in a line whose `ok` may follow
+        bool calls_lost = false;  ///< so its `ok` of `lost` only ends such a call
     };
 
     bool in_order(const Record& record);

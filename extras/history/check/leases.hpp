@@ -45,8 +45,8 @@ public:
 
     /// True if this granted acquire lies inside a hold of a reentrant lock. Ask before `ended`.
     bool is_nested(const OpenCall& call, const End& end);
-    /// Returns the latest TTL of the lease that this renewal is about, or zero.
-    std::int64_t last_ttl(const OpenCall& renewal);
+    /// Gives a successful renewal the session and the TTL of its lease, if it names none.
+    void complete(OpenCall& renewal);
     /// Until when the known holders may keep the lock from others. INT64_MAX: until they release.
     std::int64_t taken_until(std::uint32_t lock) const;
     /// Returns "lock job", or "the lock" if it has no name.

@@ -66,12 +66,18 @@ std::uint64_t Leases::renewed_line_of(const Grant& grant) const {
     return sessions_[grant.session].renewed_line;
 }
 
-std::int64_t Leases::last_ttl(const OpenCall& renewal) {
-    if (!renewal.session.empty()) return sessions_[session_of(renewal.session)].ttl;
-    if (renewal.lock == no_number) return 0;
-    const Grant* grant = find(renewal, {}, renewal.mode);
-    if (grant == nullptr) return 0;
-    return grant->session == no_number ? grant->ttl : sessions_[grant->session].ttl;
+void Leases::complete(OpenCall& renewal) {
+    std::int64_t ttl = 0;
+    if (renewal.session.empty() && renewal.lock != no_number) {
+        const Grant* grant = find(renewal, renewal.token, renewal.mode);
+        // Nested acquires may have brought other tokens for the same grant.
+        if (grant == nullptr && terms_.reentrant) grant = find(renewal, {}, renewal.mode);
+        if (grant == nullptr) return;
+        ttl = grant->ttl;
+        if (grant->session != no_number) renewal.session = sessions_[grant->session].name;
+    }
+    if (!renewal.session.empty()) ttl = sessions_[session_of(renewal.session)].ttl;
+    if (ttl_of(renewal) == 0 && ttl > 0) renewal.ttl = ttl;
 }
 
 void Leases::renewed(const OpenCall& call, const End& end) {

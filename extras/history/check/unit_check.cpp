@@ -80,12 +80,14 @@ std::optional<UnitDoubt> UnitCheck::about_ttls() const {
     if (terms_.units.of_ttl() > 1 && longest_.ttl > endless_lease)
         return doubt(longest_, "in the unit of the times", UnitDoubt::Spoils::HeldAndViolated);
     if (terms_.units.of_ttl() == data::ns_per_ms && shortest_.ttl < data::ns_per_s &&
-        span_ > shortest_.ttl && !terms_.lost_is_exact)
+        span_ > shortest_.ttl)
         return doubt(shortest_, "in the unit of the times", UnitDoubt::Spoils::Held);
-    if (shortest_.ttl >= short_lease || terms_.lost_is_exact) return std::nullopt;
+    if (shortest_.ttl >= short_lease) return std::nullopt;
     if (late_answers_.every())
         return doubt(shortest_, "so the lease had expired before its answer came",
                      UnitDoubt::Spoils::Held);
+    // The remaining signs also fit a simulated run with a short lease.
+    if (terms_.lost_is_exact) return std::nullopt;
     if (late_releases_.most() && !terms_.self_renewing)
         return doubt(shortest_, "but the holders kept the lock more than ten times as long",
                      UnitDoubt::Spoils::Held);

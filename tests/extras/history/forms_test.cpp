@@ -189,6 +189,11 @@ TEST_CASE("histories: a short history in milliseconds with a ttl in seconds gets
     };
     for (const int ms : {50, 500, 5'000}) CHECK(warns_of(report_of(two_holders(ms)), "ttl-unit"));
     CHECK(state(report_of(two_holders(10)), PropertyId::Lock1) == State::Violated);
+    // LOCK-3 needs the TTL even if lines `lost` end the beliefs.
+    CHECK(warns_of(report_of("{\"lockstep_history\":1,\"lost\":\"exact\"}\n" +
+                             line(0, "a", "acquire", "call", R"("ttl":30000)") +
+                             line(5, "a", "acquire", "ok") + line(500, "a", "lost", "call")),
+                   "ttl-unit"));
 }
 
 TEST_CASE("histories: timeouts that are far apart do not let a free lock count as served") {

@@ -82,11 +82,12 @@ TEST_CASE("histories: a grant that is dropped violates GRANT-1") {
 
 TEST_CASE("histories: a renewal without a TTL keeps that of its lease") {
     const std::string what = GENERATE(R"("lock":"job")", R"("lock":"job","session":"s")");
+    const std::string renewed = GENERATE_COPY(what, std::string(R"("lock":"job")"));
     const auto violated_by_grant_at = [&](std::int64_t ms) {
         return in_state(
             report_of(line(1'000, "a", "acquire", "call", what + R"(,"ttl":10000000000)") +
-                      line(1'010, "a", "acquire", "ok") + line(9'000, "a", "renew", "call", what) +
-                      line(9'010, "a", "renew", "ok") +
+                      line(1'010, "a", "acquire", "ok") +
+                      line(9'000, "a", "renew", "call", renewed) + line(9'010, "a", "renew", "ok") +
                       line(ms, "b", "acquire", "call", R"("lock":"job")") +
                       line(ms + 10, "b", "acquire", "ok")),
             State::Violated);
@@ -102,6 +103,9 @@ TEST_CASE("histories: calls with and without the name of a lock are refused toge
                line(2, "b", op, "call") + line(3, "b", op, "ok"));
     REQUIRE_FALSE(mixed);
     CHECK(mixed.error().message.starts_with("lock: this " + op + " names no lock"));
+    // An attempt to open a session names neither.
+    CHECK(judged(line(0, "a", "acquire", "call", R"("lock":"job")") +
+                 line(2, "b", "renew", "call") + line(3, "b", "renew", "unknown")));
 }
 
 TEST_CASE("histories: a loss counts once, whichever types its lines have") {
