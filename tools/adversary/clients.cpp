@@ -28,7 +28,7 @@ namespace {
 constexpr std::uint64_t most_calls_in_a_second = 600;
 /// docs/server/client.md: a shorter lease need not survive a connection that dies silently.
 constexpr Duration shortest_lease_for_dead_connections = milliseconds(1'500);
-/// docs/server/service.md: TCP's keepalive ends a dead connection within this time.
+/// TCP's keepalive ends a dead connection within the minute that docs/server/service.md names.
 constexpr Duration keepalive = seconds(60);
 /// The longest pause between a client's retries (docs/server/client.md).
 constexpr Duration longest_backoff = seconds(10);
