@@ -85,6 +85,7 @@ void Simulator::finish(Outcome& outcome) {
     const bool may_have_tied = !downtime_.has_kept_first_leaders();
     outcome.log = take_log();
     simulation_.report(outcome, may_have_tied);
+    outcome.log.append_range(take_log());  // the report notes the state of servers that are stuck
     if (outcome.end == End::Finished) outcome.exercise = meter_.exercise();
     if (outcome.exercise.no_work)
         outcome.marks.at(static_cast<std::size_t>(Mark::NoWorkDone)).reached = 1;
