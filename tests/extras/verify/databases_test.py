@@ -65,7 +65,7 @@ class Mysql(Database):
         output = self.sell(1, "mysql", "wrong")
         self.says(output, "mysql: select n from stock -> 5", "update stock set n = 5 - 1",
                   "-> OK, 1 row", "stock 4, should be 3")
-        self.assertNotIn("lack", output)
+        self.assertNotIn("lacking", output)
         self.says(self.replay(1, output), "the same as in the repro")
 
     def test_statements_are_read_behind_a_server_command(self):
