@@ -131,6 +131,7 @@ void Leases::begin_lease(Grant& grant, const OpenCall& call) {
         grant.ttl = ttl;
         return;
     }
+    any_session_ = true;
     grant.session = session_of(call.session);
     Session& session = sessions_[grant.session];
     ++session.grants;

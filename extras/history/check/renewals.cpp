@@ -199,8 +199,10 @@ void Leases::lost(const OpenCall& said, std::int64_t now) {
     const auto concerns = [&](const Grant& grant) {
         if (!is_about(grant, said.process, said.token)) return false;
         if (said.mode && said.shared() != grant.shared) return false;
-        return said.session.empty() || grant.session == no_number ||
-               sessions_[grant.session].name == said.session;
+        if (said.session.empty()) return true;
+        // If no acquire names its session, any grant may belong to this one.
+        if (grant.session == no_number) return said.lock != no_number || !any_session_;
+        return sessions_[grant.session].name == said.session;
     };
     const std::uint64_t last = key_of(said.process, said.lock);
     const std::uint64_t first = said.lock == no_number ? key_of(said.process, 0) : last;

@@ -119,6 +119,17 @@ TEST_CASE("histories: a loss counts once, whichever types its lines have") {
     CHECK(state(report_of(regained), PropertyId::Belief1) == State::Violated);
 }
 
+TEST_CASE("histories: the loss of a session leaves the grants outside of it") {
+    const std::string rest =
+        line(2, "a", "acquire", "call", R"("lock":"k")") + line(3, "a", "acquire", "ok") +
+        line(4, "a", "lost", "call", R"("session":"s")") +
+        line(5, "b", "acquire", "call", R"("lock":"k")") + line(6, "b", "acquire", "ok");
+    CHECK(state(report_of(rest), PropertyId::Belief1) == State::Held);
+    const std::string in_session = line(0, "a", "acquire", "call", R"("lock":"j","session":"s")") +
+                                   line(1, "a", "acquire", "ok");
+    CHECK(state(report_of(in_session + rest), PropertyId::Belief1) == State::Violated);
+}
+
 TEST_CASE("histories: a late renewal that is answered yes says that the lease had gone on") {
     // It was promised until 11.0; the next renewal is sent at 11.5.
     std::string moved = with(data("handover.jsonl"), "9000000000, ", "11500000000, ");
