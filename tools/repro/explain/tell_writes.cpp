@@ -343,16 +343,26 @@ private:
         t_.decide(way.last_sent);
     }
 
-    /// True if the client was paused before its write arrived, or if the write took too long to
+    /// True if the client was paused before it sent its write, or if the write took too long to
     /// arrive.
     bool overslept(const HoldTale& hold, Place asked, const Journey& way) {
         const Place sent = way.first_sent;
         const Place arrived = way.arrived;
         const std::string who = t_.name(hold.client);
         const Place from = asked != nowhere ? asked : hold.told;
+        // A pause does not hold up a write that is already on its way.
+        const Place left = way.last_sent != nowhere ? way.last_sent : arrived;
+        const auto length = [&](const PauseTale& one) {
+            return log_.time(one.to) - log_.time(one.from);
+        };
+        const PauseTale* longest = nullptr;
         for (const PauseTale& pause : log_.pauses()) {
             if (pause.process != hold.client || pause.to == nowhere) continue;
-            if (pause.from > arrived || pause.to < from || pause.from < hold.told) continue;
+            if (pause.from > left || pause.to < from || pause.from < hold.told) continue;
+            if (longest == nullptr || length(pause) > length(*longest)) longest = &pause;
+        }
+        if (longest != nullptr) {
+            const PauseTale& pause = *longest;
             t_.pivot = fmt::format(
                 "{} {}was {} at {}, before its write arrived.", who,
                 asked != nowhere && asked < pause.from
