@@ -101,6 +101,13 @@ TEST_CASE("failures: the first event that differs from another run's is shown") 
     CHECK(folder.read("r.toml").find("[repro]") != std::string::npos);
 }
 
+TEST_CASE("failures: a stall after the write has left is not blamed for its delay") {
+    const Answer run = Folder().lockstep_says("run chaos --set resource.fencing=none --seed 3");
+    INFO(run.out);
+    REQUIRE(says(run, "is partly stalled for 0.030 s"));
+    CHECK(says(run, "worker-a's write was in flight from"));
+}
+
 TEST_CASE("failures: a repro is accepted once, with its story") {
     const Folder folder;
     REQUIRE(shrink_pause(folder).code == 0);
@@ -110,6 +117,7 @@ TEST_CASE("failures: a repro is accepted once, with its story") {
     CHECK(first.code == 0);
     CHECK(folder.read("kept/pause.toml").starts_with("# It was paused.\n"));
     CHECK(folder.lockstep_says("replay kept/pause.toml").code == 1);
+    CHECK(folder.read("kept/pause.toml").contains("\noriginal = "));
     const Answer second = folder.lockstep_says("accept r.toml --to kept --name pause");
     CHECK(second.code == 2);
     CHECK(says(second, "exists already"));

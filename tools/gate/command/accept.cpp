@@ -94,7 +94,9 @@ ExitCode accept(const AcceptArguments& arguments) {
     repro.scenario.name = scenario::name_of_file(name);
     // The bug may have been fixed since the repro was written. Then the old digest belongs to the
     // failing run.
+    const auto original = repro.original;
     repro = harness::make_repro(repro.scenario, replay.outcome, repro.fingerprint);
+    repro.original = original;
     std::error_code ignored;  // writing the file reports it
     fs::create_directories(to.parent_path(), ignored);
     if (const auto error = posix::write_whole(to, to_toml(repro))) return bad_input(*error);
