@@ -38,6 +38,13 @@ TEST_CASE("pinpoint: the chance jumps at the pause of the holder") {
     }
 }
 
+TEST_CASE("pinpoint: an interrupted search draws no conclusion") {
+    harness::Pinpoint cut;
+    cut.interrupted = true;
+    cut.chances.emplace_back().runs = 10;
+    CHECK(contains(harness::pinpoint_text(cut, {}), "Undecided"));
+}
+
 TEST_CASE("pinpoint: the number of workers changes nothing") {
     const auto one = pinpointed("fencing-none", {}, {5, 7, 1});
     const auto three = pinpointed("fencing-none", {}, {5, 7, 3});

@@ -35,6 +35,7 @@ std::string verdict(const Pinpoint& p, const std::vector<std::string>& names) {
     if (p.chances.empty()) return "No run was completed.";
     const FailureChance& first = p.chances.front();
     if (!p.jump) {
+        if (p.interrupted) return "Undecided: the search was interrupted.";
         if (first.failed == first.runs)
             return fmt::format(
                 "The failure does not depend on chance: {} of {} runs failed although everything "
