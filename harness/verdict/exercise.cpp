@@ -42,8 +42,7 @@ std::string standstill_text(const ExerciseTally& tally, bool violated) {
         tally.runs == 1 ? "" : fmt::format("longest: seed {}, ", tally.idle_seed),
         seconds_text(tally.extremes.idle_from.ns),
         violated ? ""
-                 : ". An idle holder is a failure with workload.must_survive = "
-                   "true, and a long wait with workload.served_within");
+                 : ". To make that a failure, set workload.work_within or workload.served_within");
 }
 
 std::string skipped_ticks_text(const ExerciseTally& tally) {
