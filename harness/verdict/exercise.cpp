@@ -42,7 +42,8 @@ std::string standstill_text(const ExerciseTally& tally, bool violated) {
         tally.runs == 1 ? "" : fmt::format("longest: seed {}, ", tally.idle_seed),
         seconds_text(tally.extremes.idle_from.ns),
         violated ? ""
-                 : ". To make that a failure, set workload.work_within or workload.served_within");
+                 : ". An idle holder is a failure with workload.must_survive = true, a long wait "
+                   "with workload.served_within, and any such gap with workload.work_within");
 }
 
 std::string skipped_ticks_text(const ExerciseTally& tally) {
