@@ -310,7 +310,7 @@ void Cluster::run_for(Duration span, const std::function<bool()>& done, Servers 
     const sim::SimTime end = stage.now.time + span;
     Choices plain(0);
     for (flow(Move::all, plain); stage.now.time < end && !done(); flow(Move::all, plain)) {
-        notice_calm();
+        if (asleep == 0) notice_calm();
         Duration soonest = std::clamp(others_due(), stage.now.time, end) - stage.now.time;
         Host* first = nullptr;
         for (Host& host : hosts_) {
@@ -327,6 +327,8 @@ void Cluster::run_for(Duration span, const std::function<bool()>& done, Servers 
         }
         on_time();
     }
+    // Timers that do not fire are a fault. A leader may step down as soon as they do.
+    if (asleep != 0) end_calm();
 }
 
 }  // namespace lockstep::services::adversary
