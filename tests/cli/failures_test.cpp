@@ -104,8 +104,8 @@ TEST_CASE("failures: the first event that differs from another run's is shown") 
 TEST_CASE("failures: a stall after the write has left is not blamed for its delay") {
     const Answer run = Folder().lockstep_says("run chaos --set resource.fencing=none --seed 3");
     INFO(run.out);
-    REQUIRE(says(run, "is partly stalled for 0.030 s"));
-    CHECK(says(run, "worker-a's write was in flight from"));
+    REQUIRE(says(run, "after it has sent its write"));
+    CHECK_FALSE(says(run, "was partly stalled at"));
 }
 
 TEST_CASE("failures: a repro is accepted once, with its story") {

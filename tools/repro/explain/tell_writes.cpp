@@ -350,15 +350,18 @@ private:
         const Place arrived = way.arrived;
         const std::string who = t_.name(hold.client);
         const Place from = asked != nowhere ? asked : hold.told;
-        // A pause does not hold up a write that is already on its way.
-        const Place left = way.last_sent != nowhere ? way.last_sent : arrived;
+        // A write that is on its way is not held up by a pause, but its repetition can be.
+        const auto holds_up = [&](const PauseTale& one) {
+            return one.from <= std::min(sent, arrived) ||
+                   (one.from < way.last_sent && one.from < hold.freed && hold.freed < one.to);
+        };
         const auto length = [&](const PauseTale& one) {
             return log_.time(one.to) - log_.time(one.from);
         };
         const PauseTale* longest = nullptr;
         for (const PauseTale& pause : log_.pauses()) {
             if (pause.process != hold.client || pause.to == nowhere) continue;
-            if (pause.from > left || pause.to < from || pause.from < hold.told) continue;
+            if (!holds_up(pause) || pause.to < from || pause.from < hold.told) continue;
             if (longest == nullptr || length(pause) > length(*longest)) longest = &pause;
         }
         if (longest != nullptr) {
