@@ -82,7 +82,7 @@ TEST_CASE("histories: a grant that is dropped violates GRANT-1") {
 
 TEST_CASE("histories: a renewal without a TTL keeps that of its lease") {
     const std::string what = GENERATE(R"("lock":"job")", R"("lock":"job","session":"s")");
-    const std::string renewed = GENERATE_COPY(what, std::string(R"("lock":"job")"));
+    const std::string renewed = GENERATE(true, false) ? what : R"("lock":"job")";
     const auto violated_by_grant_at = [&](std::int64_t ms) {
         return in_state(
             report_of(line(1'000, "a", "acquire", "call", what + R"(,"ttl":10000000000)") +
