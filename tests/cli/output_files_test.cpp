@@ -75,13 +75,16 @@ TEST_CASE("outputs: no option of any command overwrites a file of the user") {
     for (const auto& [name, text] : victims) folder.write(name, text);
     fs::create_symlink("A.TOML", folder.path() + "/link.xml");
     std::vector<Writes> all = simulating_commands;
-    all.insert(all.end(),
-               {{"probe --for 1s", {"--out"}},
-                {"live", {"--markdown"}},
-                {"live redis", {"--history"}},
-                {"live redis --adapter true", {"--json", "--junit"}},
-                {"live redis --adapter true --simulate --seeds 1", {"--json", "--junit"}},
-                {"verify redis --worker true --check true", {"--json", "--junit"}}});
+    all.insert(all.end(), {{"probe --for 1s", {"--out"}},
+                           {"live", {"--markdown"}},
+                           {"live redis", {"--history"}},
+                           {"live redis --adapter true", {"--json", "--junit"}}});
+    if (shell("command -v redis-server").code != 0)
+        skipped("needs redis-server");
+    else
+        all.insert(all.end(),
+                   {{"live redis --adapter true --simulate --seeds 1", {"--json", "--junit"}},
+                    {"verify redis --worker true --check true", {"--json", "--junit"}}});
     for (const auto& [command, options] : all)
         for (const char* option : options) {
             const auto refused = [&, line = command](const std::string& name) {

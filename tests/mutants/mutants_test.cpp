@@ -35,6 +35,10 @@ TEST_CASE("mutants: the bugs for the second judge fit the source") {
 }
 
 TEST_CASE("mutants: the changes of design fit the source") {
+    if (shell("command -v python3").code != 0) {
+        skipped("needs python3");
+        return;
+    }
     const Answer answer = shell(std::string(places::source_dir) + "/script/design-changes --check");
     INFO(answer.out);
     CHECK(answer.code == 0);
