@@ -104,7 +104,7 @@ TEST_CASE("failures: the first event that differs from another run's is shown") 
 TEST_CASE("failures: a stall after the write has left is not blamed for its delay") {
     const Answer run = Folder().lockstep_says("run chaos --set resource.fencing=none --seed 3");
     INFO(run.out);
-    REQUIRE(says(run, "after it has sent its write"));
+    REQUIRE(says(run, "worker-a first sent its write at 4.316"));  // it stalls at 4.464
     CHECK_FALSE(says(run, "was partly stalled at"));
 }
 
