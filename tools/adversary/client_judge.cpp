@@ -426,8 +426,7 @@ void ClientJudge::check_wait(const Claim& claim) {
     const Grant* revoked = claim.process->has_left_call ? last_revoked(claim) : nullptr;
     if (revoked != nullptr && revoked->began.step > claim.asked.step && !is_used(*revoked)) {
         // The client may never have heard of this grant: its connection is dead, and renewals list
-        // no revoked grant. docs/server/client.md: it repeats its call, later if it has waited
-        // long.
+        // no revoked grant. It then repeats its call, and the longer it has waited, the later.
         const Duration waited = revoked->began.time - claim.asked.time;
         from = std::max(from, revoked->began.time + std::max(claim.process->lease, waited) * 2);
     }

@@ -45,8 +45,8 @@ public:
     /// Returns the next event, in the order of their times. Its time is SimTime::never() if there
     /// are no more events.
     Occurrence next();
-    /// Returns the sum of the lengths that were left out and begin between `from` and `to`. For an
-    /// assumed rate, that is the expected sum.
+    /// Returns the sum of the lengths that were left out and begin between `from` and `to`. If the
+    /// user gave a rate in place of a log, returns the sum that this rate gives on average.
     Duration left_out(sim::SimTime from, sim::SimTime to) const;
     /// Returns the places in the observation at which the first `rounds` rounds begin.
     std::vector<Duration> phases(std::size_t rounds) const;

@@ -242,7 +242,8 @@ bool Checker::merge(const Record& record, OpenCall& open) {
            refuse(fmt::format("{0}: differs from the {0} of {1}", differs, called(open, record)));
 }
 
-/// Otherwise the calls without a name would count for another lock, and could hide two holders.
+/// Refuses a history in which only some calls name their lock. The other calls would count for a
+/// second lock, which could hide two holders.
 bool Checker::names_lock_like_others(const OpenCall& open) {
     const bool is_named = open.lock != no_number && !lock_names_.name_of(open.lock).empty();
     if (names_locks_.value_or(is_named) == is_named) {
@@ -261,7 +262,7 @@ bool Checker::end(const Record& record, std::uint32_t number) {
     if (!find(record, process, position)) return false;
     OpenCall& open = process.calls[position];
     if (!merge(record, open)) return false;
-    // Only its `ok` may name the session of a renewal.
+    // A renewal that opens a session may name it only in its `ok`, so it is judged here.
     const bool renews_lock =
         open.op == Op::Renew && record.kind == Kind::Ok && open.session.empty();
     if (renews_lock && !names_lock_like_others(open)) return false;

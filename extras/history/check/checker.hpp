@@ -65,7 +65,8 @@ private:
     struct Process {
         std::vector<std::uint64_t> hashes;  ///< hashes of the ids of `calls`, in the same order
         std::vector<OpenCall> calls;
-        bool calls_lost = false;  ///< so its `ok` of `lost` only ends such a call
+        /// It has written `lost` as a call, so a later `lost` of type `ok` is no new loss.
+        bool calls_lost = false;
     };
 
     bool in_order(const Record& record);
@@ -98,7 +99,7 @@ private:
     std::uint64_t operations_ = 0;
     std::uint64_t seen_ops_ = 0;       ///< one bit for each kind of operation
     bool nameless_lock_ = false;       ///< the history has one lock and does not name it
-    std::optional<bool> names_locks_;  ///< what the first call about a lock did
+    std::optional<bool> names_locks_;  ///< whether the first call about a lock named it
     std::int64_t first_ = -1;
     std::int64_t now_ = 0;  ///< the latest timestamp so far
     std::string problem_;

@@ -252,7 +252,7 @@ private:
     std::uint64_t next_grant_ = 1;
     bool any_deadline_ = false;
     bool any_token_ = false;
-    bool any_session_ = false;  ///< of a grant
+    bool any_session_ = false;  ///< some grant belongs to a session
     bool any_renewal_ = false;
 };
 

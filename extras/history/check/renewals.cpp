@@ -200,7 +200,8 @@ void Leases::lost(const OpenCall& said, std::int64_t now) {
         if (!is_about(grant, said.process, said.token)) return false;
         if (said.mode && said.shared() != grant.shared) return false;
         if (said.session.empty()) return true;
-        // If no acquire names its session, any grant may belong to this one.
+        // A grant without a session is lost only if the line names its lock, or if the history
+        // names no grant's session.
         if (grant.session == no_number) return said.lock != no_number || !any_session_;
         return sessions_[grant.session].name == said.session;
     };

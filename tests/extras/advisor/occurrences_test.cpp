@@ -95,7 +95,7 @@ TEST_CASE("lease-data: an assumed rate of short events is summed up, and not dra
     CHECK(all.next().at == first(often, 1)[0].at);
     CHECK(all.left_out({}, end).ns == 0);
 
-    // Rare long events beside them come at the same times as before.
+    // Leaving out the short events does not move the long ones.
     Source both;
     both.per_day = 2;
     both.shortest = both.longest = seconds(20);
