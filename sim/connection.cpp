@@ -122,10 +122,7 @@ void Network::timeout(const QueueEntry& entry) {
         return;
     }
     world_.begin_step(entry, over.from, over.to.value);
-    if (!may_stay_unaware(over)) return reset_connection(over.from, over.to);
-    break_connection(over, back(over));
-    tell(back(over), world_.now_, world_.now_);
-    leave_unaware(over);
+    time_out_connection(over.from, over.to);
 }
 
 void Network::on_freeze(ProcessId p) {
@@ -169,6 +166,21 @@ void Network::reset_connection(ProcessId a, ProcessId b) {
     break_connection(there, here);
     tell(there, world_.now_, world_.now_);
     if (a != b) tell(here, world_.now_, world_.now_);
+}
+
+void Network::time_out_connection(ProcessId a, ProcessId b) {
+    if (!is_connected(a, b)) return;
+    Link& there = link(a, b);
+    Link& here = link(b, a);
+    const bool b_is_idle = may_stay_unaware(there);
+    const bool a_is_idle = may_stay_unaware(here);
+    break_connection(there, here);
+    const auto end = [this](Link& to_end, bool is_idle) {
+        if (is_idle) return leave_unaware(to_end);
+        tell(to_end, world_.now_, world_.now_);
+    };
+    end(there, b_is_idle);
+    if (a != b) end(here, a_is_idle);
 }
 
 /// Tells `link.to` that its connection with `link.from` is gone. The notice arrives at the time

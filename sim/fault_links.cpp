@@ -122,7 +122,7 @@ void FaultInjector::kill_connection(ProcessId a, ProcessId b) {
     tell_links(a, b);
     const SimTime noticed = world_.now() + network.model(a, b).connection_timeout;
     world_.at(noticed, hash_words(purpose("fault/dead"), a.value, b.value), [this, &network, a, b] {
-        network.reset_connection(a, b);
+        network.time_out_connection(a, b);
         heal_link(world_, a, b);
         heal_link(world_, b, a);
         dead_.erase({a, b});

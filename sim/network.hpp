@@ -175,6 +175,8 @@ public:
     /// Resets the connection as a middlebox would. Both ends learn of it in steps of the current
     /// instant. Does nothing if no connection is open.
     void reset_connection(ProcessId a, ProcessId b);
+    /// The same, except that a half-open end without unacknowledged data learns nothing.
+    void time_out_connection(ProcessId a, ProcessId b);
     using Dropped = std::function<void(ProcessId from, ProcessId to)>;
     /// Loses the next message of this kind on the link, then calls `dropped` once. Process 0 means
     /// any process. One `order` may wait on several links: the first loss ends the wait on all of

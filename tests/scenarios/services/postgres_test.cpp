@@ -28,6 +28,15 @@ TEST_CASE("postgres: the server notices a dead holder only if a packet tells it"
     }
 }
 
+TEST_CASE("postgres: after a dead connection, only the server's keepalive frees the lock") {
+    const std::string dead = "{kind='dead-connection', aim='holder', peers=['servers'], at='11s'}";
+    for (const std::string client : {"", careful}) {
+        INFO(client);
+        CHECK_FALSE(moves_within(seconds(200), dead, client));
+        CHECK(moves_within(seconds(45), dead, client + " service_settings.keepalive=20s"));
+    }
+}
+
 TEST_CASE("postgres: an idle holder stays unaware that the server has closed its connection") {
     const std::string probes = leading("service_settings.keepalive=1s ");
     CHECK(Runs("postgres", holder_cut_off, probes).always(PropertyId::Fence2));
