@@ -117,6 +117,20 @@ TEST_CASE("applications: a remote function must not refer to the worker's variab
     expect_kind(both(with_reply, Holds("unrelated")), Held);
 }
 
+TEST_CASE("applications: tokens that protect no shared write show no mutual exclusion") {
+    const Test reads = under_lock([](Worker& me, Lock& lock) {
+        me.store().read("balance", lock.token());
+        me.sleep(200ms);
+    });
+    const Test writes_own_key = under_lock([](Worker& me, Lock& lock) {
+        me.sleep(200ms);
+        me.store().write(me.new_id(), 1, lock.token());
+    });
+    for (const Test& test : {reads, writes_own_key})
+        for (const CheckResult& result : both(test, MutualExclusion()))
+            expect(result, NotExercised, {"could not fail"});
+}
+
 TEST_CASE("applications: a task runs beside its turn, and dies with its process") {
     struct Alive {
         explicit Alive(std::shared_ptr<bool> is) : flag(std::move(is)) {}

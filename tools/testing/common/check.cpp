@@ -51,7 +51,8 @@ std::string doubt_about_promises(const Plan& plan, const Evidence& evidence) {
     return "";
 }
 
-std::string doubt_about(const Plan& plan, const Evidence& evidence, const std::string& name) {
+std::string doubt_about(const Plan& plan, const Evidence& evidence, const std::string& name,
+                        bool judges_beliefs) {
     if (name == no_lost_grant || name == no_violation) return "";
     if (name == no_lost_update || name == "FENCE-2") {
         if (evidence.has(Evidence::JudgedUpdate)) return "";
@@ -65,6 +66,10 @@ std::string doubt_about(const Plan& plan, const Evidence& evidence, const std::s
         if (evidence.has(Evidence::Wrote) && !evidence.has(Evidence::WroteUnderLock))
             return "no worker held a lock while it wrote. Keep the result of acquire() in a "
                    "variable until the work is done";
+        if (!judges_beliefs && !evidence.has(Evidence::JudgedExclusion))
+            return "mutual exclusion could not fail. That needs a call() under a lock, or a key "
+                   "that two workers write. State a promise of your own about other work, and "
+                   "match it with Holds(\"its name\")";
         return "";
     }
     if (evidence.checks.contains(name) ||

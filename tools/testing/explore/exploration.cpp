@@ -306,7 +306,8 @@ std::string Exploration::doubt(const std::string& name) const {
     const std::vector<PropertyId> ids = properties_behind(name);
     if (ids.empty() && marks_.contains(mark_of_promise(name))) return "";
     if (ids.empty() || name == mutual_exclusion || ids.front() == PropertyId::Fence2) {
-        std::string why = doubt_about(plan_, evidence_, name);
+        std::string why = doubt_about(plan_, evidence_, name,
+                                      is_demanded({name}, PropertyId::Belief1, "", evidence_));
         if (!why.empty() || name != mutual_exclusion) return why;
         // The adversary's runs have no store. There, rising tokens (LOCK-2) stand in for fencing.
         const bool has_store = harness::engine_of(scenario_.service).has_workers;

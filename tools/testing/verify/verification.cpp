@@ -445,15 +445,8 @@ CheckResult Attempt::verdict(const std::vector<std::string>& names) const {
                 harness::counted(ordered_runs_, "run"),
                 std::max<std::uint64_t>(ordered_runs_, 1) * 10));
     std::string doubt = doubt_about_promises(plan, evidence);
-    for (const std::string& name : names) {
-        if (doubt.empty()) doubt = doubt_about(plan, evidence, name);
-        if (doubt.empty() && (name == mutual_exclusion || name == "FENCE-1") &&
-            !evidence.has(Evidence::JudgedExclusion))
-            doubt =
-                "mutual exclusion could not fail. That needs a call() under a lock, or a key that "
-                "two workers write. State a promise of your own about other work, and match it "
-                "with Holds(\"its name\")";
-    }
+    for (const std::string& name : names)
+        if (doubt.empty()) doubt = doubt_about(plan, evidence, name, /*judges_beliefs=*/false);
     if (doubt.empty() && !evidence.has(Evidence::Granted) && !evidence.has(Evidence::Wrote))
         doubt = "no worker ever got a lock or changed anything";
     if (!doubt.empty() && evidence.has(Evidence::EndlessTurn))
