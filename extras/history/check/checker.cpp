@@ -187,10 +187,9 @@ bool Checker::call(const Record& record, std::uint32_t number) {
 }
 
 void Checker::begin(OpenCall& open, std::string_view resource) {
-    const bool on_lock = open.op == Op::Acquire || open.op == Op::Release;
     // A history with only one lock need not name it.
-    if (open.lock == no_number && on_lock) nameless_lock_ = true;
-    if (open.lock == no_number && nameless_lock_) open.lock = lock_names_.number_of("");
+    if (open.lock == no_number && !names_locks_.value_or(true))
+        open.lock = lock_names_.number_of("");
     leases_.called(open, now_);
     linearity_.called(open);
     waits_.called(open);
