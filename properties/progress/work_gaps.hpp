@@ -23,11 +23,15 @@ namespace lockstep::properties {
 /// * the time in which a worker holds the lock, up to one `hold` (for an election, one `period`);
 /// * the time in which no worker holds it or asks for it, up to one think time or period.
 ///
-/// Workers that choose among several locks may leave one alone for any time. So such a lock has no
-/// gap from the end of a turn that wrote until the next request for it. After a request that
-/// failed, the time until the next one counts only if that one fails or waits, too, or while a
-/// former holder is still in its turn. Instead, one further gap lasts from each request or write of
-/// any lock to the next.
+/// Workers that choose among several locks may leave one of them alone for any time. That is their
+/// choice, and no failure of the service. So with several locks, these rules apply as well:
+///
+/// * After a turn that wrote, a lock's next gap begins only when somebody asks for that lock.
+/// * After a failed request, the time until the next request is set aside. It counts if that
+///   request fails or waits, too, because then the lock was blocked all along. It also counts while
+///   a former holder is still in its turn.
+/// * One further gap covers all locks together, so that a standstill of all workers shows. It
+///   begins anew with each request or write.
 class WorkGaps {
 public:
     /// What the workers do with a lock.
