@@ -50,6 +50,8 @@ TEST_CASE("failures: what holds, and what misses its mark, are told apart") {
                           "[[expect]]\nviolated = \"FENCE-2\"\n", ""));
     CHECK(folder.lockstep_says("replay r.toml --events /dev/full").code == 1);
     CHECK(folder.lockstep_says("replay fixed.toml --events /dev/full").code == 3);
+    CHECK(folder.lockstep_says("replay r.toml >/dev/full").code == 1);
+    CHECK(folder.lockstep_says("replay fixed.toml >/dev/full").code == 3);
     const Answer held = folder.lockstep_says("replay fixed.toml");
     CHECK(held.code == 0);
     CHECK(says(held, "HELD"));

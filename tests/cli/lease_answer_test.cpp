@@ -88,6 +88,11 @@ TEST_CASE("lease-answer: crashes, deploys and today's setting count", "[long]") 
     expect_words(folder, unsafe + "30s/25s/4s --drift 10%", "30/25/4 s, is not safe");
 }
 
+TEST_CASE("lease-answer: leases that the server refuses are no advice") {
+    const Folder folder;
+    expect_words(folder, std::string(daily_pause) + "--lease 8d,9d", "no lease above 7 days", 3);
+}
+
 TEST_CASE("lease-answer: a lease outside the list is named only if it is clearly better",
           "[long]") {
     const Folder folder;

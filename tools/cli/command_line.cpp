@@ -248,7 +248,9 @@ int lockstep::cli::run_program(const Program& program, int argc, char** argv) {
         // complete.
         if (std::fflush(stdout) == 0 && std::ferror(stdout) == 0) return code;
         fmt::print(stderr, "lockstep: the output could not be written: {}\n", std::strerror(errno));
-        return static_cast<int>(ExitCode::Undecided);
+        const bool outranks_undecided = code == static_cast<int>(ExitCode::Violated) ||
+                                        code == static_cast<int>(ExitCode::BadInput);
+        return outranks_undecided ? code : static_cast<int>(ExitCode::Undecided);
     } catch (const harness::NoWorker& e) {
         fmt::print(stderr, "{}: {}\n", harness::program_name(), e.what());
         return static_cast<int>(ExitCode::Undecided);

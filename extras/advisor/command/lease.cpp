@@ -20,6 +20,7 @@
 #include "support/text/text.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/lease/command/lease_files.hpp"
+#include "tools/lease/settings/own_clients.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -286,7 +287,10 @@ ExitCode advise(const LeaseArguments& arguments) {
     print(arguments, plan, sweep, conclusions, settings);
     if (!whole) return ExitCode::Undecided;
     if (part) return ExitCode::AsExpected;
-    if (lease::withholds_advice(sweep) || (lease::none_fits(sweep) && !conclusions.answer.keep_now))
+    const bool has_no_candidate =
+        lease::none_fits(sweep) ||
+        std::ranges::none_of(sweep.results, lease::is_granted, &lease::SettingResult::setting);
+    if (lease::withholds_advice(sweep) || (has_no_candidate && !conclusions.answer.keep_now))
         return ExitCode::Undecided;
     return settings.found ? code_of(conclusions) : ExitCode::Undecided;
 }
