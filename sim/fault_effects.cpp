@@ -262,11 +262,9 @@ void FaultInjector::check_rates() {
 }
 
 void FaultInjector::broken(Assumption assumption, ProcessKind kind, ProcessId by) {
-    bool& said =
-        broken_.at(static_cast<std::size_t>(assumption)).at(static_cast<std::size_t>(kind));
-    if (said) return;
-    said = true;
-    world_.emit(by, AssumptionBroken{assumption, kind});
+    // Checks judge each client by its own clock, but all servers together.
+    if (broken_.emplace(assumption, kind, kind == ProcessKind::Client ? by : ProcessId()).second)
+        world_.emit(by, AssumptionBroken{assumption, kind});
 }
 
 }  // namespace lockstep::sim

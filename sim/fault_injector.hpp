@@ -12,6 +12,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 namespace lockstep::sim {
@@ -248,8 +249,8 @@ private:
     std::array<FaultTally, fault_kinds> tally_{};
     TriggerTally triggers_;
     std::map<std::string, std::uint64_t> hits_by_role_;
-    /// True if the broken assumption was reported already. Indices: assumption, kind of process.
-    std::array<std::array<bool, 3>, 5> broken_{};
+    /// The broken assumptions that were reported. Only those of clients name a process.
+    std::set<std::tuple<Assumption, ProcessKind, ProcessId>> broken_;
 };
 
 }  // namespace lockstep::sim
