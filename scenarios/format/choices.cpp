@@ -136,6 +136,11 @@ std::optional<Objection> refuse_choices(const Scenario& scenario) {
     for (const Choice& choice : scenario.draws) {
         const std::string key = "draw." + choice.key;
         if (choice.values.empty()) return Objection{key, "found no values; expected at least one"};
+        // The runs of a batch are judged together, so all must have the same expectations.
+        if (std::ranges::contains(scenario.expect, choice.key, &Expectation::when_key))
+            return Objection{key,
+                             "the `when` of an [[expect]] names this key, so it must not be drawn; "
+                             "write one scenario for each value"};
         for (const std::string& value : choice.values) {
             Scenario changed = first;
             if (const auto error = set_choice(changed, choice.key, value, draw))

@@ -273,11 +273,18 @@ void Checker::expectations() {
                    fmt::format("found \"{}\"; expected a property's id, such as "
                                "\"FENCE-2\"",
                                expected.property()));
-        if (!expected.when_key.empty() && !value_of(s_, expected.when_key))
+        if (expected.when_key.empty()) continue;
+        Scenario wanted = s_;
+        if (!value_of(s_, expected.when_key))
             object(key + ".when",
                    fmt::format("found \"{}\"; expected a key of this scenario, such as "
                                "\"resource.fencing\"",
                                expected.when_key));
+        else if (const auto error = set_value(wanted, expected.when_key, expected.when_value))
+            object(key + ".when", expected.when_key + ": " + *error);
+        else if (wanted.draws.size() > s_.draws.size())
+            object(key + ".when",
+                   fmt::format("found \"{}\"; expected a single value", expected.when_value));
     }
     for (const auto& [id, least] : s_.minimum_share) {
         if (!is_property_id(id))

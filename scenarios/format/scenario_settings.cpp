@@ -164,14 +164,24 @@ std::optional<Error> set_all(Scenario& scenario, const std::vector<std::string>&
     return std::nullopt;
 }
 
+/// Compares values and not their spelling, so "1m" meets "60s".
+bool meets_condition(const Scenario& scenario, const Expectation& expected) {
+    if (expected.when_key.empty()) return true;
+    Scenario wanted = scenario;
+    const auto has = value_of(scenario, expected.when_key);
+    if (!has || set_value(wanted, expected.when_key, expected.when_value)) return false;
+    if (has == value_of(wanted, expected.when_key)) return true;
+    // The settings of a service are kept as they were written.
+    Duration one;
+    Duration other;
+    return !parse(*has, one) && !parse(expected.when_value, other) && one == other;
+}
+
 std::vector<std::string> expected_ids(const Scenario& scenario, std::string Expectation::* id) {
     std::vector<std::string> ids;
-    for (const Expectation& expected : scenario.expect) {
-        if ((expected.*id).empty()) continue;
-        if (expected.when_key.empty() ||
-            value_of(scenario, expected.when_key) == expected.when_value)
+    for (const Expectation& expected : scenario.expect)
+        if (!(expected.*id).empty() && meets_condition(scenario, expected))
             ids.push_back(expected.*id);
-    }
     return ids;
 }
 

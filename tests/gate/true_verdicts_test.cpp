@@ -155,6 +155,34 @@ TEST_CASE("verdicts: a fault may name only a process that each drawn cluster has
     cases.expect("run s.toml --set draw.cluster.clients=3..9", 0, {});
 }
 
+TEST_CASE("verdicts: the condition of an expectation is one value, in any spelling") {
+    const Cases cases;
+    const auto write = [&](const std::string& when, const std::string& more = "") {
+        cases.write("s.toml", "resource.fencing = 'none'\n" + more + R"(
+            fault = [{ kind = "pause", aim = "holder", at = "5s", for = "1m" }]
+            expect = [{ violated = "FENCE-2", when = ")" +
+                                  when + "\" }]");
+    };
+    write("fault[1].for=60000ms");
+    cases.expect("explore s.toml --seeds 8 --no-out", 0, {});
+    write("fault[1].for=61s");
+    cases.expect("explore s.toml --seeds 8 --no-out", 1, {"FENCE-2"});
+    write("resource.fencing=non");
+    cases.expect("run s.toml", 2, {"expect[1].when", "\"non\""});
+    write("fault[1].for=1s..2s");
+    cases.expect("run s.toml", 2, {"expect[1].when", "a single value"});
+    write("lease.ttl=5s", "draw.lease.ttl = ['5s', '6s']");
+    cases.expect("explore s.toml --no-out", 2, {"draw.lease.ttl", "must not be drawn"});
+}
+
+TEST_CASE("verdicts: each client whose clock stops is excused from keeping its lock") {
+    const Cases cases;
+    cases.write("s.toml", R"(workload = { must_survive = true, hold = "40s" }
+        fault = [{ kind = "clock-freeze", aim = "worker-a", at = "4s", for = "10ms" },
+                 { kind = "clock-freeze", aim = "worker-b", at = "8s", for = "20s" }])");
+    cases.expect("run s.toml --seed 1", 0, {});
+}
+
 TEST_CASE("verdicts: a refusal of a default names the key that does not fit it") {
     const Cases cases;
     cases.write("s.toml", "cluster.clients = 3\nraft.election_timeout_min = \"50ms\"\n");
