@@ -261,9 +261,13 @@ bool Checker::end(const Record& record, std::uint32_t number) {
     if (!find(record, process, position)) return false;
     OpenCall& open = process.calls[position];
     if (!merge(record, open)) return false;
-    // A renewal that opens a session may name it only in its `ok`, so it is judged here.
+    // A renewal that opens a session may name it only in its `ok`, so it is judged here. One that
+    // is refused names nothing, and can mean a lock only if there are grants without a session.
     const bool renews_lock =
-        open.op == Op::Renew && record.kind == Kind::Ok && open.session.empty();
+        open.op == Op::Renew && open.session.empty() &&
+        (record.kind == Kind::Ok || (record.kind == Kind::No && has_grant_without_session_));
+    if (open.op == Op::Acquire && record.kind == Kind::Ok && open.session.empty())
+        has_grant_without_session_ = true;
     if (renews_lock && !names_lock_like_others(open)) return false;
     finish_call(record, open);
     // The order of the calls does not matter, so the last call takes the place of the ended call.
@@ -299,6 +303,10 @@ std::uint64_t Checker::open_calls() const {
 }
 
 std::vector<Finding> Checker::finish() {
+    // A write without an end may have happened. The parts below know of other open calls.
+    for (const Process& process : processes_)
+        for (const OpenCall& open : process.calls)
+            if (open.op == Op::Write) leases_.ended(open, {open.line, now_, now_, Kind::Unknown});
     waits_.finish(now_);
     leases_.finish(now_);
     linearity_.finish(now_, last_line_);

@@ -97,7 +97,8 @@ private:
     Listener* listener_ = nullptr;
     std::uint64_t last_line_ = 0;
     std::uint64_t operations_ = 0;
-    std::uint64_t seen_ops_ = 0;       ///< one bit for each kind of operation
+    std::uint64_t seen_ops_ = 0;  ///< one bit for each kind of operation
+    bool has_grant_without_session_ = false;
     std::optional<bool> names_locks_;  ///< whether the first call about a lock named it
     std::int64_t first_ = -1;
     std::int64_t now_ = 0;  ///< the latest timestamp so far

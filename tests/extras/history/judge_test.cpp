@@ -108,6 +108,25 @@ TEST_CASE("histories: calls with and without the name of a lock are refused toge
                  line(2, "b", "renew", "call") + line(3, "b", "renew", "unknown")));
 }
 
+TEST_CASE("histories: a refused renewal must name its lock, unless the grants have sessions") {
+    const auto refused_after = [](const std::string& grant) {
+        return judged(line(0, "a", "acquire", "call", grant) + line(1, "a", "acquire", "ok") +
+                      line(2, "a", "renew", "call") + line(3, "a", "renew", "no"));
+    };
+    const auto nameless = refused_after(R"("lock":"job")");
+    REQUIRE_FALSE(nameless);
+    CHECK(nameless.error().message.starts_with("lock: this renew names no lock"));
+    CHECK(refused_after(R"("lock":"job","session":"s")"));
+}
+
+TEST_CASE("histories: a write without an end counts as one with an unknown end") {
+    const std::string calls = line(0, "a", "acquire", "call", R"("lock":"job")") +
+                              line(1, "a", "acquire", "ok") +
+                              line(2, "b", "write", "call", R"("lock":"job")");
+    for (const std::string& history : {calls, calls + line(3, "b", "write", "unknown")})
+        CHECK(state(report_of(history), PropertyId::Grant1) == State::Undecidable);
+}
+
 TEST_CASE("histories: a loss counts once, whichever types its lines have") {
     const auto gets = [](std::int64_t ms, const char* process) {
         return line(ms, process, "acquire", "call") + line(ms + 1, process, "acquire", "ok");
