@@ -440,7 +440,7 @@ Result<std::vector<Setting>> settings_of(const Choices& choices) {
     if (ranges > 2)
         return Error{
             "found more than two ranges or lists; expected at most two in --lease, --renew, "
-            "--deadline and --lock-delay",
+            "--deadline and --lock-delay. The default of --lease can be a range, too",
             "", 0, 0};
     if (const auto error = refuse_impossible(choices)) return *error;
     std::string why;
