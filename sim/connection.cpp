@@ -169,9 +169,14 @@ void Network::reset_connection(ProcessId a, ProcessId b) {
 }
 
 void Network::time_out_connection(ProcessId a, ProcessId b) {
-    if (!is_connected(a, b)) return;
     Link& there = link(a, b);
     Link& here = link(b, a);
+    if (!is_connected(a, b)) {
+        // One end has closed the connection already, but its notice is lost with the connection.
+        for (Link* const each : {&there, &here})
+            if (each->notice.idle) leave_unaware(*each);
+        return;
+    }
     const bool b_is_idle = may_stay_unaware(there);
     const bool a_is_idle = may_stay_unaware(here);
     break_connection(there, here);

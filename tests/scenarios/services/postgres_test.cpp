@@ -35,6 +35,8 @@ TEST_CASE("postgres: after a dead connection, only the server's keepalive frees 
         CHECK_FALSE(moves_within(seconds(200), dead, client));
         CHECK(moves_within(seconds(45), dead, client + " service_settings.keepalive=20s"));
     }
+    CHECK_FALSE(moves_within(seconds(200),
+                             dead + ",{kind='crash-kill', aim='holder', at='12s', for='20s'}"));
 }
 
 TEST_CASE("postgres: an idle holder stays unaware that the server has closed its connection") {
