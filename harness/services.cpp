@@ -229,6 +229,21 @@ std::optional<scenario::Objection> check_drawn_settings(const ServiceEntry& serv
     return std::nullopt;
 }
 
+/// A condition with a value that the service cannot have would never be met.
+std::optional<scenario::Objection> check_conditions(const ServiceEntry& service,
+                                                    const scenario::Scenario& scenario) {
+    for (std::size_t i = 0; i < scenario.expect.size(); ++i) {
+        const scenario::Expectation& expected = scenario.expect[i];
+        if (!expected.when_key.starts_with("service_settings.")) continue;
+        scenario::Scenario wanted = scenario;
+        (void)scenario::set_value(wanted, expected.when_key, expected.when_value);
+        if (auto wrong = world::check_settings(wanted.service_settings, service.face.settings))
+            return {
+                {fmt::format("expect[{}].when", i + 1), expected.when_key + ": " + wrong->message}};
+    }
+    return std::nullopt;
+}
+
 /// Validates the services and workers that the scenario lists under [draw]. scenario::check cannot
 /// do this, because it does not know which services and workers the program has.
 std::optional<scenario::Objection> check_drawn_names(const scenario::Scenario& scenario) {
@@ -436,6 +451,7 @@ std::optional<scenario::Objection> check_service(const scenario::Scenario& scena
     if (auto wrong = world::check_settings(scenario.service_settings, entry->face.settings))
         return scenario::Objection{"service_settings." + wrong->key, std::move(wrong->message)};
     if (auto wrong = check_drawn_settings(*entry, scenario)) return wrong;
+    if (auto wrong = check_conditions(*entry, scenario)) return wrong;
     if (auto wrong = check_drawn_names(scenario)) return wrong;
     if (auto wrong = entry->rules->check(scenario)) return wrong;
     if (auto wrong = check_worker(scenario)) return wrong;

@@ -171,6 +171,9 @@ TEST_CASE("verdicts: the condition of an expectation is one value, in any spelli
     cases.expect("run s.toml", 2, {"expect[1].when", "\"non\""});
     write("fault[1].for=1s..2s");
     cases.expect("run s.toml", 2, {"expect[1].when", "a single value"});
+    write("service_settings.renewal=overwirte",
+          "service = 'redis'\nservice_settings.renewal = 'overwrite'");
+    cases.expect("run s.toml", 2, {"expect[1].when", "overwirte"});
     write("lease.ttl=5s", "draw.lease.ttl = ['5s', '6s']");
     cases.expect("explore s.toml --no-out", 2, {"draw.lease.ttl", "must not be drawn"});
 }

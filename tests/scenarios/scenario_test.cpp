@@ -225,7 +225,7 @@ TEST_CASE("scenario: what is written reads back equal") {
     CHECK(parsed(to_toml(trailing)) == trailing);
     Scenario odd = parsed("[cluster]\nservers = 5\n");
     odd.story = "One line.\n\nAnother \"line\" \\ of it.";
-    odd.expect.push_back({"LOCK-1", "run.quiet", "a\"b\\c"});
+    odd.expect.push_back({"LOCK-1", "service_settings.path", "a\"b\\c"});
     odd.minimum_share.emplace_back("LOCK-1", Ppm{12'345});
     sim::Fault fault;
     fault.kind = sim::FaultKind::Reorder;
