@@ -262,12 +262,12 @@ bool Checker::end(const Record& record, std::uint32_t number) {
     OpenCall& open = process.calls[position];
     if (!merge(record, open)) return false;
     // A renewal that opens a session may name it only in its `ok`, so it is judged here. One that
-    // is refused names nothing, and can mean a lock only if there are grants without a session.
+    // is refused names nothing, and can mean a lock only after a grant without a session.
     const bool renews_lock =
         open.op == Op::Renew && open.session.empty() &&
-        (record.kind == Kind::Ok || (record.kind == Kind::No && has_grant_without_session_));
+        (record.kind == Kind::Ok || (record.kind == Kind::No && process.had_grant_without_session));
     if (open.op == Op::Acquire && record.kind == Kind::Ok && open.session.empty())
-        has_grant_without_session_ = true;
+        process.had_grant_without_session = true;
     if (renews_lock && !names_lock_like_others(open)) return false;
     finish_call(record, open);
     // The order of the calls does not matter, so the last call takes the place of the ended call.

@@ -67,6 +67,7 @@ private:
         std::vector<OpenCall> calls;
         /// It has written `lost` as a call, so a later `lost` of type `ok` is no new loss.
         bool calls_lost = false;
+        bool had_grant_without_session = false;
     };
 
     bool in_order(const Record& record);
@@ -97,8 +98,7 @@ private:
     Listener* listener_ = nullptr;
     std::uint64_t last_line_ = 0;
     std::uint64_t operations_ = 0;
-    std::uint64_t seen_ops_ = 0;  ///< one bit for each kind of operation
-    bool has_grant_without_session_ = false;
+    std::uint64_t seen_ops_ = 0;       ///< one bit for each kind of operation
     std::optional<bool> names_locks_;  ///< whether the first call about a lock named it
     std::int64_t first_ = -1;
     std::int64_t now_ = 0;  ///< the latest timestamp so far

@@ -66,6 +66,8 @@ public:
     void undecided(PropertyId id, std::int64_t time, std::vector<std::uint64_t> lines,
                    std::int64_t within, std::string_view otherwise, Text&& text) {
         Finding& finding = at(id);
+        // A call without an end has only one line.
+        if (lines.size() == 2 && lines.front() == lines.back()) lines.pop_back();
         if (finding.undecided++ == 0) finding.doubt = {time, text(), std::move(lines)};
         doubt(id, within, otherwise);
     }
