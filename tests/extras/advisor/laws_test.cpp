@@ -356,7 +356,10 @@ TEST_CASE("lease-laws: terminal, JSON and page agree") {
                 return is_rounded(number_after(text, words), exact);
             };
             RC_ASSERT(shows("a lease of", time_of(advised, "lease_s")));
-            RC_ASSERT(shows("a deadline of", time_of(advised, "deadline_s")));
+            if (first_line.contains("has no deadline"))
+                RC_ASSERT(!text.contains("a deadline of"));
+            else
+                RC_ASSERT(shows("a deadline of", time_of(advised, "deadline_s")));
             RC_ASSERT(shows("a renewal every", time_of(advised, "renew_s")));
             RC_ASSERT(shows("a pause of", advised.at("pause_borne_s")));
             RC_ASSERT(shows("an outage of", advised.at("outage_borne_s")));

@@ -143,7 +143,8 @@ TEST_CASE("lease-price: the choice uses the figures and the price that the answe
         if (question.loss_cost_s) return;
 
         const char* condition =
-            R"(^[^.]*(?:\.\d[^.]*)* if an expiry costs (less|more) than ([\d.]+) (\w+) \(otherwise ([\d.]+))";
+            R"(^(?:Two holders are possible[^.]*(?:\.\d[^.]*)*\. )?)"
+            R"([^.]*(?:\.\d[^.]*)* if an expiry costs (less|more) than ([\d.]+) (\w+) \(otherwise ([\d.]+))";
         if (const PatternMatch limit = first_match(advice.screen, condition); !limit.empty()) {
             RC_TAG("hangs on the price");
             stated.loss_cost_s =
