@@ -40,11 +40,12 @@ from_conda() {
         fail "micromamba could not install ${*:2}"
 }
 
-# Three cases need etcd 3.5 in PATH, which neither Debian 12 nor conda-forge has.
 stage_slow_tests() {
+    # Three cases need etcd 3.5 in PATH, which neither Debian 12 nor conda-forge has.
+    local old_etcd='needs etcdutl|has no --listen-client-http-urls'
     from_conda mongodb mongodb=7
     PATH=$PATH:$PWD/build/tools/mongodb/bin \
-        LOCKSTEP_EXPECTED_SKIPS="$unavoidable_skips|optional runtime|no kube-apiserver|no kubernetes_election|this etcd" \
+        LOCKSTEP_EXPECTED_SKIPS="$unavoidable_skips|optional runtime|no kube-apiserver|no kubernetes_election|$old_etcd" \
         LOCKSTEP_LONG_TESTS=1 LOCKSTEP_SLOW_EXAMPLES=1 \
         script/test --label quick --label long --label live --label verify --label sandbox --label kit || fail "the slow tests"
 }
