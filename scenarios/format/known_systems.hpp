@@ -171,6 +171,9 @@ inline constexpr System zookeeper{
 };
 /// ZooKeeper's client reports a lost connection after this time without an answer.
 inline constexpr Share zookeeper_read_timeout{2, 3};
+/// It then sleeps for 100 ms (ClientCnxnSocketNIO.java, cleanup), and for up to 1 s more
+/// (ClientCnxn.java, startConnect), before it reconnects.
+inline constexpr Duration zookeeper_reconnects_within = milliseconds(1'100);
 
 /// amazon-dynamodb-lock-client 1.4.0 (commit 601eab1): AmazonDynamoDBLockClient.java,
 /// AmazonDynamoDBLockClientOptions.java, LockItem.java.

@@ -21,8 +21,10 @@ bool outlives_pauses(const Setting& setting) {
 
 /// The model tries once in each interval. Redisson's LockTask renews through `syncedEval`, which
 /// makes up to four more attempts, 1 to 2 s apart (BaseConfig: retryAttempts, retryDelay).
+/// ZooKeeper's client waits for its timeout only if its request is neither refused nor repeated by
+/// TCP.
 bool outlives_outages(const Setting& setting) {
-    return setting.system == systems::redis.name;
+    return setting.system == systems::redis.name || waits_for_read_timeout(setting);
 }
 
 bool has_losses_by(const SettingResult& result, bool pauses) {
@@ -88,6 +90,9 @@ std::string upper_bound_text(const Sweep& sweep) {
     const SettingResult* result = found != sweep.results.end() ? &*found : nullptr;
     if (sweep.now && overstates(*sweep.now)) result = &*sweep.now;
     if (result == nullptr) return "";
+    if (waits_for_read_timeout(result->setting))
+        return "Expiries are an upper bound: with --partitions, each failed renewal hangs until "
+               "ZooKeeper's client times out, also in --outages.";
     if (outlives_outages(result->setting))
         return "Expiries by outages are an upper bound: the real client repeats a failed renewal "
                "four times, and survives longer outages if Redis keeps its keys.";

@@ -168,7 +168,10 @@ std::optional<Error> read_settings(const LeaseArguments& arguments, lease::Choic
                                    lease::SweepPlan& plan) {
     auto base = base_setting(arguments);
     if (!base) return base.error();
-    choices.base = std::move(base).value();
+    const auto in_this_world = [&plan](const lease::Setting& setting) {
+        return plan.world.partitions.happens() ? lease::in_partitions(setting) : setting;
+    };
+    choices.base = in_this_world(base.value());
     if (!arguments.now.empty()) {
         auto now = parse_now(arguments.now, choices.base);
         if (!now) return now.error();
@@ -215,7 +218,7 @@ std::optional<Error> read_settings(const LeaseArguments& arguments, lease::Choic
     plan.searched = arguments.lease.empty() && choices.lease.is_range() && plan.axes.size() <= 2;
     if (!arguments.without_defaults)
         for (const lease::Preset& known : lease::presets())
-            if (known.is_default) plan.marked.push_back(known.setting);
+            if (known.is_default) plan.marked.push_back(in_this_world(known.setting));
     return std::nullopt;
 }
 

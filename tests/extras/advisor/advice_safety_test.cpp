@@ -6,9 +6,6 @@
 // 1. The longest pause that the setting should survive.
 // 2. A network partition that the setting should survive. Kubernetes' ReleaseOnCancel is turned off
 //    here. With it, no setting is safe if the partition ends while the leader is releasing.
-//    A black hole of that length would swallow the handshake of ZooKeeper's client, which then
-//    waits for its timeout. The advice leaves out such waits (docs/lease-model.md), so for this
-//    client a black hole lasts at most one renewal interval.
 // 3. A network partition that lasts twice as long as the lease. This is skipped for etcd, Consul,
 //    ZooKeeper and Redisson, whose clients stop a disconnected holder too late or never.
 //
@@ -109,18 +106,18 @@ void check_drawn_question() {
     const double round_trip_s =
         drawn_between(one_in(3) ? 0.04 : client.timeout_s / 5, client.timeout_s);
     const Cases in;
-    const Advice advice = drawn_question::ask(in, drawn_options(client, round_trip_s));
+    const auto kind = one_of<std::string>({"partition", "black-hole"});
+    // Without --partitions, the advice is about outages in which requests fail at once.
+    const char* partitions = kind == "black-hole" ? " --partitions '1/year x 1s'" : "";
+    const Advice advice = drawn_question::ask(in, drawn_options(client, round_trip_s) + partitions);
     RC_ASSERT(advice.code == 0);
     const json& advised = advice.advised();
     SlowLeader leader{client.preset, advised.at("setting"), round_trip_s,
                       one_of<std::string>({"in", "in", "both", "out"})};
     const int seeds = few_or_all(3, 8);
-    const auto kind = one_of<std::string>({"partition", "black-hole"});
     const std::string cut = fmt::format("kind = '{}'\npeers = ['servers']", kind);
     const double pause_s = advised.at("pause_borne_s");
-    double outage_s = std::min(advised.at("outage_borne_s").get<double>(), pause_s);
-    if (kind == "black-hole" && client.preset.starts_with("zookeeper"))
-        outage_s = std::min(outage_s, leader.setting.at("renew_s").get<double>());
+    const double outage_s = std::min(advised.at("outage_borne_s").get<double>(), pause_s);
     RC_ASSERT(outage_s > 0);
     RC_ASSERT(leader.overlaps(in, "kind = 'pause'", pause_s, seeds) == 0);
     SlowLeader without_release = leader;

@@ -4,8 +4,9 @@
 // * patroni has no model.
 // * redisson needs `appendonly yes`. By default, Redis forgets its locks in any restart.
 // * An outage lasts until the servers have a leader again, so they start a little earlier.
-// * In these outages, connections are refused or time out. The advice does not cover a request that
-//   hangs on an open connection, or a DynamoDB heartbeat that is stored but answered with an error.
+// * In these outages, connections are refused or time out. The advice does not cover a DynamoDB
+//   heartbeat that is stored but answered with an error. It covers a request that hangs on an open
+//   connection only for ZooKeeper, and only with --partitions.
 #include "core/base/format.hpp"
 #include "tests/extras/advisor/advised_model.hpp"
 #include "tests/lease/lease_program.hpp"
@@ -21,14 +22,13 @@
 namespace lockstep::test::advised_survival {
 namespace {
 
-void check_preset(std::string_view preset, int seeds) {
-    INFO(preset);
+void check_preset(std::string_view preset, std::string_view stops, int seeds) {
+    INFO(preset << ", " << stops);
     const lease_program::Cases in;
     const nlohmann::json advice =
-        in
-            .lease(fmt::format(
-                "--preset {} --pauses '1/day x 8s' --outages '1/week x 20s' --span 1d --points 2",
-                preset))
+        in.lease(fmt::format(
+                     "--preset {} --pauses '1/day x 8s' --{} '1/week x 20s' --span 1d --points 2",
+                     preset, stops))
             .advised();
     const auto explore = [&](const char* fault, double length_s) {
         in.write("s.toml",
@@ -52,6 +52,8 @@ void check_preset(std::string_view preset, int seeds) {
     const char* pause = "kind = 'pause', aim = 'holder'";
     CHECK(keeps_lock(pause, pause_s - 0.5));
     CHECK(keeps_lock("kind = 'cut', aim = 'holder', peers = ['servers']", outage_s - 1));
+    if (stops == "partitions")
+        CHECK(keeps_lock("kind = 'black-hole', aim = 'holder', peers = ['servers']", outage_s - 1));
     CHECK(keeps_lock("kind = 'crash-kill', aim = 'servers'", outage_s - 1 - election_s));
     const double lease_s = advice.at("setting").at("lease_s");
     CHECK(explore(pause, lease_s * 3).at("counts").at("leases_lost") >= seeds);
@@ -60,13 +62,65 @@ void check_preset(std::string_view preset, int seeds) {
 }  // namespace
 
 TEST_CASE("advised-survival: the model of Kubernetes survives what the advice promises") {
-    check_preset("kubernetes", 3);
+    check_preset("kubernetes", "outages", 3);
+}
+
+TEST_CASE("advised-survival: ZooKeeper's model survives the advised partition as a black hole") {
+    check_preset("zookeeper", "partitions", few_or_all(4, 12));
+}
+
+TEST_CASE("advised-survival: ZooKeeper gets one retry in a partition, and no second one") {
+    const lease_program::Cases in;
+    const auto losses = [&in](const char* stops) {
+        return in
+            .lease(
+                fmt::format("--preset zookeeper --lease 45s --{} '1/day x 27s' --span 90d", stops))
+            .figure(45, "losses");
+    };
+    CHECK(losses("outages") == 0);
+    // A partition is fatal if it covers the pings at 15 s and 30 s, which 12 of 15 do.
+    CHECK(losses("partitions") == Approx(30.0 * 12 / 15).epsilon(0.1));
+}
+
+TEST_CASE("advised-survival: the wait for ZooKeeper's timeout counts in every row") {
+    const lease_program::Cases in;
+    // Such a partition would let the preset's own lease win, if its retries were quick.
+    const auto advice =
+        in.lease("--preset zookeeper --partitions '1/day x 20s' --now 40s --span 8d");
+    CHECK(advice.lease_s() > 60);
+    for (const nlohmann::json& row : advice.report.at("settings"))
+        CHECK(row.at("outage_borne_s") <= row.at("setting").at("lease_s").get<double>() * 0.34);
+    CHECK(advice.report.at("now").at("outage_borne_s") < 14);
+    // A holder that stops at the read timeout never gets as far as that wait.
+    CHECK(in.lease("--preset zookeeper --partitions '1/day x 2s' --now 30s/20s/10s --span 8d")
+              .lease_s() <= 30);
+    // Outages in which the servers refuse connections are less harmful, so this is no
+    // contradiction.
+    CHECK(
+        in.lease("--preset zookeeper --outages '1/day x 20s' --partitions '1/year x 1s' --now 40s "
+                 "--lease 40s --observed '0 losses in 90d' --span 8d")
+            .code == 0);
+}
+
+TEST_CASE("advised-survival: after a long pause, ZooKeeper's client has time to reconnect") {
+    const lease_program::Cases in;
+    CHECK(in.lease("--preset zookeeper --lease 11s --pauses '1/day x 7s' --span 90d")
+              .figure(11, "losses") > 0);
+    const nlohmann::json advice =
+        in.lease("--preset zookeeper --lease 11s --pauses '1/day x 1s' --span 1d").advised();
+    in.write("s.toml", advised_model::scenario_of("zookeeper", advice.at("setting")) +
+                           fmt::format("workload.must_survive = true\nfault = [{{ kind = 'pause', "
+                                       "aim = 'holder', at = '10s..20s', for = '{:.3f}s' }}]\n",
+                                       advice.at("pause_borne_s").get<double>()));
+    CHECK(in.lockstep_says(fmt::format("explore s.toml --seeds {} -j1 --no-out --no-shrink",
+                                       few_or_all(60, 300)))
+              .code == 0);
 }
 
 TEST_CASE("advised-survival: the model of each preset survives what the advice promises",
           "[long]") {
     for (const lease::Preset& preset : lease::presets())
-        if (preset.name != "patroni") check_preset(preset.name, few_or_all(5, 20));
+        if (preset.name != "patroni") check_preset(preset.name, "outages", few_or_all(5, 20));
 }
 
 }  // namespace lockstep::test::advised_survival

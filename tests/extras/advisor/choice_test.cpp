@@ -191,7 +191,7 @@ TEST_CASE("lease-choice: the search reaches as far as the inputs need") {
 
 TEST_CASE("lease-choice: an equal or hardly better setting is no reason for a change") {
     const Cases cases;
-    CHECK(cases.lease("--pauses '1/week x 21s' --preset zookeeper --now 40s/40s/13.333s").keeps());
+    CHECK(cases.lease("--pauses '1/week x 20s' --preset zookeeper --now 40s/40s/13.333s").keeps());
     const std::string known =
         "--preset embedded --pauses '1/day x 14s' --crashes 1/day --loss-cost 10m --now ";
     CHECK(cases.lease(known + "22s/21.9s/4s").keeps());

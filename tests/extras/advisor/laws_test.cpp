@@ -356,7 +356,8 @@ TEST_CASE("lease-laws: terminal, JSON and page agree") {
                 return is_rounded(number_after(text, words), exact);
             };
             RC_ASSERT(shows("a lease of", time_of(advised, "lease_s")));
-            if (first_line.contains("has no deadline"))
+            if (question.preset == "zookeeper" || question.preset == "consul" ||
+                question.preset == "redisson")
                 RC_ASSERT(!text.contains("a deadline of"));
             else
                 RC_ASSERT(shows("a deadline of", time_of(advised, "deadline_s")));

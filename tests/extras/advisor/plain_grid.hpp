@@ -47,6 +47,7 @@ public:
         base_.release_on_cancel = base_.release_on_cancel || question.releases;
         if (base_.system == "kubernetes") least_room_s_ = 3;  // as with 15/10/2 s
         for (const Stops& stops : question.stops) add(stops);
+        if (plan_.world.partitions.happens()) base_ = lease::in_partitions(base_);
         for (const std::string& want : question.wants)
             wants_.push_back(lease::parse_want(want).value());
         plan_.span = seconds(std::int64_t{8} * 86'400);

@@ -300,9 +300,9 @@ TEST_CASE("lease-recommendation: ZooKeeper's limit is a setting of its servers")
     const std::string pauses =
         "--preset zookeeper --loss-cost 1h --now 30s/30s/10s --pauses '1/month x 30s..60s'";
     const Advice advice = cases.lease(pauses);
-    // 90 s survives 60 s, and has no margin.
-    CHECK(advice.lease_s() == 113);
-    CHECK(advice.says("Raise maxSessionTimeout to 113000"));
+    // With its margin, the pause lasts 75 s. The client then needs 1.1 s to reconnect.
+    CHECK(advice.lease_s() == 115);
+    CHECK(advice.says("Raise maxSessionTimeout to 115000"));
     CHECK(cases.lease(pauses + " --lease 30s,120s").says("Raise maxSessionTimeout to 120000"));
     CHECK_FALSE(cases.lease("--preset zookeeper --pauses '1/day x 5s'").says("maxSessionTimeout"));
 }

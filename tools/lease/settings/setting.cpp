@@ -81,6 +81,12 @@ const Preset* preset(std::string_view name) {
     return it == presets().end() ? nullptr : &*it;
 }
 
+Duration Setting::believes_for() const {
+    if (deadline.ns == 0 && system == systems::zookeeper.name)
+        return lease - systems::zookeeper_reconnects_within;
+    return stops_working_after() + deadline_grace;
+}
+
 std::string why_not(const Setting& setting) {
     const auto text = [](Duration d) { return harness::span_text(d); };
     if (setting.lease < milliseconds(1))

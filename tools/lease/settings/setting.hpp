@@ -51,8 +51,9 @@ struct Setting {
     Duration stops_working_after() const {
         return deadline.ns > 0 ? deadline : shrink(lease, drift_bound) - margin;
     }
-    /// The longest time for which the client may work, counted from the same moment.
-    Duration believes_for() const { return stops_working_after() + deadline_grace; }
+    /// The longest time for which the client may work, counted from the same moment. If a client
+    /// never stops, this is the last moment at which it can still save its lease.
+    Duration believes_for() const;
     bool operator==(const Setting&) const = default;
 };
 

@@ -149,7 +149,25 @@ Setting with_times(const Setting& base, Duration lease, Duration deadline, Durat
         setting.deadline_grace = renew_every;
     else if (deadline == lease)  // how --now says that the program has no deadline of its own
         setting.deadline = {};
+    return waits_for_read_timeout(base) ? in_partitions(setting) : setting;
+}
+
+Setting in_partitions(Setting setting) {
+    if (setting.system != systems::zookeeper.name) return setting;
+    const Duration read_timeout = systems::zookeeper_read_timeout.of(setting.lease);
+    const Duration wait = read_timeout - setting.renew_every;
+    // The model's jitter makes retries early, which must not let a second one fit into the lease.
+    const Duration for_jitter = wait * 3 * setting.jitter_percent / 200;
+    // A holder that stops before it reconnects depends only on how TCP repeats the lost ping.
+    const bool reconnects = setting.believes_for() > read_timeout + for_jitter + milliseconds(20);
+    setting.retry_every =
+        std::max(reconnects ? wait + for_jitter : Duration{}, systems::zookeeper.retry_every);
     return setting;
+}
+
+bool waits_for_read_timeout(const Setting& setting) {
+    return setting.system == systems::zookeeper.name &&
+           setting.retry_every > systems::zookeeper.retry_every;
 }
 
 Setting waiting_for_answers(Setting setting, Duration answer) {
