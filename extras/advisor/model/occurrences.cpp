@@ -239,10 +239,16 @@ Duration Lengths::at(sim::SimTime t) const {
         const auto luck = hash_words(seed_, static_cast<std::uint64_t>(round));
         const Duration phase = within(Duration{}, series.observed - Duration{1}, luck);
         const Duration place{(t.ns % series.observed.ns + phase.ns) % series.observed.ns};
-        const auto after =
-            std::ranges::upper_bound(series.points, place, std::less<>(), &data::Point::at);
-        return after == series.points.begin() ? series.points.back().length
-                                              : std::prev(after)->length;
+        const std::vector<data::Point>& points = series.points;
+        if (last_ + 1 == points.size() || place < points[last_].at ||
+            place >= points[last_ + 1].at) {
+            const auto after =
+                std::ranges::upper_bound(points, place, std::less<>(), &data::Point::at);
+            last_ = static_cast<std::size_t>((after == points.begin() ? points.end() : after) -
+                                             points.begin()) -
+                    1;
+        }
+        return points[last_].length;
     }
     const auto which = hash_words(seed_, static_cast<std::uint64_t>(t.ns / slot.ns));
     return draw(source_, below_, which, spread(which)).length;

@@ -98,6 +98,7 @@ private:
     const Source& source_;
     std::uint64_t seed_;
     std::vector<std::uint64_t> below_;
+    mutable std::size_t last_ = 0;  ///< the point of the last answer, which usually fits the next
 };
 
 }  // namespace lockstep::lease
