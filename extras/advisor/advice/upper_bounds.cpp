@@ -11,20 +11,26 @@
 namespace lockstep::lease {
 namespace {
 
+/// The model gives ZooKeeper's client the longest time to reconnect. With partitions, it also lets
+/// requests hang that a server would refuse, or TCP would repeat.
+bool reconnects_sooner(const Setting& setting) {
+    return waits_for_read_timeout(setting) ||
+           (setting.system == systems::zookeeper.name && !has_own_deadline(setting));
+}
+
 /// The model ends the hold at the holder's deadline. client-go and Patroni start their deadline
 /// only with the next renewal (leaderelection.go, `renew`). Consul's client has none, and its
 /// servers keep a session for two leases.
 bool outlives_pauses(const Setting& setting) {
     return !has_own_deadline(setting) &&
-           (setting.deadline_grace.ns > 0 || setting.expires_late.ns > 0);
+           (setting.deadline_grace.ns > 0 || setting.expires_late.ns > 0 ||
+            reconnects_sooner(setting));
 }
 
 /// The model tries once in each interval. Redisson's LockTask renews through `syncedEval`, which
 /// makes up to four more attempts, 1 to 2 s apart (BaseConfig: retryAttempts, retryDelay).
-/// ZooKeeper's client waits for its timeout only if its request is neither refused nor repeated by
-/// TCP.
 bool outlives_outages(const Setting& setting) {
-    return setting.system == systems::redis.name || waits_for_read_timeout(setting);
+    return setting.system == systems::redis.name || reconnects_sooner(setting);
 }
 
 bool has_losses_by(const SettingResult& result, bool pauses) {
@@ -93,6 +99,9 @@ std::string upper_bound_text(const Sweep& sweep) {
     if (waits_for_read_timeout(result->setting))
         return "Expiries are an upper bound: with --partitions, each failed renewal hangs until "
                "ZooKeeper's client times out, also in --outages.";
+    if (reconnects_sooner(result->setting))
+        return "Expiries are an upper bound: ZooKeeper's client often reconnects sooner than the "
+               "model's.";
     if (outlives_outages(result->setting))
         return "Expiries by outages are an upper bound: the real client repeats a failed renewal "
                "four times, and survives longer outages if Redis keeps its keys.";
