@@ -120,6 +120,12 @@ double number_after(const std::string& text, const std::string& words) {
     return std::stod(found[1]) * units.at(found[2]);
 }
 
+/// Returns the line with the recommendation. A warning about two holders may come before it.
+std::string headline_of(std::string answer) {
+    if (answer.starts_with("Two holders are possible")) answer.erase(0, answer.find('\n') + 1);
+    return answer.substr(0, answer.find('\n'));
+}
+
 bool is_rounded(double shown, double exact) {
     return std::abs(shown - exact) <= 0.01 * exact + 0.1;
 }
@@ -216,14 +222,13 @@ TEST_CASE("lease-laws: the best setting does not depend on --now") {
         if (std::ranges::any_of(question.stops, tells_of_outages) ||
             std::ranges::any_of(question.wants, [](const auto& want) { return want[0] == 'o'; }))
             return;
-        const std::string answer = advice.report.at("answer");
-        const std::string first_line = answer.substr(0, answer.find('\n'));
-        RC_ASSERT(first_line.contains(", unless you must survive "));
+        const std::string headline = headline_of(advice.report.at("answer"));
+        RC_ASSERT(headline.contains(", unless you must survive "));
         const double outage_s = advice.advised().at("outage_borne_s");
         const double today_s = advice.report.at("now").at("outage_borne_s");
-        RC_ASSERT(is_rounded(number_after(first_line, "outages of more than"), outage_s));
+        RC_ASSERT(is_rounded(number_after(headline, "outages of more than"), outage_s));
         if (today_s > outage_s + 0.1)
-            RC_ASSERT(is_rounded(number_after(first_line, "yours survives"), today_s));
+            RC_ASSERT(is_rounded(number_after(headline, "yours survives"), today_s));
     };
     check_property("law 2", law, law_cases());
 }
@@ -340,12 +345,9 @@ TEST_CASE("lease-laws: terminal, JSON and page agree") {
         const std::string answer = advice.report.at("answer");
         const std::string first_line = answer.substr(0, answer.find('\n'));
         RC_ASSERT(advice.screen.starts_with(first_line));
-        std::string headline = first_line;
-        if (first_line.starts_with("Two holders are possible")) {
+        const std::string headline = headline_of(answer);
+        if (headline != first_line)
             RC_ASSERT(page.contains("<p class=\"doubt\">" + first_line + "</p>"));
-            const std::string rest = answer.substr(first_line.size() + 1);
-            headline = rest.substr(0, rest.find('\n'));
-        }
         RC_ASSERT(page.contains("<p class=\"big\">" + headline + "</p>"));
         if (!advises(advice)) return;
         const Json& advised = advice.advised();
