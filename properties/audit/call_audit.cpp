@@ -29,12 +29,16 @@ using events::AcquireOutcome;
 using events::AnswerStatus;
 using events::Operation;
 
-void CallAudit::after(const client::Effects& effects, const wire::Reply* reply) {
+void CallAudit::after(const client::Effects& effects, const wire::Reply* reply, LocalTime now) {
     const auto* answer = std::get_if<wire::RequestReply>(reply);
     if (answer != nullptr && answer->session != session_) answer = nullptr;
     for (const events::Event& event : effects.events) take(event);
     for (const client::Notice& notice : effects.notices) take(notice, answer);
-    if (answer != nullptr) check_heeded(*answer);
+    const bool suspends = properties::core_design().has_suspended_holds();
+    // While its session is suspended, a client must not report a grant.
+    if (answer != nullptr &&
+        !(suspends && now >= client_.deadline() && answer->status == AnswerStatus::Granted))
+        check_heeded(*answer);
     if (answer != nullptr && answer->status == AnswerStatus::Queued &&
         acquires_.contains(answer->seq))
         queued_.insert(answer->seq);
@@ -45,7 +49,6 @@ void CallAudit::after(const client::Effects& effects, const wire::Reply* reply) 
                     session_ || (acquires_.empty() && releases_.empty()),
                     "{} calls never get a result", acquires_.size() + releases_.size());
     // A client that suspends its holds need not wake at its deadline: may_act() reads the clock.
-    const bool suspends = properties::core_design().has_suspended_holds();
     LocalTime due = suspends ? LocalTime::never() : client_.deadline();
     for (const auto& [lock, token] : held_) {
         LOCKSTEP_DEMAND(kinds::application_knows_its_locks, client_.holds(lock, token),
@@ -121,9 +124,6 @@ void CallAudit::check_heeded(const wire::RequestReply& answer) const {
          answer.status == AnswerStatus::Cancelled))
         return;
     if (answer.status == AnswerStatus::Stale && !queued_.contains(answer.seq)) return;
-    // While its session is suspended, a client must not report a grant.
-    if (answer.status == AnswerStatus::Granted && properties::core_design().has_suspended_holds())
-        return;
     const auto call = acquires_.find(answer.seq);
     const bool heeded = answer.status == AnswerStatus::SessionOver
                             ? !session_

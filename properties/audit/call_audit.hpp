@@ -15,7 +15,7 @@ public:
     explicit CallAudit(const client::Client& client) : client_(client) {}
 
     /// Call this after each call of the client. `reply` is its input, or null.
-    void after(const client::Effects& effects, const wire::Reply* reply);
+    void after(const client::Effects& effects, const wire::Reply* reply, LocalTime now);
 
 private:
     void take(const events::Event& event);

@@ -170,6 +170,17 @@ void Orphans::left(const Stamp& stamp, SessionId session) {
     });
 }
 
+/// A client that has only suspended its session at the deadline takes it up again.
+void Orphans::on(const Stamp&, const events::DeadlineMoved& e) {
+    Leaving* leaving = context_.setup.suspends_holds ? leavings_.find(e.session) : nullptr;
+    if (leaving == nullptr || !leaving->gave_up) return;
+    locks_.for_each([&](Lock& lock) {
+        if (lock.holder.session == e.session && lock.leaving.gave_up == leaving->gave_up)
+            lock.leaving.gave_up.reset();
+    });
+    leaving->gave_up.reset();
+}
+
 void Orphans::on(const Stamp& stamp, const sim::ProcessStopped&) {
     context_.sessions.for_each([&](SessionId id, const Sessions::Session& session) {
         if (session.client != stamp.process) return;

@@ -42,6 +42,7 @@ public:
     void on(const Stamp& stamp, const events::CloseCalled& e) { left(stamp, e.session); }
     void on(const Stamp& stamp, const events::SessionOverTold& e) { left(stamp, e.session); }
     void on(const Stamp& stamp, const sim::DeadlinePassed& e) { left(stamp, SessionId(e.key)); }
+    void on(const Stamp&, const events::DeadlineMoved&);
     void on(const Stamp&, const sim::ProcessStopped&);
     void on(const Stamp& stamp, const sim::Healed&) { healed_ = stamp.at; }
     void finish(const Stamp&);

@@ -170,6 +170,7 @@ void Availability::on(const Stamp& stamp, const events::RenewalSent& e) {
 }
 
 void Availability::on(const Stamp& stamp, const events::DeadlineMoved& e) {
+    if (context_.setup.suspends_holds) clients_[stamp.process].suspended.erase(e.session);
     finished(stamp, stamp.process,
              [&](const Operation& o) { return o.kind == Kind::Renewal && o.session == e.session; });
 }
@@ -230,6 +231,7 @@ void Availability::on(const Stamp& stamp, const events::SessionOverTold& e) {
 }
 void Availability::on(const Stamp& stamp, const sim::DeadlinePassed& e) {
     session_lost(stamp, SessionId(e.key));
+    if (context_.setup.suspends_holds) clients_[stamp.process].suspended.emplace(e.key);
 }
 void Availability::on(const Stamp& stamp, const events::LossTold& e) {
     if (e.reason != events::LossReason::HoldEnded) session_lost(stamp, e.session);
@@ -241,7 +243,8 @@ void Availability::session_lost(const Stamp& stamp, SessionId session) {
 }
 
 void Availability::begin(sim::ProcessId client, const Operation& operation) {
-    clients_[client].open.push_back(operation);
+    Client& caller = clients_[client];
+    if (!caller.suspended.contains(operation.session)) caller.open.push_back(operation);
 }
 
 template <class Which>

@@ -7,6 +7,7 @@
 #include "properties/progress/backlog.hpp"
 
 #include <optional>
+#include <set>
 #include <vector>
 
 namespace lockstep::kinds {
@@ -114,6 +115,9 @@ private:
     struct Client {
         std::vector<Operation> open;
         std::optional<sim::SimTime> served;  ///< when an operation last finished
+        /// Sessions past their deadline, with Setup::suspends_holds. The client may give up their
+        /// operations at any time, and no event says so.
+        std::set<SessionId> suspended;
     };
 
     template <class E>

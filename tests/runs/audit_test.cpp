@@ -100,7 +100,7 @@ TEST_CASE("audit: a client may repeat a request, but must not invent a result") 
     client::Client client(config, Prng(1));
     client::Effects effects;
     client.open({}, effects);
-    const auto audit = [&] { CallAudit(client).after(effects, nullptr); };
+    const auto audit = [&] { CallAudit(client).after(effects, nullptr, {}); };
     effects.send.push_back(effects.send.at(0));
     CHECK(objection_to(audit).empty());
     effects.notices.emplace_back(client::ReleaseDone{});

@@ -77,7 +77,7 @@ void ClientDriver::carry_out() {
     }
     if (audits_ && audits_->calls) {
         world::audited(recorder_, properties::PropertyId::Audit1, process_.id(), [this] {
-            audits_->calls->after(effects, audits_->reply ? &*audits_->reply : nullptr);
+            audits_->calls->after(effects, audits_->reply ? &*audits_->reply : nullptr, now());
         });
         audits_->reply.reset();
     }
