@@ -69,7 +69,8 @@ void ServiceTimers::on(const Stamp& stamp, const events::SessionEnded& e) {
     if (expired && e.term == context_.leadership.term()) {
         context_.ledger.checked(PropertyId::Time1);
         if (const Lease* lease = leases_.find(e.session))
-            checkpointed_meanwhile(stamp, *lease, context_.leadership.appended_at(e.index));
+            checkpointed_meanwhile(stamp, e.session, *lease,
+                                   context_.leadership.appended_at(e.index));
     }
     leases_.erase(e.session);
     const Duration delay = context_.setup.lock_delay;
@@ -90,6 +91,7 @@ void ServiceTimers::on(const Stamp& stamp, const events::Granted& e) {
     lock.state = Lock::State::Held;
     lock.holder = e.session;
     lock.token = e.token;
+    lock.granted = stamp.at;
     if (context_.setup.hold_max.ns > 0) start(lock.timer, stamp.at, context_.setup.hold_max);
 }
 
@@ -168,15 +170,21 @@ void ServiceTimers::on(const Stamp& stamp, const events::LeasesCheckpointed& e) 
 }
 
 /// A checkpoint leaves out sessions that are just being renewed, and an empty checkpoint is not
-/// written. But a session that expires was not renewed for long, so it had to be in a checkpoint.
-void ServiceTimers::checkpointed_meanwhile(const Stamp& stamp, const Lease& lease,
-                                           sim::SimTime proposed) {
+/// written. But a holder that expires was not renewed for long, so it had to be in a checkpoint. A
+/// session without a lock is in nobody's way.
+void ServiceTimers::checkpointed_meanwhile(const Stamp& stamp, SessionId session,
+                                           const Lease& lease, sim::SimTime proposed) {
     const Leadership& leadership = context_.leadership;
     const Duration every = context_.setup.checkpoint_every;
     if (every.ns == 0 || proposed.ns == 0) return;
     if (lease.received > lease.timer.begun) return;  // a renewal was not answered yet
     if (leadership.timing_since() == sim::SimTime::never()) return;
-    sim::SimTime last = std::max(leadership.timing_since(), lease.answered);
+    sim::SimTime holds_since = proposed;
+    locks_.for_each([&](const Lock& lock) {
+        if (lock.state == Lock::State::Held && lock.holder == session)
+            holds_since = std::min(holds_since, lock.granted);
+    });
+    sim::SimTime last = std::max({leadership.timing_since(), lease.answered, holds_since});
     if (proposed < later(std::max(last, lease.timer.begun), every * 2)) return;
     if (checkpoint_term_ == leadership.term()) last = std::max(last, checkpoint_at_);
     context_.ledger.checked(PropertyId::Time7);

@@ -60,6 +60,7 @@ private:
         enum class State : std::uint8_t { Free, Held, Delayed } state = State::Free;
         SessionId holder;  ///< during the lock delay: the last holder
         FencingToken token;
+        sim::SimTime granted;
         Timer timer;  ///< of the hold or of the lock delay
     };
 
@@ -70,7 +71,7 @@ private:
     template <class What>
     void look_at(const Stamp&, const ViolationKind& late, Timer&, sim::SimTime appended,
                  What&& what);
-    void checkpointed_meanwhile(const Stamp&, const Lease&, sim::SimTime proposed);
+    void checkpointed_meanwhile(const Stamp&, SessionId, const Lease&, sim::SimTime proposed);
     void delay_over(const Stamp&, LockId, const Lock&);
 
     Context& context_;

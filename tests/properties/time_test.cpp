@@ -209,6 +209,7 @@ TEST_CASE("properties: TIME-7 misses the checkpoints while a session waits for i
     Story story(with_options());
     serves(story);
     story.by(n1, opened(5, alice));
+    story.by(n1, granted(5, 1, 6));
     const auto expires_at = [&](Duration at) {
         story.at(at);
         does(story, 9);
@@ -222,6 +223,11 @@ TEST_CASE("properties: TIME-7 misses the checkpoints while a session waits for i
     SECTION("none at all") {
         expires_at(seconds(10));
         CHECK(story.end(Time7).verdict == Verdict::Violated);
+    }
+    SECTION("a session without a lock needs none") {
+        story.by(n1, Released{lock, SessionId(5), RequestSeq(1), FencingToken(6), LogIndex(7)});
+        expires_at(seconds(10));
+        CHECK(story.end(Time7).verdict == Verdict::NotExercised);
     }
     SECTION("the last came in time") {
         checkpoint_at(seconds(9));

@@ -56,6 +56,7 @@ void RequestReport::failed(bool busy) {
 
 void RequestReport::move_deadline(LocalTime deadline, sim::SimTime since) {
     scene_.recorder.testify(process_.id(), {properties::LeaseCounts{number_, since}});
+    scene_.evidence.counts_from(number_, since);
     deadline_ = deadline;
     report(events::DeadlineMoved{number_, deadline_});
     process_.watch_deadline(number_.value, deadline_);

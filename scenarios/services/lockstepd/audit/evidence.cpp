@@ -139,6 +139,12 @@ void Evidence::on_event(const world::Stamp& stamp, const events::Event& event) {
     }
 }
 
+void Evidence::counts_from(SessionId hold, sim::SimTime since) {
+    const auto found = holds_.find(hold);
+    if (found != holds_.end() && found->second.renewing_since != sim::SimTime::never())
+        found->second.renewing_since = std::min(found->second.renewing_since, since);
+}
+
 /// While its grant lasts, an acquire with the same key gets that grant again.
 void Evidence::check_repeated_acquire(const Exchange& exchange) {
     const auto& [caller, call, answer, sent] = exchange;

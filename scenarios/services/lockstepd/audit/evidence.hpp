@@ -53,6 +53,8 @@ public:
                    sim::SimTime sent);
     /// Takes the events of the run, for those of callers.
     void on_event(const world::Stamp& stamp, const events::Event& event);
+    /// The caller's next deadline counts from this time. The renewal may be older than the grant.
+    void counts_from(SessionId hold, sim::SimTime since);
 
 private:
     struct Exchange {
