@@ -9,43 +9,12 @@
 #include "properties/facts/members.hpp"
 #include "properties/facts/node_map.hpp"
 #include "properties/facts/setup.hpp"
+#include "properties/facts/stalls.hpp"
 
 #include <algorithm>
 #include <string>
 
 namespace lockstep::properties {
-
-/// Which processes are paused, as a whole or in part. A process counts as stalled while any of its
-/// strands is paused, because an observer cannot know which strand must take the next step.
-class Stalls {
-public:
-    void on(const Stamp& stamp, const sim::ProcessStarted&) { of_[stamp.process].resumed = {}; }
-    /// Overlapping pauses of a strand count as one pause. A pause belongs to the process and
-    /// outlasts a restart.
-    void on(const Stamp& stamp, const sim::Paused& e) {
-        of_[stamp.process].strands |= bit(e.strand);
-    }
-    void on(const Stamp& stamp, const sim::Resumed& e) {
-        State& state = of_[stamp.process];
-        state.strands &= ~bit(e.strand);
-        state.resumed = stamp.at;
-    }
-
-    bool stalled(sim::ProcessId process) { return of_[process].strands != 0; }
-    /// When the process was last resumed since its last start. Zero if it was not.
-    sim::SimTime resumed(sim::ProcessId process) { return of_[process].resumed; }
-
-private:
-    /// All strands from number 63 on share the last bit.
-    static std::uint64_t bit(std::uint32_t strand) {
-        return std::uint64_t{1} << std::min<std::uint32_t>(strand, 63);
-    }
-    struct State {
-        std::uint64_t strands = 0;  ///< one bit for each paused strand, by the number in Paused
-        sim::SimTime resumed;
-    };
-    NodeMap<sim::ProcessId, State> of_;
-};
 
 /// The open sessions. While checkers handle the event that ends a session, they still find the
 /// session here.

@@ -58,9 +58,7 @@ void HealthyHolders::on(const Stamp& /*stamp*/, const events::CloseCalled& e) {
 
 void HealthyHolders::on(const Stamp& stamp, const sim::ProcessStopped& /*e*/) {
     std::erase_if(holds_, [&stamp](const Hold& hold) { return hold.client == stamp.process; });
-    Client& client = clients_[stamp.process];
-    client.pauses = 0;
-    client.healthy_from = {};
+    clients_[stamp.process].healthy_from = {};
 }
 
 void HealthyHolders::on(const Stamp& stamp, const sim::Paused& /*e*/) {

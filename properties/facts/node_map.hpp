@@ -20,6 +20,11 @@ public:
         return beyond(id);
     }
 
+    /// May return null, or a default value, for an id that was never used.
+    const Value* find(Id id) const {
+        return id.value < dense_.size() ? &dense_[id.value] : sparse_.find(id);
+    }
+
     /// Calls f(value) for each value, in the order of ids. This may include default values of ids
     /// that were never used.
     template <class F>
