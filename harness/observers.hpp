@@ -9,6 +9,24 @@
 /// The observers that a simulation attaches to its run.
 namespace lockstep::harness {
 
+/// Must be the first observer, so that all others find the state up to date.
+class Simulation::StateFeed final : public world::Observer {
+public:
+    explicit StateFeed(properties::RunState& state) : state_(state) {}
+    bool ignores_kind(std::size_t kind) const override {
+        return !properties::RunState::reads(kind);
+    }
+    void on_event(const world::Stamp& s, const events::Event& event) override {
+        state_.on(in_group(s), event);
+    }
+    void on_world_event(const world::Stamp& s, const sim::WorldEvent& event) override {
+        state_.on(in_group(s), event);
+    }
+
+private:
+    properties::RunState& state_;
+};
+
 /// Tells the checkers when a lease began, as far as its client's deadline shows that. Only the
 /// simulator can turn a reading of that client's clock into simulated time.
 class Simulation::Deadlines final : public world::Observer {

@@ -174,6 +174,8 @@ Simulation::Simulation(scenario::Resolved settings, const RunOptions& options)
     add_probe();
     properties_ = std::make_unique<GroupProperties>(setup(), settings_, ledger());
     triggers_ = std::make_unique<Triggers>(*injector_);
+    state_feed_ = std::make_unique<StateFeed>(state_);
+    recorder_.add(*state_feed_);
     recorder_.add(*service_);
     if (!traits.reports_sessions) {
         deadlines_ = std::make_unique<Deadlines>(world_, recorder_, settings_.usable_ttl());
@@ -186,6 +188,7 @@ Simulation::Simulation(scenario::Resolved settings, const RunOptions& options)
         recorder_.add(*node_properties_);
     }
     recorder_.add(marks_);
+    state_.add(marks_);
     if (options_.keep_log) {
         log_ = std::make_unique<RunLog>(world_);
         recorder_.add(*log_);

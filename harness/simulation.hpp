@@ -47,12 +47,14 @@ public:
     std::vector<LoggedEvent> take_log();
     /// Adds an observer behind all others. Call this before `run`.
     void observe(world::Observer& observer) { recorder_.add(observer); }
+    properties::RunState& state() { return state_; }
     properties::Ledger& ledger() const { return recorder_.ledger(); }
     const sim::World& simulated_world() const { return world_; }
     const world::Service& service() const { return *service_; }
     std::uint64_t events_so_far() const { return recorder_.events(); }
 
 private:
+    class StateFeed;
     class Triggers;
     class Deadlines;
 
@@ -79,6 +81,8 @@ private:
     const RunOptions options_;
     sim::StackPool stacks_;
     world::Recorder recorder_;
+    properties::RunState state_;
+    std::unique_ptr<StateFeed> state_feed_;
     std::unique_ptr<Application> application_;  ///< null without a user's worker
     sim::World world_;
     RunClock clock_;

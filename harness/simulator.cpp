@@ -42,13 +42,14 @@ public:
           simulation_(settings_, with_observer(options, meter_)) {
         properties::Ledger& ledger = simulation_.ledger();
         meter_.stalls().write_to(ledger);
-        if (waits_.applies()) simulation_.observe(waits_);
+        meter_.listen_to(simulation_.state());
+        if (waits_.applies()) add_meter(waits_);
         survival_ = std::make_unique<SurvivalObserver>(settings_, simulation_.service(), ledger);
         if (survival_->applies()) simulation_.observe(*survival_);
-        simulation_.observe(effects_);
-        if (has_downtime()) simulation_.observe(downtime_);
+        add_meter(effects_);
+        if (has_downtime()) add_meter(downtime_);
         figures_ = std::make_unique<FigureMeter>(settings_, simulation_.simulated_world());
-        simulation_.observe(*figures_);
+        add_meter(*figures_);
     }
 
     void observe(world::Observer& observer) override { simulation_.observe(observer); }
@@ -63,6 +64,10 @@ public:
     std::uint64_t events_so_far() const override { return simulation_.events_so_far(); }
 
 private:
+    void add_meter(Meter& meter) {
+        simulation_.observe(meter);
+        simulation_.state().add(meter);
+    }
     /// The models of other services need no majority, or report too little of it.
     bool has_downtime() const { return is_own_service(settings_.service); }
 

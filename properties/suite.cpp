@@ -44,8 +44,8 @@ namespace lockstep::properties {
 template <class Checker>
 constexpr bool is_heard_whole =
     HearsOnly<Checker, events::Event, sim::WorldEvent, decltype(Testimony::what), Regrouped>;
-// These two get their events in another way.
-static_assert(is_heard_whole<decltype(Context::members)> && is_heard_whole<HealthyHolders>);
+// This one gets its events in another way.
+static_assert(is_heard_whole<decltype(Context::members)>);
 
 template <class... Checker>
 struct CheckerList {

@@ -14,10 +14,6 @@ namespace lockstep::harness {
 /// True if workload.wait_max may be over before even a free lock is granted.
 bool gives_up_too_soon(const scenario::Resolved& settings);
 
-inline properties::GroupStamp in_group(const world::Stamp& stamp) {
-    return {{stamp.at, stamp.process, stamp.ordinal}, stamp.group};
-}
-
 properties::StallCheck make_stall_check(const scenario::Resolved& settings);
 
 properties::WorkGaps make_work_gaps(const scenario::Resolved& settings);

@@ -21,12 +21,8 @@ void DowntimeMeter::on_event(const world::Stamp& stamp, const events::Event& eve
     if (const auto* members = std::get_if<events::MembersChanged>(&event)) {
         group.voters[stamp.process] = members->voters;
     } else if (std::holds_alternative<events::BecameLeader>(event)) {
-        // A majority has a newer term now, so no earlier leader can commit.
-        group.leader = stamp.process;
         group.has_led = true;
         last_election_ = stamp.at;
-    } else if (group.leader == stamp.process) {
-        group.leader = {};
     }
     follow(stamp.at);
 }
@@ -42,17 +38,12 @@ void DowntimeMeter::on_world_event(const world::Stamp& stamp, const sim::WorldEv
             cuts_.erase({server, link->peer});
     } else if (const auto* disk = std::get_if<sim::DiskStalled>(&event)) {
         set_absent(server, Absence::DiskHangs, disk->on);
-    } else if (std::holds_alternative<sim::Paused>(event)) {
-        set_absent(server, Absence::Paused, true);
-    } else if (std::holds_alternative<sim::Resumed>(event)) {
-        set_absent(server, Absence::Paused, false);
     } else if (std::holds_alternative<sim::ProcessStarted>(event)) {
         set_absent(server, Absence::Down, false);
     } else if (std::holds_alternative<sim::ProcessStopped>(event)) {
         set_absent(server, Absence::Down, true);
-        for (auto& [number, group] : groups_)
-            if (group.leader == server) group.leader = {};
-    } else {
+    } else if (!std::holds_alternative<sim::Paused>(event) &&
+               !std::holds_alternative<sim::Resumed>(event)) {
         return;
     }
     follow(stamp.at);
@@ -67,11 +58,10 @@ void DowntimeMeter::set_absent(sim::ProcessId server, Absence why, bool is_absen
 
 bool DowntimeMeter::is_absent(sim::ProcessId server) const {
     const auto first = absences_.lower_bound({server, Absence{}});
-    return first != absences_.end() && first->first == server;
+    return state().stalls().stalled(server) || (first != absences_.end() && first->first == server);
 }
 
-bool DowntimeMeter::can_commit(const Group& group) const {
-    const sim::ProcessId leader = group.leader;
+bool DowntimeMeter::can_commit(sim::ProcessId leader, const Group& group) const {
     if (!leader || is_absent(leader)) return false;
     const auto known = group.voters.find(leader);
     std::size_t voters = 0;
@@ -92,7 +82,7 @@ bool DowntimeMeter::can_commit(const Group& group) const {
 void DowntimeMeter::follow(sim::SimTime now) {
     if (is_over_) return;
     for (auto& [number, group] : groups_) {
-        if (can_commit(group))
+        if (can_commit(state().leader(number), group))
             end_downtime(group, now);
         else if (group.has_led && !group.down_since)
             group.down_since = now;

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "harness/figures.hpp"
+#include "harness/meters/meter.hpp"
 #include "scenarios/format/resolve.hpp"
-#include "scenarios/world/recorder.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -16,7 +16,7 @@ namespace lockstep::harness {
 /// Measures the longest time in which a Raft group had no leader that could commit, from its first
 /// election until the workers are told to finish. A leader can commit while it runs, and while a
 /// majority of its voters runs, has working disks, and is not cut off from it.
-class DowntimeMeter final : public world::Observer {
+class DowntimeMeter final : public Meter {
 public:
     explicit DowntimeMeter(const scenario::Resolved& settings);
 
@@ -31,9 +31,8 @@ public:
 
 private:
     /// Why a server takes no part.
-    enum class Absence : std::uint8_t { Down, Paused, DiskHangs };
+    enum class Absence : std::uint8_t { Down, DiskHangs };
     struct Group {
-        sim::ProcessId leader;
         std::map<sim::ProcessId, events::ServerSet> voters;  ///< as each server knows them
         bool has_led = false;
         std::optional<sim::SimTime> down_since;
@@ -41,7 +40,7 @@ private:
 
     void set_absent(sim::ProcessId server, Absence why, bool is_absent);
     bool is_absent(sim::ProcessId server) const;
-    bool can_commit(const Group& group) const;
+    bool can_commit(sim::ProcessId leader, const Group& group) const;
     void follow(sim::SimTime now);
     void end_downtime(Group& group, sim::SimTime now);
 

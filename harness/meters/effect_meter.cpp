@@ -40,54 +40,48 @@ bool EffectMeter::is_worker(sim::ProcessId process) const {
            process.value <= settings_.servers.size() + settings_.clients.size();
 }
 
-void EffectMeter::on_called(const world::Stamp& stamp, const events::AcquireCalled& call) {
-    if (is_worker(stamp.process)) acquires_[{call.lock, call.session}] = {stamp.process};
-    if (Crash* crash = crashed_holders_.find(call.lock); crash != nullptr && !crash->first_to_ask)
-        *crash = {crash->at, call.session, stamp.at};
+void EffectMeter::on_wait(const properties::Stamp& stamp, const RunState::Wait& wait) {
+    if (Crash* crash = crashed_holders_.find(wait.call.lock);
+        crash != nullptr && !crash->first_to_ask)
+        *crash = {crash->at, wait.call.session, stamp.at};
 }
 
-void EffectMeter::on_granted(const world::Stamp& stamp, const events::Granted& grant) {
-    Acquire* acquire = acquires_.find({grant.lock, grant.session});
-    if (acquire == nullptr) return;
-    acquire->is_granted = true;
-    begin_hold(grant.lock, {acquire->worker, grant.session, stamp.group, grant.token, stamp.at});
-}
-
-void EffectMeter::on_told(const world::Stamp& stamp, const events::GrantTold& grant) {
+void EffectMeter::on_hold(const properties::Stamp& stamp, const RunState::Hold& hold) {
     effects_.add(Effect::Grants);
-    if (const Crash* crash = crashed_holders_.find(grant.lock); crash != nullptr && !stopping_) {
-        takeovers_.push_back(stamp.at - crash->at);
-        if (crash->first_to_ask == grant.session &&
-            (stamp.at - crash->asked_at) * 10 < takeovers_.back())
-            effects_.add(Effect::UnwantedTakeovers);
-        crashed_holders_.erase(grant.lock);
-    }
-    const Acquire* acquire = acquires_.find({grant.lock, grant.session});
-    if (Hold* hold = holds_.find(grant.lock); hold != nullptr && hold->session == grant.session)
-        hold->is_told = true;
-    else if (is_worker(stamp.process) && (acquire == nullptr || !acquire->is_granted))
-        begin_hold(grant.lock,
-                   {stamp.process, grant.session, stamp.group, grant.token, stamp.at, true});
+    const Crash* crash = crashed_holders_.find(hold.lock);
+    if (crash == nullptr || stopping_) return;
+    takeovers_.push_back(stamp.at - crash->at);
+    if (crash->first_to_ask == hold.session &&
+        (stamp.at - crash->asked_at) * 10 < takeovers_.back())
+        effects_.add(Effect::UnwantedTakeovers);
+    crashed_holders_.erase(hold.lock);
 }
 
-void EffectMeter::on_returned(const world::Stamp& stamp, const events::AcquireReturned& answer) {
-    acquires_.erase({answer.lock, answer.session});
-    const Hold* hold = holds_.find(answer.lock);
-    if (hold == nullptr || hold->session != answer.session || hold->is_told) return;
-    if (answer.outcome == events::AcquireOutcome::SessionOver)
-        end_holds(answer.session, stamp.group, true);
-    else
-        holds_.erase(answer.lock);  // the worker has stopped waiting, and wants no grant
+void EffectMeter::on_holder_gone(const properties::Stamp& stamp, const RunState::Hold& hold,
+                                 RunState::Reason why) {
+    const bool is_crash = why == RunState::Reason::Crash;
+    if ((why != RunState::Reason::Lost && !is_crash) || !has_locks_ || !is_worker(hold.client))
+        return;
+    std::uint64_t& last_loss = losses_[{hold.group, hold.session}];
+    if (hold.began().ordinal < last_loss) return;
+    if (is_crash) {
+        if (crashed_holders_.contains(hold.lock)) return;  // the last takeover goes on
+        effects_.add(Effect::HolderCrashes);
+        crashed_holders_[hold.lock] = {stamp.at};
+        return;
+    }
+    last_loss = stamp.ordinal;
+    sim::SimTime since = hold.began().at;
+    for (const RunState::Hold* other : state().holds_of(hold.session, hold.group))
+        if (state().holder(other->lock) == other) since = std::min(since, other->began().at);
+    effects_.add(Effect::LeasesLost);
+    if (since.ns <= settings_.faults_for.ns) effects_.add(Effect::LeasesLostOfFaultTime);
 }
 
-void EffectMeter::begin_hold(LockId lock, const Hold& hold) {
-    if (!has_locks_) return;
-    if (const Hold* other = holds_.find(lock);
-        other != nullptr && other->is_told && other->session != hold.session) {
-        if (other->token > hold.token) return count_loss(hold.since);  // an old grant, told late
-        end_holds(other->session, other->group, true);
-    }
-    holds_[lock] = hold;
+void EffectMeter::on_failover(const properties::Stamp& /*stamp*/, sim::ProcessId old_leader) {
+    effects_.add(Effect::Failovers);
+    if (const std::size_t* crash = crashes_of_leaders_.find(old_leader))
+        failovers_.push_back(*crash);
 }
 
 /// Counts a write as late if the store has already seen a higher token. Whether the store accepted
@@ -102,40 +96,6 @@ void EffectMeter::on_token(sim::ProcessId store, FencingToken token) {
     highest = std::max(highest, token);
 }
 
-void EffectMeter::on_crash(const world::Stamp& stamp) {
-    acquires_.erase_if([&](const auto& open) { return open.second.worker == stamp.process; });
-    holds_.erase_if([&](const auto& held) {
-        if (held.second.worker != stamp.process) return false;
-        if (crashed_holders_.contains(held.first)) return true;  // the last takeover goes on
-        effects_.add(Effect::HolderCrashes);
-        crashed_holders_[held.first] = {stamp.at};
-        return true;
-    });
-}
-
-void EffectMeter::end_hold(LockId lock, SessionId session) {
-    const Hold* hold = holds_.find(lock);
-    if (hold != nullptr && hold->session == session) holds_.erase(lock);
-}
-
-void EffectMeter::end_holds(SessionId session, std::uint32_t group, bool is_lost) {
-    sim::SimTime since = sim::SimTime::never();
-    holds_.erase_if([&](const auto& held) {
-        const Hold& hold = held.second;
-        const bool ends =
-            hold.session == session &&
-            (hold.group == group || hold.group == world::no_group || group == world::no_group);
-        if (ends) since = std::min(since, hold.since);
-        return ends;
-    });
-    if (is_lost && since != sim::SimTime::never()) count_loss(since);
-}
-
-void EffectMeter::count_loss(sim::SimTime held_since) {
-    effects_.add(Effect::LeasesLost);
-    if (held_since.ns <= settings_.faults_for.ns) effects_.add(Effect::LeasesLostOfFaultTime);
-}
-
 bool EffectMeter::was_accepted(const Write& write) const {
     const auto block = accepted_.find({write.first, write.second / block_size});
     return block != accepted_.end() && block->second[write.second % block_size];
@@ -148,27 +108,13 @@ std::uint64_t EffectMeter::late_writes() const {
 }
 
 bool EffectMeter::ignores_kind(std::size_t kind) const {
-    return [kind](auto... counted) {
-        return ((events::Event(counted).index() != kind) && ...);
-    }(events::GrantTold{}, events::Granted{}, events::AcquireReturned{}, events::ReleaseCalled{},
-           events::RenewalSent{}, events::LossTold{}, events::SessionEnded{}, events::HoldEnded{},
-           events::CloseCalled{}, events::BecameLeader{}, events::TransferBegan{},
-           events::TransferAborted{}, events::AcquireCalled{}, events::WriteAccepted{},
-           events::WriteRejected{}, events::ReadAccepted{}, events::MarkRecovered{});
+    return [kind](auto... counted) { return ((events::Event(counted).index() != kind) && ...); }(
+               events::RenewalSent{}, events::BecameLeader{}, events::WriteAccepted{},
+               events::WriteRejected{}, events::ReadAccepted{}, events::MarkRecovered{});
 }
 
 void EffectMeter::on_event(const world::Stamp& stamp, const events::Event& event) {
-    if (const auto* grant = std::get_if<events::GrantTold>(&event)) {
-        on_told(stamp, *grant);
-    } else if (const auto* granted = std::get_if<events::Granted>(&event)) {
-        on_granted(stamp, *granted);
-    } else if (const auto* answer = std::get_if<events::AcquireReturned>(&event)) {
-        on_returned(stamp, *answer);
-    } else if (const auto* release = std::get_if<events::ReleaseCalled>(&event)) {
-        end_hold(release->lock, release->session);
-    } else if (const auto* call = std::get_if<events::AcquireCalled>(&event)) {
-        on_called(stamp, *call);
-    } else if (const auto* write = std::get_if<events::WriteAccepted>(&event)) {
+    if (const auto* write = std::get_if<events::WriteAccepted>(&event)) {
         accepted_[{stamp.process, write->op / block_size}].set(write->op % block_size);
         if (settings_.resource == scenario::ResourceKind::Store &&
             write->token < highest_tokens_[stamp.process])
@@ -187,36 +133,13 @@ void EffectMeter::on_event(const world::Stamp& stamp, const events::Event& event
             count_once(effects_, Effect::RunsWithLateWrite);
     } else if (std::holds_alternative<events::RenewalSent>(event)) {
         if (!stopping_ && is_worker(stamp.process)) effects_.add(Effect::Renewals);
-    } else {
-        on_rare_event(stamp, event);
-    }
-}
-
-void EffectMeter::on_rare_event(const world::Stamp& stamp, const events::Event& event) {
-    if (const auto* loss = std::get_if<events::LossTold>(&event)) {
-        if (loss->reason == events::LossReason::HoldEnded)  // by lease.hold_max; the lease goes on
-            end_hold(loss->lock, loss->session);
-        else
-            end_holds(loss->session, stamp.group, true);
-    } else if (const auto* end = std::get_if<events::SessionEnded>(&event)) {
-        if (end->reason == events::EndReason::Expired) end_holds(end->session, stamp.group, true);
-    } else if (const auto* limit = std::get_if<events::HoldEnded>(&event)) {
-        end_hold(limit->lock, limit->session);
-    } else if (const auto* close = std::get_if<events::CloseCalled>(&event)) {
-        end_holds(close->session, stamp.group, false);
-    } else if (const auto* elected = std::get_if<events::BecameLeader>(&event)) {
-        if (const auto old = leaders_.failover_from(stamp.group, stamp.process, elected->term)) {
-            effects_.add(Effect::Failovers);
-            if (const std::size_t* crash = crashes_of_leaders_.find(old))
-                failovers_.push_back(*crash);
-        }
+    } else if (std::holds_alternative<events::BecameLeader>(event)) {
         crashes_of_leaders_.erase(stamp.process);
     } else if (const auto* mark = std::get_if<events::MarkRecovered>(&event)) {
         // Record the token that the store recovered from disk. It may be new to this meter, if the
         // store crashed after saving the token but before reporting the request.
         on_token(stamp.process, mark->token);
     }
-    leaders_.hear(stamp.group, stamp.process, event);
 }
 
 void EffectMeter::on_fault(sim::ProcessId target, std::size_t fault) {
@@ -237,8 +160,6 @@ void EffectMeter::on_world_event(const world::Stamp& stamp, const sim::WorldEven
         missed_.at(missed->fault) = true;
     else if (const auto* broken = std::get_if<sim::AssumptionBroken>(&event))
         count_broken(effects_, broken->assumption);
-    else if (std::holds_alternative<sim::ProcessStopped>(event))
-        on_crash(stamp);
     else if (std::holds_alternative<sim::Stopping>(event))
         stopping_ = true;
 }

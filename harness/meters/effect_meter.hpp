@@ -3,9 +3,8 @@
 #include "core/base/flat_map.hpp"
 #include "harness/effects.hpp"
 #include "harness/meters/break_meter.hpp"
-#include "harness/meters/leader_changes.hpp"
+#include "harness/meters/meter.hpp"
 #include "scenarios/format/resolve.hpp"
-#include "scenarios/world/recorder.hpp"
 
 #include <bitset>
 #include <cstddef>
@@ -17,12 +16,7 @@
 namespace lockstep::harness {
 
 /// Counts which faults of one run fired, and what they did to leaders and holders.
-///
-/// A worker holds a lock from its grant until it releases the lock or crashes. It need not know of
-/// the grant yet, because a fault that waits for a holder strikes at once. It has lost its lease at
-/// the first of three events: its client says so, the service ends its session, or another worker
-/// gets the lock. Some services report only one of the three.
-class EffectMeter final : public world::Observer {
+class EffectMeter final : public Meter {
 public:
     explicit EffectMeter(const scenario::Resolved& settings);
 
@@ -34,18 +28,6 @@ public:
     bool ignores_kind(std::size_t kind) const override;
 
 private:
-    struct Hold {
-        sim::ProcessId worker;
-        SessionId session;
-        std::uint32_t group = world::no_group;  ///< each Raft group numbers its own sessions
-        FencingToken token;
-        sim::SimTime since;
-        bool is_told = false;
-    };
-    struct Acquire {
-        sim::ProcessId worker;
-        bool is_granted = false;  ///< a server has reported that
-    };
     struct Crash {
         sim::SimTime at;
         SessionId first_to_ask = {};  ///< after the crash
@@ -55,19 +37,14 @@ private:
     using Write = std::pair<sim::ProcessId, std::uint64_t>;
 
     bool is_worker(sim::ProcessId process) const;
-    void on_called(const world::Stamp& stamp, const events::AcquireCalled& call);
-    void on_granted(const world::Stamp& stamp, const events::Granted& grant);
-    void on_told(const world::Stamp& stamp, const events::GrantTold& grant);
-    void on_returned(const world::Stamp& stamp, const events::AcquireReturned& answer);
-    void on_rare_event(const world::Stamp& stamp, const events::Event& event);
-    void begin_hold(LockId lock, const Hold& hold);
+    void on_wait(const properties::Stamp& stamp, const RunState::Wait& wait) override;
+    void on_hold(const properties::Stamp& stamp, const RunState::Hold& hold) override;
+    void on_holder_gone(const properties::Stamp& stamp, const RunState::Hold& hold,
+                        RunState::Reason why) override;
+    void on_failover(const properties::Stamp& stamp, sim::ProcessId old_leader) override;
     void on_write(sim::ProcessId store, FencingToken token);
     void on_token(sim::ProcessId store, FencingToken token);
     void on_fault(sim::ProcessId target, std::size_t fault);
-    void on_crash(const world::Stamp& stamp);
-    void end_hold(LockId lock, SessionId session);
-    void end_holds(SessionId session, std::uint32_t group, bool is_lost);
-    void count_loss(sim::SimTime held_since);
     bool was_accepted(const Write& write) const;
     std::uint64_t late_writes() const;
     void count_partitions_once(std::vector<FaultCount>& counts) const;
@@ -75,10 +52,9 @@ private:
     const scenario::Resolved& settings_;
     BreakMeter breaks_{settings_};
     const bool has_locks_;  ///< false for the service `none`, which lets everybody in
-    FlatMap<std::pair<LockId, SessionId>, Acquire> acquires_;  ///< the open ones of living workers
-    FlatMap<LockId, Hold> holds_;
+    /// By group and session: the ordinal of its last loss. A lost lease counts once for all locks.
+    std::map<std::pair<std::uint32_t, SessionId>, std::uint64_t> losses_;
     FlatMap<LockId, Crash> crashed_holders_;  ///< until the lock's next grant
-    LeaderChanges leaders_;
     std::vector<bool> fired_;   ///< `fired_[i]` is true if fault i of the plan started
     std::vector<bool> missed_;  ///< `missed_[i]` is true if fault i of the plan could not start
     /// For each server, the last listed crash that hit it since it was elected.

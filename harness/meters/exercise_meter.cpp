@@ -66,12 +66,7 @@ WorkMeter::WorkMeter(const scenario::Resolved& settings, bool random_faults)
 }
 
 void WorkMeter::on(const world::Stamp& stamp, const events::Event& event) {
-    // Rude clients and the probe come after the resources, and are no workers.
-    if (stamp.process.value >= faults_.size()) {
-        follow_rude_holds(stamp, event);
-    } else if (std::holds_alternative<events::GrantTold>(event)) {
-        granted_ = true;
-    } else if (std::holds_alternative<events::BecameLeader>(event)) {
+    if (std::holds_alternative<events::BecameLeader>(event)) {
         // A new leader starts all leases again, also that of a grant whose answer was lost. A
         // service that a fault has just robbed of its leader was not healthy.
         if (std::ranges::any_of(std::span(faults_).subspan(1, settings_.servers.size()),
@@ -100,33 +95,24 @@ void WorkMeter::on(const world::Stamp& stamp, const sim::WorldEvent& event) {
         counting_ = true;
     else if (std::holds_alternative<sim::Stopping>(event))
         counting_ = false;
-    else if (std::holds_alternative<sim::ProcessStopped>(event))
-        end_rude_holds(stamp.process);
     else
         return;
     follow_health(stamp.at);
 }
 
-void WorkMeter::follow_rude_holds(const world::Stamp& stamp, const events::Event& event) {
-    if (const auto* told = std::get_if<events::GrantTold>(&event))
-        rude_holds_[told->lock] = stamp.process;
-    else if (const auto* released = std::get_if<events::ReleaseCalled>(&event))
-        rude_holds_.erase(released->lock);
-    else if (const auto* lost = std::get_if<events::LossTold>(&event))
-        rude_holds_.erase(lost->lock);
-    else if (std::holds_alternative<events::CloseCalled>(event))
-        end_rude_holds(stamp.process);
-    else
-        return;
-    follow_health(stamp.at);
+void WorkMeter::on_hold(const properties::Stamp& stamp, const RunState::Hold& hold) {
+    granted_ = granted_ || !is_rude(hold.client);
+    if (is_rude(hold.client) && ++rude_holds_ == 1) follow_health(stamp.at);
 }
 
-void WorkMeter::end_rude_holds(sim::ProcessId client) {
-    rude_holds_.erase_if([&](const auto& hold) { return hold.second == client; });
+void WorkMeter::on_hold_end(const properties::Stamp& stamp, const RunState::Hold& hold,
+                            RunState::Side side) {
+    if (side == RunState::Side::Client && hold.told && is_rude(hold.client) && --rude_holds_ == 0)
+        follow_health(stamp.at);
 }
 
 void WorkMeter::follow_health(sim::SimTime now) {
-    if (!counting_ || !healthy() || !rude_holds_.empty()) {
+    if (!counting_ || !healthy() || rude_holds_ > 0) {
         end_gap(now);
         since_.reset();
     } else if (!since_) {
@@ -208,6 +194,11 @@ ExerciseMeter::ExerciseMeter(const scenario::Resolved& settings, bool random_fau
     if (!random_faults && !settings.plan.empty()) strength_.emplace(settings);
     if (random_faults && settings.faults_for < takeover_time(settings))
         needed_faults_for_ = takeover_time(settings) * 2;
+}
+
+void ExerciseMeter::listen_to(RunState& state) {
+    state.add(work_);
+    if (strength_) state.add(*strength_);
 }
 
 Exercise ExerciseMeter::exercise() const {

@@ -17,7 +17,7 @@ namespace lockstep::harness {
 /// Measures the longest time without work beside a healthy service. The service is healthy while
 /// faults spare a majority of the servers, all resources and at least one client. Rude clients may
 /// keep the workers from their locks, so no time counts while one of them holds a lock.
-class WorkMeter {
+class WorkMeter final : public RunState::Listener {
 public:
     /// With `random_faults`, only the time after all faults counts.
     WorkMeter(const scenario::Resolved& settings, bool random_faults);
@@ -29,8 +29,11 @@ public:
 private:
     bool healthy() const;
     void end_gap(sim::SimTime now);
-    void follow_rude_holds(const world::Stamp& stamp, const events::Event& event);
-    void end_rude_holds(sim::ProcessId client);
+    /// Rude clients and the probe come after the resources, and are no workers.
+    bool is_rude(sim::ProcessId client) const { return client.value >= faults_.size(); }
+    void on_hold(const properties::Stamp& stamp, const RunState::Hold& hold) override;
+    void on_hold_end(const properties::Stamp& stamp, const RunState::Hold& hold,
+                     RunState::Side side) override;
     void follow_health(sim::SimTime now);
 
     const scenario::Resolved& settings_;
@@ -40,7 +43,7 @@ private:
     bool worked_ = false;
     std::vector<int> faults_;            ///< active ones, by process; 0 stands for a whole group
     std::optional<sim::SimTime> since_;  ///< begin of the current gap; absent unless healthy
-    FlatMap<LockId, sim::ProcessId> rude_holds_;
+    std::size_t rude_holds_ = 0;
     Duration longest_;  ///< of the gaps that neither a turn, a takeover nor hiccups explain
     sim::SimTime longest_from_;
 };
@@ -65,6 +68,7 @@ class ExerciseMeter final : public world::Observer {
 public:
     ExerciseMeter(const scenario::Resolved& settings, bool random_faults, world::Observer* next);
 
+    void listen_to(RunState& state);
     /// The run must have finished.
     Exercise exercise() const;
     bool had_rivals() const { return contention_.contended(); }

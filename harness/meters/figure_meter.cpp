@@ -36,21 +36,10 @@ inline void FigureMeter::ask(Demand& demand) const {
     if (demand.asking++ == 0 && demand.left_at != now_) demand.unserved_since = now_;
 }
 
-inline void FigureMeter::grant(Demand& demand) {
+inline void FigureMeter::leave(Demand& demand) {
     measure_gap(demand);
     --demand.asking;
-    ++demand.holding;
-}
-
-inline void FigureMeter::leave(Demand& demand, bool held) {
-    if (held) {
-        --demand.holding;
-        demand.unserved_since = now_;
-        return;
-    }
-    measure_gap(demand);
-    --demand.asking;
-    demand.left_at = now_;
+    if (demand.holding == 0) demand.left_at = now_;
 }
 
 void FigureMeter::set_asking(bool& flag, bool asking) {
@@ -58,7 +47,7 @@ void FigureMeter::set_asking(bool& flag, bool asking) {
     if (asking)
         ask(all_);
     else
-        leave(all_, false);
+        leave(all_);
 }
 
 void FigureMeter::give_up(Demand& lock) {
@@ -96,110 +85,81 @@ inline FigureMeter::Demand& FigureMeter::demand_for(LockId lock) {
     return locks_[lock.value];
 }
 
-inline FigureMeter::Client* FigureMeter::client_of(sim::ProcessId process) {
-    const std::size_t index = process.value - first_client_;  // wraps around for servers
-    return index < clients_.size() ? &clients_[index] : nullptr;
+inline bool FigureMeter::counts(const properties::Stamp& stamp) {
+    now_ = stamp.at;
+    ordinal_ = stamp.ordinal;
+    return stamp.process.value - first_client_ < clients_.size();  // wraps around for servers
 }
 
-template <class Ends>
-void FigureMeter::end_requests(Client& client, Ends ends) {
-    std::vector<Request>& requests = client.requests;
-    for (std::size_t i = requests.size(); i-- > 0;) {
-        Request& request = requests[i];
-        if (!ends(request)) continue;
-        if (!request.held) ++figures_.not_granted;
-        leave(locks_[request.lock.value], request.held);
-        leave(all_, request.held);
-        report_use(request.lock);
-        request = requests.back();
-        requests.pop_back();
-    }
-}
-
-template <class Ends>
-void FigureMeter::end_suspended(Client& client, Ends ends) {
-    if (client.suspended.empty()) return;
-    std::erase_if(client.suspended, [&](const Request& hold) {
-        if (!ends(hold)) return false;
-        --locks_[hold.lock.value].suspended;
-        report_use(hold.lock);
-        return true;
-    });
-}
-
-template <class Ends>
-void FigureMeter::end_turns(Client& client, Ends ends) {
-    end_suspended(client, ends);
-    end_requests(client, ends);
-}
-
-void FigureMeter::on_called(Client& client, const events::AcquireCalled& call) {
-    Demand& lock = demand_for(call.lock);
+void FigureMeter::on_wait(const properties::Stamp& stamp, const RunState::Wait& wait) {
+    if (!counts(stamp)) return;
+    Demand& lock = demand_for(wait.call.lock);
     ask(lock);
     ask(all_);
     figures_.longest_queue = std::max<std::uint64_t>(figures_.longest_queue, lock.asking);
-    client.requests.push_back({call.session, now_, call.lock});
-    work_gaps_.on_request({now_, {}, ordinal_}, call.lock);
-    report_use(call.lock);
+    work_gaps_.on_request({now_, {}, ordinal_}, wait.call.lock);
+    report_use(wait.call.lock);
 }
 
-void FigureMeter::on_returned(Client& client, const events::AcquireReturned& answer) {
-    const auto answered = [&](const Request& request) {
-        return request.session == answer.session && request.lock == answer.lock && !request.held;
-    };
-    const auto request = std::ranges::find_if(client.requests, answered);
-    if (request == client.requests.end()) return;
-    Demand& lock = locks_[answer.lock.value];
-    if (answer.outcome != events::AcquireOutcome::Granted) {
-        // "Somebody else has it" is service, and so the worker has not given up.
-        if (answer.outcome != events::AcquireOutcome::Held && request->called < now_) give_up(lock);
-        return end_requests(client, answered);
+void FigureMeter::on_wait_end(const properties::Stamp& stamp, const RunState::Wait& wait,
+                              std::optional<events::AcquireOutcome> outcome) {
+    if (!counts(stamp)) return;
+    Demand& lock = locks_[wait.call.lock.value];
+    const bool is_granted = outcome == events::AcquireOutcome::Granted;
+    // "Somebody else has it" is service, and so the worker has not given up.
+    if (outcome && !is_granted && outcome != events::AcquireOutcome::Held && wait.since < now_)
+        give_up(lock);
+    leave(lock);
+    leave(all_);
+    report_use(wait.call.lock);
+    if (!is_granted) {
+        ++figures_.not_granted;
+        return;
     }
-    request->held = true;
+    set_asking(gave_up_, false);
+    figures_.acquires.add(now_ - wait.since);
+}
+
+void FigureMeter::begin_holding(LockId lock) {
     started_ = std::min(started_, now_);
-    lock.failing_since = sim::SimTime::never();
-    grant(lock);
-    grant(all_);
-    report_use(answer.lock);
-    if (gave_up_) set_asking(gave_up_, false);
-    figures_.acquires.add(now_ - request->called);
-}
-
-void FigureMeter::on_told(Client& client, const events::GrantTold& told) {
-    for (Request& request : client.requests)
-        if (request.session == told.session && request.lock == told.lock)
-            request.token = told.token;
-}
-
-/// If the deadline belongs to a single grant, the client loses that lock permanently. In contrast,
-/// a renewal can restore the locks after a session's deadline.
-void FigureMeter::suspend(Client& client, std::uint64_t deadline) {
-    const auto is_own = [deadline](const Request& r) {
-        return events::grant_deadline_key(r.lock, r.token) == deadline;
-    };
-    const auto is_over = [&](const Request& r) {
-        return r.held && (r.session.value == deadline || is_own(r));
-    };
-    for (const Request& hold : client.requests) {
-        if (!is_over(hold)) continue;
-        client.suspended.push_back(hold);
-        ++locks_[hold.lock.value].suspended;
+    demand_for(lock).failing_since = sim::SimTime::never();
+    for (Demand* demand : {&locks_[lock.value], &all_}) {
+        measure_gap(*demand);
+        ++demand->holding;
     }
-    for (Request& hold : client.suspended) hold.is_final = hold.is_final || is_own(hold);
-    end_requests(client, is_over);
 }
 
-void FigureMeter::resume(Client& client, SessionId session) {
-    end_suspended(client, [&](const Request& hold) {
-        if (hold.session != session || hold.is_final) return false;
-        locks_[hold.lock.value].failing_since = sim::SimTime::never();
-        for (Demand* demand : {&locks_[hold.lock.value], &all_}) {
-            measure_gap(*demand);
-            ++demand->holding;
-        }
-        client.requests.push_back(hold);
-        return true;
-    });
+void FigureMeter::end_holding(LockId lock) {
+    for (Demand* demand : {&locks_[lock.value], &all_}) {
+        --demand->holding;
+        demand->unserved_since = now_;
+    }
+}
+
+void FigureMeter::on_hold(const properties::Stamp& stamp, const RunState::Hold& hold) {
+    if (counts(stamp)) begin_holding(hold.lock);
+}
+
+void FigureMeter::on_suspension(const properties::Stamp& stamp, const RunState::Hold& hold) {
+    if (!counts(stamp)) return;
+    if (hold.suspended) {
+        ++locks_[hold.lock.value].suspended;
+        end_holding(hold.lock);
+    } else {
+        --locks_[hold.lock.value].suspended;
+        begin_holding(hold.lock);
+    }
+    report_use(hold.lock);
+}
+
+void FigureMeter::on_hold_end(const properties::Stamp& stamp, const RunState::Hold& hold,
+                              RunState::Side side) {
+    if (side != RunState::Side::Client || !hold.told || !counts(stamp)) return;
+    if (hold.suspended)
+        --locks_[hold.lock.value].suspended;
+    else
+        end_holding(hold.lock);
+    report_use(hold.lock);
 }
 
 // Events
@@ -208,73 +168,35 @@ bool FigureMeter::ignores_kind(std::size_t kind) const {
     const auto is_any = [kind](auto... one) {
         return ((events::Event(one).index() == kind) || ...);
     };
-    return !is_any(events::AcquireCalled{}, events::AcquireReturned{}, events::ReleaseCalled{},
-                   events::LossTold{}, events::CloseCalled{}, events::OpenSent{},
-                   events::SessionTold{}, events::SessionAwaited{}, events::DeadlineMoved{},
-                   events::GrantTold{}, events::WriteAccepted{}, events::CallAccepted{});
+    return !is_any(events::OpenSent{}, events::SessionTold{}, events::SessionAwaited{},
+                   events::WriteAccepted{}, events::CallAccepted{});
 }
 
 void FigureMeter::on_event(const world::Stamp& stamp, const events::Event& event) {
     if (std::holds_alternative<events::WriteAccepted>(event) ||
         std::holds_alternative<events::CallAccepted>(event))
         return on_work(stamp);
-    Client* client = client_of(stamp.process);
-    if (client == nullptr) return;
-    now_ = stamp.at;
-    ordinal_ = stamp.ordinal;
-    if (const auto* call = std::get_if<events::AcquireCalled>(&event))
-        on_called(*client, *call);
-    else if (const auto* answer = std::get_if<events::AcquireReturned>(&event))
-        on_returned(*client, *answer);
-    else if (const auto* release = std::get_if<events::ReleaseCalled>(&event))
-        end_turns(*client, [release](const Request& r) {
-            return r.held && r.session == release->session && r.lock == release->lock;
-        });
-    else if (const auto* moved = std::get_if<events::DeadlineMoved>(&event))
-        resume(*client, moved->session);
-    else if (const auto* told = std::get_if<events::GrantTold>(&event))
-        on_told(*client, *told);
-    else
-        on_rare_event(*client, event);
-}
-
-void FigureMeter::on_rare_event(Client& client, const events::Event& event) {
-    if (const auto* loss = std::get_if<events::LossTold>(&event)) {
-        return end_turns(client, [loss](const Request& r) {
-            return r.held && r.session == loss->session && r.lock == loss->lock;
-        });
-    }
-    if (std::holds_alternative<events::OpenSent>(event)) work_gaps_.begin({now_, {}, ordinal_});
-    // A shard's client first waits for a session in the shard of the lock.
-    if (const auto* wait = std::get_if<events::SessionAwaited>(&event);
-        wait != nullptr && !wait->given_up)
+    if (!counts(in_group(stamp))) return;
+    const auto* wait = std::get_if<events::SessionAwaited>(&event);
+    if (wait == nullptr) {
+        const bool opens = std::holds_alternative<events::OpenSent>(event);
+        if (opens) work_gaps_.begin({now_, {}, ordinal_});
+        set_asking(clients_[stamp.process.value - first_client_].opening, opens);
+    } else if (!wait->given_up) {
+        // A shard's client first waits for a session in the shard of the lock.
         work_gaps_.on_request({now_, {}, ordinal_}, wait->lock);
-    if (const auto* close = std::get_if<events::CloseCalled>(&event))
-        end_turns(client, [close](const Request& r) { return r.session == close->session; });
-    else if (std::holds_alternative<events::OpenSent>(event))
-        set_asking(client.opening, true);
-    else if (std::holds_alternative<events::SessionTold>(event))
-        set_asking(client.opening, false);
-    else if (const auto* wait = std::get_if<events::SessionAwaited>(&event);
-             wait != nullptr && wait->given_up) {
+    } else {
         ++figures_.not_granted;  // no AcquireCalled reports this acquire
         give_up(demand_for(wait->lock));
     }
 }
 
 void FigureMeter::on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) {
-    now_ = stamp.at;
-    ordinal_ = stamp.ordinal;
+    const bool is_of_worker = counts(in_group(stamp));
     if (std::holds_alternative<sim::FaultStarted>(event)) started_ = std::min(started_, now_);
+    if (is_of_worker && std::holds_alternative<sim::ProcessStopped>(event))
+        set_asking(clients_[stamp.process.value - first_client_].opening, false);
     if (std::holds_alternative<sim::Stopping>(event)) finish();
-    Client* client = client_of(stamp.process);
-    if (client == nullptr) return;
-    if (const auto* deadline = std::get_if<sim::DeadlinePassed>(&event)) {
-        suspend(*client, deadline->key);
-    } else if (std::holds_alternative<sim::ProcessStopped>(event)) {
-        end_turns(*client, [](const Request&) { return true; });
-        set_asking(client->opening, false);
-    }
 }
 
 const Figures& FigureMeter::finish() {

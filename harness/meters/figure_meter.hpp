@@ -1,9 +1,9 @@
 #pragma once
 
 #include "harness/figures.hpp"
+#include "harness/meters/meter.hpp"
 #include "properties/progress/work_gaps.hpp"
 #include "scenarios/format/resolve.hpp"
-#include "scenarios/world/recorder.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -18,7 +18,7 @@ namespace lockstep::harness {
 /// while no worker holds any lock, and a worker waits, tries to open a session, or has given up on
 /// a free lock since the last grant. Other shards may go on serving, so a lock is also without
 /// service from one such failed acquire to the next.
-class FigureMeter final : public world::Observer {
+class FigureMeter final : public Meter {
 public:
     FigureMeter(const scenario::Resolved& settings, const sim::World& world);
 
@@ -31,22 +31,6 @@ public:
     bool ignores_kind(std::size_t kind) const override;
 
 private:
-    /// An open acquire, or the hold that followed it.
-    struct Request {
-        SessionId session;
-        sim::SimTime called;
-        LockId lock;
-        bool held = false;
-        FencingToken token = {};
-        bool is_final = false;  ///< no renewal can save this suspended hold
-    };
-    struct Client {
-        std::vector<Request> requests;
-        /// Holds past their deadline, of which the worker knows nothing. A grace period may save
-        /// them.
-        std::vector<Request> suspended;
-        bool opening = false;
-    };
     /// The demand for one lock, or for all locks.
     struct Demand {
         std::uint32_t asking = 0;
@@ -61,25 +45,22 @@ private:
         bool unserved() const { return asking > 0 && holding == 0; }
     };
 
-    Client* client_of(sim::ProcessId process);
+    /// Returns false unless the event is one of a worker, during the measurement.
+    bool counts(const properties::Stamp& stamp);
     Demand& demand_for(LockId lock);
-    void on_called(Client& client, const events::AcquireCalled& call);
-    void on_returned(Client& client, const events::AcquireReturned& answer);
-    static void on_told(Client& client, const events::GrantTold& told);
-    void resume(Client& client, SessionId session);
-    void on_rare_event(Client& client, const events::Event& event);
-    template <class Ends>
-    void end_requests(Client& client, Ends ends);
-    template <class Ends>
-    void end_suspended(Client& client, Ends ends);
-    template <class Ends>
-    void end_turns(Client& client, Ends ends);
-    void suspend(Client& client, std::uint64_t deadline);
+    void on_wait(const properties::Stamp& stamp, const RunState::Wait& wait) override;
+    void on_wait_end(const properties::Stamp& stamp, const RunState::Wait& wait,
+                     std::optional<events::AcquireOutcome> outcome) override;
+    void on_hold(const properties::Stamp& stamp, const RunState::Hold& hold) override;
+    void on_suspension(const properties::Stamp& stamp, const RunState::Hold& hold) override;
+    void on_hold_end(const properties::Stamp& stamp, const RunState::Hold& hold,
+                     RunState::Side side) override;
+    void begin_holding(LockId lock);
+    void end_holding(LockId lock);
     void set_asking(bool& flag, bool asking);
 
     void ask(Demand& demand) const;
-    void grant(Demand& demand);
-    void leave(Demand& demand, bool held);
+    void leave(Demand& demand);
     void give_up(Demand& lock);
     void measure_gap(const Demand& demand);
     void measure_since(sim::SimTime since);
@@ -88,6 +69,9 @@ private:
 
     const sim::World& world_;
     const std::size_t first_client_;
+    struct Client {
+        bool opening = false;
+    };
     std::vector<Client> clients_;  ///< empty after the measurement
     std::vector<Demand> locks_;    ///< by LockId
     Demand all_;

@@ -172,19 +172,20 @@ bool Marks::ignores_kind(std::size_t kind) const {
     }(events::Event());
 }
 
-template <class E>
-void Marks::follow_holders(const world::Stamp& stamp, const E& e) {
-    const properties::Stamp own{stamp.at, stamp.process, stamp.ordinal};
-    if constexpr (requires { holders_.on(own, e); }) holders_.on(own, e);
-    if constexpr (requires { holders_.lost(own, e); })
-        counts_[static_cast<std::size_t>(Mark::HealthyHolderLost)] += holders_.lost(own, e).size();
+void Marks::on_hold_end(const properties::Stamp& stamp, const RunState::Hold& hold,
+                        RunState::Side side) {
+    if (hold.is_interrupted_at(side) && state().is_healthy(hold.client, stamp.at, lease_))
+        hit(Mark::HealthyHolderLost);
+    if (side == RunState::Side::Client && hold.told &&
+        hold.at_client.reason == RunState::Reason::Crash &&
+        std::exchange(last_crash_, stamp.ordinal) != stamp.ordinal)
+        hit(Mark::HolderCrashed);
 }
 
 void Marks::on_event(const world::Stamp& stamp, const events::Event& event) {
     std::visit(
         [&](const auto& e) {
             if constexpr (counts<decltype(e)>) on(stamp, e);
-            follow_holders(stamp, e);
         },
         event);
 }
@@ -193,7 +194,6 @@ void Marks::on_world_event(const world::Stamp& stamp, const sim::WorldEvent& eve
     std::visit(
         [&](const auto& e) {
             if constexpr (counts<decltype(e)>) on(stamp, e);
-            follow_holders(stamp, e);
         },
         event);
 }
@@ -287,9 +287,8 @@ void Marks::on(const world::Stamp& stamp, const events::SessionEnded& e) {
     const bool expired = e.reason == events::EndReason::Expired;
     if (expired) {
         hit(Mark::SessionExpired);
-        for (const auto& [process, client] : clients_)
-            for (const auto& [lock, session] : client.believes)
-                if (session == e.session) hit(Mark::ExpiredWhileBelieved);
+        for (const RunState::Hold* hold : state().holds_of(e.session, stamp.group))
+            if (hold->is_believed()) hit(Mark::ExpiredWhileBelieved);
     }
     waiters_leave(e.session);
     if (inherited_.erase(e.session) && expired) hit(Mark::ExpiredFromCheckpoint);
@@ -372,7 +371,6 @@ void Marks::on(const world::Stamp&, const events::CallAccepted& e) {
 }
 
 void Marks::on(const world::Stamp& stamp, const events::GrantTold& e) {
-    clients_[stamp.process].believes[e.lock] = e.session;
     if (stamp.process == probe_) hit(Mark::LockProbed);
     const Holding* lock = locks_.find(e.lock);
     if (lock != nullptr && lock->token == e.token &&
@@ -380,14 +378,12 @@ void Marks::on(const world::Stamp& stamp, const events::GrantTold& e) {
         hit(Mark::GrantToldByNextLeader);
 }
 
-void Marks::on(const world::Stamp& stamp, const events::LossTold& e) {
+void Marks::on(const world::Stamp&, const events::LossTold&) {
     hit(Mark::ToldOfLoss);
-    clients_[stamp.process].believes.erase(e.lock);
 }
 
 void Marks::on(const world::Stamp& stamp, const events::ReleaseCalled& e) {
     Client& client = clients_[stamp.process];
-    client.believes.erase(e.lock);
     if (client.released.size() == released_kept) client.released.erase(client.released.begin());
     client.released.push_back(e.token);
 }
@@ -398,8 +394,6 @@ void Marks::session_gone(sim::ProcessId process, SessionId session) {
 }
 
 void Marks::on(const world::Stamp& stamp, const events::CloseCalled& e) {
-    Client& client = clients_[stamp.process];
-    client.believes.erase_if([&](const auto& belief) { return belief.second == e.session; });
     session_gone(stamp.process, e.session);
 }
 
@@ -502,29 +496,20 @@ void Marks::on(const world::Stamp& stamp, const sim::ProcessStopped& e) {
     for (Group& group : groups_)
         if (group.leaders.erase(stamp.process)) hit(Mark::LeaderCrashed);
     if (Client* client = clients_.find(stamp.process)) {
-        if (!client->believes.empty()) hit(Mark::HolderCrashed);
-        client->believes.clear();
         client->ended += client->sessions.size();
         client->sessions.clear();
     }
 }
 
 void Marks::on(const world::Stamp& stamp, const sim::Paused& e) {
-    if (e.strand == 0) clients_[stamp.process].paused = true;
     if (e.strand > 1 && stamp.process.value > servers_) hit(Mark::WorkerStalled);
 }
 
-void Marks::on(const world::Stamp& stamp, const sim::Resumed& e) {
-    if (e.strand == 0) clients_[stamp.process].paused = false;
-}
-
 void Marks::on(const world::Stamp& stamp, const sim::DeadlinePassed& e) {
-    const Client* client = clients_.find(stamp.process);
-    if (client == nullptr) return;
-    for (const auto& [lock, session] : client->believes) {
-        if (session != SessionId(e.key)) continue;
+    for (const RunState::Hold* hold : state().holds_of(stamp.process)) {
+        if (!hold->told || hold->session != SessionId(e.key)) continue;
         hit(Mark::DeadlinePassedWhileHolding);
-        if (client->paused) hit(Mark::DeadlinePassedWhilePaused);
+        if (state().stalls().paused(stamp.process)) hit(Mark::DeadlinePassedWhilePaused);
         break;
     }
     session_gone(stamp.process, SessionId(e.key));

@@ -1,8 +1,7 @@
 #pragma once
 
 #include "core/base/flat_map.hpp"
-#include "properties/facts/healthy_holders.hpp"
-#include "scenarios/world/recorder.hpp"
+#include "harness/meters/meter.hpp"
 
 #include <array>
 #include <cstdint>
@@ -133,12 +132,12 @@ bool run_reached(const Outcome& outcome, Mark mark);
 std::optional<Mark> mark_of(std::string_view name);
 
 /// Counts how often a run reached each mark. Uses only the run's events.
-class Marks final : public world::Observer {
+class Marks final : public Meter {
 public:
     /// Processes 1 to `servers` are the servers. `probe` is the client that acquires every lock at
     /// the end of the run.
     explicit Marks(std::size_t servers, sim::ProcessId probe = {}, Duration lease = {})
-        : servers_(servers), probe_(probe), holders_(lease) {}
+        : servers_(servers), probe_(probe), lease_(lease) {}
 
     void on_event(const world::Stamp& stamp, const events::Event& event) override;
     void on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) override;
@@ -174,12 +173,10 @@ private:
         bool operator==(const Waiter&) const = default;
     };
     struct Client {
-        bool paused = false;
         /// The client's open sessions. The value is true if a renewal was sent since the deadline
         /// last moved.
         FlatMap<SessionId, bool> sessions;
-        std::size_t ended = 0;  ///< sessions that ended and were not replaced yet
-        FlatMap<LockId, SessionId> believes;
+        std::size_t ended = 0;               ///< sessions that ended and were not replaced yet
         std::vector<FencingToken> released;  ///< oldest first
     };
 
@@ -270,19 +267,19 @@ private:
     void on(const world::Stamp& stamp, const sim::ProcessStarted& e);
     void on(const world::Stamp& stamp, const sim::ProcessStopped& e);
     void on(const world::Stamp& stamp, const sim::Paused& e);
-    void on(const world::Stamp& stamp, const sim::Resumed& e);
     void on(const world::Stamp& stamp, const sim::DeadlinePassed& e);
     void on(const world::Stamp& stamp, const sim::LinkWasReset& e);
     void on(const world::Stamp& stamp, const sim::AssumptionBroken& e);
-    template <class E>
-    void follow_holders(const world::Stamp& stamp, const E& e);
+    void on_hold_end(const properties::Stamp& stamp, const RunState::Hold& hold,
+                     RunState::Side side) override;
     /// True if this kind of event can reach a mark.
     template <class E, class Self = Marks>
     static constexpr bool counts = requires(Self& marks, E e) { marks.on({}, e); };
 
     const std::size_t servers_;
     const sim::ProcessId probe_;
-    properties::HealthyHolders holders_;
+    const Duration lease_;
+    std::uint64_t last_crash_ = 0;  ///< of a holder; the ordinal of the event
     std::size_t servers_up_ = 0;
     bool any_at_risk_ = false;  ///< some held lock may have Holding::at_risk_since
     FlatMap<SessionId, bool> inherited_;

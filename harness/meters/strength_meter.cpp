@@ -79,31 +79,32 @@ Duration takeover_time(const scenario::Resolved& settings) {
     return seconds(exact.ns / seconds(1).ns + 1);
 }
 
-void StrengthMeter::on(const world::Stamp& stamp, const events::Event& event) {
-    const auto own = [&](LockId lock) {
-        Holder* holder = holders_.find(lock);
-        return holder != nullptr && holder->client == stamp.process ? holder : nullptr;
-    };
-    if (const auto* grant = std::get_if<events::GrantTold>(&event)) {
-        granted(stamp, grant->lock);
-    } else if (const auto* loss = std::get_if<events::LossTold>(&event)) {
-        if (Holder* holder = own(loss->lock)) holder->knows_loss = true;
+StrengthMeter::Holder* StrengthMeter::last_hold_by(sim::ProcessId client, LockId lock) {
+    Holder* holder = holders_.find(lock);
+    return holder != nullptr && holder->client == client ? holder : nullptr;
+}
+
+void StrengthMeter::on_hold_end(const properties::Stamp& /*stamp*/, const RunState::Hold& hold,
+                                RunState::Side side) {
+    using enum RunState::Reason;
+    if (side != RunState::Side::Client || !hold.told) return;
+    Holder* holder = last_hold_by(hold.client, hold.lock);
+    if (hold.at_client.reason == Lost || hold.at_client.reason == TimeLimit) {
+        if (holder != nullptr) holder->knows_loss = true;
         other_test_ = true;
-    } else if (const auto* release = std::get_if<events::ReleaseCalled>(&event)) {
-        const Holder* holder = own(release->lock);
-        if (holder == nullptr || holder->knows_loss) return;
-        finished_early_ = finished_early_ || is_silent(stamp.process);
-        holders_.erase(release->lock);
-    } else if (const auto* write = std::get_if<events::WriteSent>(&event)) {
+    } else if (hold.at_client.reason == Released && holder != nullptr) {
+        finished_early_ = finished_early_ || is_silent(hold.client);
+        holders_.erase(hold.lock);
+    }
+}
+
+void StrengthMeter::on(const world::Stamp& stamp, const events::Event& event) {
+    if (const auto* write = std::get_if<events::WriteSent>(&event)) {
         // Lock k guards resource k.
         const LockId lock(
             write->resource.value -
             static_cast<std::uint32_t>(settings_.servers.size() + settings_.clients.size()));
-        wrote_late_ = wrote_late_ || own(lock) == nullptr;
-    } else if (std::holds_alternative<events::AcquireCalled>(event)) {
-        waiting_[stamp.process] = true;
-    } else if (std::holds_alternative<events::AcquireReturned>(event)) {
-        waiting_.erase(stamp.process);
+        wrote_late_ = wrote_late_ || last_hold_by(stamp.process, lock) == nullptr;
     } else if (std::holds_alternative<events::BecameLeader>(event)) {
         for (auto& [fault, outage] : outages_) {
             outage.failed_over = true;
@@ -126,10 +127,10 @@ void StrengthMeter::on(const world::Stamp& stamp, const sim::WorldEvent& event) 
     }
 }
 
-void StrengthMeter::granted(const world::Stamp& stamp, LockId lock) {
-    const sim::ProcessId client = stamp.process;
+void StrengthMeter::on_hold(const properties::Stamp& stamp, const RunState::Hold& hold) {
+    const sim::ProcessId client = hold.client;
     // During a lock delay, the old holder may come back and learn of its loss. That tests nothing.
-    if (const Holder* old = holders_.find(lock); old != nullptr && old->client != client) {
+    if (const Holder* old = holders_.find(hold.lock); old != nullptr && old->client != client) {
         taken_over_ = taken_over_ || !old->knows_loss || is_silent(old->client);
         for (const auto& [fault, silence] : silences_)
             if (silence.is_pause && silence.affects(old->client)) worked_beside_pause_ = true;
@@ -139,7 +140,7 @@ void StrengthMeter::granted(const world::Stamp& stamp, LockId lock) {
         if (silence.is_pause && !silence.affects(client) &&
             settings_.plan[fault].duration >= takeover_time(settings_))
             worked_beside_pause_ = true;
-    holders_[lock] = {client, stamp.at};
+    holders_[hold.lock] = {client, stamp.at};
     if (!first_grant_) first_grant_ = stamp.at;
     for (auto& [fault, silence] : silences_)
         if (silence.affects(client)) silence.of_holder = true;
@@ -182,8 +183,8 @@ void StrengthMeter::client_falls_silent(const world::Stamp& stamp, std::uint32_t
     Silence begun{stamp.process, stamp.at};
     begun.is_pause = fault.kind == sim::FaultKind::Pause;
     // A waiter can lose its session, and with it its place in the queue.
-    for (const auto& [client, waits] : waiting_)
-        if (begun.affects(client) && fault.duration >= settings_.ttl) other_test_ = true;
+    for (const auto& [key, wait] : state().waits())
+        if (begun.affects(wait.client) && fault.duration >= settings_.ttl) other_test_ = true;
     // Check the fault's target as well as `holders_`. A client is missing from `holders_` until it
     // learns of its grant, but a fault aimed at "holder" can hit the client before that.
     begun.of_holder = fault.aim.name == "holder" ||

@@ -1,9 +1,9 @@
 #pragma once
 
 #include "core/base/flat_map.hpp"
+#include "harness/meters/meter.hpp"
 #include "harness/outcome.hpp"
 #include "scenarios/format/resolve.hpp"
-#include "scenarios/world/recorder.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -15,7 +15,7 @@ namespace lockstep::harness {
 Duration takeover_time(const scenario::Resolved& settings);
 
 /// Finds out whether the faults that a scenario lists were strong enough to harm a lock.
-class StrengthMeter {
+class StrengthMeter final : public RunState::Listener {
 public:
     explicit StrengthMeter(const scenario::Resolved& settings) : settings_(settings) {}
 
@@ -46,7 +46,10 @@ private:
         bool knows_loss = false;
     };
 
-    void granted(const world::Stamp& stamp, LockId lock);
+    void on_hold(const properties::Stamp& stamp, const RunState::Hold& hold) override;
+    void on_hold_end(const properties::Stamp& stamp, const RunState::Hold& hold,
+                     RunState::Side side) override;
+    Holder* last_hold_by(sim::ProcessId client, LockId lock);
     void started(const world::Stamp& stamp, std::uint32_t position);
     void ended(sim::SimTime now, std::uint32_t position);
     void client_falls_silent(const world::Stamp& stamp, std::uint32_t position);
@@ -57,8 +60,7 @@ private:
     FlatMap<std::uint32_t, Silence> silences_;            ///< by position in the plan
     FlatMap<std::uint32_t, Outage> outages_;              ///< likewise
     FlatMap<std::uint32_t, sim::ProcessId> crash_loops_;  ///< their servers, likewise
-    FlatMap<LockId, Holder> holders_;
-    FlatMap<sim::ProcessId, bool> waiting_;
+    FlatMap<LockId, Holder> holders_;  ///< the last of each lock, unless it has released it
     bool fired_ = false;
     bool taken_over_ = false;
     bool worked_beside_pause_ = false;  ///< another client got the lock during a long pause

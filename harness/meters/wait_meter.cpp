@@ -9,39 +9,30 @@
 
 namespace lockstep::harness {
 
-void WaitMeter::on_event(const world::Stamp& stamp, const events::Event& event) {
-    // Rude clients and the probe come after the workers.
-    if (stamp.process.value > settings_.servers.size() + settings_.clients.size()) return;
-    if (const auto* call = std::get_if<events::AcquireCalled>(&event)) {
-        longest_timeout_ = std::max(longest_timeout_, call->wait_max);
-        if (stamp.at.ns <= settings_.faults_for.ns)
-            waits_.push_back({stamp.process, call->session});
-    } else if (const auto* answer = std::get_if<events::AcquireReturned>(&event)) {
-        std::erase_if(waits_, [&](const Wait& wait) {
-            return wait.client == stamp.process && wait.session == answer->session;
-        });
-    }
+void WaitMeter::on_wait(const properties::Stamp& /*stamp*/, const RunState::Wait& wait) {
+    if (is_worker(wait.client)) longest_timeout_ = std::max(longest_timeout_, wait.call.wait_max);
 }
 
 void WaitMeter::on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) {
     if (std::holds_alternative<sim::FaultStarted>(event))
         first_fault_ = std::min(first_fault_, stamp.at);
     if (std::holds_alternative<sim::ProcessStopped>(event)) {
-        std::erase_if(waits_, [&](const Wait& wait) { return wait.client == stamp.process; });
         asked_.erase_if([&](const auto& wait) {
             if (wait.first.first == stamp.process) measure(wait.second, stamp.at);
             return wait.first.first == stamp.process;
         });
     }
     if (std::holds_alternative<sim::Stopping>(event))
-        cut_short_ = !waits_.empty() || stamp.at.ns <= limit_.ns;
+        cut_short_ = stamp.at.ns <= limit_.ns ||
+                     std::ranges::any_of(state().waits(), [this](const auto& open) {
+                         return is_worker(open.second.client) &&
+                                open.second.since.ns <= settings_.faults_for.ns;
+                     });
 }
 
 void WaitMeter::on_testimony(const world::Stamp& stamp, const properties::Testimony& testimony) {
     const auto* wait = std::get_if<properties::Waiting>(&testimony.what);
-    if (wait == nullptr ||
-        stamp.process.value > settings_.servers.size() + settings_.clients.size())
-        return;
+    if (wait == nullptr || !is_worker(stamp.process)) return;
     longest_timeout_ = std::max(longest_timeout_, wait->limit);
     const std::pair waiter(stamp.process, wait->waiter);
     if (const sim::SimTime* asked = asked_.find(waiter))

@@ -1,45 +1,43 @@
 #pragma once
 
 #include "core/base/flat_map.hpp"
+#include "harness/meters/meter.hpp"
 #include "harness/outcome.hpp"
 #include "scenarios/format/resolve.hpp"
-#include "scenarios/world/recorder.hpp"
 
 #include <cstdint>
 #include <utility>
-#include <vector>
 
 namespace lockstep::harness {
 
 /// Finds out whether a wait could have been longer than workload.served_within.
-class WaitMeter final : public world::Observer {
+class WaitMeter final : public Meter {
 public:
     explicit WaitMeter(const scenario::Resolved& settings)
         : settings_(settings), limit_(settings.workload.served_within.value_or(Duration::max())) {}
 
     bool applies() const { return limit_ != Duration::max(); }
 
-    void on_event(const world::Stamp& stamp, const events::Event& event) override;
+    void on_event(const world::Stamp& /*stamp*/, const events::Event& /*event*/) override {}
     void on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) override;
     void on_testimony(const world::Stamp& stamp, const properties::Testimony& testimony) override;
-    bool ignores_kind(std::size_t kind) const override { return world::is_routine(kind); }
+    bool ignores_kind(std::size_t /*kind*/) const override { return true; }
 
     /// If no wait could, adds the reason to Outcome::effects.
     void report(const properties::Ledger& ledger, Outcome& outcome) const;
 
 private:
-    struct Wait {
-        sim::ProcessId client;
-        SessionId session;
-    };
-
+    /// Rude clients and the probe come after the workers.
+    bool is_worker(sim::ProcessId client) const {
+        return client.value <= settings_.servers.size() + settings_.clients.size();
+    }
+    void on_wait(const properties::Stamp& stamp, const RunState::Wait& wait) override;
     void measure(sim::SimTime asked, sim::SimTime now);
 
     const scenario::Resolved& settings_;
     const Duration limit_;
-    std::vector<Wait> waits_;  ///< that began before the faults ended, and are still open
     Duration longest_timeout_;
-    /// When each waiter of a process asked. Unlike `waits_`, these include waits for a session.
+    /// When each waiter of a process asked. These include waits for a session.
     FlatMap<std::pair<sim::ProcessId, std::uint32_t>, sim::SimTime> asked_;
     sim::SimTime first_fault_ = sim::SimTime::never();
     Duration longest_wait_;  ///< since the first fault

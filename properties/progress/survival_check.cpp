@@ -20,7 +20,6 @@ LedgerPage& open_page(Ledger& ledger) {
 SurvivalCheck::SurvivalCheck(Terms terms, Workers workers, Hindrances hindrances, Ledger& ledger)
     : terms_(std::move(terms)),
       workers_(workers),
-      health_(terms_.ttl),
       hindrances_(std::move(hindrances)),
       page_(open_page(ledger)) {}
 
@@ -37,11 +36,7 @@ void SurvivalCheck::on(const GroupStamp& stamp, const sim::WorldEvent& event) {
     // server's program is gone.
     if (!std::holds_alternative<sim::AssumptionBroken>(event)) judge(stamp);
     hindrances_.on(stamp, event);
-    std::visit(
-        [&](const auto& e) {
-            if constexpr (requires { health_.on(stamp, e); }) health_.on(stamp, e);
-        },
-        event);
+    health_.on(stamp, event);
     follow_faults(stamp, event);
     if (std::holds_alternative<sim::ProcessStopped>(event))
         std::erase_if(holds_, [&](const Hold& hold) { return hold.client == stamp.process; });
@@ -56,7 +51,7 @@ void SurvivalCheck::judge(const GroupStamp& stamp) {
     for (const Hold& hold : holds_) {
         judge_idleness(stamp, hold, false);
         if (stamp.at - std::max(hold.since, first_fault) >= terms_.ttl &&
-            health_.is_healthy(hold.client, stamp.at))
+            health_.is_healthy(hold.client, stamp.at, terms_.ttl))
             opposed_ = true;
     }
 }
@@ -65,7 +60,7 @@ void SurvivalCheck::find_dropped(const GroupStamp& stamp) {
     std::erase_if(holds_, [&](const Hold& hold) {
         if (!terms_.has_dropped(hold.lock, hold.session, hold.client)) return false;
         // The loss may have come right after the last look.
-        if (!health_.is_healthy(hold.client, looked_)) return true;
+        if (!health_.is_healthy(hold.client, looked_, terms_.ttl)) return true;
         ++losses_;
         object(
             stamp, hold, kinds::healthy_holder_lost,
@@ -85,7 +80,8 @@ void SurvivalCheck::judge_idleness(const GroupStamp& stamp, const Hold& hold, bo
     const Duration allowed = terms_.idleness;
     const sim::SimTime due =
         later(std::max(hold.worked, hindrances_.works_since(hold.client)), usual);
-    if (stamp.at <= later(due, allowed) || !health_.is_healthy(hold.client, stamp.at)) return;
+    if (stamp.at <= later(due, allowed) || !health_.is_healthy(hold.client, stamp.at, terms_.ttl))
+        return;
     const sim::SimTime served = served_since(hold);
     // Models do not report the lack of a leader, so only the next election would show it.
     if (stamp.at <= later(served, ends ? Duration{} : terms_.election) ||
@@ -175,7 +171,8 @@ void SurvivalCheck::follow_faults(const GroupStamp& stamp, const sim::WorldEvent
     const auto* ended = std::get_if<sim::FaultEnded>(&event);
     if (ended == nullptr || !faults_.contains(ended->fault)) return;
     for (const Hold& hold : holds_)
-        if (hold.since <= faults_[ended->fault] && health_.is_healthy(hold.client, stamp.at))
+        if (hold.since <= faults_[ended->fault] &&
+            health_.is_healthy(hold.client, stamp.at, terms_.ttl))
             opposed_ = true;
     faults_.erase(ended->fault);
 }

@@ -2,9 +2,9 @@
 
 #include "core/base/flat_map.hpp"
 #include "core/events/event.hpp"
-#include "properties/facts/healthy_holders.hpp"
 #include "properties/facts/hindrances.hpp"
 #include "properties/facts/ledger.hpp"
+#include "properties/facts/run_state.hpp"
 #include "properties/progress/workers.hpp"
 #include "sim/world_events.hpp"
 
@@ -86,7 +86,7 @@ private:
 
     const Terms terms_;
     const Workers workers_;
-    HealthyHolders health_;
+    RunState health_;  ///< gets only the events of the world, and each after judge()
     Hindrances hindrances_;
     std::vector<Hold> holds_;
     FlatMap<std::uint32_t, sim::SimTime> faults_;  ///< when each active fault began

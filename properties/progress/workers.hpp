@@ -11,10 +11,6 @@
 /// The harness passes them their events and their terms.
 namespace lockstep::properties {
 
-struct GroupStamp : Stamp {
-    std::uint32_t group = 0;  ///< beyond the last group if the event concerns no single one
-};
-
 /// The processes of a run are numbered from 1: first the servers, then the workers, and then the
 /// resources. Lock k guards resource k. The names must outlive this struct.
 struct Workers {

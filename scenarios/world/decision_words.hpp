@@ -9,6 +9,12 @@
 /// How all stories tell the decisions of a leader. The subject of each sentence is that leader.
 namespace lockstep::world {
 
+/// `old_leader` is empty unless the election is a failover.
+inline std::string election_words(Term term, std::string_view old_leader) {
+    return fmt::format("is elected leader, term {}{}{}", term.value,
+                       old_leader.empty() ? "" : ": a failover from ", old_leader);
+}
+
 inline std::string step_down_words(const events::SteppedDown& e) {
     using enum events::StepDownReason;
     const char* why = "it learned of a higher term";

@@ -25,7 +25,7 @@ struct ViolationKind;
 namespace lockstep::world {
 
 /// In place of a Raft group: the run has no shards, or the event concerns no single group.
-inline constexpr std::uint32_t no_group = UINT32_MAX;
+inline constexpr std::uint32_t no_group = properties::GroupStamp::no_group;
 
 /// When and where something happened. `ordinal` counts the events of a run from 1.
 struct Stamp {
@@ -34,6 +34,10 @@ struct Stamp {
     std::uint64_t ordinal = 0;
     std::uint32_t group = no_group;
 };
+
+inline properties::GroupStamp in_group(const Stamp& stamp) {
+    return {{stamp.at, stamp.process, stamp.ordinal}, stamp.group};
+}
 
 /// Receives every event of a run, in order. Observers are properties, marks, the resolver of roles,
 /// and logs.

@@ -7,14 +7,21 @@
 namespace lockstep::harness {
 
 Chronicle::Chronicle(const Outcome& outcome) : outcome_(outcome) {
+    properties::RunState state(properties::RunState::EndedHolds::Kept);
     for (Place place = 0; place < outcome.log.size(); ++place) {
-        const auto& what = outcome.log[place].what;
+        const auto& [time, who, what, group] = outcome.log[place];
+        const auto hear = [&](const auto& event) {
+            ordinals_.push_back(place);
+            state.on({{time, who, place}, group}, event);
+            std::visit([&](const auto& e) { on(place, e); }, event);
+        };
+        if (const auto* elected = event<events::BecameLeader>(place))
+            leaders_.push_back({who, elected->term, place, nowhere,
+                                state.failover_from(group, who, elected->term)});
         if (const auto* event = std::get_if<events::Event>(&what)) {
-            ordinals_.push_back(place);
-            hear(place, *event);
+            hear(*event);
         } else if (const auto* world = std::get_if<sim::WorldEvent>(&what)) {
-            ordinals_.push_back(place);
-            hear(place, *world);
+            hear(*world);
         } else if (const auto* message = std::get_if<MessageLine>(&what)) {
             if (!message->is_note) sendings_.emplace_back(message->number, place);
         }
@@ -22,13 +29,22 @@ Chronicle::Chronicle(const Outcome& outcome) : outcome_(outcome) {
     // A duplicate has the number of its original. Sorting puts the first sending first, and
     // `sending_of` returns that one.
     std::sort(sendings_.begin(), sendings_.end());
+    add_holds(state);
 }
 
-void Chronicle::hear(Place place, const events::Event& event) {
-    std::visit([&](const auto& e) { on(place, e); }, event);
-}
-void Chronicle::hear(Place place, const sim::WorldEvent& event) {
-    std::visit([&](const auto& e) { on(place, e); }, event);
+/// The ordinals in the state's stamps are places.
+void Chronicle::add_holds(const properties::RunState& state) {
+    const auto place_of = [](const auto& stamp) { return stamp ? stamp->ordinal : nowhere; };
+    for (const auto& [key, hold] : state.holds()) {
+        const Place noticed = hold.told && hold.at_client ? hold.at_client.stamp.ordinal : nowhere;
+        holds_.push_back({hold.lock, hold.session, hold.token,
+                          hold.client ? hold.client : client_of(hold.session),
+                          place_of(hold.granted), place_of(hold.told),
+                          hold.at_service ? hold.at_service.stamp.ordinal : nowhere,
+                          std::min(place_of(hold.suspended), noticed), noticed});
+    }
+    std::ranges::sort(holds_, {}, [](const HoldTale& h) { return std::min(h.granted, h.told); });
+    for (std::size_t i = 0; i < holds_.size(); ++i) holds_of_[holds_[i].session].push_back(i);
 }
 
 sim::SimTime Chronicle::time(Place place) const {
@@ -105,24 +121,6 @@ Place Chronicle::still_since(sim::ProcessId process, Place place) const {
     return nowhere;
 }
 
-HoldTale* Chronicle::find_hold(LockId lock, SessionId session, FencingToken token) {
-    const auto& places = holds_of_[session];
-    for (auto place = places.rbegin(); place != places.rend(); ++place) {
-        HoldTale& hold = holds_[*place];
-        if (hold.lock == lock && hold.token == token) return &hold;
-    }
-    return nullptr;
-}
-
-HoldTale& Chronicle::add_hold(LockId lock, SessionId session, FencingToken token) {
-    holds_of_[session].push_back(holds_.size());
-    HoldTale hold;
-    hold.lock = lock;
-    hold.session = session;
-    hold.token = token;
-    return holds_.emplace_back(hold);
-}
-
 RenewalTale& Chronicle::renewal(SessionTale& session, SendingNo sending) {
     for (auto r = session.renewals.rbegin(); r != session.renewals.rend(); ++r)
         if (r->sending == sending) return *r;
@@ -131,24 +129,8 @@ RenewalTale& Chronicle::renewal(SessionTale& session, SendingNo sending) {
     return session.renewals.emplace_back(renewal);
 }
 
-void Chronicle::end_belief(Place place, HoldTale& hold) {
-    if (hold.belief_end == nowhere) hold.belief_end = place;
-    if (hold.noticed == nowhere && world_event<sim::DeadlinePassed>(place) == nullptr)
-        hold.noticed = place;
-}
-
-void Chronicle::end_beliefs(Place place, SessionId session) {
-    for (const std::size_t i : holds_of_[session]) {
-        HoldTale& hold = holds_[i];
-        if (hold.client == process(place) && hold.told != nowhere) end_belief(place, hold);
-    }
-}
-
 // Servers
 
-void Chronicle::on(Place place, const events::BecameLeader& e) {
-    leaders_.push_back({process(place), e.term, place, nowhere});
-}
 void Chronicle::on(Place place, const events::SteppedDown&) {
     for (LeaderTale& leader : leaders_)
         if (leader.server == process(place) && leader.to == nowhere) leader.to = place;
@@ -186,26 +168,6 @@ void Chronicle::on(Place place, const events::SessionEnded& e) {
     session.reason = e.reason;
     session.end_term = e.term;
     session.end_index = e.index;
-    for (const std::size_t i : holds_of_[e.session])
-        if (holds_[i].freed == nowhere) holds_[i].freed = place;
-}
-void Chronicle::on(Place place, const events::Granted& e) {
-    HoldTale& hold = add_hold(e.lock, e.session, e.token);
-    hold.client = client_of(e.session);
-    hold.granted = place;
-}
-void Chronicle::on(Place place, const events::Released& e) {
-    if (HoldTale* hold = find_hold(e.lock, e.session, e.token))
-        if (hold->freed == nowhere) hold->freed = place;
-}
-void Chronicle::on(Place place, const events::Cancelled& e) {
-    if (e.effect != events::CancelEffect::ReleasedGrant) return;
-    for (const std::size_t i : holds_of_[e.session])
-        if (holds_[i].lock == e.lock && holds_[i].freed == nowhere) holds_[i].freed = place;
-}
-void Chronicle::on(Place place, const events::HoldEnded& e) {
-    if (HoldTale* hold = find_hold(e.lock, e.session, e.token))
-        if (hold->freed == nowhere) hold->freed = place;
 }
 
 // Clients
@@ -234,24 +196,9 @@ void Chronicle::on(Place place, const events::AcquireCalled& e) {
     if (!session.client) session.client = process(place);
 }
 void Chronicle::on(Place place, const events::GrantTold& e) {
-    HoldTale* hold = find_hold(e.lock, e.session, e.token);
-    if (hold == nullptr) hold = &add_hold(e.lock, e.session, e.token);
-    hold->client = process(place);
-    if (hold->told == nowhere) hold->told = place;
     SessionTale& session = sessions_[e.session];
     session.id = e.session;
     if (!session.client) session.client = process(place);
-}
-void Chronicle::on(Place place, const events::LossTold& e) {
-    HoldTale* hold = find_hold(e.lock, e.session, e.token);
-    if (hold != nullptr) end_belief(place, *hold);
-}
-void Chronicle::on(Place place, const events::ReleaseCalled& e) {
-    HoldTale* hold = find_hold(e.lock, e.session, e.token);
-    if (hold != nullptr) end_belief(place, *hold);
-}
-void Chronicle::on(Place place, const events::CloseCalled& e) {
-    end_beliefs(place, e.session);
 }
 
 // The world
@@ -276,32 +223,18 @@ void Chronicle::on(Place place, const sim::ProcessStopped&) {
     downs_.push_back(down);
     for (LeaderTale& leader : leaders_)
         if (leader.server == who && leader.to == nowhere) leader.to = place;
-    for (PauseTale& pause : pauses_)
-        if (pause.process == who && pause.to == nowhere) pause.to = place;
-    for (HoldTale& hold : holds_)
-        if (hold.client == who && hold.told != nowhere) end_belief(place, hold);
 }
-/// A model's hold can go on after a grace period. For a session that Lockstep's own servers have
+/// A model's session can go on after a grace period. For a session that Lockstep's own servers have
 /// opened, a passed deadline is final.
 void Chronicle::on(Place, const events::DeadlineMoved& e) {
     const auto session = sessions_.find(e.session);
-    if (session == sessions_.end() || session->second.opened != nowhere) return;
-    session->second.passed = nowhere;
-    for (const std::size_t i : holds_of_[e.session])
-        if (holds_[i].noticed == nowhere) holds_[i].belief_end = nowhere;
+    if (session != sessions_.end() && session->second.opened == nowhere)
+        session->second.passed = nowhere;
 }
 void Chronicle::on(Place place, const sim::DeadlinePassed& e) {
-    if (!events::is_grant_deadline(e.key)) {
-        const auto session = sessions_.find(SessionId(e.key));
-        if (session != sessions_.end() && session->second.client == process(place))
-            session->second.passed = place;
-        end_beliefs(place, SessionId(e.key));
-        return;
-    }
-    for (HoldTale& hold : holds_)
-        if (hold.client == process(place) &&
-            events::grant_deadline_key(hold.lock, hold.token) == e.key)
-            end_belief(place, hold);
+    const auto session = sessions_.find(SessionId(e.key));
+    if (session != sessions_.end() && session->second.client == process(place))
+        session->second.passed = place;
 }
 void Chronicle::on(Place place, const sim::FaultStarted& e) {
     SpanTale fault;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "harness/run.hpp"
+#include "properties/facts/run_state.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -88,6 +89,7 @@ struct LeaderTale {
     Term term;
     Place from = nowhere;
     Place to = nowhere;
+    sim::ProcessId failover_from = {};
 };
 
 /// What happened to whom in a run, collected in one pass over the log. If a service reports only
@@ -150,15 +152,9 @@ public:
     Place still_since(sim::ProcessId process, Place place) const;
 
 private:
-    void hear(Place place, const events::Event& event);
-    void hear(Place place, const sim::WorldEvent& event);
-    void end_belief(Place place, HoldTale& hold);
-    void end_beliefs(Place place, SessionId session);
-    HoldTale& add_hold(LockId lock, SessionId session, FencingToken token);
-    HoldTale* find_hold(LockId lock, SessionId session, FencingToken token);
+    void add_holds(const properties::RunState& state);
     RenewalTale& renewal(SessionTale& session, SendingNo sending);
 
-    void on(Place, const events::BecameLeader&);
     void on(Place, const events::SteppedDown&);
     void on(Place, const events::OpenSent&);
     void on(Place, const events::SessionOpened&);
@@ -168,15 +164,8 @@ private:
     void on(Place, const events::RenewalAnswered&);
     void on(Place, const events::ExpiryProposed&);
     void on(Place, const events::SessionEnded&);
-    void on(Place, const events::Granted&);
     void on(Place, const events::AcquireCalled&);
     void on(Place, const events::GrantTold&);
-    void on(Place, const events::Released&);
-    void on(Place, const events::Cancelled&);
-    void on(Place, const events::HoldEnded&);
-    void on(Place, const events::LossTold&);
-    void on(Place, const events::ReleaseCalled&);
-    void on(Place, const events::CloseCalled&);
     void on(Place, const sim::Paused&);
     void on(Place, const sim::Resumed&);
     void on(Place, const sim::ProcessStarted&);

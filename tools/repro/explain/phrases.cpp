@@ -6,7 +6,6 @@
 #include "scenarios/world/decision_words.hpp"
 #include "sim/fault_parts.hpp"
 #include "support/text/lists.hpp"
-#include "tools/repro/story/failovers.hpp"
 #include "tools/repro/story/member_words.hpp"
 #include "tools/repro/story/worker_turns.hpp"
 
@@ -26,16 +25,9 @@ public:
         : words_(words), log_(log), place_(place) {}
 
     std::string operator()(const events::BecameLeader& e) const {
-        const std::uint32_t group = log_.at(place_).group;
-        Failovers failovers;
-        Place last_election = place_;
-        for (const LeaderTale& leader : log_.leaders()) {
-            if (leader.from >= place_ || log_.at(leader.from).group != group) continue;
-            failovers.hear(log_.at(leader.from));
-            last_election = leader.from;
-        }
-        for (Place place = last_election; place < place_; ++place) failovers.hear(log_.at(place));
-        return failovers.election_text(words_.names(), group, log_.process(place_), e.term);
+        const sim::ProcessId old =
+            std::ranges::find(log_.leaders(), place_, &LeaderTale::from)->failover_from;
+        return world::election_words(e.term, old ? words_.who(old) : "");
     }
     std::string operator()(const events::SteppedDown& e) const { return world::step_down_words(e); }
     std::string operator()(const events::MembersChanged& e) const {

@@ -5,7 +5,6 @@
 #include "support/text/text.hpp"
 
 #include <algorithm>
-#include <iterator>
 #include <variant>
 #include <vector>
 
@@ -16,7 +15,6 @@ CutOffClients::CutOffClients(const Outcome& outcome)
           std::ranges::count(outcome.process_kinds, sim::ProcessKind::Server))) {}
 
 std::string CutOffClients::hear(const LoggedEvent& logged) {
-    follow_locks(logged);
     if (logged.process.value <= servers_) return "";
     if (const auto* link =
             std::get_if<sim::LinkTroubled>(std::get_if<sim::WorldEvent>(&logged.what)))
@@ -32,39 +30,12 @@ std::string CutOffClients::hear(const LoggedEvent& logged) {
     return "";
 }
 
-void CutOffClients::follow_locks(const LoggedEvent& logged) {
-    const auto* event = std::get_if<events::Event>(&logged.what);
-    const auto* world = std::get_if<sim::WorldEvent>(&logged.what);
-    const auto lose = [&](auto hold) {
-        if (const auto client = cut_off_.find(hold->second.client); client != cut_off_.end())
-            client->second.lost_lock = true;
-        return holders_.erase(hold);
-    };
-    const auto lose_all = [&](auto field, auto value) {
-        for (auto hold = holders_.begin(); hold != holders_.end();)
-            hold = hold->second.*field == value ? lose(hold) : std::next(hold);
-    };
-    const auto holds = [&](const auto* e) {
-        return e != nullptr && holders_.contains(e->lock) &&
-               holders_[e->lock].session == e->session;
-    };
-    if (std::get_if<events::AcquireCalled>(event) != nullptr) {
-        ++open_acquires_[logged.process];
-    } else if (std::get_if<events::AcquireReturned>(event) != nullptr) {
-        --open_acquires_[logged.process];
-    } else if (const auto* grant = std::get_if<events::GrantTold>(event)) {
-        if (holders_.contains(grant->lock) && !holds(grant)) lose(holders_.find(grant->lock));
-        holders_[grant->lock] = {logged.process, grant->session};
-    } else if (const auto* release = std::get_if<events::ReleaseCalled>(event); holds(release)) {
-        holders_.erase(release->lock);
-    } else if (const auto* loss = std::get_if<events::LossTold>(event); holds(loss)) {
-        lose(holders_.find(loss->lock));
-    } else if (const auto* ended = std::get_if<events::SessionEnded>(event)) {
-        lose_all(&Holder::session, ended->session);
-    } else if (std::get_if<sim::ProcessStopped>(world) != nullptr) {
-        lose_all(&Holder::client, logged.process);
-        open_acquires_.erase(logged.process);
-    }
+void CutOffClients::on_holder_gone(const properties::Stamp& /*stamp*/,
+                                   const properties::RunState::Hold& hold,
+                                   properties::RunState::Reason why) {
+    const auto client = cut_off_.find(hold.client);
+    if (client != cut_off_.end() && hold.told && why != properties::RunState::Reason::Released)
+        client->second.lost_lock = true;
 }
 
 std::string CutOffClients::follow_link(const LoggedEvent& logged, const sim::LinkTroubled& link) {
@@ -77,7 +48,7 @@ std::string CutOffClients::follow_link(const LoggedEvent& logged, const sim::Lin
     if (servers.size() * 2 >= servers_) {
         Attempts& attempts =
             cut_off_.try_emplace(logged.process, Attempts{logged.at}).first->second;
-        attempts.waited = attempts.waited || open_acquires_[logged.process] > 0;
+        attempts.waited = attempts.waited || !state().waits_of(logged.process).empty();
         attempts.servers = std::max(attempts.servers, servers.size());
         return "";
     }
@@ -98,10 +69,12 @@ std::string CutOffClients::summary(sim::ProcessId client, const Attempts& attemp
     if (tried.empty()) return "";
 
     std::vector<std::string> results;
-    const auto is_own = [&](const auto& hold) { return hold.second.client == client; };
+    const auto is_kept = [this](const auto* hold) {
+        return hold->told && state().holder(hold->lock) == hold;
+    };
     if (attempts.lost_lock)
         results.emplace_back("had to give up its lock");
-    else if (attempts.grants == 0 && std::ranges::any_of(holders_, is_own))
+    else if (attempts.grants == 0 && std::ranges::any_of(state().holds_of(client), is_kept))
         results.emplace_back("kept its lock");
     if (attempts.waited || attempts.acquires + attempts.openings + attempts.grants > 0)
         results.push_back("got " + several(attempts.grants, "grant"));

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "harness/run.hpp"
+#include "properties/facts/run_state.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -12,7 +13,7 @@ namespace lockstep::harness {
 
 /// Counts what each client tries while it can reach no majority of the servers. No server reports
 /// these attempts, so a story would show only silence.
-class CutOffClients {
+class CutOffClients final : public properties::RunState::Listener {
 public:
     explicit CutOffClients(const Outcome& outcome);
 
@@ -30,20 +31,15 @@ private:
         bool waited = false;  ///< for a lock, when it was cut off
         bool lost_lock = false;
     };
-    struct Holder {
-        sim::ProcessId client;
-        SessionId session;
-    };
 
     std::string follow_link(const LoggedEvent& logged, const sim::LinkTroubled& link);
-    void follow_locks(const LoggedEvent& logged);
+    void on_holder_gone(const properties::Stamp& stamp, const properties::RunState::Hold& hold,
+                        properties::RunState::Reason why) override;
     std::string summary(sim::ProcessId client, const Attempts& attempts) const;
 
     std::size_t servers_;
     std::map<sim::ProcessId, std::set<sim::ProcessId>> out_of_reach_;
     std::map<sim::ProcessId, Attempts> cut_off_;
-    std::map<LockId, Holder> holders_;
-    std::map<sim::ProcessId, std::int64_t> open_acquires_;
 };
 
 }  // namespace lockstep::harness

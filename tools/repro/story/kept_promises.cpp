@@ -21,12 +21,9 @@ constexpr std::size_t many_locks = 3;
 /// Follows the oldest grant of the group that still lasts.
 void Storyteller::begin_failover() {
     std::optional<Survivor> oldest;
-    for (const auto& [session, locks] : held_)
-        for (const auto& [lock, token] : locks)
-            if (const auto grant = grants_.find(token); grant != grants_.end() &&
-                                                        grant->second.group == group_ &&
-                                                        (!oldest || token < oldest->token))
-                oldest = Survivor{token, session, lock};
+    for (const auto& [key, hold] : state_.holds())
+        if (hold.is_granted() && hold.group == group_ && (!oldest || hold.token < oldest->token))
+            oldest = Survivor{hold.token, hold.session, hold.lock};
     survivors_.erase(group_);
     if (!oldest) return;
     survivors_.emplace(group_, *oldest);
@@ -38,8 +35,9 @@ bool Storyteller::tell_survival(SessionId session, const std::string& deed) {
     const auto found = survivors_.find(group_);
     if (found == survivors_.end()) return false;
     Survivor& survivor = found->second;
-    if (survivor.session != session || survivor.is_told || leaders_[group_] != process_ ||
-        !held_[session].contains(survivor.lock) || held_[session][survivor.lock] != survivor.token)
+    const auto* hold = state_.find(survivor.lock, survivor.session, survivor.token);
+    if (survivor.session != session || survivor.is_told || state_.leader(group_) != process_ ||
+        hold == nullptr || !hold->is_granted())
         return false;
     survivor.is_told = true;
     important(fmt::format("{}: its grant of {}{} has survived the failover", deed,
@@ -51,12 +49,10 @@ bool Storyteller::tell_survival(SessionId session, const std::string& deed) {
 
 void Storyteller::tell(const events::RenewalAnswered& e) {
     renewed_[{group_, e.session}] = at_;
-    const auto held = held_.find(e.session);
-    if (held == held_.end()) return;
     if (survivors_.contains(group_) &&
         tell_survival(e.session, fmt::format("renews {}'s lease", client_of(e.session))))
         return;
-    const std::size_t locks = held->second.size();
+    const std::size_t locks = grants_of(e.session).size();
     if (locks < many_locks || locks <= most_renewed_) return;
     most_renewed_ = locks;
     ordinary("renewals of many locks",
@@ -93,7 +89,7 @@ void Storyteller::show_grant(const events::Granted& e) {
         line.highlight = std::exchange(next_grant_, Highlight::None);
     if (shard_told_ || finishing_) return;
     for (const auto& [group, elected] : elected_) {
-        if (group == group_ || leaders_[group]) continue;
+        if (group == group_ || state_.leader(group)) continue;
         line.text = fmt::format("{}, while group {} has no leader", in_group(line.text), group);
         line.highlight = Highlight::OtherShard;
         shard_told_ = true;

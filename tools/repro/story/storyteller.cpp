@@ -39,6 +39,7 @@ void Storyteller::hear(const LoggedEvent& logged, bool raw_too) {
                     say("", what.text, Tone::Faint, Weight::Raw, "");
             } else if constexpr (!std::is_same_v<What, MessageTaken>) {
                 std::visit([&](const auto& e) { tell(e); }, what);
+                state_.on({{at_, process_}, group_}, what);
                 if (raw_too)
                     say(names_.process(process_), in_group(describe(names_, what)), Tone::Faint,
                         Weight::Raw, "");
@@ -46,7 +47,6 @@ void Storyteller::hear(const LoggedEvent& logged, bool raw_too) {
         },
         logged.what);
     turns_.hear(logged);
-    failovers_.hear(logged);
 }
 
 void Storyteller::note(const MessageLine& line) {
@@ -98,9 +98,9 @@ std::vector<StoryLine> Storyteller::take_lines(std::size_t kept) {
     lines_.erase(lines_.begin(), end);
     taken_ += taken.size();
     std::erase_if(grants_, [this](const auto& item) {
-        return item.second.line < taken_ && !beliefs_.contains({item.second.client, item.first});
+        const auto* hold = state_.find(item.second.lock, item.second.session, item.first);
+        return item.second.line < taken_ && (hold == nullptr || !hold->is_believed());
     });
-    std::erase_if(held_, [](const auto& item) { return item.second.empty(); });
     return taken;
 }
 
@@ -112,6 +112,12 @@ std::string Storyteller::client_of(SessionId session) const {
 std::string Storyteller::holder_of(FencingToken token) const {
     const auto it = grants_.find(token);
     return it != grants_.end() ? names_.process(it->second.client) : "an unknown client";
+}
+
+std::vector<const properties::RunState::Hold*> Storyteller::grants_of(SessionId session) const {
+    auto holds = state_.holds_of(session, group_);
+    std::erase_if(holds, [](const auto* hold) { return !hold->is_granted(); });
+    return holds;
 }
 
 std::string Storyteller::after_what(SessionId session) {
@@ -139,20 +145,18 @@ std::string Storyteller::in_group(std::string text) const {
 
 void Storyteller::tell(const events::BecameLeader& e) {
     const bool is_first = !elected_.contains(group_);
-    leaders_[group_] = process_;
     elected_[group_] = at_;
-    important(in_group(failovers_.election_text(names_, group_, process_, e.term)));
+    const sim::ProcessId old = state_.failover_from(group_, process_, e.term);
+    important(in_group(world::election_words(e.term, old ? names_.process(old) : "")));
     lines_.back().topic = LineTopic::Election;
     lines_.back().is_routine = is_first || finishing_;
     lines_.back().awaits_grant = true;
     if (!lines_.back().is_routine) begin_failover();
 }
 void Storyteller::tell(const events::SteppedDown& e) {
-    if (leaders_[group_] == process_) leaders_.erase(group_);
     important(in_group(world::step_down_words(e)));
 }
 void Storyteller::tell(const events::Recovered& e) {
-    if (leaders_[group_] == process_) leaders_.erase(group_);
     if (e.last_index)
         ordinary("recoveries",
                  in_group(fmt::format("recovers its log up to index {}", e.last_index.value)));
@@ -171,7 +175,7 @@ void Storyteller::tell(const events::SnapshotInstalled& e) {
              in_group(fmt::format("installs a snapshot, up to index {}", e.index.value)));
 }
 void Storyteller::tell(const events::MembersChanged& e) {
-    if (e.index && leaders_[group_] == process_)
+    if (e.index && state_.leader(group_) == process_)
         important(in_group(sentence(names_, e) + ", as the operator asked"));
 }
 void Storyteller::tell(const events::TransferBegan& e) {
@@ -204,13 +208,8 @@ void Storyteller::tell(const events::SessionOpened& e) {
 }
 void Storyteller::tell(const events::Granted& e) {
     const auto client = sessions_.find(e.session);
-    grants_[e.token] = {client != sessions_.end() ? client->second : sim::ProcessId(),
-                        e.lock,
-                        at_,
-                        taken_ + lines_.size(),
-                        false,
-                        group_};
-    held_[e.session][e.lock] = e.token;
+    grants_[e.token] = {client != sessions_.end() ? client->second : sim::ProcessId(), e.session,
+                        e.lock, at_, taken_ + lines_.size()};
     ordinary("grants", fmt::format("grants {} to {}{}", names_.lock(e.lock), client_of(e.session),
                                    with_token(e.token)));
     show_grant(e);
@@ -227,7 +226,6 @@ void Storyteller::tell(const events::Refused& e) {
                                      names_.lock(e.lock), events::to_string(e.reason)));
 }
 void Storyteller::tell(const events::Released& e) {
-    held_[e.session].erase(e.lock);
     ordinary("releases", fmt::format("{} releases {}{}", client_of(e.session), names_.lock(e.lock),
                                      with_token(e.token)));
     lines_.back().topic = LineTopic::Release;
@@ -242,32 +240,35 @@ void Storyteller::tell(const events::Released& e) {
     survivors_.erase(survivor);
 }
 void Storyteller::tell(const events::Cancelled& e) {
-    if (e.effect == events::CancelEffect::ReleasedGrant) held_[e.session].erase(e.lock);
     ordinary("cancels", fmt::format("{} cancels its request for {} ({})", client_of(e.session),
                                     names_.lock(e.lock), events::to_string(e.effect)));
     if (e.effect == events::CancelEffect::LeftQueue) show_timeout(e);
 }
 void Storyteller::tell(const events::SessionEnded& e) {
     std::vector<std::string> freed;
-    for (const auto& [lock, token] : held_[e.session]) {
-        freed.push_back(names_.lock(lock));
-        if (e.reason == events::EndReason::Expired) promote(token);
+    for (const auto* hold : grants_of(e.session)) {
+        freed.push_back(names_.lock(hold->lock));
+        if (e.reason == events::EndReason::Expired) promote(hold->token);
     }
-    held_.erase(e.session);
     const std::string who = client_of(e.session);
     const std::vector<std::string> awaited = leave_queues(e.session);
-    std::string free = freed.empty() ? ""
-                                     : fmt::format("; {} {} free", joined(freed),
-                                                   freed.size() == 1 ? "is" : "are");
-    if (!awaited.empty()) free += "; it leaves the queue for " + joined(awaited);
-    if (e.reason == events::EndReason::Closed)
-        ordinary("sessions closed", fmt::format("{} closes its session{}", who, free));
-    else if (!eviction_.empty())
-        important(fmt::format("ends {}'s session, because {}{}", who, std::exchange(eviction_, ""),
-                              free));
-    else
-        important(fmt::format("{}'s lease expired{}{}", who, after_what(e.session), free));
-    if (e.reason != events::EndReason::Closed) {
+    const std::string end =
+        e.reason == events::EndReason::Closed ? who + " closes its session"
+        : eviction_.empty()
+            ? fmt::format("{}'s lease expired{}", who, after_what(e.session))
+            : fmt::format("ends {}'s session, because {}", who, std::exchange(eviction_, ""));
+    const auto line = [&](const char* one, const char* several) {
+        return end +
+               (freed.empty()
+                    ? ""
+                    : fmt::format("; {} {}", joined(freed), freed.size() == 1 ? one : several)) +
+               (awaited.empty() ? "" : "; it leaves the queue for " + joined(awaited));
+    };
+    if_delayed_ = line("stays blocked for lease.lock_delay", "stay blocked for lease.lock_delay");
+    if (e.reason == events::EndReason::Closed) {
+        ordinary("sessions closed", line("is free", "are free"));
+    } else {
+        important(line("is free", "are free"));
         lines_.back().is_routine = finishing_;
         lines_.back().awaits_grant = !freed.empty() || !awaited.empty();
         lines_.back().election = election_since_renewal(e.session);
@@ -282,12 +283,9 @@ void Storyteller::tell(const events::SessionEnded& e) {
 }
 /// Corrects the line about the ended session, which says that the lock is free. During a lock
 /// delay, nobody can get the lock.
-void Storyteller::tell(const events::DelayStarted& e) {
-    if (expired_line_ < taken_) return;
-    const std::string free = names_.lock(e.lock) + " is free";
-    std::string& said = lines_.at(expired_line_ - taken_).text;
-    if (const auto at = said.rfind(free); at != std::string::npos)
-        said.replace(at, free.size(), names_.lock(e.lock) + " stays blocked for lease.lock_delay");
+void Storyteller::tell(const events::DelayStarted&) {
+    if (expired_line_ < taken_ || expired_line_ >= taken_ + lines_.size()) return;
+    if (StoryLine& line = lines_[expired_line_ - taken_]; line.at == at_) line.text = if_delayed_;
 }
 
 // Clients
@@ -296,11 +294,10 @@ void Storyteller::tell(const events::SessionTold& e) {
     sessions_[e.session] = process_;
 }
 void Storyteller::tell(const events::GrantTold& e) {
-    beliefs_[{process_, e.token}] = {e.lock, e.session};
     const auto grant = grants_.find(e.token);
     // Prefer the grants that servers report. If servers report none, use what clients learn.
     if (grant == grants_.end() || (grant->second.told && grant->second.client != process_)) {
-        grants_[e.token] = {process_, e.lock, at_, taken_ + lines_.size(), true};
+        grants_[e.token] = {process_, e.session, e.lock, at_, taken_ + lines_.size(), true};
         ordinary("grants", fmt::format("learns that it holds {}{}", names_.lock(e.lock),
                                        with_token(e.token)));
         lines_.back().topic = LineTopic::Grant;
@@ -318,7 +315,6 @@ void Storyteller::tell(const events::MayActAsked& e) {
         important(fmt::format("still holds {}? NO, its deadline has passed", names_.lock(e.lock)));
 }
 void Storyteller::tell(const events::LossTold& e) {
-    beliefs_.erase({process_, e.token});
     const char* why = ": a server says that its session is over";
     // If a library gives up for a reason of its own, such as a broken connection, it has just said
     // so in a note. Its lease need not have expired then.
@@ -342,7 +338,6 @@ void Storyteller::tell_unaware_request(const char* what) {
     }
 }
 void Storyteller::tell(const events::ReleaseCalled& e) {
-    beliefs_.erase({process_, e.token});
     const auto grant = grants_.find(e.token);
     if (grant == grants_.end() || !grant->second.told) return;
     ordinary("releases", fmt::format("releases {}{}", names_.lock(e.lock), with_token(e.token)));
@@ -446,9 +441,6 @@ void Storyteller::tell(const sim::ProcessStarted& e) {
 }
 void Storyteller::tell(const sim::ProcessStopped& e) {
     stopped_at_[process_] = at_;
-    std::erase_if(leaders_, [&](const auto& leader) { return leader.second == process_; });
-    paused_.erase(process_);
-    std::erase_if(beliefs_, [&](const auto& belief) { return belief.first.first == process_; });
     const char* text = e.how == sim::CrashKind::Power ? "loses power" : "is killed";
     if (finishing_) return ordinary("power cuts at the end", text);
     if (group_fault_line_ && *group_fault_line_ >= taken_ &&
@@ -465,25 +457,23 @@ void Storyteller::tell(const sim::ProcessStopped& e) {
     lines_.back().is_routine = fault_said_it;
 }
 void Storyteller::tell(const sim::Paused& e) {
-    if (e.strand == 0) paused_.insert(process_);
     // The fault has its own line. This line adds what the clock does.
     if (e.clock == sim::ClockMode::Frozen) important("is paused, and its clock stops", Tone::Warn);
 }
 void Storyteller::tell(const sim::Resumed& e) {
-    if (e.strand == 0) paused_.erase(process_);
     important(e.strand == 0 ? "runs again" : "is no longer partly stalled", Tone::Warn);
     if (e.strand == 0) lines_.back().topic = LineTopic::Comeback;
 }
 void Storyteller::tell(const sim::DeadlinePassed& e) {
     // The key is the session's number. Most sessions hold no lock any more when their deadline
     // passes.
-    for (const auto& [key, belief] : beliefs_) {
-        const auto& [client, token] = key;
-        if (client != process_ || belief.session.value != e.key) continue;
-        promote(token);
-        important(fmt::format("its deadline for {} passes{}", names_.lock(belief.lock),
-                              paused_.contains(process_) ? " while it is paused" : ""));
-        if (!paused_.contains(process_)) lines_.back().topic = LineTopic::Loss;
+    const bool is_paused = state_.stalls().paused(process_);
+    for (const auto* hold : state_.holds_of(process_)) {
+        if (!hold->told || hold->session.value != e.key) continue;
+        promote(hold->token);
+        important(fmt::format("its deadline for {} passes{}", names_.lock(hold->lock),
+                              is_paused ? " while it is paused" : ""));
+        if (!is_paused) lines_.back().topic = LineTopic::Loss;
     }
 }
 bool Storyteller::has_just_said(const std::string& text) const {

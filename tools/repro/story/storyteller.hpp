@@ -4,13 +4,11 @@
 #include "scenarios/world/recorder.hpp"
 #include "support/text/text.hpp"
 #include "tools/repro/story/cut_off_clients.hpp"
-#include "tools/repro/story/failovers.hpp"
 #include "tools/repro/story/worker_turns.hpp"
 
 #include <deque>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -75,7 +73,7 @@ struct StoryLine {
     std::optional<sim::SimTime> election = {};  ///< that the text refers to
 };
 
-/// Turns events into lines. Remembers who holds which lock, to recognise late writes.
+/// Turns events into lines.
 class Storyteller {
 public:
     Storyteller(const Outcome& outcome, const sim::FaultPlan& plan)
@@ -85,7 +83,9 @@ public:
           rows_(outcome.traits.resource == scenario::ResourceKind::Row),
           one_worker_each_(outcome.traits.one_worker_each),
           cut_off_(outcome),
-          turns_(outcome) {}
+          turns_(outcome) {
+        state_.add(cut_off_);
+    }
 
     void hear(const LoggedEvent& logged, bool raw_too);
     /// Adds a line for a violation. Call this after all events up to its time.
@@ -97,11 +97,11 @@ public:
 private:
     struct Grant {
         sim::ProcessId client;
+        SessionId session;
         LockId lock;
         sim::SimTime at;
         std::size_t line;   ///< number of its line, from 0
         bool told = false;  ///< only the client reported the grant, no server did
-        std::uint32_t group = world::no_group;
     };
     /// A grant that an earlier leader made, and that still lasts.
     struct Survivor {
@@ -119,11 +119,6 @@ private:
         std::size_t waiters;
         bool to_first;
         std::size_t woken = 0;
-    };
-    /// A lock that a client believes it holds, and the session that holds the lock.
-    struct Belief {
-        LockId lock;
-        SessionId session;
     };
     /// The tokens that a resource has accepted.
     struct Store {
@@ -203,6 +198,8 @@ private:
     /// Returns the time of the last election, if the session was last renewed before it.
     std::optional<sim::SimTime> election_since_renewal(SessionId session);
     std::string holder_of(FencingToken token) const;
+    /// The holds of the session that the servers have granted, and not ended.
+    std::vector<const properties::RunState::Hold*> grants_of(SessionId session) const;
     std::string with_token(FencingToken token) const { return names_.token(token); }
     void note(const MessageLine& line);
 
@@ -226,21 +223,18 @@ private:
     sim::SimTime at_{};
     sim::ProcessId process_;
     std::uint32_t group_ = world::no_group;
-    std::map<std::uint32_t, sim::ProcessId> leaders_;  ///< the latest of each group
+    properties::RunState state_;  ///< before the event that is being told
     std::map<SessionId, sim::ProcessId> sessions_;
     std::map<FencingToken, Grant> grants_;
-    std::map<std::pair<sim::ProcessId, FencingToken>, Belief> beliefs_;
-    std::map<SessionId, std::map<LockId, FencingToken>> held_;  ///< as the servers applied it
     std::map<sim::ProcessId, Store> stores_;
-    std::set<sim::ProcessId> paused_;
     std::pair<sim::ProcessId, sim::SimTime> last_note_;  ///< who wrote the latest note, and when
     std::size_t expired_line_ = 0;  ///< number of the line about the last ended session
+    std::string if_delayed_;        ///< that line, if a lock delay follows
     bool finishing_ = false;        ///< the run ends: servers restart to check their disks
     CutOffClients cut_off_;
     std::map<std::uint32_t, sim::SimTime> elected_;  ///< the latest election of each group
     std::map<std::pair<std::uint32_t, SessionId>, sim::SimTime> renewed_;  ///< by group and session
     WorkerTurns turns_;
-    Failovers failovers_;
     std::map<sim::ProcessId, sim::SimTime> stopped_at_;
     std::optional<std::size_t> group_fault_line_;  ///< lists the processes that lose power now
     std::vector<std::string> group_victims_;
