@@ -7,6 +7,7 @@
 #include "sim/strand.hpp"
 #include "support/text/text.hpp"
 
+#include <algorithm>
 #include <csignal>
 #include <cstdio>
 #include <utility>
@@ -14,24 +15,24 @@
 namespace lockstep::harness {
 namespace {
 
-/// Stops at a note or an event of the instant `at`, and at the latest at the next event after it.
+/// Stops at a position in the run's log. Without one, stops at the first event from `at` on.
 class Breakpoint final : public world::Observer {
 public:
     sim::SimTime at;
-    std::uint64_t ordinal = 0;
-    std::string note;  ///< if not empty, this counts in place of `ordinal`
+    std::optional<std::size_t> position;
     std::string reason;
     bool stopped = false;
 
 private:
-    void on_event(const world::Stamp& stamp, const events::Event&) override { see(stamp); }
-    void on_world_event(const world::Stamp& stamp, const sim::WorldEvent&) override { see(stamp); }
-    void on_note(sim::SimTime now, sim::ProcessId, const std::string& text) override {
-        if (now == at && text == note) stop(now);
+    void on_event(const world::Stamp& s, const events::Event&) override { see(s.at, true); }
+    void on_world_event(const world::Stamp& s, const sim::WorldEvent&) override { see(s.at, true); }
+    void on_note(sim::SimTime now, sim::ProcessId, const world::Note&) override { see(now); }
+    void on_message(sim::SimTime now, const sim::Envelope&, sim::SimTime, const char*) override {
+        see(now);
     }
-    void see(const world::Stamp& stamp) {
-        if (stamp.at > at || (stamp.at == at && note.empty() && stamp.ordinal >= ordinal))
-            stop(stamp.at);
+    void on_message_taken(sim::SimTime now, const sim::Envelope&) override { see(now); }
+    void see(sim::SimTime now, bool is_event = false) {
+        if (position ? records_++ == *position : is_event && now >= at) stop(now);
     }
     void stop(sim::SimTime now) {
         if (std::exchange(stopped, true)) return;
@@ -39,6 +40,8 @@ private:
                    seconds_text(now.ns), reason);
         (void)std::raise(SIGTRAP);
     }
+
+    std::size_t records_ = 0;
 };
 
 /// Returns false if the run, which must have a log, has no such violation.
@@ -52,15 +55,24 @@ bool aim_at_violation(Breakpoint& point, const Outcome& outcome,
             first = &*report.first;
     if (first == nullptr) return false;
     point.at = first->at;
-    point.ordinal = first->ordinal;
     point.reason = ": " + first->evidence;
-    for (const LoggedEvent& logged : outcome.log)
-        if (const auto* line = std::get_if<MessageLine>(&logged.what))
-            if (logged.at == first->at && !properties::judged_by_events(first->id) &&
-                world::is_objection(line->note) && first->evidence.ends_with(line->text))
-                point.note = line->text;
-    for (const WorkerFailure& failure : outcome.worker_failures)
-        if (failure.explains(*first)) point.note = failure.notes.back().text;
+    const auto of_worker = std::ranges::find_if(
+        outcome.worker_failures, [&](const WorkerFailure& one) { return one.explains(*first); });
+    std::uint64_t ordinal = 0;
+    for (std::size_t place = 0; place < outcome.log.size(); ++place) {
+        const auto& [at, process, what, group] = outcome.log[place];
+        const auto* line = std::get_if<MessageLine>(&what);
+        const bool is_event = line == nullptr && !std::holds_alternative<MessageTaken>(what);
+        if (is_event) ++ordinal;
+        if (at != first->at) continue;
+        if (is_event && ordinal == first->ordinal) point.position = place;
+        if (line != nullptr && line->is_note && of_worker != outcome.worker_failures.end() &&
+            process == of_worker->notes.back().process)
+            point.position = place;
+        if (line == nullptr || !line->tells(*first)) continue;
+        point.position = place;
+        break;
+    }
     return true;
 }
 
@@ -82,7 +94,7 @@ std::optional<std::string> stop_in_debugger(const scenario::Scenario& scenario, 
     if (!is_debugged())
         return "no debugger is attached; put `gdb -ex run --args` before the program";
     RunOptions options;
-    options.keep_log = true;
+    options.keep_log = options.keep_messages = true;
     Breakpoint point;
     point.at = sim::SimTime{time.ns};
     if (at_violation && !aim_at_violation(point, run(scenario, seed, options), property))

@@ -5,7 +5,7 @@
 #include "harness/figures.hpp"
 #include "properties/facts/property.hpp"
 #include "scenarios/format/scenario.hpp"
-#include "scenarios/world/note_kind.hpp"
+#include "scenarios/world/note.hpp"
 #include "sim/world_events.hpp"
 
 #include <cstdint>
@@ -72,7 +72,17 @@ struct MessageLine {
     std::string dropped = {};  ///< the reason why the message was lost at once; empty if it was not
     /// The planned time of arrival. `never` if the message was dropped, or if a cut link holds it.
     sim::SimTime arrives = sim::SimTime::never();
+    // See world::Note.
     world::NoteKind note = world::NoteKind::Plain;
+    properties::Mentions about = {};
+    std::uint64_t topic = 0;
+    std::string brief = {};  ///< of a message: the beginning of its content
+
+    /// True if a check has written this note when it found the violation.
+    bool tells(const properties::Violation& violation) const {
+        return (note == world::NoteKind::Breach || note == world::NoteKind::Objection) &&
+               topic == world::topic_of(violation.kind);
+    }
 };
 
 /// A process received the message with this number. A message without such a record was lost.

@@ -42,6 +42,8 @@ public:
         if (dropped == nullptr) sent_.insert_or_assign(key(message, printed), line.number);
         line.to = message.to;
         line.kind = printed.substr(0, printed.find(' '));
+        constexpr std::size_t longest = 120;
+        line.brief = printed.size() <= longest ? printed : printed.substr(0, longest) + "...";
         if (dropped != nullptr) line.dropped = dropped;
         line.arrives = arrives;
         events.push_back({at, message.from, std::move(line)});
@@ -51,9 +53,14 @@ public:
         const std::uint64_t number = sent == sent_.end() ? 0 : sent->second;
         events.push_back({at, message.to, MessageTaken{number, message.from}});
     }
-    void on_note_of_kind(sim::SimTime at, sim::ProcessId process, const std::string& text,
-                         world::NoteKind kind) override {
-        events.push_back({at, process, MessageLine{.text = text, .is_note = true, .note = kind}});
+    void on_note(sim::SimTime at, sim::ProcessId process, const world::Note& note) override {
+        events.push_back({at, process,
+                          MessageLine{.text = note.text,
+                                      .is_note = true,
+                                      .note = note.kind,
+                                      .about = note.about,
+                                      .topic = note.topic,
+                                      .brief = note.brief}});
     }
     std::vector<LoggedEvent> events;
 

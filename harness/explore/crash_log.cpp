@@ -93,13 +93,15 @@ Writer encode_logged(const LoggedEvent& logged) {
     std::visit(
         [&](const auto& what) {
             if constexpr (std::is_same_v<std::decay_t<decltype(what)>, MessageLine>) {
-                for (const std::string* text : {&what.text, &what.kind, &what.dropped})
+                for (const std::string* text : {&what.text, &what.kind, &what.dropped, &what.brief})
                     out.text(*text);
                 put_plain(out, what.is_note);
                 put_plain(out, what.number);
                 put_plain(out, what.to);
                 put_plain(out, what.arrives);
                 put_plain(out, what.note);
+                put_plain(out, what.topic);
+                for (const properties::Mention& one : what.about.all()) put_plain(out, one);
             } else {
                 put_plain(out, what);
             }
@@ -110,12 +112,15 @@ Writer encode_logged(const LoggedEvent& logged) {
 
 MessageLine decode_message_line(Reader& in) {
     MessageLine line;
-    for (std::string* text : {&line.text, &line.kind, &line.dropped}) *text = in.text();
+    for (std::string* text : {&line.text, &line.kind, &line.dropped, &line.brief})
+        *text = in.text();
     line.is_note = get_plain<bool>(in);
     line.number = get_plain<std::uint64_t>(in);
     line.to = get_plain<sim::ProcessId>(in);
     line.arrives = get_plain<sim::SimTime>(in);
     line.note = get_plain<world::NoteKind>(in);
+    line.topic = get_plain<std::uint64_t>(in);
+    while (in.left() > 0) line.about.add(get_plain<properties::Mention>(in));
     return line;
 }
 
@@ -152,7 +157,7 @@ public:
         save();
     }
     void on_message_taken(sim::SimTime, const sim::Envelope&) override { save(); }
-    void on_note(sim::SimTime, sim::ProcessId, const std::string&) override { save(); }
+    void on_note(sim::SimTime, sim::ProcessId, const world::Note&) override { save(); }
 
 private:
     RunOptions observed(RunOptions options) {

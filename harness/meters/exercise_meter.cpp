@@ -257,8 +257,8 @@ void ExerciseMeter::on_disk(sim::ProcessId process, std::uint32_t operation) {
     if (next_ != nullptr) next_->on_disk(process, operation);
 }
 
-void ExerciseMeter::on_note(sim::SimTime at, sim::ProcessId process, const std::string& text) {
-    if (next_ != nullptr) next_->on_note(at, process, text);
+void ExerciseMeter::on_note(sim::SimTime at, sim::ProcessId process, const world::Note& note) {
+    if (next_ != nullptr) next_->on_note(at, process, note);
 }
 
 }  // namespace lockstep::harness

@@ -81,7 +81,7 @@ public:
                     const char* dropped) override;
     void on_message_taken(sim::SimTime at, const sim::Envelope& message) override;
     void on_disk(sim::ProcessId process, std::uint32_t operation) override;
-    void on_note(sim::SimTime at, sim::ProcessId process, const std::string& text) override;
+    void on_note(sim::SimTime at, sim::ProcessId process, const world::Note& note) override;
 
 private:
     WorkMeter work_;

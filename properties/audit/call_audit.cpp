@@ -44,7 +44,7 @@ void CallAudit::after(const client::Effects& effects, const wire::Reply* reply, 
         queued_.insert(answer->seq);
     LOCKSTEP_DEMAND(kinds::application_knows_its_locks, session_ == client_.session(),
                     "the client has session {}, but its application knows of {}",
-                    client_.session().value, session_.value);
+                    cite(client_.session()), cite(session_));
     LOCKSTEP_DEMAND(kinds::one_result_for_each_call,
                     session_ || (acquires_.empty() && releases_.empty()),
                     "{} calls never get a result", acquires_.size() + releases_.size());
@@ -52,26 +52,26 @@ void CallAudit::after(const client::Effects& effects, const wire::Reply* reply, 
     LocalTime due = suspends ? LocalTime::never() : client_.deadline();
     for (const auto& [lock, token] : held_) {
         LOCKSTEP_DEMAND(kinds::application_knows_its_locks, client_.holds(lock, token),
-                        "the application does not learn that it lost token {}", token.value);
+                        "the application does not learn that it lost token {}", cite(token));
         LOCKSTEP_DEMAND(kinds::application_knows_its_locks, !client_.holds(lock, token.prev()),
-                        "the client confirms a token before {}", token.value);
+                        "the client confirms a token before {}", cite(token));
         due = std::min(due, client_.hold_deadline(lock, token));
     }
     LOCKSTEP_DEMAND(kinds::client_wakes_by_deadline, client_.wake_at() <= due,
-                    "the client sleeps past a deadline of session {}", session_.value);
+                    "the client sleeps past a deadline of session {}", cite(session_));
 }
 
 void CallAudit::take(const events::Event& event) {
     if (const auto* acquire = std::get_if<events::AcquireCalled>(&event)) {
         const bool is_new = acquires_.emplace(acquire->seq, acquire->lock).second;
         LOCKSTEP_DEMAND(kinds::one_result_for_each_call, is_new, "two acquires have number {}",
-                        acquire->seq.value);
+                        cite(acquire->seq));
     } else if (const auto* release = std::get_if<events::ReleaseCalled>(&event)) {
         releases_.emplace(release->lock, release->token);
         held_.erase(release->lock);
         LOCKSTEP_DEMAND(kinds::application_knows_its_locks,
                         !client_.holds(release->lock, release->token),
-                        "the client keeps the released token {}", release->token.value);
+                        "the client keeps the released token {}", cite(release->token));
     } else if (std::holds_alternative<events::CloseCalled>(event)) {
         session_ = SessionId();
         held_.clear();
@@ -81,7 +81,7 @@ void CallAudit::take(const events::Event& event) {
 void CallAudit::take(const client::Notice& notice, const wire::RequestReply* answer) {
     if (const auto* acquired = std::get_if<client::AcquireDone>(&notice)) {
         LOCKSTEP_DEMAND(kinds::one_result_for_each_call, acquires_.erase(acquired->seq) == 1,
-                        "acquire {} gets a second result", acquired->seq.value);
+                        "acquire {} gets a second result", cite(acquired->seq));
         queued_.erase(acquired->seq);
         if (acquired->outcome == AcquireOutcome::Granted)
             LOCKSTEP_DEMAND(
@@ -99,17 +99,17 @@ void CallAudit::take(const client::Notice& notice, const wire::RequestReply* ans
     } else if (const auto* released = std::get_if<client::ReleaseDone>(&notice)) {
         const auto call = releases_.find({released->lock, released->token});
         LOCKSTEP_DEMAND(kinds::one_result_for_each_call, call != releases_.end(),
-                        "release {} gets a second result", released->seq.value);
+                        "release {} gets a second result", cite(released->seq));
         releases_.erase(call);
     } else if (const auto* lost = std::get_if<client::Lost>(&notice)) {
         const bool ends = held_.erase(lost->lock) == 1 &&
                           client_.hold_deadline(lost->lock, lost->token) == LocalTime::never();
         LOCKSTEP_DEMAND(kinds::application_knows_its_locks, ends,
                         "the application loses token {} twice, or the client keeps it",
-                        lost->token.value);
+                        cite(lost->token));
     } else if (const auto* ready = std::get_if<client::SessionReady>(&notice)) {
         LOCKSTEP_DEMAND(kinds::application_knows_its_locks, !session_ && !client_.opening(),
-                        "session {} is not the only one", ready->session.value);
+                        "session {} is not the only one", cite(ready->session));
         session_ = ready->session;
     } else {
         session_ = SessionId();

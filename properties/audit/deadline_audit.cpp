@@ -68,11 +68,11 @@ void DeadlineAudit::after(const client::Client& client, const client::Effects& e
         LOCKSTEP_DEMAND(kinds::deadline_within_lease, is_safe(client.deadline(), start, ttl_),
                         "it sets the deadline of session {} to {} after it sent its last answered "
                         "request; a lease of {}, less drift and margin, does not last so long",
-                        session_.value, span_in_seconds(client.deadline() - start),
+                        cite(session_), span_in_seconds(client.deadline() - start),
                         span_in_seconds(ttl_));
         LOCKSTEP_DEMAND_RULE(kinds::deadline_without_renewal, false,
                              "it counts the lease of session {} from a request that is no renewal",
-                             session_.value);
+                             cite(session_));
     }
     if (hold_max_.ns == 0) return;
     for (const events::Event& event : effects.events) {
@@ -129,7 +129,7 @@ void DeadlineAudit::check_holds(const client::Client& client) {
                         is_safe(client.hold_deadline(lock, hold.token), hold.start, hold_max_),
                         "it plans to rely on token {} for longer than the limit of {} on holds "
                         "allows",
-                        hold.token.value, span_in_seconds(hold_max_));
+                        cite(hold.token), span_in_seconds(hold_max_));
 }
 
 /// Uses none of the core's arithmetic, because an error there would cancel out.

@@ -53,7 +53,7 @@ void NameAudit::applied(lock::Command command, Term term, const lock::Table& pla
                       named_.waiters(number) == plain.waiters(meant);
     LOCKSTEP_DEMAND(kinds::names_never_share_a_lock, same,
                     "entry {} would have another effect with colliding lock numbers: {}",
-                    index.value, lock::to_string(command));
+                    cite(index), lock::to_string(command));
 }
 
 void NameAudit::restore() {
@@ -62,7 +62,7 @@ void NameAudit::restore() {
     auto restored = lock::Table::decode(out.bytes());
     LOCKSTEP_DEMAND(
         kinds::snapshot_restores_table, restored && restored->state_hash() == named_.state_hash(),
-        "a snapshot after entry {} would not restore locks with names", named_.applied().value);
+        "a snapshot after entry {} would not restore locks with names", cite(named_.applied()));
     named_ = *std::move(restored);
 }
 

@@ -97,7 +97,7 @@ void ReplicaAudit::stepped() {
         LOCKSTEP_DEMAND_RULE(kinds::commit_needs_own_term,
                              replica_.commit_index() == commit_ || replica_.committed_in_own_term(),
                              "as the leader of term {}, it commits entry {} of an earlier term",
-                             led_.value, replica_.commit_index().value);
+                             led_.value, cite(replica_.commit_index()));
         check_rounds(*leader);
         if (members_ != replica_.members().since) check_retired();
     }
@@ -119,11 +119,11 @@ void ReplicaAudit::stepped() {
         "{}, vote {} and entries {} to {}",
         hard_.term.value, hard_.vote.value, base_.value + 1, last_.value, replica_.term().value,
         replica_.stored().hard.vote.value, replica_.log().base_index().value + 1,
-        replica_.last_index().value);
+        cite(replica_.last_index()));
     LOCKSTEP_DEMAND_RULE(kinds::disk_and_memory_agree,
                          durable_ < written_ || replica_.durable_index() == last_,
                          "its disk has confirmed {} entries, but only {} count as durable",
-                         last_.value, replica_.durable_index().value);
+                         last_.value, cite(replica_.durable_index()));
 }
 
 /// A leader knows that it still leads only from a majority's answers to a later round (§6.4).

@@ -100,7 +100,7 @@ void ResourceAudit::step(resource::Machine& machine, const resource::Input& inpu
     if (std::holds_alternative<resource::Request>(input)) verdicts_.back().needs = written_;
     LOCKSTEP_DEMAND(kinds::resource_follows_model, record_of(machine) == expected,
                     "the resource should have value {} in version {}, under token {}",
-                    expected.value, expected.version, expected.token.value);
+                    expected.value, expected.version, cite(expected.token));
     for (const resource::Reply& reply : effects.replies)
         if (!verdicts_.empty()) check_answer(reply);
     LOCKSTEP_DEMAND(

@@ -37,7 +37,7 @@ void compare_session(const lock::Table& table, const LockModel& model, SessionId
         if (wait.by.session == id) complete &= std::erase(waits, wait.by.seq) == 1;
     LOCKSTEP_DEMAND(kinds::table_follows_model, complete && grants.empty() && waits.empty(),
                     "after entry {}, session {} has other grants or waits than in the model",
-                    table.applied().value, id.value);
+                    cite(table.applied()), id.value);
 }
 
 void compare_lock(const lock::Table& table, const LockModel& model, LockId id) {
@@ -48,7 +48,7 @@ void compare_lock(const lock::Table& table, const LockModel& model, LockId id) {
                       table.waiters(id) == static_cast<std::size_t>(waiters);
     LOCKSTEP_DEMAND(kinds::table_follows_model, same,
                     "after entry {}, lock {} has another holder, delay or queue than in the model",
-                    table.applied().value, id.value);
+                    cite(table.applied()), id.value);
 }
 
 /// In a run, all clients give a name the same number.
@@ -95,7 +95,7 @@ void compare_answers(const lock::Command& command, const lock::Outcome& out,
                       (answer.operation != Operation::Open || answer.session == told.session);
     LOCKSTEP_DEMAND(kinds::table_follows_model, same, "'{}' gets '{}'; the model says {}, token {}",
                     lock::to_string(command), wire::to_string(wire::Reply(answer)),
-                    events::to_string(told.status), told.token.value);
+                    events::to_string(told.status), cite(told.token));
     const auto tells = [](const lock::Notice& notice, const LockModel::Hold& hold) {
         return notice.session == hold.by.session &&
                notice.grant == wire::HeldGrant{hold.lock, hold.by.seq, hold.token};
@@ -111,7 +111,7 @@ Writer restore_table(lock::Table& table, const lock::Limits& limits) {
     auto restored = lock::Table::decode(snapshot.bytes(), limits);
     LOCKSTEP_DEMAND(kinds::snapshot_restores_table,
                     restored && restored->state_hash() == table.state_hash(),
-                    "a snapshot after entry {} would not restore the table", table.applied().value);
+                    "a snapshot after entry {} would not restore the table", cite(table.applied()));
     table = *std::move(restored);
     return snapshot;
 }
@@ -129,7 +129,7 @@ void TableAudit::applied(const raft::Entry& entry, std::uint64_t before, std::ui
         apply_command(entry);
     }
     LOCKSTEP_DEMAND(kinds::table_follows_model, after == table_.state_hash(),
-                    "entry {} changes two equal tables differently", entry.index.value);
+                    "entry {} changes two equal tables differently", cite(entry.index));
     // The second table doubles the work, and the first entries have enough collisions.
     if (++entries_ == 128) names_.reset();
     if (entries_ % 64 == 0) restore();
@@ -142,14 +142,14 @@ void TableAudit::apply_command(const raft::Entry& entry) {
     lock::Command command;
     const bool intact = lock::decode(entry.command.bytes(), command);
     LOCKSTEP_DEMAND(kinds::table_follows_model, intact, "entry {} cannot be read",
-                    entry.index.value);
+                    cite(entry.index));
     table_.apply(command, entry.index, entry.term, outcome_);
     compare_answers(command, outcome_, model_.apply(command, entry.index, entry.term, &table_),
                     model_);
     for (const lock::Hold& hold : outcome_.granted)
         LOCKSTEP_DEMAND_RULE(kinds::token_is_log_index, hold.token.value == entry.index.value,
-                             "entry {} grants a lock with token {}", entry.index.value,
-                             hold.token.value);
+                             "entry {} grants a lock with token {}", cite(entry.index),
+                             cite(hold.token));
     std::visit(
         [&](const auto& c) {
             if constexpr (requires { c.name; }) check_name(table_, c.name, c.lock);

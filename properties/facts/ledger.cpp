@@ -38,6 +38,7 @@ void LedgerPage::record(PropertyId id, std::string_view kind, const KindTraits& 
     if (is_full(kept_of_a_kind, of_kind) || is_full(kept_of_a_property, of_property)) return;
     Violation violation{id, stamp.at, stamp.ordinal, "", broken, std::string(kind)};
     violation.is_early_warning = traits.is_early_warning;
+    violation.process = stamp.process;
     {
         const Citing citing(violation.mentions);
         violation.evidence = evidence();

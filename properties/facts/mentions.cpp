@@ -1,5 +1,6 @@
 #include "properties/facts/mentions.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace lockstep::properties {
@@ -10,12 +11,19 @@ Mentions*& current_mentions() {
     return mentions;
 }
 
-template <class Fact>
-void add_mention(std::set<Fact> Mentions::* facts, Fact fact) {
-    if (Mentions* mentions = current_mentions()) (mentions->*facts).insert(fact);
+}  // namespace
+
+Mentions::Mentions(std::initializer_list<Mention> some) {
+    for (const Mention& one : some) add(one);
 }
 
-}  // namespace
+void Mentions::add(const Mention& one) {
+    if (!has(one)) all_.insert(std::ranges::lower_bound(all_, one), one);
+}
+
+bool Mentions::has(const Mention& one) const {
+    return std::ranges::contains(all_, one);
+}
 
 Citing::Citing(Mentions& mentions) : outer_(std::exchange(current_mentions(), &mentions)) {}
 
@@ -23,31 +31,12 @@ Citing::~Citing() {
     current_mentions() = outer_;
 }
 
-void cite(sim::ProcessId process) {
-    if (process) add_mention(&Mentions::processes, process);
+void cite(const Mention& one) {
+    if (Mentions* mentions = current_mentions()) mentions->add(one);
 }
 
-void cite(LockId lock) {
-    if (lock) add_mention(&Mentions::locks, lock);
-}
-
-void cite(sim::SimTime time) {
-    add_mention(&Mentions::times, time);
-}
-
-std::uint64_t cite(SessionId session) {
-    add_mention(&Mentions::sessions, session);
-    return session.value;
-}
-
-std::uint64_t cite(RequestSeq request) {
-    add_mention(&Mentions::requests, request);
-    return request.value;
-}
-
-std::uint64_t cite(LogIndex index) {
-    add_mention(&Mentions::indexes, index);
-    return index.value;
+void cite(const Mentions& some) {
+    for (const Mention& one : some.all()) cite(one);
 }
 
 }  // namespace lockstep::properties

@@ -4,19 +4,45 @@
 #include "sim/types.hpp"
 
 #include <cstdint>
+#include <initializer_list>
 #include <set>
+#include <variant>
+#include <vector>
 
 namespace lockstep::properties {
 
-/// What the evidence of a violation is about. Explanations start from these facts, so nobody has to
-/// read the sentence.
-struct Mentions {
-    std::set<sim::ProcessId> processes = {};
-    std::set<LockId> locks = {};
-    std::set<SessionId> sessions = {};
-    std::set<RequestSeq> requests = {};
-    std::set<LogIndex> indexes = {};
-    std::set<sim::SimTime> times = {};
+/// The ordinal of an earlier event that the violating event contradicts.
+using Witness = Strong<struct WitnessTag, std::uint64_t>;
+using GroupNumber = Strong<struct GroupNumberTag, std::uint32_t>;
+/// The adversary's calls over HTTP, from one.
+using CallNumber = Strong<struct CallNumberTag, std::uint64_t>;
+/// The place of a lock in the scenario, from one. A table gives a lock with a name another LockId.
+using ListedLock = Strong<struct ListedLockTag, std::uint64_t>;
+
+using Mention = std::variant<sim::ProcessId, LockId, ListedLock, SessionId, RequestSeq, CallNumber,
+                             FencingToken, LogIndex, Term, GroupNumber, sim::SimTime, Witness>;
+
+/// What a note or the evidence of a violation is about. Explanations start from these facts, so
+/// nobody has to read the sentence.
+class Mentions {
+public:
+    Mentions() = default;
+    Mentions(std::initializer_list<Mention> some);
+
+    void add(const Mention& one);
+    bool has(const Mention& one) const;
+    /// In ascending order.
+    const std::vector<Mention>& all() const { return all_; }
+    template <class Kind>
+    std::set<Kind> of() const {
+        std::set<Kind> found;
+        for (const Mention& one : all_)
+            if (const Kind* value = std::get_if<Kind>(&one)) found.insert(*value);
+        return found;
+    }
+
+private:
+    std::vector<Mention> all_;
 };
 
 /// While this object lives, cite() adds to `mentions`. Otherwise cite() records nothing.
@@ -33,12 +59,27 @@ private:
     Mentions* outer_;
 };
 
-// Call these where a sentence of evidence names something. Those with a result return its number.
-void cite(sim::ProcessId process);
-void cite(LockId lock);
-void cite(sim::SimTime time);
-std::uint64_t cite(SessionId session);
-std::uint64_t cite(RequestSeq request);
-std::uint64_t cite(LogIndex index);
+// Call these where a sentence names something.
+void cite(const Mention& one);
+void cite(const Mentions& some);
+/// Returns the number, for the sentence. Zero names nothing.
+template <class Tag, class Rep>
+Rep cite(Strong<Tag, Rep> id) {
+    if (id) cite(Mention(id));
+    return id.value;
+}
+
+/// Cites the session, lock, request and token of an event, a message or a command.
+template <class... Kinds>
+void cite_fields(const std::variant<Kinds...>& record) {
+    std::visit(
+        [](const auto& one) {
+            if constexpr (requires { one.session.value; }) cite(one.session);
+            if constexpr (requires { one.lock.value; }) cite(one.lock);
+            if constexpr (requires { one.seq.value; }) cite(one.seq);
+            if constexpr (requires { one.token.value; }) cite(one.token);
+        },
+        record);
+}
 
 }  // namespace lockstep::properties

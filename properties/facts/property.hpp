@@ -162,6 +162,8 @@ struct Violation {
     bool gives_way = false;
     /// See KindTraits::is_early_warning. Results do not store it.
     bool is_early_warning = false;
+    /// That of its stamp. Results do not store it.
+    sim::ProcessId process = {};
 
     bool is_excused() const { return excused_by || excuse; }
 };

@@ -16,7 +16,7 @@ void audited(Recorder& recorder, properties::PropertyId id, sim::ProcessId proce
     try {
         audit();
     } catch (const audit::Objection& objection) {
-        recorder.violated(objection.kind(), process, objection.what());
+        recorder.violated(objection.kind(), process, objection.what(), objection.about());
     }
 }
 
@@ -31,7 +31,7 @@ void always_audited(Recorder& recorder, properties::PropertyId id, sim::ProcessI
     } catch (const audit::Objection& objection) {
         LOCKSTEP_ASSERT(objection.kind().is_early_warning, "promise={}", objection.kind().name);
         recorder.page().checked(id);
-        recorder.violated(objection.kind(), process, objection.what());
+        recorder.violated(objection.kind(), process, objection.what(), objection.about());
     }
 }
 

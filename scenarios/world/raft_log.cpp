@@ -170,7 +170,10 @@ std::optional<std::vector<std::byte>> RaftLog::Adapter::durable_log() {
 
 void RaftLog::Adapter::note_refusal(std::string_view reason) {
     if (listener != nullptr && !reason.empty())
-        listener->note(process_.id(), "cannot read its log file: {}", reason);
+        listener->add_note(process_.id(), {NoteKind::Refusal,
+                                           fmt::format("cannot read its log file: {}", reason),
+                                           {},
+                                           topic_of(reason)});
 }
 
 void RaftLog::Adapter::on_event(const events::Event& event) {
@@ -188,7 +191,8 @@ void RaftLog::Adapter::write(std::span<const raft::Persist> requests) {
     if (listener != nullptr && listener->keeps_notes())
         for (const raft::Persist& request : requests)
             if (const std::string step = made_.add(request); !step.empty())
-                listener->note_as(NoteKind::Breach, process_.id(), "{}", step);
+                listener->add_note(process_.id(),
+                                   {NoteKind::BadRecord, step, {}, topic_of(made_.reason())});
     witnessed_ = synced_;
     log.write(requests);
     witnessed_ = 0;

@@ -134,7 +134,7 @@ void Recorder::violated(std::string_view promise, sim::ProcessId process,
 }
 
 void Recorder::violated(const properties::ViolationKind& kind, sim::ProcessId process,
-                        std::string_view evidence) {
+                        std::string_view evidence, const properties::Mentions& about) {
     process = known(process);
     if (!kind.is_early_warning) audits_ended_[static_cast<std::size_t>(kind.property)] = true;
     // An audit looks inside one process, and a server answers for what it says over HTTP. All other
@@ -143,8 +143,10 @@ void Recorder::violated(const properties::ViolationKind& kind, sim::ProcessId pr
         !process || (kind.property == properties::PropertyId::Http1
                          ? world_->process(process).kind() == sim::ProcessKind::Server
                          : !kind.is_between_versions);
-    page_.violated(kind, {world_->now(), process, ordinal_},
-                   [&] { return tell_breach(process, is_culprit, kind.name, evidence, true); });
+    page_.violated(kind, {world_->now(), process, ordinal_}, [&] {
+        properties::cite(about);
+        return tell_breach(process, is_culprit, kind.name, evidence, true);
+    });
 }
 
 sim::ProcessId Recorder::known(sim::ProcessId process) const {
@@ -158,16 +160,19 @@ std::string Recorder::tell_breach(sim::ProcessId process, bool is_culprit, std::
     const std::string text = fmt::format(
         "{} {}: {}", is_culprit ? "breaks the promise" : "notices a breach of the promise", promise,
         evidence);
-    if (is_noted) note_as(is_culprit ? NoteKind::Breach : NoteKind::Objection, process, "{}", text);
-    if (process) properties::cite(process);
+    if (is_noted)
+        add_note(
+            process,
+            {is_culprit ? NoteKind::Breach : NoteKind::Objection, text, {}, topic_of(promise)});
+    properties::cite(process);
     return fmt::format("{} {}", process ? world_->process(process).name() : "the service", text);
 }
 
-void Recorder::keep_note(NoteKind kind, sim::ProcessId process, const std::string& text) {
+void Recorder::add_note(sim::ProcessId process, const Note& note) {
+    if (!keeps_notes_) return;
     LOCKSTEP_ASSERT(world_ != nullptr, "process {} wrote a note before Recorder::attach was called",
                     process.value);
-    for (Observer* observer : observers_)
-        observer->on_note_of_kind(world_->now(), process, text, kind);
+    for (Observer* observer : observers_) observer->on_note(world_->now(), process, note);
 }
 
 }  // namespace lockstep::world

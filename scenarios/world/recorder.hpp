@@ -3,7 +3,7 @@
 #include "core/base/format.hpp"
 #include "core/events/event.hpp"
 #include "properties/facts/property.hpp"
-#include "scenarios/world/note_kind.hpp"
+#include "scenarios/world/note.hpp"
 #include "sim/world.hpp"
 
 #include <array>
@@ -55,13 +55,7 @@ public:
     /// A disk has completed an operation. Called only while disks are traced.
     virtual void on_disk(sim::ProcessId /*process*/, std::uint32_t /*operation*/) {}
     /// A service has written a note for people (see Reporter::note). Called only if notes are kept.
-    virtual void on_note(sim::SimTime /*at*/, sim::ProcessId /*process*/,
-                         const std::string& /*text*/) {}
-    /// The same, for an observer that needs the note's kind.
-    virtual void on_note_of_kind(sim::SimTime at, sim::ProcessId process, const std::string& text,
-                                 NoteKind /*kind*/) {
-        on_note(at, process, text);
-    }
+    virtual void on_note(sim::SimTime /*at*/, sim::ProcessId /*process*/, const Note& /*note*/) {}
     /// True if on_event need not be called for this kind of event. Recorder::add asks once.
     virtual bool ignores_kind(std::size_t /*kind*/) const { return false; }
     virtual void on_testimony(const Stamp& /*stamp*/, const properties::Testimony& /*testimony*/) {}
@@ -105,9 +99,10 @@ public:
     template <class... Args>
     void note_as(NoteKind kind, sim::ProcessId process, fmt::format_string<Args...> format,
                  Args&&... args) {
-        if (keeps_notes_)
-            keep_note(kind, process, fmt::format(format, std::forward<Args>(args)...));
+        if (keeps_notes_) add_note(process, note_of(kind, format, std::forward<Args>(args)...));
     }
+    /// Does nothing unless notes are kept.
+    void add_note(sim::ProcessId process, const Note& note);
     bool keeps_notes() const { return keeps_notes_; }
 
     properties::Ledger& ledger() const { return *ledger_; }
@@ -120,7 +115,7 @@ public:
     void violated(std::string_view promise, sim::ProcessId process, std::string_view evidence);
     /// Records the objection of an audit.
     void violated(const properties::ViolationKind& kind, sim::ProcessId process,
-                  std::string_view evidence);
+                  std::string_view evidence, const properties::Mentions& about = {});
     /// False once an audit of this property has found more than an early warning.
     bool audits(properties::PropertyId id) const {
         return !audits_ended_[static_cast<std::size_t>(id)];
@@ -146,7 +141,6 @@ private:
     /// Returns the evidence of a breach. It begins with the process's name, and ends with the note.
     std::string tell_breach(sim::ProcessId process, bool is_culprit, std::string_view promise,
                             std::string_view evidence, bool is_noted);
-    void keep_note(NoteKind kind, sim::ProcessId process, const std::string& text);
 
     sim::World* world_ = nullptr;
     std::vector<Observer*> observers_;

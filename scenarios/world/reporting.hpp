@@ -44,8 +44,10 @@ public:
 
     /// For a note whose text is costly, or that stories must find by its kind.
     bool keeps_notes() const { return recorder_.keeps_notes(); }
-    void note_as(NoteKind kind, sim::ProcessId process, std::string_view text) {
-        recorder_.note_as(kind, process, "{}", text);
+    void note_as(NoteKind kind, sim::ProcessId process, std::string_view text,
+                 const properties::Mentions& about = {}) {
+        recorder_.add_note(process,
+                           {kind, std::string(text), about, static_cast<std::uint64_t>(kind)});
     }
 
     /// Call this just before expired() if the session ends for another reason than its lease. The

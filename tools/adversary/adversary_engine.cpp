@@ -104,6 +104,8 @@ void Adversary::run() {
     constexpr std::array makers{make_replicas, make_servers, make_embedded, make_nodes,
                                 make_clients};
     const auto cluster = makers.at(static_cast<std::size_t>(layer.in(stage_.settings)))(stage_);
+    std::optional<properties::Citing> citing;
+    if (stage_.tells()) citing.emplace(stage_.cited);
     try {
         cluster->play(moves_of(stage_.settings), advance);
     } catch (const Broken& broken) {
@@ -111,8 +113,10 @@ void Adversary::run() {
         Moment decided = stage_.now;
         for (const Moment& named : {stage_.decided, broken.clue.decided})
             if (named.note > 0) decided = named;
-        stage_.page.violated(*broken.kind, {stage_.now.time, {}, decided.note},
-                             [&] { return broken.what(); });
+        stage_.page.violated(*broken.kind, {stage_.now.time, {}, decided.note}, [&] {
+            cite(stage_.cited);
+            return broken.what();
+        });
         if (!broken.clue.facts.empty())
             stage_.tell(NoteKind::Objection, {}, "{}", world::with_short_names(broken.clue.facts));
     } catch (const CutOff&) {

@@ -314,7 +314,7 @@ public:
         watch_ = draw_claim(choices);
         watch_->token = seen_[watch_->lock];
         const auto& wait = watch_->wish.wait;
-        stage.tell(id(), "observes {}, after token {}", watch_->wish.lock, watch_->token.value);
+        stage.tell(id(), "observes {}, after token {}", watch_->wish.lock, cite(watch_->token));
         watch_->asked = stage.step();
         watcher_.watch(watch_->wish.lock, watch_->token, wait ? now() + *wait : LocalTime::never());
     }

@@ -74,7 +74,8 @@ private:
     void check_departure(const Place& place) const;
     void check_end(const Grant& grant) const;
     void check_extras(const lock::Table& table) const;
-    const std::string& name() const { return stage_.settings.locks[lock_]; }
+    /// Only for notes and evidence.
+    const std::string& name() const { return stage_.lock_text(lock_); }
 
     Stage& stage_;
     const HttpCalls& calls_;

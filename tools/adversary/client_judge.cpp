@@ -113,8 +113,8 @@ Claim& ClientJudge::on_request(Process& process, std::size_t lock, holder::Wish 
 
 std::string ClientJudge::text_of(const Claim& claim) const {
     return fmt::format("{}'s {} of {}", stage_.settings.clients[claim.process->caller],
-                       claim.token ? fmt::format("grant (token {})", claim.token.value) : "request",
-                       stage_.settings.locks[claim.lock]);
+                       claim.token ? fmt::format("grant (token {})", cite(claim.token)) : "request",
+                       stage_.lock_text(claim.lock));
 }
 
 std::string ClientJudge::calls_text(const Process& process, Moment since) const {
@@ -262,8 +262,8 @@ void ClientJudge::on_extension(Claim& claim, sim::SimTime stops, sim::SimTime en
     const sim::SimTime now = stage_.now.time;
     if (stage_.tells())
         stage_.tell(stage_.caller_id(claim.process->caller),
-                    "may work under {} with token {} until {}", stage_.settings.locks[claim.lock],
-                    claim.token.value, time_text(stops));
+                    "may work under {} with token {} until {}", stage_.lock_text(claim.lock),
+                    cite(claim.token), time_text(stops));
     LOCKSTEP_PROMISE(stage_, kinds::acts_late, !claim.lost && now < claim.stops && now < stops,
                      "{} counts as held, although its deadline has passed", text_of(claim));
     const sim::SimTime promised = http_.find(claim.lock, claim.token)->promised;
@@ -471,11 +471,12 @@ void ClientJudge::check_leftover(std::size_t lock) {
             std::ranges::find_if(claims_, [&](const Claim& one) { return uses_it(&one); });
         const bool was_used = user != claims_.end();
         const Moment since = was_used ? user->gave_up : grant->began;
-        return Clue{fmt::format("The log granted it for call {}. {} at {}. {}", call.fate.number,
-                                was_used ? "The application gave it up"
-                                         : "No application was told of it when it began",
-                                time_text(since.time), calls_text(process, since)),
-                    since};
+        return Clue{
+            fmt::format("The log granted it for call {}. {} at {}. {}", cite_call(call.fate.number),
+                        was_used ? "The application gave it up"
+                                 : "No application was told of it when it began",
+                        time_text(since.time), calls_text(process, since)),
+            since};
     };
     LOCKSTEP_PROMISE_WITH(
         stage_, kinds::client_leaves_grant,
@@ -484,7 +485,7 @@ void ClientJudge::check_leftover(std::size_t lock) {
         clue(),
         "{} keeps {} with token {}, which its application does not use, although the "
         "cluster is healthy",
-        grant->label, stage_.settings.locks[lock], grant->token.value);
+        grant->label, stage_.lock_text(lock), cite(grant->token));
 }
 
 const Grant* ClientJudge::last_revoked(const Claim& claim) const {
@@ -536,7 +537,7 @@ void ClientJudge::check_order(const Claim& claim) {
 
 void ClientJudge::on_observed(const Claim& watch, const holder::Answer& answer) {
     stage_.tell(stage_.caller_id(watch.process->caller), "observes that {} has token {}",
-                stage_.settings.locks[watch.lock], answer.token.value);
+                stage_.lock_text(watch.lock), cite(answer.token));
     const CallModel& model = http_.model(watch.lock);
     const Grant* grant = http_.find(watch.lock, answer.token);
     const bool has_names = grant == nullptr || (answer.holder == grant->label &&
@@ -548,13 +549,13 @@ void ClientJudge::on_observed(const Claim& watch, const holder::Answer& answer) 
                           Clue({model.clue().facts}),
                           R"(an observer of {} gets token {} and value "{}", which was not true )"
                           "during its call",
-                          stage_.settings.locks[watch.lock], answer.token.value, answer.value);
+                          stage_.lock_text(watch.lock), cite(answer.token), answer.value);
     LOCKSTEP_PROMISE(
         stage_, kinds::wait_too_short,
         answer.token != watch.token ||
             (watch.wish.wait && stage_.now.time >= watch.asked.time + *watch.wish.wait),
         "an observer of {} gets the same holder before its wait is over",
-        stage_.settings.locks[watch.lock]);
+        stage_.lock_text(watch.lock));
 }
 
 void ClientJudge::check_watch(const Claim& watch) {
@@ -572,7 +573,7 @@ void ClientJudge::check_watch(const Claim& watch) {
         clue_of_request(watch),
         "an observer of {} still waits {} after its answer was due, although the "
         "cluster is healthy",
-        stage_.settings.locks[watch.lock], span_in_seconds(stage_.now.time - due));
+        stage_.lock_text(watch.lock), span_in_seconds(stage_.now.time - due));
 }
 
 }  // namespace lockstep::services::adversary

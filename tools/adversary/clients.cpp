@@ -446,7 +446,8 @@ std::string Clients::describe(const Packet& packet) const {
     const std::optional<std::size_t>& number = connections_[packet.call - 1].number;
     if (!number) return "a refused connection";
     constexpr std::array parts{"", "the hang-up on ", "the answer to "};
-    return fmt::format("{}call {}", parts.at(static_cast<std::size_t>(packet.part)), *number + 1);
+    return fmt::format("{}call {}", parts.at(static_cast<std::size_t>(packet.part)),
+                       cite_call(*number + 1));
 }
 
 void Clients::on_response(std::size_t number, const node::Response& response) {

@@ -189,7 +189,7 @@ bool Cluster::is_held(const Packet& packet) const {
 
 std::string Cluster::describe(const Packet& packet) const {
     if (packet.message) return raft::to_string(*packet.message) + stage.in_shard(packet.group);
-    return packet.request ? wire::to_string(*packet.request) : "a message";
+    return packet.request ? wire_text(*packet.request) : "a message";
 }
 
 void Cluster::deliver(Packet packet) {

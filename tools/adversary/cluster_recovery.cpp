@@ -109,7 +109,7 @@ std::string Cluster::unsettled(std::uint32_t group, std::uint64_t since, Servers
         else if (std::ranges::any_of(own.members().members, is_ahead))
             lack = "has a member whose term is above the leader's";
         else if (own.commit_index() < own.last_index())
-            lack = fmt::format("has not committed entry {}", own.last_index().value);
+            lack = fmt::format("has not committed entry {}", cite(own.last_index()));
         else if (own.transfers())
             lack = "has a leader that takes no requests, because it still hands over";
         else
@@ -126,8 +126,8 @@ std::string Cluster::states_text(std::uint32_t group) const {
         const raft::Replica& own = replica(host, group);
         states.push_back(fmt::format("n{} {} term {}, has {} entries and has committed {}",
                                      host.id.value, own.leads() ? "leads" : "is in",
-                                     own.term().value, own.last_index().value,
-                                     own.commit_index().value));
+                                     own.term().value, cite(own.last_index()),
+                                     cite(own.commit_index())));
     }
     return fmt::format("At the end, {}.", joined(states, "; "));
 }

@@ -148,6 +148,8 @@ void Cluster::imagine(const Choices& choices, const std::function<void(Future&)>
     const auto passes = [&] {
         Stage silent = stage;
         silent.is_silent = true;
+        std::optional<properties::Citing> unheard;
+        if (stage.tells()) unheard.emplace(silent.cited);
         Future future(silent, [](sim::SimTime) { return true; }, copy_world(), choices);
         try {
             play(future);

@@ -20,11 +20,11 @@ void tell_decision(Stage& stage, NodeId server, std::uint32_t group, const event
             return world::transfer_aborted_words(stage.name(e.successor));
         },
         [](const events::ExpiryProposed& e) {
-            return fmt::format("proposes the expiry of session {}, as entry {}", e.session.value,
-                               e.index.value);
+            return fmt::format("proposes the expiry of session {}, as entry {}", cite(e.session),
+                               cite(e.index));
         },
         [](const events::LeaseInherited& e) {
-            return fmt::format("takes over session {}, with {} left of its lease", e.session.value,
+            return fmt::format("takes over session {}, with {} left of its lease", cite(e.session),
                                span_in_seconds(e.remaining));
         },
         [](const events::Truncated& e) {
@@ -32,20 +32,23 @@ void tell_decision(Stage& stage, NodeId server, std::uint32_t group, const event
         },
         [&](const events::SnapshotSent& e) {
             return fmt::format("sends {} its snapshot, up to entry {}", stage.name(e.peer),
-                               e.index.value);
+                               cite(e.index));
         },
         [](const events::Compacted& e) {
-            return fmt::format("replaces its log up to entry {} by a snapshot", e.index.value);
+            return fmt::format("replaces its log up to entry {} by a snapshot", cite(e.index));
         },
         [](const events::SnapshotInstalled& e) {
-            return fmt::format("installs a snapshot up to entry {}", e.index.value);
+            return fmt::format("installs a snapshot up to entry {}", cite(e.index));
         },
         [](const auto&) { return std::string(); }};
     const bool is_snapshot = std::holds_alternative<events::Compacted>(event) ||
                              std::holds_alternative<events::SnapshotInstalled>(event);
-    if (const std::string text = std::visit(words, event); !text.empty())
-        stage.tell(is_snapshot ? NoteKind::Snapshot : NoteKind::Decision, server, "{}{}", text,
-                   stage.in_shard(group));
+    const std::string text = std::visit(words, event);
+    if (text.empty() || !stage.tells()) return;
+    const NoteKind kind = std::holds_alternative<events::SteppedDown>(event) ? NoteKind::SteppedDown
+                          : is_snapshot                                      ? NoteKind::Snapshot
+                                                                             : NoteKind::Decision;
+    stage.add_note(server, {kind, text + stage.in_shard(group), {}, event.index()});
 }
 
 }  // namespace lockstep::services::adversary

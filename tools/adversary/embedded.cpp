@@ -30,7 +30,7 @@ private:
     void on_reply(NodeId server, NodeId caller, const wire::Reply& reply) override;
     std::string describe(const Packet& packet) const override {
         return packet.call == 0 ? Cluster::describe(packet)
-                                : wire::to_string(replies_[packet.call - 1].reply);
+                                : wire_text(replies_[packet.call - 1].reply);
     }
     sim::SimTime others_due() const override { return users_.due(); }
     void on_time() override {

@@ -119,7 +119,7 @@ Clue GrantJudge::clue_of_predecessor(const Grant& grant) const {
     const auto own = std::ranges::find(all, grant.token, &Grant::token);
     if (own == all.begin()) return {};
     const Grant& before = *(own - 1);
-    return {fmt::format("The grant before it had token {}, and {}.", before.token.value,
+    return {fmt::format("The grant before it had token {}, and {}.", cite(before.token),
                         consent_(before) == Consent::AfterLease ? "was revoked"
                         : before.expired                        ? "expired"
                                                                 : "has ended")};
@@ -128,7 +128,7 @@ Clue GrantJudge::clue_of_predecessor(const Grant& grant) const {
 Clue GrantJudge::clue_of_leftover() const {
     for (const auto& [id, lease] : leases_)
         if (!lease.ended)
-            return {fmt::format("The log has session {} since {}, with a lease of {}. {}", id.value,
+            return {fmt::format("The log has session {} since {}, with a lease of {}. {}", cite(id),
                                 time_text(lease.began.time), span_in_seconds(lease.ttl),
                                 lease.promised_at.step > 0 ? promise_text(lease)
                                                            : "No answer has named it."),
@@ -145,7 +145,7 @@ Clue GrantJudge::clue_of_leftover() const {
 void GrantJudge::follow_entry(const raft::Entry& entry) {
     if (stage_.tells())
         if (const std::string text = entry_text(entry, call_of_key); !text.empty())
-            stage_.tell({}, "the log applies entry {}{}: {}", entry.index.value,
+            stage_.tell({}, "the log applies entry {}{}: {}", cite(entry.index),
                         stage_.in_shard(group_), text);
     const Moment applied = stage_.now;
     try {
@@ -158,21 +158,21 @@ void GrantJudge::follow_entry(const raft::Entry& entry) {
         if (clue.decided.note == 0) clue.decided = applied;
         if (const std::string text = entry_text(entry, call_of_key); !text.empty())
             clue.facts += fmt::format("{}It happens when the log applies entry {}: {}.",
-                                      clue.facts.empty() ? "" : " ", entry.index.value, text);
+                                      clue.facts.empty() ? "" : " ", cite(entry.index), text);
         throw;
     }
     LOCKSTEP_PROMISE_WITH(stage_, kinds::bytes_stay_counted,
                           table_.size() > 0 || table_.text_bytes() == 0, Clue({"", applied}),
                           "after entry {}{}, the table is empty, but {} bytes of names and values "
                           "still count against its limit",
-                          entry.index.value, stage_.in_shard(group_), table_.text_bytes());
+                          cite(entry.index), stage_.in_shard(group_), table_.text_bytes());
     hashes_.push_back(table_.state_hash());
 }
 
 void GrantJudge::apply(const raft::Entry& entry) {
     if (!apply_to(table_, entry, outcome_))
         throw Broken(kinds::entry_unreadable,
-                     fmt::format("the committed entry {} is no command", entry.index.value));
+                     fmt::format("the committed entry {} is no command", cite(entry.index)));
     if (!audit_) return;
     auto& auditor = *audit_;
     follow_queues();
@@ -180,6 +180,7 @@ void GrantJudge::apply(const raft::Entry& entry) {
     try {
         auditor.applied(entry, hashes_.back(), table_.state_hash());
     } catch (const audit::Objection& objection) {
+        cite(objection.about());
         throw Broken(objection.kind(), objection.what());
     }
 }
@@ -189,7 +190,7 @@ void GrantJudge::follow_queues() {
     const auto name_of = [this](SessionId session) {
         const Lease* lease = find(session);
         return fmt::format("{} (session {})",
-                           lease == nullptr ? "nobody" : stage_.name(lease->client), session.value);
+                           lease == nullptr ? "nobody" : stage_.name(lease->client), cite(session));
     };
     std::vector<SessionId> queue;
     for (std::size_t lock = 0; lock < queues_.size(); ++lock) {
@@ -201,7 +202,7 @@ void GrantJudge::follow_queues() {
         if (stage_.tells()) {
             std::vector<std::string> names;
             std::ranges::transform(queue, std::back_inserter(names), name_of);
-            stage_.tell(NoteKind::Answer, {}, "the queue of {} is now {}", name,
+            stage_.tell(NoteKind::Answer, {}, "the queue of {} is now {}", stage_.lock_text(lock),
                         names.empty() ? "empty" : joined(names));
         }
         const SessionId holder = table_.holder(id);
@@ -224,7 +225,7 @@ void GrantJudge::follow_sessions() {
         lease.ended = stage_.now;
         lease.expired = ended->reason == events::EndReason::Expired;
         if (lease.expired && stage_.tells())
-            stage_.tell(NoteKind::Answer, {}, "session {} expires{}", ended->session.value,
+            stage_.tell(NoteKind::Answer, {}, "session {} expires{}", cite(ended->session),
                         stage_.in_shard(group_));
         check_end(ended->session, lease);
     }
@@ -249,11 +250,16 @@ void GrantJudge::follow_lock(std::size_t lock) {
             if (delay.after.token == last.token) last.delay = delay.span;
         last.delay = std::clamp(last.delay, shortest_lock_delay(stage_.settings),
                                 longest_lock_delay(stage_.settings));
-        if (stage_.tells()) stage_.tell(NoteKind::Answer, {}, "the log ends {}", text_of(last));
+        if (stage_.tells() && last.hold_ended)
+            stage_.tell(NoteKind::Answer, {}, "the log ends {}, because of hold_max",
+                        text_of(last));
+        else if (stage_.tells())
+            stage_.tell(NoteKind::Answer, {}, "the log ends {}", text_of(last));
         check_end(last);
     }
     if (!holder) return;
     Grant grant{lock, token, holder};
+    grant.number = id;
     std::vector<wire::HeldGrant> held;
     table_.grants(holder, held);
     for (const wire::HeldGrant& one : held)
@@ -318,7 +324,7 @@ void GrantJudge::check_end(SessionId id, const Lease& lease) {
     LOCKSTEP_PROMISE_WITH(stage_, kinds::expired_early, lease.ended->time >= lease.promised,
                           Clue({promise_text(lease)}),
                           "session {}{} expires {} before the time that an answer has promised",
-                          id.value, stage_.in_shard(group_),
+                          cite(id), stage_.in_shard(group_),
                           span_in_seconds(lease.promised - lease.ended->time));
 }
 
@@ -327,7 +333,7 @@ Grant& GrantJudge::name(NodeId caller, std::size_t lock, FencingToken token, sim
     const auto grant = std::ranges::find(all, token, &Grant::token);
     LOCKSTEP_PROMISE(stage_, kinds::grant_never_applied, grant != all.end(),
                      "{} is told of a grant of {} with token {}, which the committed log lacks",
-                     stage_.name(caller), stage_.settings.locks[lock], token.value);
+                     stage_.name(caller), stage_.lock_text(lock), cite(token));
     grant->named = true;
     if (until > grant->promised) grant->promised_at = stage_.now;
     grant->promised = std::max(grant->promised, until);
@@ -340,7 +346,7 @@ Lease& GrantJudge::promise(NodeId caller, SessionId session, sim::SimTime until)
     const auto lease = leases_.find(session);
     LOCKSTEP_PROMISE(stage_, kinds::session_not_committed, lease != leases_.end(),
                      "{} is told of a session {}{}, which the committed log lacks",
-                     stage_.name(caller), session.value, stage_.in_shard(group_));
+                     stage_.name(caller), cite(session), stage_.in_shard(group_));
     if (until > lease->second.promised) lease->second.promised_at = stage_.now;
     lease->second.promised = std::max(lease->second.promised, until);
     promised_until_ = std::max(promised_until_, until);
@@ -367,11 +373,12 @@ Duration GrantJudge::longest_lease_since(std::uint64_t step) const {
 }
 
 std::string GrantJudge::text_of(const Grant& grant) const {
+    cite(grant.number);
     const Lease* lease = find(grant.session);
     const std::string client = lease == nullptr ? "nobody" : stage_.name(lease->client);
-    return fmt::format(
-        "the grant of {} to {} (token {}, session {})", stage_.settings.locks[grant.lock],
-        grant.label.empty() ? client : grant.label, grant.token.value, grant.session.value);
+    return fmt::format("the grant of {} to {} (token {}, session {})", stage_.lock_text(grant.lock),
+                       grant.label.empty() ? client : grant.label, cite(grant.token),
+                       cite(grant.session));
 }
 
 }  // namespace lockstep::services::adversary

@@ -38,6 +38,8 @@ struct Grant {
     Moment promised_at{};         ///< of that answer
     std::size_t acquired_by = 0;  ///< the HTTP call that got it, or the first with the same key
 
+    LockId number{};  ///< of its lock, in the table
+
     bool ended_before(std::uint64_t step) const { return ended && ended->step < step; }
 };
 

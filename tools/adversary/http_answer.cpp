@@ -1,8 +1,11 @@
 #include "tools/adversary/http_answer.hpp"
 
+#include "scenarios/world/long_names.hpp"
+
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <array>
 
 namespace lockstep::services::adversary {
 namespace {
@@ -47,6 +50,20 @@ std::optional<HttpAnswer> read_http_answer(const std::string& body,
     return answer;
 } catch (const nlohmann::json::exception&) {
     return std::nullopt;
+}
+
+std::string main_members(const std::string& body) {
+    constexpr std::array<std::string_view, 5> minor{"cluster", "members", "expiresAt",
+                                                    "newExpiresAt", "message"};
+    constexpr std::size_t longest = 160;
+    const auto json = nlohmann::ordered_json::parse(body, nullptr, false);
+    if (!json.is_object()) return body.empty() ? "" : " " + body;
+    std::string text;
+    for (const auto& [key, value] : json.items())
+        if (!std::ranges::contains(minor, key))
+            text += " " + key + "=" + (value.is_string() ? value.get<std::string>() : value.dump());
+    text = world::with_short_names(text);
+    return text.size() <= longest ? text : text.substr(0, longest) + " ...";
 }
 
 }  // namespace lockstep::services::adversary

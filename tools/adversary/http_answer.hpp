@@ -38,4 +38,8 @@ struct HttpAnswer {
 std::optional<HttpAnswer> read_http_answer(const std::string& body,
                                            const std::vector<std::string>& locks);
 
+/// Returns the members of a JSON object as " key=value", for a line of a story. Leaves out those
+/// that tell least.
+std::string main_members(const std::string& body);
+
 }  // namespace lockstep::services::adversary

@@ -64,9 +64,20 @@ HttpJudge::HttpJudge(Stage& stage, std::vector<const RaftJudge*> logs)
 }
 
 std::size_t HttpJudge::on_sent(HttpCall call, NodeId server) {
-    stage_.tell(stage_.caller_id(call.caller), "makes call {} at n{}: {} {} {}{}{}",
-                calls_.size() + 1, server.value, call.method, call.target, call.body,
-                call.key.empty() ? "" : " with the Idempotency-Key ", call.key);
+    if (stage_.tells()) {
+        const std::string head =
+            fmt::format("makes call {} at n{}: {} {}", cite_call(calls_.size() + 1), server.value,
+                        call.method, call.target);
+        cite(call.token);
+        cite(call.session_in(0));
+        if (call.verb == Verb::Acquire || call.token) (void)stage_.lock_text(call.lock);
+        const std::string key = call.key.empty() ? "" : " key=" + call.key;
+        stage_.add_note(stage_.caller_id(call.caller), {NoteKind::Call,
+                                                        head + " " + call.body + key,
+                                                        {},
+                                                        world::topic_of("makes call"),
+                                                        head + main_members(call.body) + key});
+    }
     call.fate = {.server = server, .sent = stage_.step(), .number = calls_.size() + 1};
     calls_.push_back(std::move(call));
     return calls_.size() - 1;
@@ -81,7 +92,7 @@ void HttpJudge::on_arrival(std::size_t number, LocalTime clock, std::uint64_t lo
 
 void HttpJudge::on_hangup(std::size_t number) {
     HttpCall& call = calls_[number];
-    stage_.tell(stage_.caller_id(call.caller), "hangs up on call {}", number + 1);
+    stage_.tell(stage_.caller_id(call.caller), "hangs up on call {}", cite_call(number + 1));
     if (!call.fate.hung_up) call.fate.hung_up = stage_.now;
 }
 
@@ -137,28 +148,45 @@ bool HttpJudge::is_over(const HttpCall& call) const {
     return false;
 }
 
+void HttpJudge::tell_answer(const HttpCall& call, const node::Response& response) {
+    const std::string head =
+        fmt::format("answers call {}: {}", cite_call(call.fate.number), response.status);
+    if (const auto answer = read_http_answer(response.body, stage_.settings.locks)) {
+        cite(answer->token);
+        cite(HttpCall{.session = answer->session}.session_in(0));
+        for (const HttpAnswer::Lock& one : answer->locks) {
+            cite(one.token);
+            (void)stage_.lock_text(one.lock);
+        }
+    }
+    stage_.add_note(call.fate.server,
+                    {NoteKind::Answer,
+                     head + " " + response.body.substr(0, response.body.find('\n')),
+                     {},
+                     world::topic_of("answers call"),
+                     head + main_members(response.body)});
+}
+
 std::optional<HttpAnswer> HttpJudge::on_answer(std::size_t number, const node::Response& response) {
     HttpCall& call = calls_[number];
     LOCKSTEP_PROMISE(stage_, kinds::one_answer, !call.fate.answered,
-                     "call {} gets an answer, but it is not open", number + 1);
+                     "call {} gets an answer, but it is not open", cite_call(number + 1));
     call.fate.status = response.status;
     std::erase(hosts_[call.fate.server.value].open, number);
     stage_.add_to_digest(number, response.status);
-    if (stage_.tells())
-        stage_.tell(NoteKind::Answer, call.fate.server, "answers call {}: {} {}", number + 1,
-                    response.status, response.body.substr(0, response.body.find('\n')));
+    if (stage_.tells()) tell_answer(call, response);
     call.fate.answered = stage_.now;
     if (response.status == 403) on_trespass(call, response);
     const bool invalid = response.status > 200 && response.status < 408 && response.status != 403;
     LOCKSTEP_PROMISE(stage_, kinds::validity, invalid == call.contradicts_itself,
-                     "call {} {}, and gets the status {}", number + 1,
+                     "call {} {}, and gets the status {}", cite_call(number + 1),
                      call.contradicts_itself ? "contradicts itself" : "is valid", response.status);
     if (response.status == 200)
         LOCKSTEP_PROMISE(stage_, kinds::notes_of_answer,
                          call.has_ignored == (response.body.contains(R"("warning":)")) &&
                              (!call.wants_members || response.body.contains(R"("members":[)")),
                          "the answer to call {} has a wrong warning, or lacks the members",
-                         number + 1);
+                         cite_call(number + 1));
     if (response.status == 409) on_conflict(call);
     if (response.status > 409) on_failure(call);
     if (call.verb == Verb::Acquire && call.is_refused()) models_[call.lock].on_refusal(call);
@@ -166,7 +194,7 @@ std::optional<HttpAnswer> HttpJudge::on_answer(std::size_t number, const node::R
     std::optional<HttpAnswer> answer = read_http_answer(response.body, stage_.settings.locks);
     if (!answer)
         throw Broken(kinds::well_formed,
-                     fmt::format("the answer to call {} is malformed", number + 1));
+                     fmt::format("the answer to call {} is malformed", cite_call(number + 1)));
     on_success(number, *answer);
     return answer;
 }
@@ -176,7 +204,7 @@ void HttpJudge::on_success(std::size_t number, const HttpAnswer& answer) {
     if (call.verb == Verb::Show || call.verb == Verb::Watch)
         LOCKSTEP_PROMISE(stage_, kinds::well_formed,
                          answer.locks.size() == 1 && answer.locks.front().lock == call.lock,
-                         "the answer to call {} is not about its lock", number + 1);
+                         "the answer to call {} is not about its lock", cite_call(number + 1));
     switch (call.verb) {
         case Verb::Acquire:
             return on_acquired(number, answer);
@@ -205,7 +233,7 @@ void HttpJudge::on_success(std::size_t number, const HttpAnswer& answer) {
                 grant != nullptr && grant->ended && speaks_for(stage_, call, grant->label),
                 "call {} is told that it has released its grant, but the committed "
                 "log does not say so",
-                number + 1);
+                cite_call(number + 1));
             return;
         }
         default:
@@ -234,7 +262,8 @@ void HttpJudge::check_not_ended(const HttpCall& call, const Grant& grant) {
             return fmt::format("The log ended it at {}.",
                                time_text(grant.ended.value_or(Moment()).time));
         const HttpCall& other = *std::ranges::find_if(calls_, has_ended_it);
-        return fmt::format("Before that, call {} was told that it had {}.", other.fate.number,
+        return fmt::format("Before that, call {} was told that it had {}.",
+                           cite_call(other.fate.number),
                            other.verb == Verb::Revoke ? "revoked it" : "closed its session");
     };
     LOCKSTEP_PROMISE_WITH(
@@ -242,7 +271,7 @@ void HttpJudge::check_not_ended(const HttpCall& call, const Grant& grant) {
         !grant.ended_before(call.fate.sent.step) && std::ranges::none_of(calls_, has_ended_it),
         Clue({ending()}),
         "{} is told that it holds {} with token {}, which had ended before the call",
-        caller_text(stage_, call), name_of(grant.lock), grant.token.value);
+        caller_text(stage_, call), stage_.lock_text(grant.lock), cite(grant.token));
 }
 
 Grant& HttpJudge::on_own_grant(const HttpCall& call, std::size_t lock, FencingToken token,
@@ -254,8 +283,8 @@ Grant& HttpJudge::on_own_grant(const HttpCall& call, std::size_t lock, FencingTo
                          speaks_for(stage_, call, grant->label) && in_session,
                          "{} is told that it holds {} with token {}, but the log gives this grant "
                          "to {}, in session {}",
-                         label_of(call), name_of(lock), token.value, grant->label,
-                         grant->session.value);
+                         label_of(call), stage_.lock_text(lock), cite(token), grant->label,
+                         cite(grant->session));
         check_not_ended(call, *grant);
     }
     Grant& grant = grants_[group].name(stage_.caller_id(call.caller), lock, token, until);
@@ -291,7 +320,7 @@ void HttpJudge::on_acquired(std::size_t number, const HttpAnswer& answer) {
                           caller_text(stage_, models_[call.lock].call_for(grant)))}),
         "call {} gets the grant of {} with token {}, which was made for another "
         "acquire of {}",
-        number + 1, name_of(call.lock), answer.token.value, grant.label);
+        cite_call(number + 1), stage_.lock_text(call.lock), cite(answer.token), grant.label);
     grant.acquired_by = first_number;
 }
 
@@ -334,7 +363,7 @@ void HttpJudge::on_session(const HttpCall& call, const HttpAnswer& answer) {
                          std::ranges::count(answer.locks, lock, &HttpAnswer::Lock::lock) > 0 ||
                              (call.partial && models_[lock].is_revoked(*grant)),
                          "{} {} leaves out that {} holds {} with token {}", call.method,
-                         call.target, grant->label, name_of(lock), grant->token.value);
+                         call.target, grant->label, stage_.lock_text(lock), cite(grant->token));
     }
 }
 
@@ -351,7 +380,7 @@ void HttpJudge::on_closed(const HttpCall& call) {
             std::ranges::count(model.now().queue, session, &CallModel::Place::session) > 0;
         LOCKSTEP_PROMISE(stage_, kinds::closed_but_kept, !holds && !waits,
                          "{} is told that session {} is closed, but it still {} {}", label_of(call),
-                         call.session, holds ? "holds" : "waits for", name_of(lock));
+                         call.session, holds ? "holds" : "waits for", stage_.lock_text(lock));
     }
 }
 
@@ -362,7 +391,7 @@ void HttpJudge::on_revoked(HttpCall& call, const HttpAnswer& answer) {
                          (!call.token || call.token == answer.token) &&
                          (grant->ended || !call.immediately),
                      "{} {} says that it has revoked token {}, which the committed log contradicts",
-                     call.method, call.target, answer.token.value);
+                     call.method, call.target, cite(answer.token));
     call.fate.revoked = answer.token;
 }
 

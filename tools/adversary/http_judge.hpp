@@ -120,6 +120,7 @@ private:
     Clue clue_of_overdue(const Grant& grant, const HttpCall* revocation, bool has_minimum_time,
                          sim::SimTime due) const;
     void check_overdue(std::size_t lock, NodeId leader, LocalTime clock);
+    void tell_answer(const HttpCall& call, const node::Response& response);
     bool may_renew(const HttpCall& call, const Grant& grant) const;
 
     const std::string& label_of(const HttpCall& call) const {

@@ -39,7 +39,8 @@ void HttpJudge::on_shown(const HttpCall& call, const HttpAnswer::Lock& shown) {
         std::ranges::any_of(model.since(call.fate.sent.step), is_shown), Clue({model.clue().facts}),
         "{} {} shows {} with token {} and {} waiters, which was not true during the "
         "call",
-        call.method, call.target, name_of(shown.lock), shown.token.value, shown.waiter_count);
+        call.method, call.target, stage_.lock_text(shown.lock), cite(shown.token),
+        shown.waiter_count);
     const Grant* grant = find(shown.lock, shown.token);
     if (grant == nullptr) return;
     const HttpCall& acquire = model.call_for(*grant);
@@ -48,7 +49,7 @@ void HttpJudge::on_shown(const HttpCall& call, const HttpAnswer::Lock& shown) {
                          shown.lease == grants.find(grant->session)->ttl,
                      R"({} {} shows token {} with holder {}, value "{}" and a lease of {}, )"
                      "which is not what its acquire has asked for",
-                     call.method, call.target, shown.token.value, shown.holder, shown.value,
+                     call.method, call.target, cite(shown.token), shown.holder, shown.value,
                      span_in_seconds(shown.lease));
     if (!shown.held_for) return;
     const Duration age = stage_.now.time - grant->began.time;
@@ -57,7 +58,7 @@ void HttpJudge::on_shown(const HttpCall& call, const HttpAnswer::Lock& shown) {
                          shown.at_least + milliseconds(1) >= acquire.at_least - age,
                      "{} {} says that token {} is {} old and lasts for at least {} more, but "
                      "it is {} old, and has a minimum time of {}",
-                     call.method, call.target, shown.token.value, span_in_seconds(*shown.held_for),
+                     call.method, call.target, cite(shown.token), span_in_seconds(*shown.held_for),
                      span_in_seconds(shown.at_least), span_in_seconds(age),
                      span_in_seconds(acquire.at_least));
 }
@@ -105,7 +106,7 @@ void HttpJudge::on_backup(const HttpCall& call, const HttpAnswer& answer) {
             LOCKSTEP_PROMISE(stage_, kinds::backup_misses_token,
                              grant.began.step > call.fate.sent.step || grant.token <= answer.token,
                              "a backup names {} as the highest token, but {} was granted before it",
-                             answer.token.value, grant.token.value);
+                             cite(answer.token), cite(grant.token));
 }
 
 }  // namespace lockstep::services::adversary

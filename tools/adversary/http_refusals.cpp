@@ -63,7 +63,7 @@ void HttpJudge::on_conflict(const HttpCall& call) {
                          (call.verb == Verb::Renew && model.is_closed(grant->session, true)),
                      "{} is told that it does not hold {} with token {}, but the committed log has "
                      "not ended this grant",
-                     caller_text(stage_, call), name_of(call.lock), call.token.value);
+                     caller_text(stage_, call), stage_.lock_text(call.lock), cite(call.token));
 }
 
 void HttpJudge::on_taken(const HttpCall& call) {
@@ -72,7 +72,7 @@ void HttpJudge::on_taken(const HttpCall& call) {
     LOCKSTEP_PROMISE(stage_, kinds::free_lock_refused,
                      std::ranges::any_of(states, &CallModel::State::taken),
                      "{} is told that {} is held, but it was free during the whole call",
-                     caller_text(stage_, call), name_of(call.lock));
+                     caller_text(stage_, call), stage_.lock_text(call.lock));
     // A session's second acquire of a lock does not wait.
     const SessionId session = call.session_in(group_of(call.lock));
     const auto has_session = [&](const CallModel::State& state) {
@@ -91,7 +91,7 @@ void HttpJudge::on_taken(const HttpCall& call) {
     const Duration took = stage_.now.time - call.fate.sent.time;
     LOCKSTEP_PROMISE(stage_, kinds::wait_too_short, took >= call.wait,
                      "{} is refused {} after {}, but it wants to wait for {}",
-                     caller_text(stage_, call), name_of(call.lock), span_in_seconds(took),
+                     caller_text(stage_, call), stage_.lock_text(call.lock), span_in_seconds(took),
                      span_in_seconds(call.wait));
 }
 

@@ -54,7 +54,7 @@ void HttpJudge::check_open(std::size_t number, Duration timeout, LocalTime clock
                           span_in_seconds(call.wait), span_in_seconds(timeout)),
               fate.sent}),
         "n{} has not answered call {} after {}, although it has run its timers", fate.server.value,
-        number + 1, span_in_seconds(clock - fate.arrived));
+        cite_call(number + 1), span_in_seconds(clock - fate.arrived));
     if (call.verb != Verb::Watch) return;
     // Until its timeout, the watch may still be asking the leader how new an answer must be.
     const Shown& shown = hosts_[fate.server.value].locks[call.lock];
@@ -66,7 +66,7 @@ void HttpJudge::check_open(std::size_t number, Duration timeout, LocalTime clock
         "n{} has known for {} that the token of {} is {}, and has not told call {}, "
         "which watches token {}",
         fate.server.value, span_in_seconds(clock - std::max(fate.arrived, shown.since)),
-        name_of(call.lock), shown.token.value, number + 1, call.token.value);
+        stage_.lock_text(call.lock), cite(shown.token), cite_call(number + 1), cite(call.token));
 }
 
 void HttpJudge::check_told(std::size_t number) {
@@ -87,7 +87,7 @@ void HttpJudge::check_told(std::size_t number) {
     LOCKSTEP_PROMISE_WITH(stage_, kinds::healthy_cluster_answers,
                           waits && age <= call.wait + stage_.soon(), Clue({"", call.fate.sent}),
                           "call {} has had no answer for {}, although the cluster is healthy",
-                          number + 1, span_in_seconds(age));
+                          cite_call(number + 1), span_in_seconds(age));
     const auto states = model.since(call.fate.sent.step);
     const auto is_news = [&](const CallModel::State& state) {
         if (call.verb == Verb::Watch) return state.token != call.token;
@@ -112,7 +112,8 @@ void HttpJudge::check_told(std::size_t number) {
         model.clue(call.fate.sent),
         "call {} still waits for {}, {} after it could have been answered, although "
         "the cluster is healthy",
-        number + 1, name_of(call.lock), span_in_seconds(stage_.now.time - std::max(from, since)));
+        cite_call(number + 1), stage_.lock_text(call.lock),
+        span_in_seconds(stage_.now.time - std::max(from, since)));
 }
 
 bool HttpJudge::may_renew(const HttpCall& call, const Grant& grant) const {
@@ -137,7 +138,7 @@ Clue HttpJudge::clue_of_overdue(const Grant& grant, const HttpCall* revocation,
                                 bool has_minimum_time, sim::SimTime due) const {
     const Duration lease = grants_[group_of(grant.lock)].find(grant.session)->ttl;
     Clue clue{fmt::format("The log granted it at {}, in session {}, with a lease of {}.",
-                          time_text(grant.began.time), grant.session.value, span_in_seconds(lease)),
+                          time_text(grant.began.time), cite(grant.session), span_in_seconds(lease)),
               grant.began};
     const HttpCall* last = revocation;
     if (last == nullptr)
@@ -147,7 +148,7 @@ Clue HttpJudge::clue_of_overdue(const Grant& grant, const HttpCall* revocation,
         clue.decided = *last->fate.answered;
         clue.facts += fmt::format(" It was {} at {}, by call {}.",
                                   last == revocation ? "revoked" : "last renewed",
-                                  time_text(clue.decided.time), last->fate.number);
+                                  time_text(clue.decided.time), cite_call(last->fate.number));
     }
     if (stage_.calm_since > clue.decided.time)
         clue.facts +=
@@ -159,7 +160,7 @@ Clue HttpJudge::clue_of_overdue(const Grant& grant, const HttpCall* revocation,
         if (call.verb == Verb::Acquire && !call.end() &&
             call.session_in(group_of(grant.lock)) == grant.session)
             clue.facts += fmt::format(" In the same session, call {} still waits for {}.",
-                                      call.fate.number, name_of(call.lock));
+                                      cite_call(call.fate.number), stage_.lock_text(call.lock));
     return clue;
 }
 
@@ -174,10 +175,10 @@ void HttpJudge::check_overdue(std::size_t lock, NodeId leader, LocalTime clock) 
         const sim::SimTime from = std::max(last.ended.value_or(stage_.now).time, stage_.calm_since);
         LOCKSTEP_PROMISE_WITH(stage_, kinds::ended_late, now <= from + last.delay + stage_.soon(),
                               Clue({fmt::format("It should last {}, after the expiry of token {}.",
-                                                span_in_seconds(last.delay), last.token.value),
+                                                span_in_seconds(last.delay), cite(last.token)),
                                     last.ended.value_or(Moment())}),
                               "the lock delay of {} has lasted {} in a healthy cluster",
-                              name_of(lock), span_in_seconds(now - from));
+                              stage_.lock_text(lock), span_in_seconds(now - from));
         return;
     }
     const Duration lease = grants.find(grant->session)->ttl;
@@ -213,7 +214,7 @@ void HttpJudge::check_overdue(std::size_t lock, NodeId leader, LocalTime clock) 
         clue_of_overdue(*grant, due == revoked ? revocation : nullptr, due > lease_end, due),
         "{} still holds {} with token {}, {} after its time is over, although the "
         "cluster is healthy",
-        grant->label, name_of(lock), grant->token.value, span_in_seconds(now - due));
+        grant->label, stage_.lock_text(lock), cite(grant->token), span_in_seconds(now - due));
 }
 
 bool HttpJudge::is_idle() const {

@@ -126,7 +126,7 @@ const RaftJudge::Made& RaftJudge::entry_of(NodeId id, const raft::Replica& repli
     const Made* made = find(index, term);
     LOCKSTEP_PROMISE(stage_, kinds::entry_of_no_leader, made != nullptr,
                      "n{} has an entry {} of term {}{}, which no leader has made", id.value,
-                     index.value, term.value, stage_.in_shard(group_));
+                     cite(index), term.value, stage_.in_shard(group_));
     return *made;
 }
 
@@ -231,11 +231,10 @@ void RaftJudge::on_step(NodeId id, const raft::Replica& replica,
 
 void RaftJudge::on_elected(NodeId id, const raft::Replica& replica) {
     const Term term = replica.term();
-    const std::string shard = stage_.in_shard(group_);
-    stage_.tell(NoteKind::Leadership, id, "leads term {}{}", term.value, shard);
+    stage_.tell(NoteKind::Elected, id, "leads term {}{}", cite(term), stage_.in_shard(group_));
     Reign& begun = reign(term);
     LOCKSTEP_PROMISE(stage_, kinds::two_leaders, !begun.leader, "n{} and n{} both lead term {}{}",
-                     begun.leader.value, id.value, term.value, shard);
+                     begun.leader.value, id.value, term.value, stage_.in_shard(group_));
     LogIndex inherited = replica.last_index();
     while (inherited >= replica.first_index() && replica.log().term_at(inherited) == term)
         inherited = inherited.prev();
@@ -252,14 +251,16 @@ void RaftJudge::on_elected(NodeId id, const raft::Replica& replica) {
     LOCKSTEP_PROMISE(stage_, kinds::leader_lacks_commit,
                      needed < begun.log.size() && begun.log[needed] == committed_[needed].made,
                      "n{} leads term {}{} without entry {}, which was committed in term {}",
-                     id.value, term.value, shard, needed, committed_[needed].known_in.value);
+                     id.value, term.value, stage_.in_shard(group_), needed,
+                     committed_[needed].known_in.value);
     on_vote(id, {term, id});
     Servers for_it = 0;
     for (std::uint32_t voter = 1; voter < ids; ++voter)
         if (begun.votes.at(voter) == id) for_it |= only(NodeId(voter));
     LOCKSTEP_PROMISE(stage_, kinds::leader_without_votes, is_majority(for_it, last.voters),
                      "n{} leads term {}{} with the votes of {}; the voters are {}", id.value,
-                     term.value, shard, servers_text(for_it), servers_text(last.voters));
+                     term.value, stage_.in_shard(group_), servers_text(for_it),
+                     servers_text(last.voters));
     // Majorities always meet. This judges other quorums, if that rule is waived.
     const Commit& commit = committed_[needed];
     LOCKSTEP_PROMISE(
@@ -267,7 +268,8 @@ void RaftJudge::on_elected(NodeId id, const raft::Replica& replica) {
         commit.among != last.voters || (for_it & commit.keepers) != 0,
         "n{} leads term {}{} with the votes of {}, but only {} had entry {} when it was "
         "committed",
-        id.value, term.value, shard, servers_text(for_it), servers_text(commit.keepers), needed);
+        id.value, term.value, stage_.in_shard(group_), servers_text(for_it),
+        servers_text(commit.keepers), needed);
 }
 
 void RaftJudge::learn_entries(NodeId id, const raft::Replica& replica,
@@ -283,13 +285,13 @@ void RaftJudge::learn_entries(NodeId id, const raft::Replica& replica,
         const raft::Entry* entry = own_entry(replica, writes, index);
         LOCKSTEP_PROMISE(stage_, kinds::leader_takes_entry, entry && entry->term == term,
                          "n{} leads term {}{}, but has not made its entry {}", id.value, term.value,
-                         stage_.in_shard(group_), index.value);
+                         stage_.in_shard(group_), cite(index));
         Made made{*entry, log.back()->voters, log.back()->voters_since};
         const bool of_members = entry->kind == raft::EntryKind::Members;
         if (const auto members = of_members ? raft::decode_members(entry->command) : std::nullopt) {
             if (stage_.tells())
-                stage_.tell(NoteKind::Leadership, id, "appends entry {}{}, with the members {}",
-                            index.value, stage_.in_shard(group_), raft::to_string(*members));
+                stage_.tell(NoteKind::Members, id, "appends entry {}{}, with the members {}",
+                            cite(index), stage_.in_shard(group_), raft::to_string(*members));
             const Servers voters = set_of(members->voters());
             if (std::exchange(made.voters, voters) != voters) made.voters_since = index;
         }
@@ -310,7 +312,7 @@ void RaftJudge::check_log(NodeId id, const raft::Stored& stored, LogIndex from) 
             made && made->term == own.term && (&own == &base || made->command == own.command),
             "n{} has entry {} of term {}{}, but another entry {} than that term's "
             "leader",
-            id.value, last.index.value, last.term.value, stage_.in_shard(group_), own.index.value);
+            id.value, cite(last.index), last.term.value, stage_.in_shard(group_), cite(own.index));
     };
     check(base);
     for (auto own = stored.entries.rbegin(); own != stored.entries.rend(); ++own) {
@@ -342,7 +344,7 @@ void RaftJudge::on_commit(NodeId id, const raft::Replica& replica, Servers voter
                      committed_[common].made->entry.term.value);
     if (index.value <= committed()) return;
     if (stage_.tells())
-        stage_.tell(id, "commits the log up to entry {}{}", index.value, stage_.in_shard(group_));
+        stage_.tell(id, "commits the log up to entry {}{}", cite(index), stage_.in_shard(group_));
     Servers keep = 0;
     for (NodeId other(1); other.value <= disks_.size(); other = other.next())
         if (keeps(other, index, term)) keep |= only(other);
@@ -363,7 +365,7 @@ void RaftJudge::on_commit(NodeId id, const raft::Replica& replica, Servers voter
         stage_, kinds::old_term_committed, term >= seen(id).term || (voters & ~keep) == 0,
         "in term {}, n{} commits entry {} of term {}{}, which a later leader can "
         "still replace",
-        seen(id).term.value, id.value, index.value, term.value, stage_.in_shard(group_));
+        seen(id).term.value, id.value, cite(index), term.value, stage_.in_shard(group_));
     const Servers among = voters == seen(id).voters ? voters : 0;
     while (committed() < index.value)
         committed_.push_back({log[committed_.size()], std::max(term, seen(id).term), keep, among});
@@ -413,7 +415,7 @@ Clue RaftJudge::clue_of_loss(NodeId id, const raft::wal::Promises& left, Moment 
                   "has taken it. ",
                   time_text(promised.time));
     clue.facts = fmt::format("{}{} A restart could find term {}, and a log up to entry {}.", when,
-                             clue.facts, left.hard.term.value, left.last_index.value);
+                             clue.facts, left.hard.term.value, cite(left.last_index));
     return clue;
 }
 
@@ -438,7 +440,7 @@ Clue RaftJudge::clue_of_other_entry(NodeId id) const {
     return {fmt::format(
         "It has another entry at that index, of term {}. {}", kept->entry.term.value,
         index.value < log.size()
-            ? fmt::format("The leader's is of term {}.", log[index.value]->entry.term.value)
+            ? fmt::format("The leader's is of term {}.", log[cite(index)]->entry.term.value)
             : "The leader has none.")};
 }
 
@@ -463,11 +465,11 @@ void RaftJudge::check_kept(NodeId id, const raft::wal::Promises& left, bool rest
         LOCKSTEP_PROMISE_WITH(stage_, kinds::acknowledges_other_entry, false, other,
                               "n{} acknowledges entry {} to the leader of term {}{}, but does not "
                               "have the leader's entry",
-                              id.value, index.value, term.value, stage_.in_shard(group_));
+                              id.value, cite(index), term.value, stage_.in_shard(group_));
     LOCKSTEP_PROMISE_WITH(stage_, restarted ? kinds::entries_lost : kinds::entries_not_durable,
                           has_it, clue_of_loss(id, left, seen(id).sent_acknowledgement),
                           "n{} has acknowledged entry {} in term {}{}, but {} this entry", id.value,
-                          index.value, term.value, stage_.in_shard(group_), lost);
+                          cite(index), term.value, stage_.in_shard(group_), lost);
 }
 
 }  // namespace lockstep::services::adversary

@@ -65,7 +65,8 @@ private:
     }
 
     void restart() {
-        tell("FAULT: is killed, and reads its log file");
+        stage_.tell(NoteKind::Restart, disk_.identity().member,
+                    "FAULT: is killed, and reads its log file");
         disk_.kill();
         disk_.open({});
         finish_syncs();
@@ -94,7 +95,9 @@ private:
             last_ = last_.next();
             request.entries.push_back({last_, hard_.term, command});
         }
-        tell("appends records whose commands look like records");
+        stage_.tell(NoteKind::Detail, disk_.identity().member,
+                    "appends {} entries of {} bytes, which end in what looks like a record",
+                    records, size);
         disk_.write(burst);
         finish_syncs();
     }
@@ -121,7 +124,6 @@ private:
     }
 
     void cut(std::size_t left) {
-        tell("FAULT: reads a copy of its log file that was cut short");
         LOCKSTEP_PROMISE(stage_, kinds::damage_unnoticed,
                          !starts_with_(disk_.identity(), disk_.content().first(left)),
                          "n{} would start if its disk cut a rewritten and synced log file "
@@ -139,7 +141,6 @@ private:
         if (first == std::ssize(copy)) return;
         // A crash may also have left the beginning of one more write.
         if (prng_.below(4) == 0) copy.resize(copy.size() + 1 + prng_.below(64));
-        tell("FAULT: reads a copy of its log file with damaged bytes");
         LOCKSTEP_PROMISE(stage_, kinds::damage_unnoticed, !starts_with_(disk_.identity(), copy),
                          "n{} would start if its disk damaged byte {} of the {} bytes of its log "
                          "file, although the rest of the file shows that this byte was synced",
@@ -164,15 +165,11 @@ private:
         if (field == 2) ++other.group;
         if (field == 3) ++other.groups;
         constexpr std::array fields{"cluster", "member id", "group", "number of groups"};
-        tell("FAULT: gives a copy of its log file to another server");
         LOCKSTEP_PROMISE(stage_, kinds::foreign_log_used, !starts_with_(other, disk_.content()),
                          "a server with another {} would start with the log file of n{}",
                          fields.at(field), server());
     }
 
-    void tell(const char* what) {
-        stage_.tell(NoteKind::Detail, disk_.identity().member, "{}", what);
-    }
     std::uint32_t server() const { return disk_.identity().member.value; }
 
     Stage& stage_;

@@ -137,7 +137,7 @@ void Replicas::collect(Host& host) {
                          entry.index == applied && applied.value <= judge(0).committed() &&
                              entry.command == judge(0).committed_entry(applied.value).command,
                          "n{} applies an entry {}; expected the committed entry {}", host.id.value,
-                         entry.index.value, applied.value);
+                         cite(entry.index), cite(applied));
     }
     for (const raft::Confirmation& answer : effects_.confirmed)
         if (answer.leads) check_confirmation(host, answer);
@@ -153,7 +153,7 @@ void Replicas::restore(const Host& host, const raft::Snapshot& snapshot) {
     const auto is_same = [&](const auto& taken) { return taken.second == snapshot.state; };
     LOCKSTEP_PROMISE(stage, kinds::snapshot_garbled, std::any_of(first, end, is_same),
                      "n{} uses a snapshot of entry {} with bytes that no server has written",
-                     host.id.value, snapshot.index.value);
+                     host.id.value, cite(snapshot.index));
 }
 
 void Replicas::check_confirmation(const Host& host, const raft::Confirmation& answer) {
@@ -163,7 +163,7 @@ void Replicas::check_confirmation(const Host& host, const raft::Confirmation& an
     LOCKSTEP_PROMISE(
         stage, kinds::read_misses_commit, answer.read_index.value >= asked.committed,
         "n{} allows a read at entry {}, but entry {} was committed before the question",
-        host.id.value, answer.read_index.value, asked.committed);
+        host.id.value, cite(answer.read_index), asked.committed);
 }
 
 }  // namespace

@@ -66,7 +66,8 @@ void RaftJudge::check_candidacy(NodeId from, const raft::VoteRequest& request) {
 void RaftJudge::check_vote(NodeId from, NodeId to, const raft::VoteReply& vote) {
     const char* what = vote.pre ? "pre-vote" : "vote";
     if (stage_.tells())
-        stage_.tell(from, "gives n{} its {} for term {}{}", to.value, what, vote.term.value,
+        stage_.tell(vote.pre ? NoteKind::Plain : NoteKind::Vote, from,
+                    "gives n{} its {} for term {}{}", cite(to), what, cite(vote.term),
                     stage_.in_shard(group_));
     const auto asked = seen(from).candidacies.find({to, vote.term, vote.pre});
     const auto clue = [&] {
@@ -94,7 +95,7 @@ void RaftJudge::check_append(NodeId from, const raft::AppendRequest& request) {
         LOCKSTEP_PROMISE(stage_, kinds::sends_other_log,
                          made && made->term == entry.term && made->command == entry.command,
                          "n{} sends another entry {}{} than the leader of term {} has", from.value,
-                         entry.index.value, stage_.in_shard(group_), request.term.value);
+                         cite(entry.index), stage_.in_shard(group_), request.term.value);
     }
     LOCKSTEP_PROMISE(stage_, kinds::sends_uncommitted, request.commit.value <= committed(),
                      "n{} announces that entry {}{} is committed, but only entry {} is", from.value,
@@ -113,7 +114,7 @@ void RaftJudge::check_acknowledgement(NodeId from, NodeId to, Term term, LogInde
     const std::pair acknowledged(term, index);
     if (!index || acknowledged <= seen(from).acknowledged) return;
     if (stage_.tells())
-        stage_.tell(NoteKind::Detail, from, "acknowledges entry {} to n{}{}", index.value, to.value,
+        stage_.tell(NoteKind::Detail, from, "acknowledges entry {} to n{}{}", cite(index), to.value,
                     stage_.in_shard(group_));
     seen(from).acknowledged = acknowledged;
     seen(from).sent_acknowledgement = stage_.now;

@@ -66,7 +66,7 @@ private:
         for (const auto& [caller, reply] : effects.replies) {
             if (stage.tells())
                 stage.tell(NoteKind::Answer, host.id, "answers {}: {}", stage.name(caller),
-                           wire::to_string(reply));
+                           wire_text(reply));
             stage.add_to_digest(caller.value, reply.index());
             on_reply(host.id, caller, reply);
         }

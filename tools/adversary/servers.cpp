@@ -104,7 +104,7 @@ void LockServers::act(Move::Kind kind, Host& host, Choices& choices) {
         next->request);
     if (stage.tells())
         stage.tell(next->caller, "sends to n{}{}: {}", host.id.value,
-                   kind == Move::Kind::Repeat ? " again" : "", wire::to_string(next->request));
+                   kind == Move::Kind::Repeat ? " again" : "", wire_text(next->request));
     send({.from = next->caller, .to = host.id, .kind = Packet::Request, .request = next->request});
     if (kind != Move::Kind::Repeat) sent_.push_back(*std::move(next));
 }
@@ -226,7 +226,7 @@ void LockServers::on_lease(NodeId server, NodeId caller, SessionId session, Send
         grants_.promise(caller, session, sent.time + (known != nullptr ? known->ttl : Duration()));
     LOCKSTEP_PROMISE(stage, kinds::answer_for_other_caller, lease.client == caller,
                      "{} gets a lease for session {}, which belongs to {}", stage.name(caller),
-                     session.value, stage.name(lease.client));
+                     cite(session), stage.name(lease.client));
     const auto is_receipt = [&](const events::Event& event) {
         const auto* received = std::get_if<events::RenewalReceived>(&event);
         return received != nullptr && received->sending == sending;
@@ -236,7 +236,7 @@ void LockServers::on_lease(NodeId server, NodeId caller, SessionId session, Send
     judge(0).check_confirmation(server, sent.step, has_waited, "gives a session a full lease");
     LOCKSTEP_PROMISE(stage, kinds::names_ended_grant, !lease.ended || lease.ended->step > sent.step,
                      "{} gets a lease for session {}, which had ended before the request",
-                     stage.name(caller), session.value);
+                     stage.name(caller), cite(session));
     if (std::ranges::count(sessions_, session, &Session::id) == 0)
         sessions_.push_back({caller, session});
 }
@@ -252,11 +252,11 @@ void LockServers::on_renewed(NodeId caller, const wire::KeepAliveReply& reply) {
             LOCKSTEP_PROMISE(stage, kinds::names_ended_grant, !listed || !grant.ended_before(sent),
                              "a renewal tells {} that it holds {} with token {}, which had ended "
                              "before the request",
-                             stage.name(caller), stage.settings.locks[lock], grant.token.value);
+                             stage.name(caller), stage.lock_text(lock), cite(grant.token));
             LOCKSTEP_PROMISE(stage, kinds::live_grant_denied,
                              listed || grant.ended || grant.began.step > sent,
                              "a renewal does not tell {} that it holds {} with token {}",
-                             stage.name(caller), stage.settings.locks[lock], grant.token.value);
+                             stage.name(caller), stage.lock_text(lock), cite(grant.token));
         }
 }
 
@@ -272,8 +272,8 @@ void LockServers::on_grant(NodeId caller, SessionId session, const wire::HeldGra
                          own->caller == caller,
                      "{} is told that request {} of session {} got {} with token {}; the log gives "
                      "it to request {} of session {}",
-                     stage.name(caller), told.seq.value, session.value, stage.settings.locks[lock],
-                     told.token.value, grant.seq.value, grant.session.value);
+                     stage.name(caller), cite(told.seq), cite(session), stage.lock_text(lock),
+                     cite(told.token), cite(grant.seq), cite(grant.session));
     if (held_.empty() || held_.back().token != told.token || held_.back().lock != lock)
         held_.push_back({static_cast<std::size_t>(own - sessions_.begin()), lock, told.token});
 }
@@ -283,7 +283,7 @@ void LockServers::on_session_over(NodeId caller, SessionId session) {
     if (lease == nullptr || lease->client != caller) return;
     LOCKSTEP_PROMISE(stage, kinds::live_session_denied, lease->ended.has_value(),
                      "{} is told that session {} is over, but the committed log has not ended it",
-                     stage.name(caller), session.value);
+                     stage.name(caller), cite(session));
 }
 
 }  // namespace

@@ -23,6 +23,8 @@
 
 namespace lockstep::services::adversary {
 
+using properties::cite;
+using world::note_of;
 using world::NoteKind;
 
 /// Lets the simulated time pass. Returns false if the run must end before that time.
@@ -79,8 +81,18 @@ namespace kinds {
 using namespace lockstep::kinds;
 }  // namespace kinds
 
+inline std::uint64_t cite_call(std::uint64_t number) {
+    return cite(properties::CallNumber(number));
+}
+
 /// Returns the time as a story shows it: "1.250".
 std::string time_text(sim::SimTime time);
+
+/// Returns a request or a reply as text, and cites what it names.
+std::string wire_text(const auto& message) {
+    properties::cite_fields(message);
+    return to_string(message);
+}
 
 /// One bit for each server's id.
 using Servers = std::uint64_t;
@@ -103,6 +115,8 @@ struct Stage {
     bool has_had_fault = false;
     /// JSON members that node::routes lists, but for which HttpCallers cannot draw a value.
     std::set<std::string_view> undrawn_members{};
+    /// What cite() has seen since the last note. It belongs to the next note, or to the violation.
+    properties::Mentions cited{};
     bool is_silent = false;  ///< this is a copy for a future that no story shows
     Moment decided{};        ///< the decisive step of a future; see Clue
 
@@ -157,23 +171,22 @@ struct Stage {
     template <class... Args>
     void tell(NoteKind kind, NodeId who, fmt::format_string<Args...> format, Args&&... args) {
         has_had_fault = has_had_fault || kind == NoteKind::Fault || kind == NoteKind::Restart;
-        if (!tells()) return;
-        ++now.note;
-        recorder.note_as(kind, who, format, std::forward<Args>(args)...);
+        if (tells()) add_note(who, note_of(kind, format, std::forward<Args>(args)...));
     }
     /// The same for an application. One that exists only in a future is named in the text.
     template <class... Args>
     void tell_of(NoteKind kind, NodeId who, const std::string& name,
                  fmt::format_string<Args...> format, Args&&... args) {
         if (!tells()) return;
-        const std::string text = fmt::format(format, std::forward<Args>(args)...);
-        if (who < caller_id(settings.clients.size()))
-            tell(kind, who, "{}", text);
-        else
-            tell(kind, {}, "{} {}", name, text);
+        world::Note note = note_of(kind, format, std::forward<Args>(args)...);
+        const bool is_listed = who < caller_id(settings.clients.size());
+        if (!is_listed) note.text.insert(0, name + " ");
+        add_note(is_listed ? who : NodeId(), std::move(note));
     }
+    /// Call this only if tells().
+    void add_note(NodeId who, world::Note note);
     /// The end of all faults is no step of a story unless there was one.
-    NoteKind kind_of_healing() const { return has_had_fault ? NoteKind::Fault : NoteKind::Plain; }
+    NoteKind kind_of_healing() const { return has_had_fault ? NoteKind::Healing : NoteKind::Plain; }
     /// Returns " in shard 1", or nothing if there is only one.
     std::string in_shard(std::uint32_t group) const;
     /// Servers have the ids from 1. The callers follow them.
@@ -181,6 +194,8 @@ struct Stage {
         return NodeId(static_cast<std::uint32_t>(settings.servers.size() + caller + 1));
     }
     std::string name(NodeId id) const;
+    /// Returns the name of a lock for a note or for evidence, and cites the lock.
+    const std::string& lock_text(std::size_t lock) const;
 };
 
 /// The choices of one move. Write each choice so that 0 is its plainest value.

@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "core/base/in_seconds.hpp"
+#include "tools/adversary/stage.hpp"
 
 #include <map>
 #include <optional>
@@ -17,9 +18,9 @@ std::string order_text(const lock::Order& order) {
         case Open:
             return "open a session";
         case Close:
-            return fmt::format("close session {}", order.session.value);
+            return fmt::format("close session {}", cite(order.session));
         case CloseLater:
-            return fmt::format("close session {} after its minimum times", order.session.value);
+            return fmt::format("close session {} after its minimum times", cite(order.session));
         case Acquire:
             return fmt::format("{} {}", order.waits ? "acquire or wait for" : "acquire", name);
         case Withdraw:
@@ -27,10 +28,10 @@ std::string order_text(const lock::Order& order) {
         case Abandon:
             return fmt::format("give up the wait for {}, or its grant", name);
         case Release:
-            return fmt::format("release {} with token {}", name, order.token.value);
+            return fmt::format("release {} with token {}", name, cite(order.token));
         case CountDown:
             return fmt::format("count the minimum time of {} with token {} down to {}", name,
-                               order.token.value, span_in_seconds(order.at_least));
+                               cite(order.token), span_in_seconds(order.at_least));
     }
     return "";
 }
@@ -43,13 +44,13 @@ void add_lock(TableParts& parts, const lock::Table& table, const lock::Hold& hol
     const std::string name =
         named.empty() ? fmt::format("lock {}", hold.lock.value) : std::string(named.text());
     parts["the grant of " + name] =
-        fmt::format("token {} of session {}", hold.token.value, table.holder(hold.lock).value);
+        fmt::format("token {} of session {}", cite(hold.token), table.holder(hold.lock).value);
     parts["the lock delay of " + name] = span_in_seconds(delay);
     parts["the number of " + name] = std::to_string(hold.lock.value);
     table.for_each_waiter(hold.lock, [&](const lock::Waiter& waiter) {
         std::string& queue = parts["the queue of " + name];
         queue += fmt::format("{}session {} (since entry {})", queue.empty() ? "" : ", ",
-                             waiter.session.value, waiter.since.value);
+                             cite(waiter.session), waiter.since.value);
     });
     if (const lock::Extras* extras = table.extras_of(hold.lock)) {
         parts["the value of " + name] = fmt::format("\"{}\"", extras->value.text());
@@ -80,10 +81,12 @@ std::string entry_text(const raft::Entry& entry, const CallOfKey& call_of) {
     if (bytes.empty() || entry.kind != raft::EntryKind::Command) return "";
     if (const auto order = lock::decode_order(bytes)) {
         const std::size_t call = call_of && order->key != 0 ? call_of(order->key) : 0;
-        return order_text(*order) + (call > 0 ? fmt::format(", for call {}", call) : "");
+        return order_text(*order) + (call > 0 ? fmt::format(", for call {}", cite_call(call)) : "");
     }
     lock::Command command;
-    return lock::decode(bytes, command) ? lock::to_string(command) : "";
+    if (!lock::decode(bytes, command)) return "";
+    properties::cite_fields(command);
+    return lock::to_string(command);
 }
 
 std::string difference_text(const lock::Table& found, const lock::Table& right) {

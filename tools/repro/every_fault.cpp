@@ -49,7 +49,9 @@ void decide_no_earlier(Explanation& told, const Chronicle& log, ExplainedStep* l
     const auto marked = std::ranges::find(told.story, true, &ExplainedStep::decisive);
     if (last_fault == nullptr || marked == told.story.end() || &*marked >= last_fault) return;
     const auto* note = std::get_if<MessageLine>(&log.at(marked->position).what);
-    if (note != nullptr && note->note == world::NoteKind::Breach) return;
+    if (note != nullptr &&
+        (note->note == world::NoteKind::Breach || note->note == world::NoteKind::BadRecord))
+        return;
     marked->decisive = false;
     last_fault->decisive = true;
 }

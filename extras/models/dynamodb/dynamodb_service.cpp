@@ -165,7 +165,7 @@ private:
         return kv::real_errors.in(settings_) ? LocalTime::never() : after(timeout.in(settings_));
     }
     kv::WatchedLease& item_of(LockId lock) {
-        return items_.try_emplace(lock, process(), table_, lock).first->second;
+        return items_.try_emplace(lock, process(), reporter(), table_, lock).first->second;
     }
 
     const scenario::Resolved& settings_;

@@ -26,10 +26,10 @@ struct ElectionTimes {
 /// process exits when it has lost its lease, and comes back with a new identity.
 class Elector {
 public:
-    Elector(sim::Process& process, kv::Client& api, LockId lock, const ElectionTimes& times,
-            bool uses_length_of_record)
+    Elector(sim::Process& process, world::Reporter& reporter, kv::Client& api, LockId lock,
+            const ElectionTimes& times, bool uses_length_of_record)
         : process_(process),
-          lease_(process, api, lock),
+          lease_(process, reporter, api, lock),
           times_(times),
           uses_length_of_record_(uses_length_of_record) {}
 

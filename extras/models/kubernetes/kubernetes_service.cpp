@@ -108,8 +108,8 @@ private:
 
     /// Each lock has its own elector, and a fiber that renews its lease.
     Lead& lead_of(LockId lock) {
-        const auto [found, is_new] =
-            leads_.try_emplace(lock, process(), api_, lock, times_, length_of_record.in(settings_));
+        const auto [found, is_new] = leads_.try_emplace(lock, process(), reporter(), api_, lock,
+                                                        times_, length_of_record.in(settings_));
         Lead& lead = found->second;
         if (!is_new) return lead;
         lead.elector.follow({whole_seconds.in(settings_), renewal_compares.in(settings_),

@@ -55,9 +55,12 @@ public:
     }
 
 private:
-    void on_change(sim::ProcessId, const Change& change) final {
-        if (const auto lock = lock_of(change.item.key))
-            holders_[*lock] = SessionId(std::stoull(change.item.record.value));
+    void on_change(sim::ProcessId server, const Change& change) final {
+        const auto lock = lock_of(change.item.key);
+        if (!lock) return;
+        const SessionId next(std::stoull(change.item.record.value));
+        if (const SessionId last = std::exchange(holders_[*lock], next); last && !next)
+            reporter().note_as(world::NoteKind::Erased, server, "erases a lease", {*lock, last});
     }
 
     FlatMap<LockId, SessionId> holders_;

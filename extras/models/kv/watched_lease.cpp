@@ -10,8 +10,14 @@
 
 namespace lockstep::kv {
 
-WatchedLease::WatchedLease(sim::Process& process, Client& store, LockId lock)
-    : process_(process), store_(store), key_(key_of(lock)), since_(process.now()) {}
+WatchedLease::WatchedLease(sim::Process& process, world::Reporter& reporter, Client& store,
+                           LockId lock)
+    : process_(process),
+      reporter_(reporter),
+      store_(store),
+      lock_(lock),
+      key_(key_of(lock)),
+      since_(process.now()) {}
 
 bool WatchedLease::read(LocalTime until) {
     const std::optional<Result> got = store_.call({{}, {get(key_)}, {}}, until);
@@ -34,6 +40,8 @@ void WatchedLease::send(SessionId holder, Duration length) {
 /// example, "12 15s" is session 12 with a lease of 15 s. With whole seconds, "@" and the time
 /// follow.
 Transaction WatchedLease::writing(SessionId holder, Duration length) const {
+    if (!holder)
+        reporter_.note_as(world::NoteKind::Erased, process_.id(), "sends a release", {lock_});
     if (whole_seconds_) length = seconds(length.ns / seconds(1).ns);
     std::string value = value_of(holder) + " " + sim::to_string(length);
     if (whole_seconds_) value += "@" + std::to_string(process_.wall().ns / seconds(1).ns);

@@ -2,6 +2,7 @@
 
 #include "core/base/strong.hpp"
 #include "extras/models/kv/client.hpp"
+#include "scenarios/world/reporting.hpp"
 #include "sim/process.hpp"
 
 #include <cstdint>
@@ -17,7 +18,7 @@ namespace lockstep::kv {
 /// election in Kubernetes and the lock client of DynamoDB work like this.
 class WatchedLease {
 public:
-    WatchedLease(sim::Process& process, Client& store, LockId lock);
+    WatchedLease(sim::Process& process, world::Reporter& reporter, Client& store, LockId lock);
 
     /// Records have whole seconds, as in client-go. The length is rounded down, and two renewals
     /// within one second of the holder's wall clock look the same.
@@ -50,7 +51,9 @@ private:
     void see(const Result& result);
 
     sim::Process& process_;
+    world::Reporter& reporter_;
     Client& store_;
+    const LockId lock_;
     const std::string key_;
     std::uint64_t revision_ = 0;  ///< of the last change that this client has seen
     SessionId holder_;

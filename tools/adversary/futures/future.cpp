@@ -126,8 +126,8 @@ void Future::tell_leases(const User& holder) {
                 const SessionId session = own.table().holder(id);
                 if (own.serves() && told.insert(session).second)
                     stage_.tell(NoteKind::Decision, host.id,
-                                "leads, and keeps session {} (token {}) until {}", session.value,
-                                own.table().token_of(id).value,
+                                "leads, and keeps session {} (token {}) until {}", cite(session),
+                                cite(own.table().token_of(id)),
                                 time_text(began_ + (own.lease_end(session) - host.clock)));
             }
         }

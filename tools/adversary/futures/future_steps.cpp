@@ -21,8 +21,8 @@ constexpr std::uint64_t most_future_steps = 300'000;
 /// Returns nothing for the messages between servers.
 std::string call_words(const Message& message) {
     const auto words = Overloaded{
-        [](const wire::Request& request) { return wire::to_string(request); },
-        [](const wire::Reply& reply) { return wire::to_string(reply); },
+        [](const wire::Request& request) { return wire_text(request); },
+        [](const wire::Reply& reply) { return wire_text(reply); },
         [](const Message::Call& it) {
             const holder::CallText text = holder::text_of(it.call, it.client);
             return fmt::format("#{} {} {} {}", it.call.id.value, text.method, text.target,
@@ -163,7 +163,7 @@ void Future::collect(WorldCopy::Host& host) {
         for (const auto& [group, event] : host.process->events) {
             tell_decision(stage_, host.id, group, event);
             if (const auto* elected = std::get_if<events::BecameLeader>(&event))
-                stage_.tell(NoteKind::Leadership, host.id, "leads term {}{}", elected->term.value,
+                stage_.tell(NoteKind::Elected, host.id, "leads term {}{}", cite(elected->term),
                             stage_.in_shard(group));
         }
     host.process->events.clear();

@@ -22,6 +22,7 @@ const Promise lock_lost_without_fault{
 namespace lockstep::services::adversary {
 
 std::string lock_name(const scenario::Resolved& settings, std::size_t lock) {
+    cite(properties::ListedLock(lock + 1));
     if (lock < spare_lock(settings)) return settings.locks[lock];
     return fmt::format("spare-{}", lock - spare_lock(settings) + 1);
 }
@@ -125,18 +126,18 @@ void Users::on(User& user, const LockNews& news) {
     }
     if (news.kind != Granted) {
         stage_.tell_of(NoteKind::Call, user.id, user.name, "learns that it lost {} (token {})",
-                       lock, request.token.value);
+                       lock, cite(request.token));
         LOCKSTEP_PROMISE(stage_, kinds::lock_taken_early, news.kind != Taken,
                          "the service has ended the grant of {} (token {}) while {} may still act",
-                         lock, request.token.value, user.name);
+                         lock, cite(request.token), user.name);
         LOCKSTEP_PROMISE(stage_, kinds::lock_lost_without_fault, !user.has_no_fault,
                          "{} loses {} (token {}), although nothing has failed", user.name, lock,
-                         request.token.value);
+                         cite(request.token));
         if (!user.clings) request.release_at = stage_.now.time;
         return;
     }
     stage_.tell_of(NoteKind::Call, user.id, user.name, "holds {} with token {}", lock,
-                   news.token.value);
+                   cite(news.token));
     request.token = news.token;
     request.granted = stage_.now.time;
     if (request.hold && !user.clings) request.release_at = stage_.now.time + *request.hold;
@@ -144,7 +145,7 @@ void Users::on(User& user, const LockNews& news) {
     const FencingToken before = std::exchange(highest[news.lock], news.token);
     LOCKSTEP_PROMISE(stage_, kinds::token_does_not_rise, news.token > before,
                      "{} gets {} with token {}, after token {} was given out", user.name, lock,
-                     news.token.value, before.value);
+                     cite(news.token), before.value);
 }
 
 bool Users::believes(const User& user, std::size_t lock) const {
@@ -170,8 +171,8 @@ void Users::check_alone(const User& user, std::size_t lock, bool is_new) {
                 stage_, kinds::two_holders,
                 !believes(other, lock) || !(is_new || believes(user, lock)),
                 "{} holds {} with token {}, while {} may act with token {} until {}", user.name,
-                lock_name(stage_.settings, lock), user.requests.at(lock).token.value, other.name,
-                other.requests.at(lock).token.value, time_text(believes_until(other, lock)));
+                lock_name(stage_.settings, lock), cite(user.requests.at(lock).token), other.name,
+                cite(other.requests.at(lock).token), time_text(believes_until(other, lock)));
 }
 
 }  // namespace lockstep::services::adversary

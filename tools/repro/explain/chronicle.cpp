@@ -92,9 +92,8 @@ const HoldTale* Chronicle::hold(FencingToken token, Place before, LockId lock) c
 }
 
 std::string Chronicle::eviction(Place ended) const {
-    if (ended == 0 || event<events::SessionEnded>(ended) == nullptr) return "";
-    const auto* note = std::get_if<MessageLine>(&at(ended - 1).what);
-    return note != nullptr && note->note == world::NoteKind::Eviction ? note->text : "";
+    const MessageLine* why = note(ended - 1, world::NoteKind::Eviction);
+    return why != nullptr && event<events::SessionEnded>(ended) != nullptr ? why->text : "";
 }
 
 sim::ProcessId Chronicle::client_of(SessionId id) const {

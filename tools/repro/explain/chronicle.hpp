@@ -116,6 +116,11 @@ public:
         const auto* event = std::get_if<sim::WorldEvent>(&at(place).what);
         return event != nullptr ? std::get_if<E>(event) : nullptr;
     }
+    /// Returns null unless the record is a note of this kind.
+    const MessageLine* note(Place place, world::NoteKind kind) const {
+        const auto* line = place < size() ? std::get_if<MessageLine>(&at(place).what) : nullptr;
+        return line != nullptr && line->is_note && line->note == kind ? line : nullptr;
+    }
     /// Returns the place of the event with this ordinal, or `nowhere` if there is none.
     Place of_ordinal(std::uint64_t ordinal) const;
     /// Returns the last place at or before this time, or `nowhere` if there is none.

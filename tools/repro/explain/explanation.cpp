@@ -359,8 +359,8 @@ void tell_excuse(Telling& t) {
 void tell_lagging_inbox(Telling& t) {
     for (Place place = std::min(t.at + 1, t.log.size()); place-- > 0;) {
         if (t.violation.at - t.log.time(place) > t.settings.live1_bound()) return;
-        const auto* note = std::get_if<MessageLine>(&t.log.at(place).what);
-        if (note == nullptr || note->note != world::NoteKind::Lag) continue;
+        const MessageLine* note = t.log.note(place, world::NoteKind::Lag);
+        if (note == nullptr) continue;
         t.step(place, Rank::Needed);
         add_fact(t,
                  fmt::format("At {}, {} {}.", t.words.when(place), t.words.who(place), note->text));

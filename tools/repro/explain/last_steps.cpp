@@ -33,7 +33,7 @@ std::string name_if_one_of(const Chronicle& log, Place place) {
 std::string turning_point(const Chronicle& log, Place place) {
     const auto& what = log.at(place).what;
     if (const auto* line = std::get_if<MessageLine>(&what))
-        return line->is_note ? line->text.substr(0, line->text.find(' ')) : "";
+        return line->is_note ? std::to_string(line->topic) : "";
     if (const auto* taken = std::get_if<MessageTaken>(&what)) {
         const Place sent = log.sending_of(taken->number);
         const bool from_server =

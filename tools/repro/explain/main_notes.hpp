@@ -1,9 +1,8 @@
 #pragma once
 
-#include "scenarios/world/note_kind.hpp"
+#include "harness/outcome.hpp"
 #include "tools/repro/explain/explanation.hpp"
 
-#include <string>
 #include <vector>
 
 namespace lockstep::harness {
@@ -12,11 +11,12 @@ namespace lockstep::harness {
 struct MoveNote {
     ExplainedStep step;
     world::NoteKind kind = world::NoteKind::Plain;
+    const MessageLine* line = nullptr;  ///< in the log
 };
 
-/// Returns the few steps that matter, in their order. A decisive one is among them.
-/// `finding` is what the judge has said.
-std::vector<ExplainedStep> main_notes(const std::vector<MoveNote>& notes, const Outcome& outcome,
-                                      const std::string& finding);
+/// Returns the few steps that matter, in their order. A decisive one is among them. `finding` is
+/// what the judge or the assertion has named.
+std::vector<ExplainedStep> main_notes(const std::vector<MoveNote>& notes,
+                                      const properties::Mentions& finding);
 
 }  // namespace lockstep::harness

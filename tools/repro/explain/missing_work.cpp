@@ -347,8 +347,8 @@ private:
 
 void tell_missing_work(Telling& t) {
     if (t.at >= t.log.size()) return;
-    if (!t.mentions().locks.empty())
-        MissingWork(t, *t.mentions().locks.begin()).tell();
+    if (const auto locks = t.mentions().of<LockId>(); !locks.empty())
+        MissingWork(t, *locks.begin()).tell();
     else if (!MissingWork::blame_absent_workers(t, t.at))
         MissingWork(t, LockId(1)).tell_standstill();
 }

@@ -78,8 +78,7 @@ void tell_needless_loss(Telling& t) {
     tell_facts(t);
     const HoldTale* lost = nullptr;
     for (const HoldTale& hold : t.log.holds())
-        if (hold.told <= t.at && t.focus.locks.contains(hold.lock) &&
-            std::ranges::count(t.mentions().processes, hold.client) > 0)
+        if (hold.told <= t.at && t.focus.locks.contains(hold.lock) && t.mentions().has(hold.client))
             lost = &hold;
     if (lost == nullptr) return;
     t.about(*lost);

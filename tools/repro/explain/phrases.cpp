@@ -10,8 +10,6 @@
 #include "tools/repro/story/worker_turns.hpp"
 
 #include <algorithm>
-#include <cctype>
-#include <charconv>
 #include <type_traits>
 #include <variant>
 
@@ -353,30 +351,6 @@ private:
     Place place_;
 };
 
-/// Takes CONTENT from "n1 -> n2 CONTENT (arrives 1.5)".
-std::string content_of(const MessageLine& message) {
-    constexpr std::size_t longest = 120;
-    const auto from = message.text.find(" " + message.kind + " ");
-    if (from == std::string::npos) return message.kind;
-    const std::string text = message.text.substr(from + 1, message.text.rfind(" (") - from - 1);
-    return text.size() <= longest ? text : text.substr(0, longest) + "...";
-}
-
-bool word_sign(char c) {
-    return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '-' || c == '_';
-}
-
-bool has_word(std::string_view text, std::string_view word) {
-    if (word.empty()) return false;
-    for (auto at = text.find(word); at != std::string_view::npos; at = text.find(word, at + 1)) {
-        const auto end = at + word.size();
-        const bool begins = at == 0 || !word_sign(text[at - 1]);
-        const bool ends = end == text.size() || !word_sign(text[end]);
-        if (begins && ends) return true;
-    }
-    return false;
-}
-
 }  // namespace
 
 std::string Phrases::text(Place place) const {
@@ -387,13 +361,12 @@ std::string Phrases::text(Place place) const {
     if (const auto* event = std::get_if<sim::WorldEvent>(&logged.what))
         return std::visit(speaker, *event);
     if (const auto* message = std::get_if<MessageLine>(&logged.what))
-        return message->is_note
-                   ? message->text
-                   : fmt::format("sends to {}: {}", who(message->to), content_of(*message));
+        return message->is_note ? message->text
+                                : fmt::format("sends to {}: {}", who(message->to), message->brief);
     const auto& taken = std::get<MessageTaken>(logged.what);
     if (const Place sent = log_.sending_of(taken.number); sent != nowhere)
         return fmt::format("receives from {}: {}", who(taken.from),
-                           content_of(std::get<MessageLine>(log_.at(sent).what)));
+                           std::get<MessageLine>(log_.at(sent).what).brief);
     return fmt::format("handles a message from {}", who(taken.from));
 }
 
@@ -442,34 +415,6 @@ std::string Phrases::lasting(Place from, Place to) const {
 
 std::string Phrases::listed(const std::vector<std::string>& words) {
     return in_a_sentence(words);
-}
-
-std::vector<sim::ProcessId> processes_in(const Outcome& outcome, std::string_view text) {
-    std::vector<sim::ProcessId> found;
-    for (std::size_t i = 0; i < outcome.process_names.size(); ++i)
-        if (has_word(text, outcome.process_names[i]))
-            found.emplace_back(static_cast<std::uint32_t>(i + 1));
-    return found;
-}
-
-std::vector<LockId> locks_in(const Outcome& outcome, std::string_view text) {
-    std::vector<LockId> found;
-    for (std::size_t i = 0; i < outcome.lock_names.size(); ++i)
-        if (has_word(text, outcome.lock_names[i]))
-            found.emplace_back(static_cast<std::uint32_t>(i + 1));
-    return found;
-}
-
-std::set<SessionId> sessions_in(std::string_view text) {
-    constexpr std::string_view word = "session ";
-    std::set<SessionId> found;
-    for (auto at = text.find(word); at != std::string_view::npos; at = text.find(word, at + 1)) {
-        std::uint64_t number = 0;
-        const char* from = text.data() + at + word.size();
-        if (std::from_chars(from, text.data() + text.size(), number).ec == std::errc())
-            found.insert(SessionId(number));
-    }
-    return found;
 }
 
 }  // namespace lockstep::harness

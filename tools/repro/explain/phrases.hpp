@@ -4,9 +4,7 @@
 #include "scenarios/format/resolve.hpp"
 #include "tools/repro/explain/chronicle.hpp"
 
-#include <set>
 #include <string>
-#include <string_view>
 #include <vector>
 
 namespace lockstep::harness {
@@ -53,13 +51,5 @@ private:
     const sim::FaultPlan& plan_;
     Names names_;
 };
-
-// For notes. Violation::mentions has these facts without a search.
-
-/// Returns the processes whose names occur in the text as whole words.
-std::vector<sim::ProcessId> processes_in(const Outcome& outcome, std::string_view text);
-std::vector<LockId> locks_in(const Outcome& outcome, std::string_view text);
-/// Returns the sessions that a text mentions, such as "session 4".
-std::set<SessionId> sessions_in(std::string_view text);
 
 }  // namespace lockstep::harness

@@ -19,12 +19,12 @@ bool is_mentioned(const Telling& t, const Mentions& named, Place place) {
         t.log.world_event<sim::FaultEnded>(place) || t.log.event<events::BecameLeader>(place))
         return true;
     const auto* event = std::get_if<events::Event>(&t.log.at(place).what);
-    const bool own = std::ranges::count(named.processes, t.log.process(place)) > 0;
+    const bool own = named.has(t.log.process(place));
     const auto concerns = [&](const auto& e) {
         if constexpr (requires { e.lock; })
-            if (!named.locks.empty()) return std::ranges::count(named.locks, e.lock) > 0;
+            if (!named.of<LockId>().empty()) return named.has(e.lock);
         if constexpr (requires { e.session; })
-            return named.sessions.empty() ? own : named.sessions.contains(e.session);
+            return named.of<SessionId>().empty() ? own : named.has(e.session);
         return own && t.log.event<events::OpenSent>(place) != nullptr;
     };
     return event != nullptr && std::visit(concerns, *event);
@@ -78,8 +78,9 @@ std::optional<RequestName> request_at(const Telling& t, Place place) {
 /// names. Leaves out repetitions.
 void show_requests(Telling& t, const Mentions& named) {
     std::set<RequestName> requests;
-    for (const SessionId session : named.sessions)
-        for (const RequestSeq request : named.requests) requests.emplace(session, request.value);
+    for (const SessionId session : named.of<SessionId>())
+        for (const RequestSeq request : named.of<RequestSeq>())
+            requests.emplace(session, request.value);
     if (const auto own = request_at(t, t.at); own && t.by_event) requests.insert(*own);
     std::set<std::pair<sim::ProcessId, std::string>> told;
     for (Place place = 0; place < t.at; ++place) {
@@ -91,7 +92,7 @@ void show_requests(Telling& t, const Mentions& named) {
                        ? Rank::Helpful
                        : Rank::Needed);
     }
-    for (const SessionId id : named.sessions)
+    for (const SessionId id : named.of<SessionId>())
         if (const SessionTale* session = t.log.session(id)) t.step(session->ended, Rank::Needed);
 }
 
@@ -124,17 +125,17 @@ Place show_checkpoint(Telling& t, SessionId session) {
 void show_relied_on(Telling& t) {
     const Mentions& named = t.mentions();
     if (t.pivot.empty() && t.looks_like.empty()) show_requests(t, named);
-    for (const sim::SimTime time : named.times) show_time(t, named, time);
-    for (const sim::ProcessId process : named.processes) {
-        for (const LogIndex index : named.indexes) show_index(t, process, index);
+    for (const sim::SimTime time : named.of<sim::SimTime>()) show_time(t, named, time);
+    for (const sim::ProcessId process : named.of<sim::ProcessId>()) {
+        for (const LogIndex index : named.of<LogIndex>()) show_index(t, process, index);
         t.step(last_snapshot_load(t, process), Rank::Needed);
     }
     if (t.by_event) t.step(last_snapshot_load(t, t.log.process(t.at)), Rank::Needed);
     // Checkpoints say nothing about lock delays and holds.
     using properties::PropertyId;
     if (t.violation.id != PropertyId::Time2 && t.violation.id != PropertyId::Time3)
-        for (const SessionId session : named.sessions) show_checkpoint(t, session);
-    for (const LockId lock : named.locks)
+        for (const SessionId session : named.of<SessionId>()) show_checkpoint(t, session);
+    for (const LockId lock : named.of<LockId>())
         t.step(
             t.last<events::HoldEnded>(
                 t.at, [&](const auto& e, Place place) { return e.lock == lock && place < t.at; }),

@@ -164,13 +164,15 @@ std::vector<Place> tell_delays(Telling& t) {
 
 std::vector<Place> tell_decisions(Telling& t) {
     std::vector<Place> places;
-    std::set<std::pair<sim::ProcessId, std::string>> told;
+    std::set<std::pair<sim::ProcessId, std::size_t>> told;
     for (Place place = t.at; place-- > 0;) {
         if (places.size() == most_decisions || t.log.time(place) < background_begins(t)) break;
         const std::string text = decision_step(t, place);
-        // Of the decisions of one server that begin with the same verb, the last one is enough.
+        // Of one server's decisions of one kind, the last one is enough.
+        const auto* event = std::get_if<events::Event>(&t.log.at(place).what);
         if (text.empty() ||
-            !told.emplace(t.log.process(place), text.substr(0, text.find(' '))).second)
+            !told.emplace(t.log.process(place), event != nullptr ? event->index() : SIZE_MAX)
+                 .second)
             continue;
         t.step(place, Rank::Aside, text);
         places.push_back(place);

@@ -197,9 +197,7 @@ void tell_repeated_effect(Telling& t) {
 
 /// Shows the last request of the worker that the evidence names, and what became of it.
 void tell_stalled_work(Telling& t) {
-    const std::set<sim::ProcessId>& named = t.mentions().processes;
-    if (named.empty()) return;
-    const sim::ProcessId worker = *named.begin();
+    const sim::ProcessId worker = t.subject();
     const Place asked = last_of<events::AcquireCalled>(t, worker, t.at);
     if (asked == nowhere) return;
     t.step(asked, Rank::Needed);
@@ -223,10 +221,9 @@ void tell_jumped_queue(Telling& t) {
     const auto* granted = t.log.event<events::Granted>(t.at);
     if (granted == nullptr) return;
     t.looks_like = "a waiter that does not keep its place in the queue";
-    for (const SessionId session : t.mentions().sessions) {
+    for (const SessionId session : t.mentions().of<SessionId>()) {
         const Place joined = t.last<events::Queued>(t.at, [&](const auto& e, Place) {
-            return e.lock == granted->lock && e.session == session &&
-                   t.mentions().requests.contains(e.seq);
+            return e.lock == granted->lock && e.session == session && t.mentions().has(e.seq);
         });
         if (joined == nowhere) continue;
         t.step(joined, Rank::Needed);

@@ -19,7 +19,7 @@ namespace {
 using world::NoteKind;
 
 bool is_fault_note(NoteKind kind) {
-    return kind == NoteKind::Fault || kind == NoteKind::Restart;
+    return kind == NoteKind::Fault || kind == NoteKind::Restart || kind == NoteKind::Healing;
 }
 
 /// All that a caller does counts as a call.
@@ -36,18 +36,19 @@ std::vector<MoveNote> notes_until(const Outcome& outcome, sim::SimTime end) {
         const auto* line = std::get_if<MessageLine>(&logged.what);
         if (line == nullptr || logged.at > end) continue;
         const NoteKind kind = kind_of_note(outcome, logged.process, line->note);
-        notes.push_back(
-            {{logged.at, logged.process, line->text, false, place, is_fault_note(kind)}, kind});
+        notes.push_back({{logged.at, logged.process, line->text, false, place, is_fault_note(kind)},
+                         kind,
+                         line});
     }
     return notes;
 }
 
-Explanation story_of(const Outcome& outcome, sim::SimTime at, const std::vector<MoveNote>& notes,
-                     const std::string& finding) {
+Explanation story_of(sim::SimTime at, const std::vector<MoveNote>& notes,
+                     const properties::Mentions& finding) {
     Explanation out;
     out.at = out.begins = at;
     for (const MoveNote& note : notes) out.whole_story.push_back(note.step);
-    out.story = main_notes(notes, outcome, finding);
+    out.story = main_notes(notes, finding);
     for (const ExplainedStep& step : out.story) out.chain.push_back(step.position);
     if (!out.story.empty()) out.begins = out.story.front().at;
     return out;
@@ -68,12 +69,13 @@ Explanation tell_moves(const Outcome& outcome, const scenario::Resolved& /*setti
         facts = std::move(notes.back().step.text);
         notes.pop_back();
     }
-    // The ordinal is the number of the decisive note. Only a run that keeps its notes knows it.
-    for (const properties::Report& report : outcome.reports)
-        if (report.id == violation.id && report.first && report.first->ordinal > 0 &&
-            report.first->ordinal <= notes.size())
-            notes[report.first->ordinal - 1].step.decisive = true;
-    Explanation out = story_of(outcome, violation.at, notes, violation.evidence + " " + facts);
+    // Only a run that keeps its notes knows what the judge has named, and the decisive note.
+    const auto report = std::ranges::find(outcome.reports, violation.id, &properties::Report::id);
+    const properties::Violation& logged =
+        report != outcome.reports.end() && report->first ? *report->first : violation;
+    if (logged.ordinal > 0 && logged.ordinal <= notes.size())
+        notes[logged.ordinal - 1].step.decisive = true;
+    Explanation out = story_of(violation.at, notes, logged.mentions);
     out.property = violation.id;
     const properties::ViolationKind* words = find_kind(violation, true);
     const bool has_harm = words != nullptr && !words->harm.empty();
@@ -102,7 +104,7 @@ Explanation tell_last_moves(const Outcome& outcome, const scenario::Resolved& /*
     std::vector<MoveNote> notes = notes_until(outcome, sim::SimTime::never());
     const bool crashed = outcome.end == End::Crashed && !notes.empty();
     if (crashed) notes.back().step.decisive = true;
-    Explanation out = story_of(outcome, end, notes, "");
+    Explanation out = story_of(end, notes, {});
     out.harm = crashed ? "a process crashes, and serves no lock until it starts again"
                        : "the run does not finish";
     if (crashed)
@@ -149,10 +151,7 @@ void add_faults_of_moves(Explanation& told, const Outcome& outcome,
                                         Phrases::listed(faults)));
     // Other moves can depose a leader, and each run ends with a minority that hangs.
     const std::vector<MoveNote> notes = notes_until(outcome, sim::SimTime::never());
-    const auto tells_fault = [](const MoveNote& note) {
-        return note.step.text.starts_with("FAULT") || is_fault_note(note.kind);
-    };
-    const bool is_calm = std::ranges::none_of(notes, tells_fault) &&
+    const bool is_calm = std::ranges::none_of(notes, is_fault_note, &MoveNote::kind) &&
                          std::ranges::count(moves, Elect, &scenario::Move::kind) <= 1;
     if (is_calm) add_sentence(told.cause, "It needs no fault.");
 }

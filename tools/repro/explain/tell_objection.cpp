@@ -11,12 +11,11 @@
 namespace lockstep::harness {
 namespace {
 
-/// Two judges may object at the same instant. The evidence of each has a copy of its note.
+/// Two judges may object at the same instant.
 Place note_of_objection(const Telling& t) {
     for (Place place = 0; place < t.log.size(); ++place) {
         const auto* line = std::get_if<MessageLine>(&t.log.at(place).what);
-        if (line != nullptr && world::is_objection(line->note) &&
-            t.log.time(place) == t.violation.at && t.violation.evidence.contains(line->text))
+        if (line != nullptr && line->tells(t.violation) && t.log.time(place) == t.violation.at)
             return place;
     }
     return nowhere;

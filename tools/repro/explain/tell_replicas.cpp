@@ -209,7 +209,7 @@ bool tell_replica_kind(Telling& t) {
     if (kind == std::end(tellers)) return false;
     tell_facts(t);
     t.ending = t.violation.evidence;
-    kind->second(t, first_named(t));
+    kind->second(t, t.subject());
     return true;
 }
 

@@ -62,7 +62,7 @@ bool blame_timers(Telling& t, const HoldTale& hold) {
 
 /// Checks whether one of the sessions in the evidence ended wrongly.
 void blame_leases(Telling& t) {
-    for (const SessionId id : t.mentions().sessions) {
+    for (const SessionId id : t.mentions().of<SessionId>()) {
         const SessionTale* session = t.log.session(id);
         if (session == nullptr || session->ended > t.at || !t.pivot.empty()) continue;
         if (session->reason != events::EndReason::Expired) continue;
@@ -168,11 +168,11 @@ void tell_facts(Telling& t) {
     if (t.broke.empty()) t.broke = t.violation.evidence;
     if (t.harm.empty()) t.harm = t.violation.evidence;
     if (t.at >= t.log.size()) return;
-    for (const sim::ProcessId process : t.mentions().processes) t.about(process);
-    for (const LockId lock : t.mentions().locks) t.focus.locks.insert(lock);
+    for (const sim::ProcessId process : t.mentions().of<sim::ProcessId>()) t.about(process);
+    for (const LockId lock : t.mentions().of<LockId>()) t.focus.locks.insert(lock);
     if (t.by_event) t.about(t.log.process(t.at));
     t.step(t.at, Rank::Needed);
-    t.focus.sessions.insert(t.mentions().sessions.begin(), t.mentions().sessions.end());
+    t.focus.sessions.merge(t.mentions().of<SessionId>());
     t.troubles(t.focus.processes, t.at, t.at, Rank::Linked);
     if (t.focus.locks.empty()) return;
     // Show the last two holds of the locks in focus.

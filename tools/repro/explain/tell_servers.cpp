@@ -129,23 +129,20 @@ void server_history(Telling& t, const std::vector<sim::ProcessId>& servers, Plac
     }
 }
 
-/// Returns a sentence with a leading space if the server has loaded a snapshot since `from`.
-std::string about_snapshot(Telling& t, sim::ProcessId server, Place from) {
+/// Says so if the server has loaded a snapshot since `from`.
+void tell_snapshot(Telling& t, sim::ProcessId server, Place from) {
     const Place loaded = last_snapshot_load(t, server);
-    if (loaded == nowhere || loaded < from) return "";
+    if (loaded == nowhere || loaded < from) return;
     t.step(loaded, Rank::Needed);
-    return fmt::format(" {} had taken its state from a snapshot at {}.", t.name(server),
-                       t.words.when(loaded));
+    add_fact(t, fmt::format("{} had taken its state from a snapshot at {}.", t.name(server),
+                            t.words.when(loaded)));
 }
 
 /// Returns where the server made the record that recovery refuses with this note, or `nowhere`.
-/// Both notes end with recovery's reason (world::MadeRecords).
-Place refused_record(const Telling& t, sim::ProcessId server, const std::string& refusal) {
-    const std::size_t reason = refusal.find(": ");
-    for (Place place = t.at; reason != std::string::npos && place-- > 0;) {
-        const auto* note = std::get_if<MessageLine>(&t.log.at(place).what);
-        if (note != nullptr && note->note == world::NoteKind::Breach &&
-            t.log.process(place) == server && note->text.ends_with(refusal.substr(reason)))
+Place refused_record(const Telling& t, sim::ProcessId server, const MessageLine& refusal) {
+    for (Place place = t.at; place-- > 0;) {
+        const MessageLine* note = t.log.note(place, world::NoteKind::BadRecord);
+        if (note != nullptr && t.log.process(place) == server && note->topic == refusal.topic)
             return place;
     }
     return nowhere;
@@ -155,11 +152,10 @@ Place refused_record(const Telling& t, sim::ProcessId server, const std::string&
 void tell_refusal(Telling& t, sim::ProcessId server, bool restarted) {
     t.broke = t.harm = fmt::format("{} {} start again: its recovery refuses its log file",
                                    t.name(server), restarted ? "cannot" : "could not");
-    const auto* note = t.at > 0 ? std::get_if<MessageLine>(&t.log.at(t.at - 1).what) : nullptr;
-    if (note != nullptr && note->is_note && t.log.process(t.at - 1) == server) {
+    if (const MessageLine* note = t.log.note(t.at - 1, world::NoteKind::Refusal)) {
         t.step(t.at - 1, Rank::Needed);
         t.pivot = fmt::format("{} {}. ", t.name(server), note->text);
-        if (const Place made = refused_record(t, server, note->text); made != nowhere) {
+        if (const Place made = refused_record(t, server, *note); made != nowhere) {
             t.decide(made);
             t.pivot += fmt::format(
                 "The file is intact: recovery refuses a record as the server made it at {}. Either "
@@ -274,7 +270,7 @@ void tell_grants(Telling& t) {
         return t.decide(stray);
     }
     t.pivot = fmt::format("No log entry in between had ended {}'s grant.", t.name(older->client));
-    t.pivot += about_snapshot(t, t.log.process(newer->granted), from);
+    tell_snapshot(t, t.log.process(newer->granted), from);
     t.looks_like = failover ? "a grant lost in failover" : "a lock granted twice";
     if (failover)
         for (const LeaderTale& leader : t.log.leaders())
@@ -358,7 +354,7 @@ void tell_logs(Telling& t) {
         servers.push_back(t.log.process(other));
         t.step(other, Rank::Needed);
     }
-    for (const sim::ProcessId named : t.mentions().processes) servers.push_back(named);
+    for (const sim::ProcessId named : t.mentions().of<sim::ProcessId>()) servers.push_back(named);
     const Place from = other != nowhere ? std::min(other, t.at) : Place{0};
     server_history(t, servers, from);
     t.step(t.at, Rank::Needed);
@@ -371,9 +367,8 @@ void tell_logs(Telling& t) {
     // A snapshot that the other server loaded later has no part in the state that was compared.
     if (other != nowhere && t.log.process(other) != process &&
         last_snapshot_load(t, t.log.process(other)) < other)
-        t.pivot += about_snapshot(t, t.log.process(other), 0);
-    t.pivot += about_snapshot(t, process, 0);
-    if (t.pivot.starts_with(' ')) t.pivot.erase(0, 1);
+        tell_snapshot(t, t.log.process(other), 0);
+    tell_snapshot(t, process, 0);
 }
 
 void tell_storage(Telling& t) {

@@ -142,7 +142,7 @@ void tell_client_timer(Telling& t) {
 
 void tell_timing(Telling& t) {
     tell_facts(t);
-    for (const SessionId session : sessions_in(t.violation.evidence)) show_lease(t, session);
+    for (const SessionId session : t.mentions().of<SessionId>()) show_lease(t, session);
     switch (t.violation.id) {
         case PropertyId::Time4:
         case PropertyId::Time5:

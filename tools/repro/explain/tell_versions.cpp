@@ -43,14 +43,15 @@ VersionsAt versions_at(const Chronicle& log, const scenario::Resolved& settings,
 }
 
 /// Returns the last note of the audit of versions. Prefers the process in which the run fails. The
-/// note of the violation itself counts only if there is no other.
+/// objection of a check counts only if there is no such note.
 Place last_misreading(const Chronicle& log, const Explanation& out, sim::ProcessId process) {
     std::pair<int, Place> best(0, nowhere);
     for (Place place = 0; place < log.size() && log.time(place) <= out.at; ++place) {
         const auto* note = std::get_if<MessageLine>(&log.at(place).what);
-        if (note == nullptr || note->note != world::NoteKind::Objection) continue;
-        const int rank = log.process(place) == process ? 3 : 2;
-        best = std::max(best, {out.harm.ends_with(note->text) ? 1 : rank, place});
+        if (note != nullptr && note->note == world::NoteKind::Objection)
+            best = std::max(best, {1, place});
+        if (note != nullptr && note->note == world::NoteKind::Misreading)
+            best = std::max(best, {log.process(place) == process ? 3 : 2, place});
     }
     return best.second;
 }

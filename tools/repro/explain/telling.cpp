@@ -29,6 +29,12 @@ Telling::Telling(const Chronicle& chronicle, const scenario::Resolved& resolved,
     if (at == nowhere && log.size() > 0) at = 0;
 }
 
+sim::ProcessId Telling::subject() const {
+    const std::set<sim::ProcessId> named = mentions().of<sim::ProcessId>();
+    if (named.contains(violation.process)) return violation.process;
+    return named.empty() ? sim::ProcessId() : *named.begin();
+}
+
 void Telling::step(Place place, Rank rank, std::string text) {
     if (place == nowhere || place > at) return;
     Step& step = steps[place];

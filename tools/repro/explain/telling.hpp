@@ -73,6 +73,8 @@ public:
     void elections(Place from, Place to, Rank rank);
     /// What the violation's evidence names.
     const properties::Mentions& mentions() const { return violation.mentions; }
+    /// Returns the process that the evidence is about, or zero if it names none.
+    sim::ProcessId subject() const;
     std::string name(sim::ProcessId process) const { return words.who(process); }
     bool is_server(sim::ProcessId id) const { return id && id.value <= settings.servers.size(); }
     /// Returns the last event of type E up to `by` for which `fits(event, place)`, or `nowhere`.

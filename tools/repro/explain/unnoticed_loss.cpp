@@ -82,43 +82,22 @@ bool should_still_last(const Telling& t, const HoldTale& hold, Place by) {
            t.log.time(by) - t.log.time(last_renewed(t, hold, by)) < t.settings.usable_ttl();
 }
 
-/// Returns where the server's next answer to the client confirms that it has emptied the record
-/// with this key. Returns `nowhere` if the answer says something else, or if none comes before
-/// `by`.
-Place confirmed_empty(const Telling& t, Place taken, sim::ProcessId client, const std::string& key,
-                      Place by) {
-    for (Place place = taken; place < by; ++place) {
-        const auto* answer = std::get_if<MessageLine>(&t.log.at(place).what);
-        if (answer == nullptr || answer->to != client ||
-            t.log.process(place) != t.log.process(taken) ||
-            !answer->text.contains("key=" + key + " "))
-            continue;
-        const bool emptied = answer->text.contains("met=true") &&
-                             answer->text.contains(key + " record=( value=0 0s");
-        return emptied ? place : nowhere;
-    }
-    return nowhere;
-}
-
-/// A store of lease records (kv::WatchedLease) reports no releases. Only its messages show one: a
-/// client writes a record without a holder, and the store confirms it.
+/// A store of lease records (kv::WatchedLease) reports no releases, but notes each record that it
+/// erases. The client notes its request.
 bool blame_erased_lease(Telling& t, const HoldTale& hold, Place by) {
-    const std::string key = fmt::format("lock-{}", hold.lock.value);
-    for (Place place = hold.told; place < by; ++place) {
-        const auto* taken = std::get_if<MessageTaken>(&t.log.at(place).what);
-        if (taken == nullptr || taken->from == hold.client) continue;
-        const Place sent = t.log.sending_of(taken->number);
-        if (sent == nowhere ||
-            std::get<MessageLine>(t.log.at(sent).what).text.find("put(" + key + " = 0 0s") ==
-                std::string::npos)
+    Place sent = nowhere;
+    for (Place erased = 0; erased < by; ++erased) {
+        const MessageLine* note = t.log.note(erased, world::NoteKind::Erased);
+        if (note == nullptr || !note->about.has(hold.lock)) continue;
+        if (!t.is_server(t.log.process(erased))) sent = erased;
+        if (!note->about.has(hold.session) || sent == nowhere ||
+            !should_still_last(t, hold, erased))
             continue;
-        const Place erased = confirmed_empty(t, place, taken->from, key, by);
-        if (erased == nowhere || !should_still_last(t, hold, erased)) continue;
         const HoldTale* sender = nullptr;
         for (const HoldTale& other : t.log.holds())
-            if (other.lock == hold.lock && other.client == taken->from && other.told < sent)
+            if (other.lock == hold.lock && other.client == t.log.process(sent) && other.told < sent)
                 sender = &other;
-        if (sender == nullptr || sender->told > hold.told) continue;  // it released its own lease
+        if (sender == nullptr || sender->told >= hold.told) continue;  // it released its own lease
         t.about(*sender);
         t.step(sender->told, Rank::Linked);
         t.step(sender->noticed, Rank::Linked);
@@ -177,10 +156,8 @@ bool blame_restore(Telling& t, const HoldTale& hold, Place by) {
         std::min(rules_of(t.settings.service).lost_at(t.settings), t.settings.faults_for);
     if (lost == Duration()) return false;
     for (Place place = 0; place < by; ++place) {
-        const auto* line = std::get_if<MessageLine>(&t.log.at(place).what);
-        if (line == nullptr || line->note != world::NoteKind::Milestone ||
-            t.log.time(place) < sim::SimTime() + lost)
-            continue;
+        const MessageLine* line = t.log.note(place, world::NoteKind::Milestone);
+        if (line == nullptr || t.log.time(place) < sim::SimTime() + lost) continue;
         if (place < hold.granted) return false;
         t.pivot = fmt::format(
             "The cluster was lost while {} held {}, and was restored from a backup at {}. It "
@@ -343,7 +320,8 @@ std::string last_note(Telling& t, sim::ProcessId client, Place from, Place to) {
     for (Place place = to; place-- > from;) {
         const auto* line = std::get_if<MessageLine>(&t.log.at(place).what);
         const sim::ProcessId author = t.log.process(place);
-        if (line == nullptr || !line->is_note || (author != client && !t.is_server(author)))
+        if (line == nullptr || !line->is_note || line->note == world::NoteKind::Erased ||
+            (author != client && !t.is_server(author)))
             continue;
         t.step(place, Rank::Needed, line->text);
         return fmt::format(" {} at {}: {}.", t.name(author), t.words.when(place), line->text);

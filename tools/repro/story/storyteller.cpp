@@ -54,6 +54,7 @@ void Storyteller::note(const MessageLine& line) {
         eviction_ = line.text;
         return;
     }
+    if (line.note == world::NoteKind::Erased) return;  // the release or loss has its own line
     last_note_ = {process_, at_};
     if (line.note != world::NoteKind::Milestone) return ordinary("notes", line.text);
     important(line.text);

@@ -224,7 +224,7 @@ void VersionAudit::note_frame(const node::Config& receiver, sim::ProcessId sende
     const Facts read = own.read_letter(receiver, frame);
     const std::string wrong = read.contains("refusal") ? "as malformed" : misreading(read, meant);
     if (!wrong.empty())
-        scene_.recorder.note_as(world::NoteKind::Objection, receiver.self,
+        scene_.recorder.note_as(world::NoteKind::Misreading, receiver.self,
                                 "reads the {} of {} {}{}", meant.at("message"), name_of(sender),
                                 read.contains("refusal") ? "" : "with ", wrong);
 }
@@ -247,7 +247,7 @@ void VersionAudit::note_entries(sim::ProcessId server, std::span<const node::Eff
             entry = {entry.order, name_of(server), outcome, applied->state_hash};
         if (entry.state_hash == applied->state_hash) continue;
         has_noted_entry_ = true;
-        scene_.recorder.note_as(world::NoteKind::Objection, server,
+        scene_.recorder.note_as(world::NoteKind::Misreading, server,
                                 "applies entry {}{} with the outcome \"{}\"; {} had {}",
                                 applied->index.value, entry.order, outcome, entry.first_applier,
                                 outcome == entry.outcome ? "the same outcome, but another state"

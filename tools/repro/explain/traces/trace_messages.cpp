@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <map>
-#include <sstream>
 #include <variant>
 
 namespace lockstep::harness {
@@ -24,14 +23,6 @@ void show_stuck_leader(Telling& t, sim::ProcessId leader, Place since) {
 
 }  // namespace
 
-sim::ProcessId first_named(const Telling& t) {
-    std::istringstream words(t.violation.evidence);
-    for (std::string word; words >> word;)
-        if (const auto named = processes_in(t.log.outcome(), word); !named.empty())
-            return named.front();
-    return {};
-}
-
 Place last_message(const Telling& t, sim::ProcessId from, sim::ProcessId to, Place by) {
     for (Place place = by + 1; place-- > 0;) {
         const auto* taken = std::get_if<MessageTaken>(&t.log.at(place).what);
@@ -46,7 +37,7 @@ void show_last_message(Telling& t, sim::ProcessId from, sim::ProcessId to) {
 }
 
 void tell_unanswered(Telling& t) {
-    const sim::ProcessId client = first_named(t);
+    const sim::ProcessId client = t.subject();
     // The request has been open for at least the slack.
     const sim::SimTime from = std::max(sim::SimTime(), t.violation.at - t.settings.slack);
     const Place since = t.log.last_by(from);
@@ -82,7 +73,7 @@ void tell_unanswered(Telling& t) {
 }
 
 void tell_lagging_follower(Telling& t) {
-    const sim::ProcessId follower = first_named(t);
+    const sim::ProcessId follower = t.subject();
     const Place stored = last_of<events::LogDurable>(t, follower, t.at);
     const Place restart = last_of<events::Recovered>(t, follower, t.at);
     t.step(stored, Rank::Needed);

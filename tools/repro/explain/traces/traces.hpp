@@ -23,8 +23,6 @@ inline void add_fact(Telling& t, const std::string& sentence) {
     t.pivot += (t.pivot.empty() || sentence.empty() ? "" : " ") + sentence;
 }
 
-/// Returns the first process that the evidence names, or zero.
-sim::ProcessId first_named(const Telling& t);
 /// Returns where `from` sent the last message that `to` has received by this place, or `nowhere`.
 Place last_message(const Telling& t, sim::ProcessId from, sim::ProcessId to, Place by);
 /// Adds the last message from `from` that `to` has received to the story, with its content.
