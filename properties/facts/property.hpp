@@ -119,6 +119,11 @@ struct Stamp {
     std::uint64_t ordinal = 0;
 };
 
+/// Hands over an earlier event that the violating one contradicts. Each story shows it.
+inline void cite(const Stamp& witness) {
+    cite(Witness(witness.ordinal));
+}
+
 struct GroupStamp : Stamp {
     static constexpr std::uint32_t no_group = UINT32_MAX;
     std::uint32_t group = no_group;  ///< the Raft group, if the event concerns a single one

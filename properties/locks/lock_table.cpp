@@ -18,6 +18,7 @@ void LockTable::on(const Stamp& stamp, const events::Granted& e) {
     lock.holder = {e.session, e.seq};
     lock.delayed = false;
     lock.token = e.token;
+    lock.last_grant = Witness(stamp.ordinal);
     lock.last_token = std::max(lock.last_token, e.token);
 }
 
@@ -73,6 +74,7 @@ void LockTable::free_is_granted(const Stamp& stamp, const events::Granted& e, co
     if (!lock.holder.session && !lock.delayed) return;
     context_.ledger.violated(
         lock.holder.session ? kinds::granted_while_held : kinds::granted_in_lock_delay, stamp, [&] {
+            cite(lock.last_grant);
             if (!lock.holder.session)
                 return fmt::format(
                     "lock {} was granted to {} with token {} before its lock delay had ended",
@@ -88,6 +90,7 @@ void LockTable::token_grows(const Stamp& stamp, const events::Granted& e, const 
     context_.ledger.checked(PropertyId::Lock2);
     if (e.token > lock.last_token) return;
     context_.ledger.violated(kinds::lock2_token_not_higher, stamp, [&] {
+        cite(lock.last_grant);
         return fmt::format(
             "lock {} was granted to {} with token {}, after token {} had already been granted",
             context_.name(e.lock), context_.whose(e.session), e.token.value, lock.last_token.value);

@@ -40,6 +40,7 @@ private:
         Request holder;  ///< the lock is free if this session is zero
         FencingToken token;
         FencingToken last_token;
+        Witness last_grant;
         bool delayed = false;  ///< nobody holds the lock, but its lock delay has not ended
         std::vector<Request> queue;
     };

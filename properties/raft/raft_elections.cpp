@@ -17,16 +17,18 @@ RaftElections::RaftElections(Context& context) : context_(context) {
 void RaftElections::on(const Stamp& stamp, const events::BecameLeader& e) {
     by_majority(stamp, e.term);
     context_.ledger.checked(PropertyId::Raft1);
-    const sim::ProcessId* other = leaders_.find(e.term);
+    const Stamp* other = leaders_.find(e.term);
     if (!other) {
-        leaders_[e.term] = stamp.process;
+        leaders_[e.term] = stamp;
         if (leaders_.size() > terms_kept) leaders_.erase(leaders_.begin());
         return;
     }
-    if (*other == stamp.process) return;
+    if (other->process == stamp.process) return;
     context_.ledger.violated(kinds::two_leaders, stamp, [&] {
+        cite(*other);
         return fmt::format("server {} and server {} both became leader of term {}",
-                           context_.name(*other), context_.name(stamp.process), e.term.value);
+                           context_.name(other->process), context_.name(stamp.process),
+                           e.term.value);
     });
 }
 
@@ -41,8 +43,8 @@ void RaftElections::by_majority(const Stamp& stamp, Term term) {
             return (members->voters.value & events::only(server).value) == 0;
         });
     const auto votes = std::ranges::count_if(voters, [&](sim::ProcessId server) {
-        const NodeId* candidate = votes_[server].find(term);
-        return candidate != nullptr && *candidate == stamp.process;
+        const Vote* vote = votes_[server].find(term);
+        return vote != nullptr && vote->candidate == stamp.process;
     });
     if (static_cast<std::size_t>(votes) * 2 > voters.size()) return;
     context_.ledger.violated(kinds::leader_without_votes, stamp, [&] {
@@ -56,17 +58,18 @@ void RaftElections::by_majority(const Stamp& stamp, Term term) {
 void RaftElections::voted(const Stamp& stamp, Term term, NodeId candidate) {
     told_votes_ = true;
     context_.ledger.checked(PropertyId::Raft6);
-    FlatMap<Term, NodeId>& votes = votes_[stamp.process];
-    const NodeId* other = votes.find(term);
+    FlatMap<Term, Vote>& votes = votes_[stamp.process];
+    const Vote* other = votes.find(term);
     if (!other) {
-        votes[term] = candidate;
+        votes[term] = {candidate, stamp};
         if (votes.size() > terms_kept) votes.erase(votes.begin());
         return;
     }
-    if (*other == candidate) return;
+    if (other->candidate == candidate) return;
     context_.ledger.violated(kinds::two_votes, stamp, [&] {
+        cite(other->stamp);
         return fmt::format("server {} voted for both {} and {} in term {}",
-                           context_.name(stamp.process), context_.name(*other),
+                           context_.name(stamp.process), context_.name(other->candidate),
                            context_.name(candidate), term.value);
     });
 }

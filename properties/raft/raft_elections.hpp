@@ -28,14 +28,18 @@ private:
     /// Older terms are forgotten, because nothing can contradict them any more.
     static constexpr std::size_t terms_kept = 512;
 
+    struct Vote {
+        NodeId candidate;
+        Stamp stamp;
+    };
     void voted(const Stamp&, Term term, NodeId candidate);
     void by_majority(const Stamp&, Term term);
 
     Context& context_;
     std::vector<sim::ProcessId> servers_;
-    FlatMap<Term, sim::ProcessId> leaders_;
-    NodeMap<sim::ProcessId, FlatMap<Term, NodeId>> votes_;  ///< of each server, over all its lives
-    bool told_votes_ = false;                               ///< this service reports votes
+    FlatMap<Term, Stamp> leaders_;
+    NodeMap<sim::ProcessId, FlatMap<Term, Vote>> votes_;  ///< of each server, over all its lives
+    bool told_votes_ = false;                             ///< this service reports votes
 };
 
 }  // namespace lockstep::properties

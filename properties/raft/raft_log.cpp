@@ -176,7 +176,7 @@ void RaftLog::on(const Stamp& stamp, const events::Truncated& e) {
 void RaftLog::on(const Stamp& stamp, const events::CommitAdvanced& e) {
     if (!e.as_leader) return;
     if (!elected_.empty() && elected_.back().term > e.term) is_in_higher_leaders(stamp, e);
-    commits_.add({e.term, e.index, e.prefix_hash, stamp.process});
+    commits_.add({e.term, e.index, e.prefix_hash, stamp.process, Witness(stamp.ordinal)});
 }
 
 void RaftLog::on(const Stamp& stamp, const events::Compacted& e) {
@@ -217,6 +217,7 @@ void RaftLog::differs(const Stamp& stamp, LogIndex index, const KnownEntries::Kn
     const bool is_own = known.first == stamp.process;
     const bool reuses = is_own && server(stamp.process).leads == known.term;
     context_.ledger.violated(reuses ? kinds::leader_reuses_index : kinds::logs_differ, stamp, [&] {
+        cite(known.witness);
         if (is_own)
             return fmt::format(
                 "server {} has had two different logs up to index {}, both with an entry of "
@@ -241,6 +242,7 @@ void RaftLog::has_commit(const Stamp& stamp, const Server& s, const events::Beca
     if (!lacks && *hash == commit.hash) return;
     context_.ledger.violated(
         lacks ? kinds::leader_lacks_commit : kinds::leader_has_other_entry, stamp, [&] {
+            cite(commit.witness);
             return fmt::format(
                 "server {} became leader of term {} {} index {}, which server {} had "
                 "committed in term {}",

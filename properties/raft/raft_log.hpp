@@ -43,6 +43,7 @@ public:
         Term term;
         std::uint64_t hash = 0;
         sim::ProcessId first;  ///< the server whose log had it first
+        Witness witness{};
     };
     /// Returns the entry with this index and term if it is already known. Otherwise returns nullptr
     /// and stores the entry.
@@ -70,6 +71,7 @@ public:
         LogIndex index;
         std::uint64_t hash = 0;
         sim::ProcessId leader;
+        Witness witness{};
     };
     void add(const Commit& commit);
     /// Returns the highest commit of all terms below `term`, or nullptr.

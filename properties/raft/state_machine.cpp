@@ -15,13 +15,14 @@ void StateMachine::compare(const Stamp& stamp, LogIndex index, std::uint64_t has
     }
     State& state = *known;
     if (!state.first) {
-        state = {hash, stamp.process};
+        state = {hash, stamp.process, Witness(stamp.ordinal)};
         return;
     }
     context_.ledger.checked(PropertyId::Raft5);
     if (state.hash == hash) [[likely]]
         return;
     context_.ledger.violated(kinds::states_differ, stamp, [&] {
+        cite(state.witness);
         return fmt::format(
             "server {} and server {} have different states after index {} (hashes {:016x} and "
             "{:016x})",

@@ -26,6 +26,7 @@ private:
     struct State {
         std::uint64_t hash = 0;
         sim::ProcessId first;  ///< the server that applied the index first; zero if none has
+        Witness witness{};
     };
     void compare(const Stamp& stamp, LogIndex index, std::uint64_t hash);
 

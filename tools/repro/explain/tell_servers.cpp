@@ -103,17 +103,6 @@ void blame_too_few_votes(Telling& t, Term term) {
     t.step(last_of<events::MembersChanged>(t, leader, t.at), Rank::Needed);
 }
 
-/// Returns the first event of the same kind and log index that differs from `mine`, or `nowhere`.
-/// Properties compare with the first, too.
-template <class E, class Differs>
-Place counterpart(const Telling& t, const E& mine, Differs&& differs) {
-    for (Place place = 0; place < t.at; ++place) {
-        const auto* other = t.log.event<E>(place);
-        if (other != nullptr && other->index == mine.index && differs(*other)) return place;
-    }
-    return nowhere;
-}
-
 /// Adds what happened to the servers since `from`: elections, truncated logs, crashes, disk faults.
 void server_history(Telling& t, const std::vector<sim::ProcessId>& servers, Place from) {
     t.elections(from, t.at, Rank::Linked);
@@ -322,9 +311,7 @@ void tell_logs(Telling& t) {
     std::uint64_t index = 0;
     if (const auto* applied = t.log.event<events::Applied>(t.at)) {
         index = applied->index.value;
-        other = counterpart(t, *applied, [&](const events::Applied& o) {
-            return o.state_hash != applied->state_hash;
-        });
+        other = t.witness<events::Applied>();
         if (other != nowhere && t.log.process(other) == process)
             t.harm = fmt::format("{} applies log entry {} again, and gets another table of locks",
                                  t.name(process), index);
@@ -333,9 +320,7 @@ void tell_logs(Telling& t) {
                                  t.name(t.log.process(other)), t.name(process), index);
     } else if (const auto* appended = t.log.event<events::Appended>(t.at)) {
         index = appended->index.value;
-        other = counterpart(t, *appended, [&](const events::Appended& o) {
-            return o.term == appended->term && o.prefix_hash != appended->prefix_hash;
-        });
+        other = t.witness<events::Appended>();
         if (other != nowhere && t.log.process(other) == process)
             t.harm = fmt::format("{} has appended two different entries {} in term {}",
                                  t.name(process), index, appended->term.value);
@@ -352,7 +337,6 @@ void tell_logs(Telling& t) {
     if (other != nowhere) {
         t.about(t.log.process(other));
         servers.push_back(t.log.process(other));
-        t.step(other, Rank::Needed);
     }
     for (const sim::ProcessId named : t.mentions().of<sim::ProcessId>()) servers.push_back(named);
     const Place from = other != nowhere ? std::min(other, t.at) : Place{0};

@@ -27,6 +27,8 @@ Telling::Telling(const Chronicle& chronicle, const scenario::Resolved& resolved,
     by_event = at != nowhere && log.time(at) == violated.at;
     if (!by_event) at = log.last_by(violated.at);
     if (at == nowhere && log.size() > 0) at = 0;
+    for (const properties::Witness witness : mentions().of<properties::Witness>())
+        step(log.of_ordinal(witness.value), Rank::Witness);
 }
 
 sim::ProcessId Telling::subject() const {

@@ -16,8 +16,9 @@ namespace lockstep::harness {
 enum class Rank : std::uint8_t {
     Aside,  ///< shown only if there is room
     Helpful,
-    Linked,  ///< part of the chain of causes
-    Needed,  ///< the other steps make no sense without it
+    Linked,   ///< part of the chain of causes
+    Needed,   ///< the other steps make no sense without it
+    Witness,  ///< the checker has handed it over
 };
 
 struct Step {
@@ -77,6 +78,13 @@ public:
     sim::ProcessId subject() const;
     std::string name(sim::ProcessId process) const { return words.who(process); }
     bool is_server(sim::ProcessId id) const { return id && id.value <= settings.servers.size(); }
+    /// Returns the witness if it is an event of type E, or else `nowhere`.
+    template <class E>
+    Place witness() const {
+        for (const auto& [place, step] : steps)
+            if (step.rank == Rank::Witness && log.event<E>(place) != nullptr) return place;
+        return nowhere;
+    }
     /// Returns the last event of type E up to `by` for which `fits(event, place)`, or `nowhere`.
     template <class E, class Fits>
     Place last(Place by, Fits fits) const {
