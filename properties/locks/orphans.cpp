@@ -213,9 +213,11 @@ void Orphans::ended(const Stamp& stamp, LockId id, Lock& lock) {
 void Orphans::given_up_in_time(const Stamp& stamp, LockId id, const Lock& lock, bool over) {
     if (!lock.leaving.gave_up || !judged()) return;
     const Setup& setup = context_.setup;
-    const sim::SimTime due = context_.due(
-        "LOCK-5 release", from(lock, *lock.leaving.gave_up),
-        setup.live1_bound() + stretch(lock.ttl, setup.drift_bound) + setup.slack, stamp.at);
+    // A client that dies cannot repeat its release, so its grant ends like that of any dead holder.
+    const Duration wait =
+        stretch(lock.ttl, setup.drift_bound) + (lock.leaving.died ? setup.recovery : Duration());
+    const sim::SimTime due = context_.due("LOCK-5 release", from(lock, *lock.leaving.gave_up),
+                                          setup.live1_bound() + wait + setup.slack, stamp.at);
     if (!over && stamp.at <= due) return;  // the run ended before the deadline
     context_.ledger.checked(PropertyId::Lock5);
     if (stamp.at <= due) return;
