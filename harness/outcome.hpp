@@ -100,6 +100,14 @@ struct LoggedEvent {
     std::uint32_t group = UINT32_MAX;  ///< as in world::Stamp
 };
 
+/// The core has reached a probe, just before the record at this position of the log.
+struct ReachedProbe {
+    std::size_t probe = 0;  ///< its place in declared_probes()
+    std::size_t position = 0;
+    sim::SimTime at;
+    sim::ProcessId process;  ///< zero in a run of the adversary
+};
+
 /// Why a run could not have shown any harm. What came closest to harm is first.
 enum class Weakness : std::uint8_t {
     None,
@@ -224,6 +232,8 @@ struct RunTrace {
     /// The longest time in which a Raft group had no leader that could commit. Absent for other
     /// services.
     std::optional<TimeWithoutService> downtime = {};
+    properties::Mentions of_assertion = {};  ///< what the assertion that ended the run has named
+    std::vector<ReachedProbe> probes = {};   ///< empty without a log
     bool is_flooded = false;  ///< the run got stuck because too many messages were in flight
 };
 

@@ -1,5 +1,6 @@
 #include "harness/run.hpp"
 
+#include "core/base/assert.hpp"
 #include "harness/crash_trap.hpp"
 #include "harness/debugger.hpp"
 #include "harness/engine.hpp"
@@ -35,6 +36,13 @@ Outcome build_and_run(const scenario::Scenario& scenario, std::uint64_t seed,
         // here.
         outcome.end = End::Crashed;
         outcome.end_detail = failure.what();
+        if (const auto* assertion = dynamic_cast<const AssertionFailed*>(&failure)) {
+            const properties::Citing citing(outcome.of_assertion);
+            const auto& [lock, session, index] = assertion->subjects;
+            properties::cite(lock);
+            properties::cite(session);
+            properties::cite(index);
+        }
     }
     watched.stop_following();
     engine->finish(outcome);

@@ -145,8 +145,7 @@ std::string text(const SnapshotReply& m) {
 void encode_entries(std::span<const Entry> entries, LogIndex prev, Writer& out) {
     out.varint(entries.size());
     for (const Entry& entry : entries) {
-        LOCKSTEP_ASSERT(entry.index == prev.next(), "index={} prev={}", entry.index.value,
-                        prev.value);
+        LOCKSTEP_ASSERT(entry.index == prev.next(), "index={} prev={}", entry.index, prev.value);
         prev = entry.index;
         out.id(entry.term);
         out.u8(static_cast<std::uint8_t>(entry.kind));

@@ -36,7 +36,7 @@ Log::Log(Stored stored)
 
 [[gnu::always_inline]] inline std::size_t Log::offset_of(LogIndex index) const {
     LOCKSTEP_ASSERT(index > base_index() && index <= last_index(), "index={} base={} last={}",
-                    index.value, base_index().value, last_index().value);
+                    index, base_index().value, last_index().value);
     return static_cast<std::size_t>(index.value - base_index().value - 1);
 }
 
@@ -62,8 +62,7 @@ std::span<const Entry> Log::entries_from(LogIndex first, std::size_t limit) cons
 }
 
 LogIndex Log::last_at_or_below(LogIndex index, Term term) const {
-    LOCKSTEP_ASSERT(index >= oldest_index(), "index={} oldest={}", index.value,
-                    oldest_index().value);
+    LOCKSTEP_ASSERT(index >= oldest_index(), "index={} oldest={}", index, oldest_index().value);
     index = std::min(index, last_index());
     while (index > oldest_index() && term_at(index) > term) index = index.prev();
     return index;
@@ -74,7 +73,7 @@ bool Log::is_up_to_date(LogIndex index, Term term) const {
 }
 
 void Log::append(Entry entry) {
-    LOCKSTEP_ASSERT(entry.index == last_index().next(), "index={} last={}", entry.index.value,
+    LOCKSTEP_ASSERT(entry.index == last_index().next(), "index={} last={}", entry.index,
                     last_index().value);
     LOCKSTEP_ASSERT(entry.term >= last_term() && entry.term <= stored_.hard.term,
                     "term={} last_term={} current={}", entry.term.value, last_term().value,
@@ -97,8 +96,7 @@ void Log::truncate(LogIndex from, LogIndex commit) {
 
 void Log::compact(Snapshot snapshot, LogIndex tail_after) {
     LOCKSTEP_ASSERT(has(snapshot.index, snapshot.term), "index={}/{} base={} last={}",
-                    snapshot.index.value, snapshot.term.value, base_index().value,
-                    last_index().value);
+                    snapshot.index, snapshot.term.value, base_index().value, last_index().value);
     const auto gone = static_cast<std::ptrdiff_t>(snapshot.index.value - base_index().value);
     if (tail_.empty()) tail_.push_back({base_index(), stored_.snapshot.term, Blob()});
     std::erase_if(tail_, [&](const Entry& entry) { return entry.index < tail_after; });

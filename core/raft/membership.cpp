@@ -13,7 +13,7 @@ using events::ChangeStatus;
 
 const Membership& Replica::members_at(LogIndex index) const {
     LOCKSTEP_ASSERT(memberships_.front().since <= index, "since={} index={}",
-                    memberships_.front().since.value, index.value);
+                    memberships_.front().since.value, index);
     auto found = memberships_.rbegin();
     while (found->since > index) ++found;
     return *found;
@@ -27,7 +27,7 @@ void Replica::read_members() {
     for (const Entry& entry : stored().entries) {
         if (entry.kind != EntryKind::Members) continue;
         const auto read = decode_members(entry.command);
-        LOCKSTEP_ASSERT(read.has_value(), "index={}", entry.index.value);
+        LOCKSTEP_ASSERT(read.has_value(), "index={}", entry.index);
         memberships_.push_back(*read);
     }
 }

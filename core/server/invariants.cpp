@@ -20,21 +20,20 @@ void Server::check_invariants() const {
                     table_.session_count(), holds, delays);
     table_.for_each_session([&](SessionId id, Duration, const std::optional<Duration>& checkpoint) {
         LOCKSTEP_ASSERT(!checkpoint || lead.coverage.covered(id),
-                        "a renewal of session {} would leave its checkpoint valid", id.value);
+                        "a renewal of session {} would leave its checkpoint valid", id);
         if (lead.coverage.covered(id) || lead.coverage.clearing(id)) ++covered;
     });
     LOCKSTEP_ASSERT(lead.coverage.size() == covered,
                     "the leader keeps {} checkpoints for {} sessions", lead.coverage.size(),
                     covered);
     for (const SessionId id : lead.renewing)
-        LOCKSTEP_ASSERT(table_.live(id), "the leader keeps a place for the ended session {}",
-                        id.value);
+        LOCKSTEP_ASSERT(table_.live(id), "the leader keeps a place for the ended session {}", id);
     for (const auto& [waiter, client] : lead.routes) {
         std::vector<RequestSeq> waits;
         table_.waits(waiter.first, waits);
         LOCKSTEP_ASSERT(std::ranges::count(waits, waiter.second) > 0,
                         "the leader keeps a route for a finished acquire of session {}",
-                        waiter.first.value);
+                        waiter.first);
     }
 }
 

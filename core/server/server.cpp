@@ -240,7 +240,7 @@ bool Server::limit_sessions(std::uint64_t most, LocalTime now) {
         return;
     }
     const auto settings = lock::decode_settings(entry.command.bytes());
-    LOCKSTEP_ASSERT(settings, "index={} bytes={}", entry.index.value, entry.command.size());
+    LOCKSTEP_ASSERT(settings, "index={} bytes={}", entry.index, entry.command.size());
     table_.configure(*settings, entry.index);
     outcome_.clear();
 }

@@ -28,8 +28,7 @@ bool Server::is_table(const raft::Snapshot& snapshot) {
 lock::Table Server::table_of(const raft::Snapshot& snapshot, const lock::Limits& limits) {
     if (!snapshot.index) return lock::Table(limits);
     auto table = lock::Table::decode(snapshot.state.bytes(), limits);
-    LOCKSTEP_ASSERT(table.has_value(), "index={} bytes={}", snapshot.index.value,
-                    snapshot.state.size());
+    LOCKSTEP_ASSERT(table.has_value(), "index={} bytes={}", snapshot.index, snapshot.state.size());
     LOCKSTEP_ASSERT(fits(*table, snapshot), "applied={} hash={:016x}; expected {} and {:016x}",
                     table->applied().value, table->state_hash(), snapshot.index.value,
                     snapshot.state_hash);
@@ -108,7 +107,7 @@ bool Server::read_piece(const raft::Snapshot& piece, std::uint64_t offset, std::
 
 void Server::restore(LocalTime now) {
     const raft::Snapshot snapshot = std::exchange(raft_.install, {});
-    LOCKSTEP_ASSERT(snapshot.index > table_.applied(), "index={} applied={}", snapshot.index.value,
+    LOCKSTEP_ASSERT(snapshot.index > table_.applied(), "index={} applied={}", snapshot.index,
                     table_.applied().value);
     LOCKSTEP_ASSERT(!leading_, "term={}", leading_->term.value);
     LOCKSTEP_SOMETIMES(taking_.has_value(),

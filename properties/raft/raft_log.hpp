@@ -132,7 +132,8 @@ private:
                  const char* did);
     /// RAFT-3: up to this index, the log is equal to every other log that has this entry.
     void matches(const Stamp& stamp, LogIndex index, Term term, std::uint64_t hash) {
-        const KnownEntries::Known* known = entries_.meet(index, {term, hash, stamp.process});
+        const KnownEntries::Known* known =
+            entries_.meet(index, {term, hash, stamp.process, Witness(stamp.ordinal)});
         if (!known) return;
         context_.ledger.checked(PropertyId::Raft3);
         if (known->hash != hash) [[unlikely]]

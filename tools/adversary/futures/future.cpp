@@ -198,8 +198,8 @@ void Future::play_healing(const std::string& lost) {
     const bool all_restart = choices_.rarely(4);
     const bool are_busy = choices_.rarely(2);
     stage_.tell(imagined, {}, "WHAT IF {}{}all faults end, and the applications go on{}?",
-                lost.empty() ? "" : lost + " is lost, ", all_restart ? "all servers restart, " : "",
-                are_busy ? " trying other locks" : "");
+                lost.empty() ? "" : "instead " + lost + " is lost, ",
+                all_restart ? "all servers restart, " : "", are_busy ? " trying other locks" : "");
     stage_.decided = stage_.now;
     std::vector<std::pair<User*, std::size_t>> owed;
     for (User& user : users_.all) {

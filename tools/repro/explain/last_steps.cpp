@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "support/text/text.hpp"
+#include "tools/repro/explain/stuck_call.hpp"
 #include "tools/repro/explain/tell_versions.hpp"
 #include "tools/repro/explain/versions.hpp"
 
@@ -90,6 +91,34 @@ std::vector<Place> unfinished_change(const Chronicle& log) {
     return operated ? places : std::vector<Place>();
 }
 
+/// Returns the last event of each kind that names the same lock, session or entry, and the grants
+/// of the holds that these end.
+std::vector<Place> history_of(const Chronicle& log, const properties::Mentions& named) {
+    std::vector<Place> places;
+    std::set<std::size_t> kinds;
+    for (Place place = log.size(); place-- > 0 && places.size() < most_places;) {
+        const auto* event = std::get_if<events::Event>(&log.at(place).what);
+        const auto is_named = [&named](const auto& e) {
+            if constexpr (requires { e.lock; })
+                if (named.has(e.lock)) return true;
+            if constexpr (requires { e.session; })
+                if (named.has(e.session)) return true;
+            if constexpr (requires { e.index; })
+                if (named.has(e.index)) return true;
+            return false;
+        };
+        if (event == nullptr || !std::visit(is_named, *event) ||
+            log.outcome().process_kinds.at(log.process(place).value - 1) !=
+                sim::ProcessKind::Server ||
+            !kinds.insert(event->index()).second)
+            continue;
+        places.push_back(place);
+        for (const HoldTale& hold : log.holds())
+            if (hold.freed == place && hold.granted != nowhere) places.push_back(hold.granted);
+    }
+    return places;
+}
+
 /// Names the server's last change of members, if the server may still have to undo it.
 std::string open_change(const Chronicle& log, const Phrases& words, sim::ProcessId server) {
     LogIndex changed;
@@ -105,6 +134,15 @@ std::string open_change(const Chronicle& log, const Phrases& words, sim::Process
     if (changed <= committed) return "";
     return fmt::format(" Entry {} changes the members, and {} had not committed it.", changed.value,
                        words.who(server));
+}
+
+std::string last_step_of_change(const Chronicle& log, const Phrases& words) {
+    for (Place place = log.size(); place-- > 0;)
+        if (!name_if_one_of<events::ChangeTold, events::TransferBegan, events::TransferAborted>(
+                 log, place)
+                 .empty())
+            return stuck_words("The operator's change", log, words, place, log.size());
+    return "";
 }
 
 /// Says who sent the most messages in the last second of the log. Returns "" if it has none.
@@ -182,7 +220,10 @@ Explanation tell_last_events(const Outcome& outcome, const scenario::Resolved& s
         out.harm = "The run did not finish. These were the last changes of members and leaders:";
     else
         out.chain = last_places(log, active, log.size());
-    std::ranges::reverse(out.chain);
+    const std::vector<Place> history = history_of(log, outcome.of_assertion);
+    out.chain.append_range(history);
+    std::ranges::sort(out.chain);
+    out.chain.erase(std::ranges::unique(out.chain).begin(), out.chain.end());
     for (const Place place : out.chain)
         out.story.push_back({log.time(place), log.process(place), words.text(place), false, place});
     out.begins = out.story.front().at;
@@ -193,6 +234,8 @@ Explanation tell_last_events(const Outcome& outcome, const scenario::Resolved& s
         if (!out.cause.empty() && settings.shards == 1)
             out.cause += open_change(log, words, active);
     }
+    if (!history.empty()) out.cause += (out.cause.empty() ? "" : " ") + std::string(history_words);
+    if (operated) out.cause = last_step_of_change(log, words);
     if (outcome.is_flooded) out.cause = flood_in(log, words);
     // A server of a mixed run notes its own crash.
     if (const auto* note = std::get_if<MessageLine>(&last.what);

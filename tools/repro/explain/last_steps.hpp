@@ -8,6 +8,10 @@
 
 namespace lockstep::harness {
 
+inline constexpr const char* history_words =
+    "The state may have gone wrong earlier, so the story shows what happened before to the lock, "
+    "session or entry that the assertion names.";
+
 /// For a run of the simulator that crashed or got stuck. Its log must not be empty.
 Explanation tell_last_events(const Outcome& outcome, const scenario::Resolved& settings);
 

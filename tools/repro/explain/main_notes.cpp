@@ -92,7 +92,7 @@ std::optional<std::size_t> successor_by(const std::vector<MoveNote>& notes, std:
     std::map<std::set<GroupNumber>, std::size_t> elections;  // by shard, the earliest so far
     std::set<std::set<GroupNumber>> given_up;
     for (began = place; began-- > 0;) {
-        const auto& [step, kind, line] = notes[began];
+        const auto& [step, kind, line, is_needed] = notes[began];
         if (step.process == server && kind == NoteKind::Restart) break;
         const std::set<GroupNumber> shard = line->about.of<GroupNumber>();
         if (step.process == server && kind == NoteKind::SteppedDown) given_up.insert(shard);
@@ -157,6 +157,7 @@ std::vector<int> weights_of(const std::vector<MoveNote>& notes, const Mentions& 
         weights[i] = weight_of(note.kind) + link +
                      (names_any(note, locks) ? if_about_its_lock : 0) -
                      for_each_repetition * repetitions[{note.line->topic, link}]++;
+        if (note.is_needed) weights[i] = if_indispensable;
     }
     weigh_successor(notes, weights);
     const auto decisive =

@@ -12,6 +12,7 @@ struct MoveNote {
     ExplainedStep step;
     world::NoteKind kind = world::NoteKind::Plain;
     const MessageLine* line = nullptr;  ///< in the log
+    bool is_needed = false;
 };
 
 /// Returns the few steps that matter, in their order. A decisive one is among them. `finding` is

@@ -10,6 +10,7 @@
 #include "properties/raft/member_changes.hpp"
 #include "properties/raft/storage.hpp"
 #include "tools/repro/explain/blocked_lock.hpp"
+#include "tools/repro/explain/stuck_call.hpp"
 #include "tools/repro/explain/traces/traces.hpp"
 
 namespace lockstep::harness {
@@ -205,15 +206,7 @@ void tell_stalled_work(Telling& t) {
     t.troubles({worker}, asked, t.at, Rank::Linked);
     t.elections(asked, t.at, Rank::Linked);
     show_recent<events::AcquireReturned>(t, worker, 2);
-    const auto* request = t.log.event<events::AcquireCalled>(asked);
-    const auto is_answer = [&](const auto& e, Place place) {
-        return place > asked && e.session == request->session && e.seq == request->seq;
-    };
-    if (t.last<events::AcquireReturned>(t.at, is_answer) != nowhere) return;
-    if (t.last<events::Queued>(t.at, is_answer) == nowhere &&
-        t.last<events::Granted>(t.at, is_answer) == nowhere)
-        add_fact(t, fmt::format("The service neither queued nor granted its request of {}.",
-                                t.words.when(asked)));
+    tell_stuck_call(t);
 }
 
 /// Tells when the new holder and the first waiter joined the queue.

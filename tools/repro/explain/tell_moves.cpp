@@ -1,11 +1,14 @@
 #include "tools/repro/explain/tell_moves.hpp"
 
 #include "core/base/format.hpp"
+#include "properties/facts/property_traits.hpp"
 #include "properties/facts/violation_kind.hpp"
 #include "support/text/text.hpp"
 #include "tools/adversary/settings.hpp"
+#include "tools/repro/explain/last_steps.hpp"
 #include "tools/repro/explain/main_notes.hpp"
 #include "tools/repro/explain/phrases.hpp"
+#include "tools/repro/explain/stuck_call.hpp"
 
 #include <algorithm>
 #include <array>
@@ -75,6 +78,9 @@ Explanation tell_moves(const Outcome& outcome, const scenario::Resolved& /*setti
         report != outcome.reports.end() && report->first ? *report->first : violation;
     if (logged.ordinal > 0 && logged.ordinal <= notes.size())
         notes[logged.ordinal - 1].step.decisive = true;
+    const properties::Concern concern = properties::traits_of(violation.id).concern;
+    if (concern == properties::Concern::Liveness || concern == properties::Concern::Availability)
+        add_sentence(facts, tell_stuck_call(notes, logged.mentions, outcome));
     Explanation out = story_of(violation.at, notes, logged.mentions);
     out.property = violation.id;
     const properties::ViolationKind* words = find_kind(violation, true);
@@ -104,13 +110,15 @@ Explanation tell_last_moves(const Outcome& outcome, const scenario::Resolved& /*
     std::vector<MoveNote> notes = notes_until(outcome, sim::SimTime::never());
     const bool crashed = outcome.end == End::Crashed && !notes.empty();
     if (crashed) notes.back().step.decisive = true;
-    Explanation out = story_of(end, notes, {});
+    Explanation out = story_of(end, notes, outcome.of_assertion);
     out.harm = crashed ? "a process crashes, and serves no lock until it starts again"
                        : "the run does not finish";
     if (crashed)
         out.cause = fmt::format("The code stops in the marked step, or just after it ({}). ",
                                 outcome.end_detail);
-    out.cause += "Lockstep does not know which code has led there.";
+    out.cause += outcome.of_assertion.all().empty()
+                     ? "Lockstep does not know which code has led there."
+                     : history_words;
     return out;
 }
 

@@ -5,6 +5,7 @@
 #include "properties/progress/liveness.hpp"
 #include "properties/progress/survival.hpp"
 #include "properties/progress/survival_check.hpp"
+#include "tools/repro/explain/stuck_call.hpp"
 #include "tools/repro/explain/traces/traces.hpp"
 
 #include <algorithm>
@@ -155,6 +156,7 @@ void tell_liveness(Telling& t) {
     const bool waits =
         id == PropertyId::Live2 || id == PropertyId::Live4 || id == PropertyId::Live5;
     if (waits && t.pivot.empty()) blame_wait(t);
+    if (id == PropertyId::Avail1 || id == PropertyId::Live2) tell_stuck_call(t);
     if (id == PropertyId::Avail1) tell_unanswered(t);
     if (id == PropertyId::Avail1 || id == PropertyId::Live1) mention_slow_votes(t);
 }
