@@ -62,7 +62,11 @@ public:
                                       .topic = note.topic,
                                       .brief = note.brief}});
     }
+    void on_probe(std::size_t probe) {
+        probes.push_back({probe, events.size(), world_.now(), world_.acting()});
+    }
     std::vector<LoggedEvent> events;
+    std::vector<ReachedProbe> probes;
 
 private:
     /// Time of sending, sender, receiver, text. Identifies a message for the log. Simulated

@@ -10,6 +10,7 @@
 #include "harness/checks/time_limits.hpp"
 #include "harness/observers.hpp"
 #include "harness/own_worker.hpp"
+#include "harness/probes.hpp"
 #include "harness/run_log.hpp"
 #include "harness/services.hpp"
 #include "properties/facts/decide.hpp"
@@ -352,6 +353,8 @@ void Simulation::start_all() {
 }
 
 void Simulation::run() {
+    std::optional<ProbeListener> probes;
+    if (log_) probes.emplace(std::bind_front(&RunLog::on_probe, log_.get()));
     start_all();
     injector_->arm();
     world_.at(sim::SimTime{settings_.faults_for.ns}, heal_order, [this] { heal(); });
@@ -562,6 +565,7 @@ void Simulation::report(Outcome& outcome, bool may_have_tied) const {
         outcome.roles.push_back({role, hits});
     outcome.triggers = {injector_->triggers().waited, injector_->triggers().met};
     outcome.checkpoints = world_.checkpoints();
+    if (log_) outcome.probes = log_->probes;
     report_names(world_, settings_, outcome);
     if (application_) application_->report(outcome);
 }

@@ -220,6 +220,11 @@ void World::set_drift(ProcessId p, std::int64_t ppm) {
     drifting.clock_changed();
 }
 
+ProcessId World::acting() const {
+    if (running_ != nullptr) return running_->process.id();
+    return calling_ != nullptr ? calling_->id() : ProcessId();
+}
+
 void World::step_wall(ProcessId p, Duration by) {
     process(p).wall_.step(by);
 }

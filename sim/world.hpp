@@ -69,6 +69,8 @@ public:
     SimTime now() const { return now_; }
     /// Runs all steps up to and including this time, or until `stop` is called.
     RunEnd run_until(SimTime end);
+    /// The process whose code runs now. Zero if none does.
+    ProcessId acting() const;
     /// Ends the current `run_until` after this step.
     void stop() { stopped_ = true; }
     /// Calls the function on the main stack at that simulated time, in a step of its own. `order`

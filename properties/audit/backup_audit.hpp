@@ -3,7 +3,6 @@
 #include "core/base/in_seconds.hpp"
 #include "core/base/time.hpp"
 #include "properties/audit/objection.hpp"
-#include "properties/facts/harms.hpp"
 
 namespace lockstep::kinds {
 inline const ViolationKind backup_covers_leases{
@@ -16,6 +15,7 @@ inline const ViolationKind restore_is_quiet{
     Http1,
     "restore-is-quiet",
     {.looks_like = "a restored cluster that does not keep all of its quiet time",
+     .harm = harms::restore,
      .is_early_warning = true}};
 }  // namespace lockstep::kinds
 

@@ -8,19 +8,22 @@ const ViolationKind application_knows_its_locks{
     Audit1,
     "application-knows-its-locks",
     {.looks_like = "a client that does not keep its application's view of its session and locks "
-                   "up to date"}};
+                   "up to date",
+     .harm = harms::confused}};
 const ViolationKind one_result_for_each_call{
     Audit1,
     "one-result-for-each-call",
-    {.looks_like = "a client that does not give each request one number and one result"}};
+    {.looks_like = "a client that does not give each request one number and one result",
+     .harm = harms::confused}};
 const ViolationKind client_wakes_by_deadline{
     Audit1,
     "client-wakes-by-deadline",
-    {.looks_like = "a client that sets no timer for its deadline"}};
+    {.looks_like = "a client that sets no timer for its deadline", .harm = harms::confused}};
 const ViolationKind result_is_the_answer{
     Audit1,
     "result-is-the-answer",
-    {.looks_like = "a client that misreads or drops an answer of the service"}};
+    {.looks_like = "a client that misreads or drops an answer of the service",
+     .harm = harms::confused}};
 }  // namespace lockstep::kinds
 
 namespace lockstep::audit {

@@ -12,17 +12,20 @@ const ViolationKind deadline_within_lease{
     "deadline-within-lease",
     {.looks_like = "a client that counts its lease from too late a sending, or leaves out its "
                    "drift or margin",
+     .harm = harms::two_holders,
      .is_early_warning = true}};
 const ViolationKind deadline_without_renewal{
     Audit1,
     "deadline-without-renewal",
     {.looks_like = "a client that takes the answer to another request for a renewal",
+     .harm = harms::two_holders,
      .is_early_warning = true,
      .rule = properties::Rule::OnlyRenewalsRenew}};
 const ViolationKind deadline_within_hold{
     Audit1,
     "deadline-within-hold",
     {.looks_like = "a client that counts the limit on holds from too late, or not at all",
+     .harm = harms::two_holders,
      .is_early_warning = true}};
 }  // namespace lockstep::kinds
 

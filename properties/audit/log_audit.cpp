@@ -10,11 +10,13 @@ const ViolationKind damaged_log_is_refused{
     Audit1,
     "damaged-log-is-refused",
     {.looks_like = "a recovery that takes damage to synced data for a torn write, or overlooks it",
+     .harm = harms::forgets,
      .is_early_warning = true}};
 const ViolationKind refused_log_is_unchanged{
     Audit1,
     "refused-log-is-unchanged",
     {.looks_like = "a recovery that writes to a log file before it has accepted it",
+     .harm = harms::stays_down,
      .is_early_warning = true}};
 }  // namespace lockstep::kinds
 

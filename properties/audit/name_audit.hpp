@@ -1,7 +1,6 @@
 #pragma once
 
 #include "core/lock/table.hpp"
-#include "properties/facts/harms.hpp"
 #include "properties/facts/violation_kind.hpp"
 
 namespace lockstep::kinds {

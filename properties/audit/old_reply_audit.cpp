@@ -12,7 +12,9 @@ namespace lockstep::kinds {
 const ViolationKind old_reply_changes_nothing{
     Audit1,
     "old-reply-changes-nothing",
-    {.looks_like = "a client that takes an old reply for a new one", .is_early_warning = true}};
+    {.looks_like = "a client that takes an old reply for a new one",
+     .harm = harms::confused,
+     .is_early_warning = true}};
 }  // namespace lockstep::kinds
 
 namespace lockstep::audit {

@@ -13,29 +13,35 @@ const ViolationKind pre_vote_needs_complete_log{
     Audit1,
     "pre-vote-needs-complete-log",
     {.looks_like = "a pre-vote that does not compare the candidate's log with all of the voter's",
+     .harm = harms::no_locks,
      .rule = properties::Rule::PreVotesCompareLogs}};
 const ViolationKind vote_needs_complete_log{
     Audit1,
     "vote-needs-complete-log",
-    {.looks_like = "a voter that does not compare the candidate's log with all of its own"}};
+    {.looks_like = "a voter that does not compare the candidate's log with all of its own",
+     .harm = harms::lost_in_failover}};
 const ViolationKind commit_needs_own_term{
     Audit1,
     "commit-needs-own-term",
     {.looks_like = "a leader that commits an entry of an earlier term by counting its copies",
+     .harm = harms::lost_in_failover,
      .rule = properties::Rule::CommitsOnlyOwnTerm}};
 const ViolationKind round_follows_request{
     Audit1,
     "round-follows-request",
     {.looks_like = "a request that is confirmed by answers to messages from before it",
+     .harm = harms::stale,
      .rule = properties::Rule::RoundsAreNumbered}};
 const ViolationKind ids_are_used_once{
     Audit1,
     "ids-are-used-once",
-    {.looks_like = "a list of members that forgets the ids of removed servers"}};
+    {.looks_like = "a list of members that forgets the ids of removed servers",
+     .harm = harms::two_leaders}};
 const ViolationKind messages_keep_limits{
     Audit1,
     "messages-keep-limits",
-    {.looks_like = "a leader that ignores a limit on the size of its messages"}};
+    {.looks_like = "a leader that ignores a limit on the size of its messages",
+     .harm = harms::load}};
 const ViolationKind audit1_operator_hears_truth{
     Audit1,
     "operator-hears-truth",

@@ -13,11 +13,13 @@ inline const ViolationKind disk_and_memory_agree{
     Audit1,
     "disk-and-memory-agree",
     {.looks_like = "a state that is not stored, or not read back, as it is in memory",
+     .harm = harms::forgets,
      .rule = properties::Rule::WritesInTheSameStep}};
 inline const ViolationKind round_needs_majority{
     Audit1,
     "round-needs-majority",
     {.looks_like = "a leader that answers without hearing from a majority after the request",
+     .harm = harms::stale,
      .rule = properties::Rule::QuorumsAreMajorities}};
 }  // namespace lockstep::kinds
 

@@ -11,12 +11,14 @@ namespace lockstep::kinds {
 const ViolationKind resource_stores_its_state{
     Audit1,
     "resource-stores-its-state",
-    {.looks_like = "a state that is not stored, or not read back, as it is in memory"}};
+    {.looks_like = "a state that is not stored, or not read back, as it is in memory",
+     .harm = harms::lost_update}};
 const ViolationKind resource_answers_early{
     Audit1,
     "resource-answers-early",
     {.looks_like = "a resource that accepts a request while a crash could still undo what its "
                    "answer rests on",
+     .harm = harms::lost_update,
      .is_early_warning = true}};
 }  // namespace lockstep::kinds
 

@@ -11,11 +11,12 @@ namespace lockstep::kinds {
 inline const ViolationKind resource_follows_model{
     Audit1,
     "resource-follows-model",
-    {.looks_like = "a resource that checks or remembers tokens and calls wrongly"}};
+    {.looks_like = "a resource that checks or remembers tokens and calls wrongly",
+     .harm = harms::lost_update}};
 inline const ViolationKind one_answer_for_each_request{
     Audit1,
     "one-answer-for-each-request",
-    {.looks_like = "a request that is dropped or answered twice"}};
+    {.looks_like = "a request that is dropped or answered twice", .harm = harms::lost_update}};
 }  // namespace lockstep::kinds
 
 namespace lockstep::audit {

@@ -13,8 +13,9 @@ namespace lockstep::kinds {
 const ViolationKind audit1_renewal_tells_truth{
     Audit1,
     "renewal-tells-truth",
-    {.looks_like = "an answer to a renewal that does not follow from the lock table"}};
-const ViolationKind timers_fit_table{Audit1, "timers-fit-table"};
+    {.looks_like = "an answer to a renewal that does not follow from the lock table",
+     .harm = harms::two_holders}};
+const ViolationKind timers_fit_table{Audit1, "timers-fit-table", {.harm = harms::no_end}};
 }  // namespace lockstep::kinds
 
 namespace lockstep::audit {

@@ -3,7 +3,6 @@
 #include "core/wire/codec.hpp"
 #include "properties/audit/name_audit.hpp"
 #include "properties/audit/objection.hpp"
-#include "properties/facts/harms.hpp"
 
 namespace lockstep::kinds {
 const ViolationKind table_follows_model{

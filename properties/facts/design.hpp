@@ -74,7 +74,10 @@ private:
 /// The design of the core in this build.
 const Design& core_design();
 
-/// Tells whoever broke the rule that it is one, which promise it serves, and how to waive it.
+/// All but Rule::None.
+std::vector<Rule> all_rules();
+std::string_view name_of(Rule rule);
+/// Says what the rule demands, which promise it serves, and how to waive it.
 std::string note_on(Rule rule);
 
 }  // namespace lockstep::properties

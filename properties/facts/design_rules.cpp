@@ -85,12 +85,24 @@ std::vector<std::string> Design::statements() const {
     return all;
 }
 
+std::vector<Rule> all_rules() {
+    std::vector<Rule> all(design_rules::rows.size());
+    std::ranges::transform(design_rules::rows, all.begin(), &design_rules::Row::rule);
+    return all;
+}
+
+std::string_view name_of(Rule rule) {
+    return design_rules::rows.at(static_cast<std::size_t>(rule) - 1).name;
+}
+
 std::string note_on(Rule rule) {
     const design_rules::Row& row = design_rules::rows.at(static_cast<std::size_t>(rule) - 1);
     const Description& promise = describe(row.promise);
     return fmt::format(
-        "a rule of today's design, that {}; the promise behind it is {} {}; to waive it, add "
-        "design.waive(Rule::{}, \"REASON\"); to properties/facts/design.cpp",
+        "A rule of today's design: {}. The promise behind it is {} {}. A broken rule is usually a "
+        "bug. "
+        "If your design keeps that promise in another way, add design.waive(Rule::{}, \"REASON\"); "
+        "to properties/facts/design.cpp.",
         row.demand, promise.code, promise.name, row.name);
 }
 

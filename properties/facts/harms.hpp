@@ -6,6 +6,9 @@
 namespace lockstep::kinds::harms {
 
 inline constexpr std::string_view as_evidence;
+inline constexpr std::string_view two_holders = "two workers could hold one lock";
+inline constexpr std::string_view lost_update = "a resource can lose or repeat an update";
+inline constexpr std::string_view no_upgrade = "an upgrade can break calls or stop servers";
 inline constexpr std::string_view two_leaders =
     "two servers can lead at once, and grant the same lock";
 inline constexpr std::string_view disagree = "the servers can disagree on who holds a lock";

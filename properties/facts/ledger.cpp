@@ -43,8 +43,6 @@ void LedgerPage::record(PropertyId id, std::string_view kind, const KindTraits& 
         const Citing citing(violation.mentions);
         violation.evidence = evidence();
     }
-    if (traits.rule != Rule::None && ledger_.design() != nullptr)
-        violation.evidence += fmt::format(" ({})", note_on(traits.rule));
     if (terms.group && is_about_one_group(id)) {
         violation.group = terms.group;
         violation.evidence = fmt::format("in group {}, {}", *terms.group, violation.evidence);

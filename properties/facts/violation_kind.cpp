@@ -1,5 +1,7 @@
 #include "properties/facts/violation_kind.hpp"
 
+#include "properties/facts/property_traits.hpp"
+
 #include <vector>
 
 namespace lockstep::properties {
@@ -31,6 +33,28 @@ const ViolationKind* find_kind(const Violation& violation, bool is_of_adversary)
             return kind;
     }
     return of_simulator;
+}
+
+std::string_view harm_of(const Violation& violation, bool is_of_adversary) {
+    const ViolationKind* kind = find_kind(violation, is_of_adversary);
+    if (kind == nullptr) return "";
+    if (!kind->harm.empty() || kind->is_of_adversary) return kind->harm;
+    switch (traits_of(violation.id).topic) {
+        case Topic::Elections:
+        case Topic::Members:
+            return kinds::harms::two_leaders;
+        case Topic::Logs:
+            return kinds::harms::disagree;
+        case Topic::Storage:
+            return "a restart can make a server forget a grant or a vote, or keep it down";
+        case Topic::Quorum:
+            return "the next leader can undo an answer, so two workers could hold one lock";
+        case Topic::EarlyEnd:
+        case Topic::LateAct:
+            return kinds::harms::two_holders;
+        default:
+            return "";
+    }
 }
 
 }  // namespace lockstep::properties

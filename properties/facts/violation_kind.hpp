@@ -1,5 +1,6 @@
 #pragma once
 
+#include "properties/facts/harms.hpp"
 #include "properties/facts/property.hpp"
 
 #include <cstdint>
@@ -14,8 +15,7 @@ struct KindTraits {
     /// The kind of bug, for the reports of audits and of the adversary. The words must be true
     /// whatever bug has caused the violation.
     std::string_view looks_like = {};
-    /// What it means for the users of locks. Only the adversary's reports tell it. Empty if the
-    /// evidence says so itself.
+    /// What it means for the users of locks. See harm_of().
     std::string_view harm = {};
     /// Each sentence that tools/repro/explain has for the property's Topic is true for this kind.
     /// Otherwise an explanation shows only what the evidence cites, and blames nobody.
@@ -57,6 +57,10 @@ std::span<const ViolationKind* const> all_kinds();
 /// Returns null for a promise of a user, and for a kind of another release. The adversary has its
 /// own words for the kinds that it shares with the simulator.
 const ViolationKind* find_kind(const Violation& violation, bool is_of_adversary = false);
+
+/// What the violation means for the users of locks: the harm of its kind, or else of its property.
+/// Empty if the evidence says so itself.
+std::string_view harm_of(const Violation& violation, bool is_of_adversary = false);
 
 }  // namespace lockstep::properties
 

@@ -7,7 +7,9 @@
 namespace lockstep::kinds {
 const ViolationKind expiry_not_proposed{Lock3, "expiry-not-proposed", {.fits_topic = true}};
 const ViolationKind wrong_deadline{
-    Time6, "wrong-deadline", {.fits_topic = true, .rule = properties::Rule::OnlyRenewalsRenew}};
+    Time6,
+    "wrong-deadline",
+    {.harm = harms::two_holders, .fits_topic = true, .rule = properties::Rule::OnlyRenewalsRenew}};
 const ViolationKind deadline_too_early{
     Time6,
     "deadline-too-early",

@@ -3,6 +3,7 @@
 #include "harness/built_in.hpp"
 #include "harness/engine.hpp"
 #include "harness/meters/marks.hpp"
+#include "harness/probes.hpp"
 #include "harness/run_log.hpp"
 #include "properties/facts/decide.hpp"
 #include "properties/facts/property_traits.hpp"
@@ -16,6 +17,7 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -85,6 +87,7 @@ void Adversary::report_so_far(harness::Outcome& outcome) const {
     clock_.report(outcome);
     for (std::size_t i = 0; i < harness::mark_count; ++i)
         outcome.marks.push_back({std::string(to_string(static_cast<harness::Mark>(i)))});
+    if (log_) outcome.probes = log_->probes;
     outcome.raised.clear();
     for (const std::string_view member : stage_.undrawn_members)
         outcome.raised.push_back(
@@ -105,7 +108,11 @@ void Adversary::run() {
                                 make_clients};
     const auto cluster = makers.at(static_cast<std::size_t>(layer.in(stage_.settings)))(stage_);
     std::optional<properties::Citing> citing;
-    if (stage_.tells()) citing.emplace(stage_.cited);
+    std::optional<harness::ProbeListener> probes;
+    if (log_) {
+        citing.emplace(stage_.cited);
+        probes.emplace(std::bind_front(&harness::RunLog::on_probe, log_.get()));
+    }
     try {
         cluster->play(moves_of(stage_.settings), advance);
     } catch (const Broken& broken) {

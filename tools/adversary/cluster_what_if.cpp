@@ -1,5 +1,6 @@
 // The moves that copy the world and play a future on the copy. They change nothing in the run.
 #include "core/base/assert.hpp"
+#include "harness/probes.hpp"
 #include "tools/adversary/cluster.hpp"
 #include "tools/adversary/mixed_options.hpp"
 
@@ -149,7 +150,11 @@ void Cluster::imagine(const Choices& choices, const std::function<void(Future&)>
         Stage silent = stage;
         silent.is_silent = true;
         std::optional<properties::Citing> unheard;
-        if (stage.tells()) unheard.emplace(silent.cited);
+        std::optional<harness::ProbeListener> deaf;
+        if (stage.tells()) {
+            unheard.emplace(silent.cited);
+            deaf.emplace([](std::size_t) {});
+        }
         Future future(silent, [](sim::SimTime) { return true; }, copy_world(), choices);
         try {
             play(future);

@@ -4,7 +4,6 @@
 #include "core/base/hash.hpp"
 #include "core/base/prng.hpp"
 #include "properties/facts/design.hpp"
-#include "properties/facts/harms.hpp"
 #include "properties/facts/ledger.hpp"
 #include "properties/facts/margins.hpp"
 #include "scenarios/format/resolve.hpp"

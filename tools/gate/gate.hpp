@@ -68,6 +68,7 @@ struct GateFailure {
     std::vector<properties::PropertyId> also;
     std::int64_t at_ns = 0;
     std::string evidence;
+    std::string harm = {};  ///< empty if the evidence names it
     Standing standing = Standing::Blocks;
     std::string known;   ///< link, owner and expiry date from known.toml, if it lists the failure
     int known_line = 0;  ///< of that entry, if it names no scenarios

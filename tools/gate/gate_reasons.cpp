@@ -2,6 +2,7 @@
 #include "harness/services.hpp"
 #include "harness/verdict/crash_kind.hpp"
 #include "harness/verdict/failure_kinds.hpp"
+#include "properties/facts/violation_kind.hpp"
 #include "tools/gate/gate_runs.hpp"
 #include "tools/repro/examine.hpp"
 
@@ -112,6 +113,8 @@ private:
         if (const properties::Violation* violation = violation_of(outcome, one.why)) {
             one.at_ns = violation->at.ns;
             one.evidence = violation->evidence;
+            one.harm =
+                harm_of(*violation, !engine_of(plan_.scenarios[subject].service).has_fault_plan);
         }
         return one;
     }

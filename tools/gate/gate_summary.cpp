@@ -16,6 +16,10 @@
 namespace lockstep::harness {
 namespace {
 
+std::string harm_and_evidence(const GateFailure& one) {
+    return one.harm.empty() ? one.evidence : one.harm + ": " + one.evidence;
+}
+
 const char* headline(ExitCode code) {
     switch (code) {
         case ExitCode::AsExpected:
@@ -71,7 +75,7 @@ std::string failures_table(const GateReport& report) {
         out += markdown_row(
             {std::string(to_string(one.standing)), markdown_escaped(joined(distinct.scenarios)),
              fmt::format("{} ({})", one.seed, to_string(one.stage)), grouped(distinct.runs),
-             markdown_code(to_string(one.why)), markdown_escaped(one.evidence), note});
+             markdown_code(to_string(one.why)), markdown_escaped(harm_and_evidence(one)), note});
     }
     for (const DistinctFailure& distinct : distinct_failures(report)) {
         const GateFailure& one = report.failures[distinct.shown];
@@ -164,7 +168,7 @@ std::string gate_annotations(const GateReport& report) {
             blocks(one.standing),
             fmt::format("{} in {} ({})", to_string(one.why),
                         report.all.tallies[one.subject].scenario(), to_string(one.standing)),
-            fmt::format("{}\n{}", one.evidence, one.again));
+            fmt::format("{}\n{}", harm_and_evidence(one), one.again));
     }
     for (const GateRegression& one : report.regressions)
         if (one.result != GateRegression::Result::Held && has_result(one))

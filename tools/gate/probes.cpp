@@ -1,7 +1,6 @@
 #include "tools/gate/probes.hpp"
 
 #include "core/base/format.hpp"
-#include "core/base/probe.hpp"
 #include "harness/verdict/result_lines.hpp"
 #include "support/text/text.hpp"
 
@@ -10,15 +9,6 @@
 
 namespace lockstep::harness {
 namespace {
-
-/// Probes declare themselves before main(), perhaps before the variables of this file exist.
-std::vector<Probe>& probe_list() {
-    static std::vector<Probe> all;
-    return all;
-}
-
-// NOLINTNEXTLINE(cppcoreguidelines-avoid-non-const-global-variables): the core passes no context
-constinit thread_local std::vector<bool>* watched_probes = nullptr;
 
 auto probe_key(const Probe& probe) {
     return std::tie(probe.file, probe.line, probe.text);
@@ -29,18 +19,6 @@ std::string probe_name(const Probe& probe) {
 }
 
 }  // namespace
-
-const std::vector<Probe>& declared_probes() {
-    return probe_list();
-}
-
-ProbeWatch::ProbeWatch() : reached_(probe_list().size()) {
-    watched_probes = &reached_;
-}
-
-ProbeWatch::~ProbeWatch() {
-    watched_probes = nullptr;
-}
 
 std::vector<std::size_t> ProbeWatch::reached() const {
     std::vector<std::size_t> places;
@@ -91,20 +69,3 @@ std::vector<std::string> doubts_about_probes(const std::vector<Probe>& probes) {
 }
 
 }  // namespace lockstep::harness
-
-/// Each instance of a template declares its probes again. So does each file that script/gate has
-/// compiled a second time.
-unsigned lockstep_probe_declare(const char* file, int line, const char* text) {
-    using lockstep::harness::Probe;
-    using lockstep::harness::probe_key;
-    std::vector<Probe>& all = lockstep::harness::probe_list();
-    const Probe probe{file, line, text};
-    auto same = std::ranges::find(all, probe_key(probe), probe_key);
-    if (same == all.end()) same = all.insert(same, probe);
-    return static_cast<unsigned>(same - all.begin()) + 1;
-}
-
-void lockstep_probe_reach(unsigned number) {
-    std::vector<bool>* reached = lockstep::harness::watched_probes;
-    if (reached != nullptr) reached->at(number - 1) = true;
-}

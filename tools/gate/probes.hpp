@@ -1,39 +1,26 @@
 #pragma once
 
+#include "harness/probes.hpp"
+
 #include <cstddef>
 #include <cstdint>
 #include <string>
 #include <vector>
 
-/// Lists the probes of the core (core/base/probe.hpp), and tells which of them a run has reached.
+/// Counts the runs that reach each probe of the core.
 namespace lockstep::harness {
 
 struct ResultLine;
 
-struct Probe {
-    std::string file;
-    int line = 0;
-    std::string text;
-    std::uint64_t runs = 0;  ///< that have reached it
-    bool is_new = false;     ///< the change has added or edited it
-};
-
-/// Returns all probes of this program, without runs. Worker processes have the same order.
-const std::vector<Probe>& declared_probes();
-
 /// Notes the probes that this thread reaches while the object lives.
 class ProbeWatch {
 public:
-    ProbeWatch();
-    ProbeWatch(const ProbeWatch&) = delete;
-    ProbeWatch& operator=(const ProbeWatch&) = delete;
-    ~ProbeWatch();
-
     /// Returns places in declared_probes().
     std::vector<std::size_t> reached() const;
 
 private:
-    std::vector<bool> reached_;
+    mutable std::vector<bool> reached_ = std::vector<bool>(declared_probes().size());
+    ProbeListener listener_{[this](std::size_t probe) { reached_.at(probe) = true; }};
 };
 
 /// A probe that the base lacks, as script/gate has found it in the source.

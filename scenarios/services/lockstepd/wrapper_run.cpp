@@ -7,7 +7,8 @@
 #include <utility>
 
 namespace lockstep::kinds {
-const ViolationKind wrapper_holds_while_job_runs{Http1, "wrapper-holds-while-job-runs"};
+const ViolationKind wrapper_holds_while_job_runs{
+    Http1, "wrapper-holds-while-job-runs", {.harm = harms::two_holders}};
 const ViolationKind wrapper_leaves_nothing{Http1, "wrapper-leaves-nothing"};
 const ViolationKind wrapper_keeps_at_least{Http1, "wrapper-keeps-at-least"};
 const ViolationKind at_least_ends_on_time{Http1, "at-least-ends-on-time"};

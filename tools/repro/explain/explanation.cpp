@@ -497,6 +497,11 @@ Explanation tell_events(const Outcome& outcome, const scenario::Resolved& settin
     }
     add_second_holder(t, out);
     out.begins = out.story.front().at;
+    if (const std::string_view harm = harm_of(violation);
+        t.harm == violation.evidence && !harm.empty() && of_worker == nullptr) {
+        t.broke = violation.evidence;
+        t.harm = harm;
+    }
     out.harm = t.harm.empty() ? violation.evidence : t.harm;
     out.cause = of_worker != nullptr ? of_worker->cause : cause_of(t);
     out.looks_like = violation.is_excused() ? excuse(t) : t.looks_like;

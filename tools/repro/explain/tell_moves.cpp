@@ -84,9 +84,9 @@ Explanation tell_moves(const Outcome& outcome, const scenario::Resolved& /*setti
     Explanation out = story_of(violation.at, notes, logged.mentions);
     out.property = violation.id;
     const properties::ViolationKind* words = find_kind(violation, true);
-    const bool has_harm = words != nullptr && !words->harm.empty();
-    out.harm = has_harm ? std::string(words->harm) : violation.evidence;
-    if (has_harm)
+    const std::string_view harm = harm_of(violation, true);
+    out.harm = harm.empty() ? violation.evidence : harm;
+    if (!harm.empty())
         out.cause = fmt::format("At {}, {}.", seconds_text(violation.at.ns), violation.evidence);
     add_sentence(out.cause, facts);
     if (words != nullptr) out.looks_like = words->looks_like;

@@ -38,7 +38,8 @@ const ViolationKind session_answer_is_true{
 const ViolationKind backup_covers_tokens{
     Http1,
     "backup-covers-tokens",
-    {.looks_like = "a backup that is taken from a state which lacks earlier grants"}};
+    {.looks_like = "a backup that is taken from a state which lacks earlier grants",
+     .harm = harms::restore}};
 const ViolationKind http1_operator_hears_truth{
     Http1,
     "operator-hears-truth",

@@ -36,7 +36,8 @@ inline const ViolationKind wait_lasts{
 inline const ViolationKind http1_renewal_tells_truth{
     Http1,
     "renewal-tells-truth",
-    {.looks_like = "an answer to a renewal that does not follow from the lock table"}};
+    {.looks_like = "an answer to a renewal that does not follow from the lock table",
+     .harm = harms::two_holders}};
 inline const ViolationKind reads_show_table{
     Http1,
     "reads-show-table",
@@ -44,7 +45,8 @@ inline const ViolationKind reads_show_table{
 inline const ViolationKind lease_lasts{
     Http1,
     "lease-lasts",
-    {.looks_like = "an answer that promises more time than the leader keeps the lease"}};
+    {.looks_like = "an answer that promises more time than the leader keeps the lease",
+     .harm = harms::two_holders}};
 }  // namespace lockstep::kinds
 
 namespace lockstep::services::lockstepd {

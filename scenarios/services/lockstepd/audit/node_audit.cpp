@@ -15,19 +15,23 @@ const ViolationKind copy_acts_only_in_its_term{
     Audit1,
     "copy-acts-only-in-its-term",
     {.looks_like = "a leader that does not check the term of a forwarded call",
+     .harm = harms::wrong_table,
      .rule = properties::Rule::CopiesStayInTheirTerm}};
 const ViolationKind denial_is_confirmed{
     Audit1,
     "denial-is-confirmed",
-    {.looks_like = "a leader that answers from its own state, although it may be deposed"}};
+    {.looks_like = "a leader that answers from its own state, although it may be deposed",
+     .harm = harms::misled}};
 const ViolationKind address_is_corrected{
     Audit1,
     "address-is-corrected",
-    {.looks_like = "a member whose new address does not get into the log"}};
+    {.looks_like = "a member whose new address does not get into the log",
+     .harm = harms::no_locks}};
 const ViolationKind member_catches_up{
     Audit1,
     "member-catches-up",
-    {.looks_like = "a replication that is stuck, and that no timer gets going again"}};
+    {.looks_like = "a replication that is stuck, and that no timer gets going again",
+     .harm = harms::no_locks}};
 const ViolationKind sigterm_stops_server{
     Audit1,
     "sigterm-stops-server",

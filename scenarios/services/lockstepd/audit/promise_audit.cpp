@@ -21,7 +21,8 @@ const ViolationKind only_holder_releases{
 const ViolationKind revocation_waits{
     Http1,
     "revocation-waits",
-    {.looks_like = "a revocation that does not wait for all the time that an answer has promised"}};
+    {.looks_like = "a revocation that does not wait for all the time that an answer has promised",
+     .harm = harms::two_holders}};
 }  // namespace lockstep::kinds
 
 namespace lockstep::services::lockstepd {

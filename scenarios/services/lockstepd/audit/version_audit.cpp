@@ -12,12 +12,14 @@
 #include <variant>
 
 namespace lockstep::kinds {
-const ViolationKind call_is_understood{Audit1, "call-is-understood", {.is_between_versions = true}};
-const ViolationKind limits_do_not_shrink{Audit1, "limits-do-not-shrink"};
+const ViolationKind call_is_understood{
+    Audit1, "call-is-understood", {.harm = harms::no_upgrade, .is_between_versions = true}};
+const ViolationKind limits_do_not_shrink{
+    Audit1, "limits-do-not-shrink", {.harm = harms::no_upgrade}};
 const ViolationKind answer_is_understood{
-    Audit1, "answer-is-understood", {.is_between_versions = true}};
+    Audit1, "answer-is-understood", {.harm = harms::no_upgrade, .is_between_versions = true}};
 const ViolationKind greeting_is_understood{
-    Audit1, "greeting-is-understood", {.is_between_versions = true}};
+    Audit1, "greeting-is-understood", {.harm = harms::no_upgrade, .is_between_versions = true}};
 }  // namespace lockstep::kinds
 
 namespace lockstep::services::lockstepd {
