@@ -27,6 +27,7 @@ std::string MadeRecords::add(const raft::Persist& request) {
         begin({request.hard, request.snapshot, request.entries});
     else
         raft::wal::encode_append(request, file_, 0, 0);
+    if (request.rewrite) snapshot_bytes_ = request.snapshot.state.size();
     if (continues) return "";
     const raft::wal::Recovery found = raft::wal::recover(file_.bytes());
     if (!found.refused || found.valid_bytes < before) return "";
@@ -36,6 +37,23 @@ std::string MadeRecords::add(const raft::Persist& request) {
     return fmt::format(
         "makes a log file with a snapshot up to entry {}, which recovery would refuse: {}",
         request.snapshot.index.value, reason_);
+}
+
+std::string MadeRecords::add_tail(std::span<const std::byte> tail, std::uint64_t file_bytes,
+                                  std::uint64_t log_bytes, std::uint64_t block) {
+    if (file_.size() == 0 || tail.empty() || has_wrong_tail_) return "";
+    Reader in(tail.subspan(2 * sizeof(std::uint64_t)));  // see raft::LogEnd
+    const std::uint64_t from = in.u64();
+    const std::uint64_t last_block = file_bytes - (file_bytes % block);
+    has_wrong_tail_ = from != last_block;
+    if (!has_wrong_tail_) return "";
+    return fmt::format(
+        "writes a tail that covers bytes {} to {} of its log, but should cover {} to {}{}", from,
+        from + in.u64(), last_block, log_bytes,
+        snapshot_bytes_ == 0
+            ? ""
+            : fmt::format("; it had rewritten the log file with a snapshot of {} bytes",
+                          snapshot_bytes_));
 }
 
 }  // namespace lockstep::world

@@ -66,6 +66,10 @@ private:
     }
     bool overwrite(const std::string& file, std::span<const std::byte> bytes) override {
         if (!disk().overwrite(file, bytes)) return false;
+        if (listener != nullptr && listener->keeps_notes())
+            if (const std::string step = made_.add_tail(bytes, size(log.name()), log.size(), block);
+                !step.empty())
+                listener->add_note(process_.id(), {NoteKind::BadRecord, step});
         if (bytes.empty()) disk().outlive_process(file);
         // So a stored seed keeps its timing, whichever of the two files a sync writes.
         if (std::exchange(timed_renames_, renames_) != renames_ || bytes.empty())

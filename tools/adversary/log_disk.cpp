@@ -46,7 +46,7 @@ void LogDisk::open(const raft::Stored& first) {
 void LogDisk::write(std::span<const raft::Persist> requests) {
     for (const raft::Persist& request : requests)
         if (const std::string step = made_.add(request); !step.empty()) {
-            stage_.tell(NoteKind::Decision, identity_.member, "{}{}", step,
+            stage_.tell(NoteKind::BadRecord, identity_.member, "{}{}", step,
                         stage_.in_shard(identity_.group));
             made_refused_record_ = stage_.now;
         }
@@ -94,6 +94,7 @@ void LogDisk::check_accepted(const raft::wal::Promises& left) {
 }
 
 Clue LogDisk::clue(bool can_folder_matter) const {
+    if (wrong_tail_.decided.note > 0) return wrong_tail_;
     const File& file = *find(log_->name());
     if (file.appended_behind_tear.note > 0)
         return {fmt::format("A power loss tore the record at byte {}. The restart left it in the "
@@ -252,6 +253,21 @@ bool LogDisk::append(const std::string& file, std::span<const std::byte> bytes) 
     to->bytes.insert(to->bytes.end(), bytes.begin(), bytes.end());
     if (file == log_->name()) at_worst_.clear();
     return true;
+}
+
+bool LogDisk::overwrite(const std::string& file, std::span<const std::byte> bytes) {
+    if (stage_.tells() && !bytes.empty())
+        if (const std::string step =
+                made_.add_tail(bytes, size(log_->name()), content().size(), sector);
+            !step.empty()) {
+            stage_.tell(NoteKind::BadRecord, identity_.member, "{}{}", step,
+                        stage_.in_shard(identity_.group));
+            wrong_tail_ = {
+                fmt::format("At {}, it {}. Recovery copies a tail to the place that it names.",
+                            time_text(stage_.now.time), step),
+                stage_.now};
+        }
+    return Disk::overwrite(file, bytes);
 }
 
 std::size_t LogDisk::block_size() const {

@@ -91,6 +91,7 @@ private:
     std::uint64_t size(const std::string& file) override { return find(file)->bytes.size(); }
     bool append(const std::string& file, std::span<const std::byte> bytes) override;
     std::size_t block_size() const override;
+    bool overwrite(const std::string& file, std::span<const std::byte> bytes) override;
     void truncate(const std::string& file, std::uint64_t size) override;
     void rename(const std::string& from, const std::string& to) override;
     void remove(const std::string& file) override;
@@ -123,6 +124,7 @@ private:
     bool refused_ = false;
     world::MadeRecords made_;
     Moment made_refused_record_{};
+    Clue wrong_tail_;
     std::optional<std::uint64_t> found_tear_;    ///< by the recovery of this life
     std::vector<raft::wal::Promises> at_worst_;  ///< empty: not known since the last change
 };

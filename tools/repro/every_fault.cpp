@@ -9,6 +9,7 @@
 #include "tools/repro/needed_faults.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 #include <string>
 #include <vector>
@@ -74,7 +75,6 @@ void add_to_cause(Explanation& told, const std::string& sentence) {
 /// Names the faults in the cause. The story shows more of them than a sentence can hold.
 void name_in_cause(Explanation& told, const std::vector<std::string>& faults, bool are_needed) {
     constexpr std::size_t most_named = 6;
-    if (faults.empty()) return add_to_cause(told, "It needs no fault.");
     const std::string count = faults.size() == 1 ? "one fault" : counted(faults.size(), "fault");
     const std::string which =
         faults.size() > most_named ? ", which the story shows" : ": " + joined(faults, "; ");
@@ -117,7 +117,14 @@ ToldFaults tell_faults(Explanation& told, const Chronicle& log, const scenario::
     if (last != nullptr)
         decide_no_earlier(told, log, step_of_fault(told, log, *last, settings.plan));
     told.begins = told.story.front().at;
-    name_in_cause(told, names, is_proven);
+    // What an operator does is no fault of the plan.
+    const auto is_operated = [&](Place place) {
+        return log.note(place, world::NoteKind::Milestone) != nullptr;
+    };
+    if (!names.empty())
+        name_in_cause(told, names, is_proven);
+    else if (std::ranges::none_of(std::views::iota(Place{0}, end), is_operated))
+        add_to_cause(told, "It needs no fault.");
     return result;
 }
 

@@ -3,6 +3,7 @@
 #include "core/etcd/keys.hpp"
 #include "core/etcd/translator.hpp"
 #include "extras/models/etcd/api.hpp"
+#include "extras/models/etcd/exchange.hpp"
 #include "extras/models/etcd/library_client.hpp"
 #include "extras/models/kv/library.hpp"
 #include "extras/models/kv/lock_services.hpp"
@@ -198,13 +199,17 @@ private:
             return queues_.on_change(server, reported);
         }
         is_record ? records_.erase(token) : scene_.keys.erase(token);
-        if (records_.contains(token) || scene_.keys.contains(token)) return;
+        const std::string how = reporter().keeps_notes() ? how_it_ended(scene_, change) : "";
+        if (records_.contains(token) || scene_.keys.contains(token))
+            return reporter().note_as(world::NoteKind::Erased, server, "finds that " + how,
+                                      {FencingToken(token)});
         const auto request = requests_.extract(token);
         if (!request) return;
         const std::string key = is_record ? etcd::key_of(prefix, item.key) : item.key;
         const bool is_own_wish =
             change.how == kv::Change::How::Erased && scene_.given_up.erase(key) > 0;
         request.mapped().how = is_own_wish ? kv::Change::How::Erased : kv::Change::How::Expired;
+        if (!is_own_wish) reporter().note_as(world::NoteKind::Eviction, server, how);
         queues_.on_change(server, request.mapped());
     }
 

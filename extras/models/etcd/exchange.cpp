@@ -1,10 +1,12 @@
 #include "extras/models/etcd/exchange.hpp"
 
 #include "core/base/format.hpp"
+#include "core/base/joined.hpp"
 #include "core/etcd/keys.hpp"
 #include "core/etcd/translator.hpp"
 
 #include <string>
+#include <vector>
 
 namespace lockstep::services::etcd_model {
 namespace exchange {
@@ -75,6 +77,17 @@ std::string answer(const etcd::Request& request, const etcd::Response& response)
 
 }  // namespace
 }  // namespace exchange
+
+std::string how_it_ended(LibraryScene& scene, const kv::Change& removal) {
+    const auto deleters = scene.deleters.extract(removal.item.key);
+    const std::string what = exchange::name_of(removal.item.key);
+    if (removal.how == kv::Change::How::Expired) return what + " expired with its lease";
+    if (deleters)
+        return fmt::format("{} was deleted at the request of {}", what,
+                           joined(std::vector(std::from_range, deleters.mapped()), " or "));
+    return what +
+           (scene.is_being_restored ? " is not in the backup" : " was revoked with its lease");
+}
 
 void note_exchange(world::Reporter& reporter, sim::ProcessId client, const etcd::Request& request,
                    const etcd::Response& response) {

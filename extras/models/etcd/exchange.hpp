@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/etcd/messages.hpp"
+#include "extras/models/etcd/library_scene.hpp"
 #include "scenarios/world/reporting.hpp"
 
 namespace lockstep::services::etcd_model {
@@ -9,5 +10,8 @@ namespace lockstep::services::etcd_model {
 /// decide who holds a lock is a NoteKind::Answer, and the parts of a renewal are a Detail.
 void note_exchange(world::Reporter& reporter, sim::ProcessId client, const etcd::Request& request,
                    const etcd::Response& response);
+
+/// Says who has ended a key or a record, and how: "the key of worker-a expired with its lease".
+std::string how_it_ended(LibraryScene& scene, const kv::Change& removal);
 
 }  // namespace lockstep::services::etcd_model

@@ -63,6 +63,9 @@ struct LibraryScene {
     std::uint64_t compacted = 0;  ///< older revisions are forgotten
     /// The keys of all queues whose own client has sent a delete, until they are gone.
     std::set<std::string> given_up{};
+    /// For stories: who has asked to delete a key or a record, until it is gone.
+    std::map<std::string, std::set<std::string>> deleters{};
+    bool is_being_restored = false;
     std::set<std::string> unopposed{};  ///< the values of the keys that found their queue empty
 };
 

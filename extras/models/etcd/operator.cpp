@@ -31,6 +31,7 @@ void Operator::delete_key(Duration at) {
         scene_.keys, [](const auto& key) { return lock_in(key.second.record.value) == LockId(1); });
     if (holder == scene_.keys.end()) return;
     scene_.reporter.milestone(process_.id(), "an operator deletes the holder's key");
+    scene_.deleters[holder->second.key].insert("an operator");
     call(kv::erase(holder->second.key));
 }
 
@@ -42,7 +43,9 @@ void Operator::restore(Duration at) {
     sleep_until(at);
     scene_.reporter.milestone(process_.id(), "an operator restores etcd from a backup");
     if (bumps_revision.in(scene_.settings)) scene_.compacted = backup + bump;
+    scene_.is_being_restored = true;
     call(kv::rewind(backup, bumps_revision.in(scene_.settings) ? backup + bump : backup));
+    scene_.is_being_restored = false;
 }
 
 }  // namespace lockstep::services::etcd_model

@@ -48,6 +48,7 @@ int weight_of(NoteKind kind) {
         case NoteKind::Fault:
         case NoteKind::Restart:
             return 100;
+        case NoteKind::BadRecord:
         case NoteKind::Milestone:
             return if_indispensable;
         default:

@@ -1,9 +1,9 @@
 // Shows what Lockstep's client has asked etcd. All of the lock's logic is in that client, so the
 // events of the servers cannot explain its mistakes.
 #include "core/base/format.hpp"
-#include "tools/repro/explain/telling.hpp"
+#include "tools/repro/explain/traces/traces.hpp"
 
-#include <variant>
+#include <algorithm>
 
 namespace lockstep::harness {
 namespace {
@@ -12,9 +12,7 @@ namespace {
 Place show_last_requests(Telling& t, sim::ProcessId client, Place end, std::size_t count) {
     Place last = nowhere;
     for (Place place = end; place-- > 0 && count > 0;) {
-        const auto* line = std::get_if<MessageLine>(&t.log.at(place).what);
-        if (line == nullptr || line->note != world::NoteKind::Answer ||
-            t.log.process(place) != client)
+        if (t.log.note(place, world::NoteKind::Answer) == nullptr || t.log.process(place) != client)
             continue;
         t.step(place, last == nowhere ? Rank::Needed : Rank::Linked);
         if (last == nowhere) last = place;
@@ -23,10 +21,30 @@ Place show_last_requests(Telling& t, sim::ProcessId client, Place end, std::size
     return last;
 }
 
+/// A request has a key and a record, and keeps its place until both are gone. The end of its
+/// session tells of the second. This adds the first.
+void show_first_removals(Telling& t) {
+    for (const HoldTale& hold : t.log.holds()) {
+        if (!t.focus.tokens.contains(hold.token) || t.log.eviction(hold.freed).empty()) continue;
+        t.step(hold.freed, Rank::Needed);
+        for (Place place = hold.granted; place < std::min(hold.freed, t.at); ++place) {
+            const MessageLine* note = t.log.note(place, world::NoteKind::Erased);
+            if (note == nullptr || !note->about.has(hold.token)) continue;
+            t.step(place, Rank::Needed);
+            add_fact(t, fmt::format("At {}, {} {}.", t.words.when(place), t.words.who(place),
+                                    note->text));
+            if (hold.belief_end > hold.freed && hold.freed <= t.at)
+                t.looks_like =
+                    "a key and its record that both end while their holder may still work";
+        }
+    }
+}
+
 }  // namespace
 
 void tell_requests(Telling& t) {
     if (t.settings.service != "etcd") return;
+    show_first_removals(t);
     const sim::ProcessId culprit = t.by_event ? t.log.process(t.at) : sim::ProcessId();
     const Place last = show_last_requests(t, culprit, t.at, 2);
     for (const sim::ProcessId other : t.focus.processes)

@@ -365,6 +365,10 @@ void tell_storage(Telling& t) {
     const Place compacted = t.last<events::Compacted>(t.at, own);
     t.step(compacted, Rank::Linked);
     t.step(t.last<events::Truncated>(t.at, own), Rank::Linked);
+    for (Place place = 0; place < t.at; ++place)
+        if (t.log.note(place, world::NoteKind::BadRecord) != nullptr &&
+            t.log.process(place) == server)
+            t.decide(place);
     t.troubles({server}, compacted == nowhere ? Place{0} : compacted, t.at, Rank::Linked);
     if (t.log.event<events::StorageRefused>(t.at) != nullptr || (would && would->refused))
         return tell_refusal(t, server, would == nullptr);

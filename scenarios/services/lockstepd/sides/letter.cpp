@@ -1,4 +1,5 @@
 // How a server reads the frame of another. Only explanations use this.
+#include "core/lock/command.hpp"
 #include "core/node/ask.hpp"
 #include "core/raft/codec.hpp"
 #include "scenarios/services/lockstepd/sides/sides.hpp"
@@ -7,6 +8,19 @@
 #include <variant>
 
 namespace lockstep {
+namespace {
+
+/// A server ignores an append with an entry that it cannot decode.
+std::string command_in(const raft::Entry& entry) {
+    if (const auto order = lock::decode_order(entry.command.bytes()))
+        return std::string(sides::enumerator_name(order->kind));
+    lock::Command command;
+    if (!lock::decode(entry.command.bytes(), command)) return "unknown";
+    const std::string text = lock::to_string(command);
+    return text.substr(0, text.find(' '));
+}
+
+}  // namespace
 
 base_calls::Part lockstep_own_letter() {
     return [](base_calls::Reading in) {
@@ -26,6 +40,9 @@ base_calls::Part lockstep_own_letter() {
                 if (out.bytes.empty()) out.put("message", word);
                 if (sign != word.npos) out.put(word.substr(0, sign), word.substr(sign + 1));
             }
+            if (const auto* append = std::get_if<raft::AppendRequest>(message))
+                for (const raft::Entry& entry : append->entries)
+                    out.put("entry " + to_string(entry.index.value), command_in(entry));
         } else if (const auto* ask = std::get_if<node::Ask>(&content)) {
             const lock::Order& order = ask->order;
             out.put("message", "forward", "kind", enumerator_name(ask->kind), "order",
