@@ -84,13 +84,17 @@ bool is_debugged() {
 
 std::optional<std::string> stop_in_debugger(const scenario::Scenario& scenario, std::uint64_t seed,
                                             const std::string& where,
-                                            std::optional<properties::PropertyId> property) {
+                                            std::optional<properties::PropertyId> property,
+                                            const DecisiveStep& decisive) {
     const bool at_violation = where == "violation";
+    const bool at_step = where == "decisive" && decisive;
     Duration time;
     // Stories print times without a unit.
-    if (!at_violation && scenario::parse(where, time) && scenario::parse(where + "s", time))
-        return fmt::format("found \"{}\"; expected `violation`, or a simulated time such as 12.5s",
-                           printable(where));
+    if (!at_violation && !at_step && scenario::parse(where, time) &&
+        scenario::parse(where + "s", time))
+        return fmt::format(
+            "found \"{}\"; expected {}`violation`, or a simulated time such as 12.5s",
+            printable(where), decisive ? "`decisive`, " : "");
     if (!is_debugged())
         return "no debugger is attached; put `gdb -ex run --args` before the program";
     RunOptions options;
@@ -99,6 +103,13 @@ std::optional<std::string> stop_in_debugger(const scenario::Scenario& scenario, 
     point.at = sim::SimTime{time.ns};
     if (at_violation && !aim_at_violation(point, run(scenario, seed, options), property))
         return "this run has no violation; give a simulated time instead, such as 12.5s";
+    if (at_step) {
+        point.position = decisive(run(scenario, seed, options));
+        point.reason = ": the decisive step";
+        if (!point.position)
+            return "the story of this run has no decisive step; try `violation`, or a simulated "
+                   "time";
+    }
     options.observer = &point;
     const Outcome outcome = run(scenario, seed, options);
     if (point.stopped) return std::nullopt;

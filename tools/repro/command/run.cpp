@@ -313,6 +313,15 @@ std::optional<harness::Explanation> steps_to_crash(const Outcome& outcome,
     return harness::last_steps(outcome, resolved);
 }
 
+std::optional<std::size_t> decisive_position(const scenario::Scenario& scenario,
+                                             const Outcome& logged) {
+    auto why = why_violated(scenario, logged, {.keep_log = true, .keep_messages = true});
+    if (!why) why = steps_to_crash(logged, harness::resolve(scenario, logged.seed));
+    for (const harness::ExplainedStep& step : why.value_or(harness::Explanation()).story)
+        if (step.decisive) return step.position;
+    return std::nullopt;
+}
+
 /// Returns the warnings about the run, formatted for printing. Also corrects `outcome.faults`: a
 /// fault that had no effect no longer counts as started.
 std::string reviewed(const scenario::Scenario& scenario, const harness::Repeat& repeat,
@@ -377,7 +386,8 @@ ExitCode run(const RunArguments& given) {
     if (!contrasts) return bad_input(contrasts.error());
     if (!arguments.break_at.empty())
         if (const auto wrong =
-                harness::stop_in_debugger(scenario, arguments.seed, arguments.break_at))
+                harness::stop_in_debugger(scenario, arguments.seed, arguments.break_at, {},
+                                          std::bind_front(decisive_position, std::cref(scenario))))
             return bad_input({"--break: " + *wrong, {}});
     harness::RunOptions options;
     const harness::StopSignals signals;

@@ -154,6 +154,7 @@ std::string failure_report(const FailureFacts& facts, const Paint& paint, std::s
     else if (!facts.before_end.story.empty())
         out += explanation_text(facts.before_end, facts.process_names, paint, width);
     out += labelled("shrunk", facts.reduction, paint, width);
+    if (facts.is_unfinished) out += command("go on", facts.go_on, paint);
     out += labelled("needs", settings_text(facts.needed_settings, facts.lists_all_changes), paint,
                     width);
     out += labelled("simplified", changes_text(facts), paint, width);

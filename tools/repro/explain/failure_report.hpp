@@ -57,7 +57,9 @@ struct FailureFacts {
     /// If true, the report prints all commands. If false, it omits `story_again` and `keep`
     /// whenever it can print the timeline command, `look`.
     bool lists_all_commands = false;
-    std::string control = {};  ///< see control_text(), if the failure is that of a control run
+    std::string control = {};    ///< see control_text(), if the failure is that of a control run
+    bool is_unfinished = false;  ///< shrinking ran out of time
+    std::string go_on = {};      ///< the command that then shrinks further
 };
 
 /// Replaces a shortened story by the whole one, for --verbose.

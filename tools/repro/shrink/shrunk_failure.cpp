@@ -27,6 +27,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
+constexpr const char* more_time = " --for 10m";
+
 std::string contents(const fs::path& path) {
     std::ifstream in(path, std::ios::binary);
     std::ostringstream text;
@@ -134,6 +136,7 @@ ShrunkFailure shrink_and_explain(const FailureToTell& failure, const ShrinkOptio
     facts.runs = failure.runs;
     facts.failed = failure.failed;
     facts.reduction = reduction_text(told.shrunk);
+    facts.is_unfinished = told.shrunk.failed_again && !told.shrunk.minimal;
     facts.again = repeat_command(failure.repeat, failure.seed);
     facts.story_of = fmt::format(
         "of the shrunk run (seed {}), whose times and leader may differ from the original's",
@@ -163,6 +166,7 @@ ShrunkFailure shrink_and_explain(const FailureToTell& failure, const ShrinkOptio
 void tell_without_repro(const FailureToTell& failure, ShrunkFailure& told) {
     FailureFacts& facts = told.facts;
     facts.never_passes.clear();
+    facts.go_on = shrink_command(failure) + more_time;
     if (told.shrunk.minimal && facts.doubt.empty()) {
         facts.story_again = shrink_command(failure);
         return;
@@ -234,6 +238,8 @@ void tell_where(FailureFacts& facts, const std::string& path, std::uint64_t seed
     // The adversary's runs have no events, so their timeline would be empty.
     if (facts.explanation.whole_story.empty() && facts.before_end.whole_story.empty())
         facts.look = again + " --html why.html";
+    facts.go_on = fmt::format("{} shrink {}{}{}", program_word(program_name()), shell_path(path),
+                              without_config ? " --no-config" : "", more_time);
     facts.keep = fmt::format("{} accept {}", program_word(program_name()), shell_path(path));
 }
 
