@@ -5,6 +5,7 @@
 #include "properties/facts/mentions.hpp"
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -50,7 +51,7 @@ struct Note {
 };
 
 inline std::uint64_t topic_of(std::string_view name) {
-    return hash_name(name);
+    return hash_bytes(std::as_bytes(std::span(name)));
 }
 
 template <class... Args>

@@ -53,6 +53,17 @@ TEST_CASE("properties: AVAIL-1 demands an answer within slack of a client that w
     }
 }
 
+TEST_CASE("properties: AVAIL-1 owes a suspended session nothing, until it is taken up again") {
+    Setup setup = cast();
+    setup.suspends_holds = true;
+    const bool is_saved = GENERATE(false, true);
+    Story story = served(setup);
+    story.by(alice, sim::DeadlinePassed{5});
+    if (is_saved) story.by(alice, DeadlineMoved{SessionId(5), LocalTime::never()});
+    story.by(alice, acquires(5, 2, Duration())).at(seconds(900));
+    CHECK((story.end(Avail1).verdict == Verdict::Violated) == is_saved);
+}
+
 TEST_CASE("properties: AVAIL-1 excuses hidden refusals, and no other late call") {
     Setup setup = cast();
     setup.may_hide_refusals = GENERATE(false, true);

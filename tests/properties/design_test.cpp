@@ -48,16 +48,18 @@ std::string evidence_of(const Report& report) {
 
 }  // namespace
 
-TEST_CASE("properties: a broken rule of the design names its promise, and the line to waive it") {
+TEST_CASE(
+    "properties: a rule of the design names its promise and its waiver, but its evidence does "
+    "not") {
     for (const Design* design : {&todays, &unrelated}) {
         const auto reports = elect_without_majority(design);
         const std::string evidence = evidence_of(of(reports, PropertyId::Raft8));
         INFO(evidence);
-        for (const char* words : {"a rule of today's design", "RAFT-4 LeaderCompleteness",
-                                  "design.waive(Rule::QuorumsAreMajorities, \"REASON\");"})
-            CHECK(evidence.contains(words));
-        CHECK(!evidence_of(of(reports, PropertyId::Raft1)).contains("waive"));
+        CHECK((!evidence.empty() && !evidence.contains("waive")));
     }
+    for (const char* words : {"A rule of today's design", "RAFT-4 LeaderCompleteness",
+                              "design.waive(Rule::QuorumsAreMajorities, \"REASON\");"})
+        CHECK(note_on(Rule::QuorumsAreMajorities).contains(words));
 }
 
 TEST_CASE("properties: another service is not told to edit the table of our core") {

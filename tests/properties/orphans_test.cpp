@@ -95,6 +95,29 @@ TEST_CASE("properties: LOCK-5 counts from giving up, before the grant or after h
     }
 }
 
+TEST_CASE("properties: LOCK-5 lets a client take up a suspended session again") {
+    Setup setup = cast();
+    setup.suspends_holds = true;
+    const bool is_saved = GENERATE(false, true);
+    Story story = alice_holds(setup);
+    story.by(alice, sim::DeadlinePassed{5});
+    if (is_saved) story.by(alice, DeadlineMoved{SessionId(5), LocalTime::never()});
+    story.at(seconds(900));
+    CHECK((story.end(Lock5).verdict == Verdict::Violated) == !is_saved);
+}
+
+TEST_CASE("properties: LOCK-5 gives a lost release the time of recovery only if its client dies") {
+    Setup setup = cast();
+    setup.recovery = seconds(20);
+    const bool dies = GENERATE(false, true);
+    const Duration beyond = GENERATE(seconds(10), seconds(30));
+    Story story = alice_holds(setup);
+    story.by(alice, ReleaseCalled{lock, SessionId(5), FencingToken(7)});
+    if (dies) story.by(alice, sim::ProcessStopped{});
+    story.at(seconds(30) + orphan_bound + beyond).by(n1, expired(5, 9, 1));
+    CHECK((story.end(Lock5).verdict == Verdict::Held) == (dies && beyond < setup.recovery));
+}
+
 TEST_CASE("properties: LOCK-5 has nothing to say before healing, or of who holds on") {
     SECTION("not healed") {
         Story story;

@@ -26,34 +26,36 @@ using world::NoteKind;
 class OverdueGrant {
 public:
     OverdueGrant() {
-        note(
-            worker_a, NoteKind::Plain,
-            R"(makes call 7 at n1: POST /locks/job/campaign?clientId=worker-a&leaseDurationMs=1500&)"
-            R"(waitMs=1000&keepPlace=true&value=v8&atLeastMs=2000  with the Idempotency-Key k0)");
-        note(n1, NoteKind::Answer, R"(answers call 7: 200 {"acquired":true,"fencingToken":3})");
-        note(n1, NoteKind::Decision, "gives up the transfer to n3");
-        for (int i = 10; i < 200; ++i) {
-            note(n2, NoteKind::Fault, "FAULT: its disk hangs");
-            note(worker_b, NoteKind::Plain, fmt::format("makes call {} at n2: GET /status", i));
-            note(n1, NoteKind::Detail, "finishes a sync of its file");
-            note(n1, NoteKind::Plain, fmt::format("commits the log up to entry {}", i));
+        const properties::CallNumber call(7);
+        note(worker_a, {NoteKind::Plain,
+                        "makes call 7 at n1: POST /locks/job/campaign?atLeastMs=2000",
+                        {call},
+                        1});
+        note(n1, {NoteKind::Answer, "answers call 7: 200", {call, FencingToken(3)}, 2});
+        note(n1, {NoteKind::Decision, "gives up the transfer to n3", {}, 3});
+        for (std::uint64_t i = 10; i < 200; ++i) {
+            note(n2, {NoteKind::Fault, "FAULT: its disk hangs", {}, 4});
+            note(worker_b, {NoteKind::Plain,
+                            "makes a call at n2: GET /status",
+                            {properties::CallNumber(i)},
+                            1});
+            note(n1, {NoteKind::Detail, "finishes a sync of its file", {}, 5});
+            note(n1, {NoteKind::Plain, "commits the log", {LogIndex(i)}, 6});
         }
-        note({}, NoteKind::Objection, "It was last renewed by call 7.");
+        note({}, {NoteKind::Objection, "It was last renewed by call 7."});
     }
 
     harness::Explanation explained(PropertyId id, const char* kind) {
-        const properties::Violation violation{
+        properties::Violation violation{
             id, {}, 2, "worker-a still holds job with token 3", std::nullopt, kind};
+        violation.mentions = {FencingToken(3)};
         log_.outcome().reports = {{.id = id, .first = violation, .needs = {}}};
         return harness::tell_moves(log_.outcome(), {}, violation);
     }
     harness::Outcome& outcome() { return log_.outcome(); }
 
 private:
-    void note(sim::ProcessId who, NoteKind kind, const std::string& text) {
-        log_.outcome().log.push_back(
-            {{}, who, harness::MessageLine{.text = text, .is_note = true, .note = kind}});
-    }
+    void note(sim::ProcessId who, const world::Note& one) { log_.noted(0, who, one); }
 
     FailureLog log_;
 };
@@ -115,20 +117,18 @@ TEST_CASE("moves: a story has few steps, the decisive one, and a cause") {
 TEST_CASE("moves: a replaced leader's answer comes with its successor's election and votes") {
     const bool has_stepped_down = GENERATE(false, true);
     FailureLog log;
-    const auto note = [&](sim::ProcessId who, NoteKind kind, const std::string& text) {
-        log.outcome().log.push_back(
-            {{}, who, harness::MessageLine{.text = text, .is_note = true, .note = kind}});
-    };
-    note(n1, NoteKind::Leadership, "leads term 1");
-    note(n2, NoteKind::Restart, "FAULT: is killed, and starts again");
-    note(n2, NoteKind::Plain, "gives n3 its vote for term 2");
-    if (has_stepped_down) note(n1, NoteKind::Decision, "steps down as leader of term 1");
-    note(n3, NoteKind::Leadership, "leads term 2");
-    for (int i = 0; i < 20; ++i) note(n3, NoteKind::Fault, fmt::format("FAULT: number {} hits", i));
-    note(n1, NoteKind::Plain, "is asked whether it still leads");
+    // These words are not the adversary's. Only the facts count.
+    log.noted(0, n1, {NoteKind::Elected, "first reign", {Term(1)}, 1});
+    log.noted(0, n2, {NoteKind::Restart, "is killed", {}, 2});
+    log.noted(0, n2, {NoteKind::Vote, "ballot", {n3, Term(2)}, 3});
+    if (has_stepped_down) log.noted(0, n1, {NoteKind::SteppedDown, "abdicates", {}, 4});
+    log.noted(0, n3, {NoteKind::Elected, "second reign", {Term(2)}, 1});
+    for (std::uint64_t i = 0; i < 20; ++i)
+        log.noted(0, n3, {NoteKind::Fault, "trouble", {}, 10 + i});
+    log.noted(0, n1, {NoteKind::Plain, "is asked whether it still leads", {}, 5});
     const auto why = harness::tell_moves(
         log.outcome(), {}, {PropertyId::Quorum1, {}, 0, "n1 confirms", std::nullopt, "any"});
-    for (const char* words : {"is killed", "its vote for term 2", "leads term 2"})
+    for (const char* words : {"is killed", "ballot", "second reign"})
         CHECK(has_step(why, words) != has_stepped_down);
 }
 

@@ -31,10 +31,8 @@ void send_until(FailureLog& log, std::int64_t ms, sim::ProcessId from, sim::Proc
 /// The audit objects to an answer of n1 at 60 s.
 harness::Explanation why_objected(FailureLog& log, PropertyId id = PropertyId::Http1) {
     const std::string note = "breaks the promise serves: it answered 503";
-    log.outcome().log.push_back(
-        {sim::SimTime() + seconds(60), n1,
-         harness::MessageLine{.text = note, .is_note = true, .note = world::NoteKind::Breach}});
-    return log.why(id, SIZE_MAX, "n1 " + note, "serves", {.processes = {n1}});
+    log.noted(60'000, n1, {world::NoteKind::Breach, note, {}, world::topic_of("serves")});
+    return log.why(id, SIZE_MAX, "n1 " + note, "serves", {n1});
 }
 
 TEST_CASE("background: a hiccup explains a missed time limit only while it can have an effect") {

@@ -16,10 +16,7 @@ TEST_CASE("explain: an unknown kind gets its evidence and no cause") {
         if (id == PropertyId::Lin1) continue;
         INFO(properties::code_of(id));
         const auto why = log.why(id, 0, evidence, "a-new-kind",
-                                 {.processes = {n2},
-                                  .sessions = {of_a},
-                                  .indexes = {LogIndex(17)},
-                                  .times = {sim::SimTime{} + seconds(1)}});
+                                 {n2, of_a, LogIndex(17), sim::SimTime{} + seconds(1)});
         CHECK(why.harm == evidence);
         CHECK(admits_ignorance(why));
         CHECK(why.story.at(0).text == "has its log on disk up to index 17");
@@ -35,7 +32,7 @@ TEST_CASE("explain: a lock delay that never began is not one that ends late") {
             log.at(11'003, n1, events::DelayStarted{job, of_a, FencingToken(4), LogIndex(20)});
         log.at(15'000, n1, events::CommitAdvanced{});
         const auto why =
-            log.why(PropertyId::Time2, 0, "the delay of lock job", "ended-late", {.locks = {job}});
+            log.why(PropertyId::Time2, 0, "the delay of lock job", "ended-late", {job});
         CHECK(contains(why.looks_like, began ? "does not end in time" : "never began"));
         CHECK(shows_step(why, "starts the lock delay") == began);
     }
@@ -66,14 +63,13 @@ TEST_CASE("explain: the step that made a refused record is decisive") {
     CHECK(made.reason() == "snapshot has a later term than the replica");
 
     FailureLog log;
-    const auto note = [&](Duration at, world::NoteKind kind, const std::string& text) {
-        log.outcome().log.push_back(
-            {sim::SimTime{} + at, n2,
-             harness::MessageLine{.text = text, .is_note = true, .note = kind}});
-    };
-    note(seconds(1), world::NoteKind::Breach, step);
-    note(seconds(2), world::NoteKind::Plain,
-         "cannot read its log file: " + std::string(made.reason()));
+    const std::uint64_t reason = world::topic_of(made.reason());
+    log.noted(1'000, n2, {world::NoteKind::BadRecord, step, {}, reason});
+    log.noted(2'000, n2,
+              {world::NoteKind::Refusal,
+               "cannot read its log file: " + std::string(made.reason()),
+               {},
+               reason});
     const auto why =
         log.at(2'000, n2, events::StorageRefused{64}).why(PropertyId::Raft7, 0, "it is damaged");
     CHECK(contains(decisive_step(why), "a snapshot up to entry 7"));

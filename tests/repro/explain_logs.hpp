@@ -56,7 +56,19 @@ public:
         line.number = number;
         line.to = to;
         line.kind = "keep-alive";
+        line.brief = "keep-alive session=2";
         outcome_.log.push_back({sim::SimTime{ms * 1'000'000}, from, std::move(line)});
+        return *this;
+    }
+    FailureLog& noted(std::int64_t ms, sim::ProcessId who, const world::Note& note) {
+        outcome_.log.push_back(
+            {sim::SimTime{ms * 1'000'000}, who,
+             harness::MessageLine{.text = note.text,
+                                  .is_note = true,
+                                  .note = note.kind,
+                                  .about = note.about,
+                                  .topic = note.topic,
+                                  .brief = note.brief.empty() ? note.text : note.brief}});
         return *this;
     }
     FailureLog& taken(std::int64_t ms, sim::ProcessId at, sim::ProcessId from,

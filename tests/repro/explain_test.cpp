@@ -111,8 +111,7 @@ TEST_CASE("explain: a session that no leader times") {
         .election(3'000, n2, 2)
         .at(4'000, worker_a, sim::ProcessStopped{sim::CrashKind::Kill});
     log.at(5'000, {}, sim::Healed{}).at(40'000, n2, events::CommitAdvanced{});
-    const auto why =
-        log.why(PropertyId::Live3, 100, "lock job was not free by 40.0 s", "", {.locks = {job}});
+    const auto why = log.why(PropertyId::Live3, 100, "lock job was not free by 40.0 s", "", {job});
     CHECK(why.looks_like == "a new leader that did not restart the lease timers");
     CHECK(contains(why.cause, "no leader proposed to end the session. n2 was elected at 3.000"));
     CHECK(decisive_step(why) == "is elected leader, term 2: a failover from n1");

@@ -1,4 +1,5 @@
 // Explanations that follow one entry, request or message through a run.
+#include "scenarios/world/long_names.hpp"
 #include "tests/repro/explain_logs.hpp"
 #include "tests/support/catch.hpp"
 #include "tools/repro/explain/failure_report.hpp"
@@ -66,7 +67,7 @@ TEST_CASE("explain: an unanswered request shows whom the client asked") {
     log.at(3, n2, sim::Paused{}).sent(8'500, worker_a, n2, 1).at(8'600, n1, entry_of(1));
     log.at(8'700, n3, events::VoteCast{}).settings().disk.sync_max = seconds(9);
     says(log.why(PropertyId::Avail1, 0, "client worker-a tried at 0.002000 s", "open-unanswered",
-                 {.processes = {worker_a}, .times = {sim::SimTime{} + milliseconds(2)}}),
+                 {worker_a, sim::SimTime{} + milliseconds(2)}),
          {"asks for a session", "is paused", "n2 (1 sent, 0 received)", "none to the leader n1",
           "committed none", "often split", unknown});
 }
@@ -87,14 +88,13 @@ TEST_CASE("explain: a jumped queue names both waiters and their places") {
     log.begin(n1).at(800, n1, events::Queued{job, of_a, RequestSeq(1), LogIndex(5), 0});
     log.at(900, n1, events::Queued{job, of_b, RequestSeq(1), LogIndex(6), 1});
     log.at(950, n1, events::Granted{job, of_b, RequestSeq(1), FencingToken(7)});
-    says(log.why(PropertyId::Lock4, 0, "", "queue-jumped",
-                 {.sessions = {of_a, of_b}, .requests = {RequestSeq(1)}}),
+    says(log.why(PropertyId::Lock4, 0, "", "queue-jumped", {of_a, of_b, RequestSeq(1)}),
          {"in place 1, and still waits", "in place 2, and gets the lock", "keep its place"});
 }
 
 TEST_CASE("explain: a long name is cut, and the verb behind it stays") {
     const std::string note =
-        harness::shortened_note("makes call 7 at n3: POST /locks/" + std::string(1'024, 'x') +
+        world::with_short_names("makes call 7 at n3: POST /locks/" + std::string(1'024, 'x') +
                                 R"(/revoke {"immediately":true})");
     CHECK(note.size() < 100);
     CHECK_THAT(note, Catch::Contains("POST /locks/xxx") && Catch::Contains(".../revoke"));
@@ -108,7 +108,7 @@ TEST_CASE("explain: earlier events of the same request are shown") {
     log.at(9'000, store, events::CallAccepted{9, 2, FencingToken(5), true});
     says(log.why(PropertyId::Fence2, 0, "twice", "call-applied-twice"), {"0.810"});
     says(log.why(PropertyId::Lock4, 0, "worker-b (session 3), whose request 4", "queue-jumped",
-                 {.processes = {worker_b}, .sessions = {of_b}, .requests = {RequestSeq(4)}}),
+                 {worker_b, of_b, RequestSeq(4)}),
          {"puts worker-b into the queue"});
 }
 

@@ -183,18 +183,22 @@ Duration gap_behind_holder(std::uint64_t deadline, bool has_rival,
     world::Recorder recorder;
     const sim::World world(1, stacks, recorder);
     FigureMeter meter(settings, world);
+    RunState state;
+    state.add(meter);
     const auto at = [](std::int64_t second, sim::ProcessId process) {
         return world::Stamp{sim::SimTime{} + seconds(second), process};
     };
     const auto ask = [&](const world::Stamp& stamp, LockId lock, events::AcquireOutcome outcome) {
         const SessionId session(stamp.process == holder ? 1 : 2);
-        meter.on_event(stamp, events::AcquireCalled{lock, session, {}, {}});
-        meter.on_event(stamp, events::AcquireReturned{lock, session, {}, outcome});
+        state.on(in_group(stamp), events::AcquireCalled{lock, session, {}, {}});
+        if (outcome == events::AcquireOutcome::Granted)
+            state.on(in_group(stamp), events::GrantTold{lock, session, {}, {}, {}});
+        state.on(in_group(stamp), events::AcquireReturned{lock, session, {}, outcome});
     };
     ask(at(0, holder), LockId(1), events::AcquireOutcome::Granted);
     for (std::int64_t second = 1; second < 60; ++second) {
-        if (second == 10) meter.on_world_event(at(10, holder), sim::DeadlinePassed{deadline});
-        if (second == 20 && at_20s) meter.on_event(at(20, holder), *at_20s);
+        if (second == 10) state.on(in_group(at(10, holder)), sim::DeadlinePassed{deadline});
+        if (second == 20 && at_20s) state.on(in_group(at(20, holder)), *at_20s);
         ask(at(second, rival), LockId(has_rival && second == 11 ? 1 : 2),
             events::AcquireOutcome::TimedOut);
         meter.on_event(at(second, other_store), events::WriteAccepted{});
