@@ -211,6 +211,30 @@ std::optional<scenario::Objection> check_size(const ServiceEntry& service,
     return check("cluster.servers", std::to_string(scenario.cluster.servers));
 }
 
+/// Only Lockstep's own services and workers are built for fleets.
+std::optional<scenario::Objection> check_fleet(const ServiceEntry& service,
+                                               const scenario::Scenario& scenario) {
+    const bool has_worker = !scenario.workload.worker.empty();
+    if (scenario::may_be_own_service(service.name) && service.rules->traits.runs_core &&
+        !has_worker)
+        return std::nullopt;
+    const auto drawn =
+        std::ranges::find(scenario.draws, "cluster.clients", &scenario::Choice::key);
+    const bool is_drawn = drawn != scenario.draws.end();
+    for (const std::string& found :
+         is_drawn ? drawn->values : Words{std::to_string(scenario.cluster.clients)}) {
+        scenario::CountRange range;
+        if (scenario::parse(found, range) || range.max <= scenario::limits::clients) continue;
+        return scenario::Objection{
+            is_drawn ? "draw.cluster.clients" : "cluster.clients",
+            fmt::format("found {}; {} has at most {} clients. For more workers, set "
+                        "cluster.sessions: 25 clients with 20 sessions each are 500 workers",
+                        found, has_worker ? "a run of your own worker" : "the service " + service.name,
+                        scenario::limits::clients)};
+    }
+    return std::nullopt;
+}
+
 /// Checks each value that [draw] lists for a setting of the service, and both ends of a range.
 std::optional<scenario::Objection> check_drawn_settings(const ServiceEntry& service,
                                                         const scenario::Scenario& scenario) {
@@ -326,7 +350,8 @@ private:
     /// validates those of the catalogue's service.
     void process(const std::string& name, const char* where) {
         if (service_.name == catalogue_service() ||
-            scenario::aim_of(name).by != sim::Aim::By::Process)
+            scenario::aim_of(name).by != sim::Aim::By::Process ||
+            (scenario_.draws.empty() && scenario::is_client(scenario_, name)))
             return;
         const std::vector<scenario::Scenario> drawn = drawn_clusters(scenario_);
         if (drawn.empty()) process_in(scenario_, name, where, "");
@@ -463,6 +488,7 @@ std::optional<scenario::Objection> check_service(const scenario::Scenario& scena
     if (auto wrong = entry->rules->check(scenario)) return wrong;
     if (auto wrong = check_worker(scenario)) return wrong;
     if (auto wrong = check_size(*entry, scenario)) return wrong;
+    if (auto wrong = check_fleet(*entry, scenario)) return wrong;
     if (auto wrong = check_namesake(*entry, scenario)) return wrong;
     if (const BoundRaft* bound = bound_raft(entry->name))
         if (auto wrong = bound->check(scenario)) return wrong;

@@ -172,6 +172,7 @@ Simulation::Simulation(scenario::Resolved settings, const RunOptions& options)
             return trigger_number(settings_.service, on, name);
         },
         groups_of(settings_));
+    if (settings_.is_fleet()) injector_->spare_unused_links();
     add_probe();
     properties_ = std::make_unique<GroupProperties>(setup(), settings_, ledger());
     triggers_ = std::make_unique<Triggers>(*injector_);
@@ -206,10 +207,6 @@ Simulation::~Simulation() = default;
 
 void Simulation::add_processes() {
     world_.network().set_default(settings_.client_link);
-    constexpr std::size_t operator_and_probe = 2;
-    world_.network().reserve(static_cast<std::uint32_t>(
-        settings_.servers.size() + settings_.clients.size() + settings_.resources.size() +
-        settings_.rude_clients.size() + operator_and_probe));
     for (std::size_t i = 0; i < settings_.servers.size(); ++i)
         world_.add_process(settings_.servers[i], sim::ProcessKind::Server,
                            [this, i](sim::Process& p) { return service_->make_server(p, i); });

@@ -75,13 +75,17 @@ struct Suite::Checkers {
         last_ordinal = stamp.ordinal;
         feed_one(context.stalls, stamp, event);
         feed_one(context.leadership, stamp, event);
+        feed_one(context.locks_of, stamp, event);
         if constexpr (Hears<decltype(context.members), E>)
             if (context.members.can_change()) [[unlikely]]
                 follow_members(stamp, event);
         if constexpr (std::is_same_v<E, events::SessionOpened>) context.sessions.begin(event);
         std::apply([&](auto&... checker) { (feed_one(checker, stamp, event), ...); }, all.each);
         feed_one(ends, stamp, event);
-        if constexpr (std::is_same_v<E, events::SessionEnded>) context.sessions.end(event);
+        if constexpr (std::is_same_v<E, events::SessionEnded>) {
+            context.sessions.end(event);
+            context.locks_of.forget(event.session);
+        }
     }
     template <class E>
     [[gnu::noinline]] void follow_members(const Stamp& stamp, const E& event) {

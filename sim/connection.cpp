@@ -104,7 +104,7 @@ void Network::refresh(Link& link) {
 }
 
 void Network::refresh_all(ProcessId p) {
-    for (std::uint32_t q = 1; q <= world_.processes(); ++q) refresh(link(ProcessId(q), p));
+    for (const ProcessId q : peers_of(p)) refresh(link(q, p));
 }
 
 void Network::timeout(const QueueEntry& entry) {
@@ -126,12 +126,12 @@ void Network::timeout(const QueueEntry& entry) {
 
 void Network::on_freeze(ProcessId p) {
     refresh_all(p);
-    for (std::uint32_t q = 1; q <= world_.processes(); ++q) watch(link(ProcessId(q), p));
+    for (const ProcessId q : peers_of(p)) watch(link(q, p));
 }
 
 void Network::on_thaw(ProcessId p) {
     refresh_all(p);
-    for (std::uint32_t q = 1; q <= world_.processes(); ++q) watch(link(p, ProcessId(q)));
+    for (const ProcessId q : peers_of(p)) watch(link(p, q));
 }
 
 // Resets.
@@ -262,14 +262,14 @@ void Network::on_start(ProcessId p) {
 }
 
 void Network::on_crash(ProcessId p, CrashKind how) {
-    for (std::uint32_t q = 1; q <= world_.processes(); ++q) {
-        Link& to_peer = link(p, ProcessId(q));
-        Link& from_peer = link(ProcessId(q), p);
+    for (const ProcessId q : peers_of(p)) {
+        Link& to_peer = link(p, q);
+        Link& from_peer = link(q, p);
         from_peer.notice = ResetNotice();
         if (!to_peer.open && !from_peer.open) continue;
         const bool idle = may_stay_unaware(to_peer);
         break_connection(to_peer, from_peer);
-        if (q == p.value) continue;
+        if (q == p) continue;
         to_peer.notice.idle = idle;
         if (idle && how == CrashKind::Power)
             leave_unaware(to_peer);

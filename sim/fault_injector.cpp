@@ -38,9 +38,9 @@ FaultInjector::FaultInjector(World& world, FaultPlan plan, Ppm drift_bound,
       roles_(roles),
       states_(plan_.size()),
       groups_(std::move(groups)),
-      loads_(world.processes()),
-      told_(world.processes() * world.processes(), Network::Health::Good),
-      clears_(told_.size()) {
+      loads_(world.processes()) {
+    for (ProcessId p(1); p.value <= loads_.size(); p = p.next())
+        named_.emplace(world.process(p).name(), p);
     std::map<std::uint64_t, std::uint64_t> occurrences;
     for (std::size_t i = 0; i < plan_.size(); ++i) {
         const Fault& fault = plan_[i];
@@ -150,9 +150,8 @@ void FaultInjector::triggered(std::size_t fault, ProcessId process, bool at_poin
 // Aims.
 
 std::optional<ProcessId> FaultInjector::find(std::string_view name) const {
-    for (std::uint32_t p = 1; p <= loads_.size(); ++p)
-        if (world_.process(ProcessId(p)).name() == name) return ProcessId(p);
-    return std::nullopt;
+    const auto found = named_.find(name);
+    return found != named_.end() ? std::optional(found->second) : std::nullopt;
 }
 
 std::optional<ProcessId> FaultInjector::who(const Aim& aim, const State& state) const {
@@ -172,12 +171,12 @@ std::optional<ProcessId> FaultInjector::who(const Aim& aim, const State& state) 
 
 std::vector<ProcessId> FaultInjector::members(std::string_view group) const {
     std::vector<ProcessId> in;
-    for (std::uint32_t p = 1; p <= loads_.size(); ++p) {
-        const ProcessKind kind = world_.process(ProcessId(p)).kind();
-        if ((group == "servers" && kind == ProcessKind::Server) ||
-            (group == "clients" && kind == ProcessKind::Client) ||
-            (group == "resources" && kind == ProcessKind::Resource))
-            in.emplace_back(p);
+    for (const auto& [name, kind] : {std::pair("servers", ProcessKind::Server),
+                                     {"clients", ProcessKind::Client},
+                                     {"resources", ProcessKind::Resource}}) {
+        if (group != name) continue;
+        for (ProcessId p(1); p.value <= loads_.size(); p = p.next())
+            if (world_.process(p).kind() == kind) in.push_back(p);
     }
     const auto found = groups_.find(group);
     if (found == groups_.end()) return in;
@@ -257,7 +256,7 @@ bool FaultInjector::try_start(std::size_t fault) {
     } else {
         state.target = who(what.aim, state);
         if (!state.target || lacks_excluded(what)) return false;
-        state.peers = peers_of(what, *state.target);
+        if (fields_of(what.kind).peers) state.peers = peers_of(what, *state.target);
     }
     if (harmless(fault))
         miss(fault);

@@ -85,6 +85,9 @@ public:
     FaultInjector(const FaultInjector&) = delete;
     FaultInjector& operator=(const FaultInjector&) = delete;
 
+    /// For a world with many clients, whose pairs would cost more than their work. A fault then
+    /// reaches a link without a server only when that link is used, and is reported for it then.
+    void spare_unused_links();
     /// Schedules the plan in the world. Call this once, before the run.
     void arm();
 
@@ -199,9 +202,10 @@ private:
     void swizzle(std::size_t fault);
     void swizzle_one(std::size_t fault);
     void cut_off(ProcessId p, bool on);
-    std::size_t place_of(ProcessId from, ProcessId to) const {
-        return (from.value - 1) * loads_.size() + (to.value - 1);
-    }
+    bool reaches(ProcessId a, ProcessId b) const;
+    void catch_up(ProcessId p, ProcessId peer);
+    void cut_links(ProcessId p, ProcessId other, bool on);
+    void links_with(std::size_t fault, ProcessId peer, bool on);
     Network::Health health_of(ProcessId from, ProcessId to) const;
     void tell_links(ProcessId a, ProcessId b);
     void tell_link(ProcessId from, ProcessId to);
@@ -226,6 +230,12 @@ private:
         std::uint32_t freezes = 0;
         bool disk_troubled = false;  ///< as last reported
         SimTime disk_clears;         ///< when the syncs that a fault slowed down have completed
+        std::vector<std::size_t> on_links;  ///< the faults that last on its links
+        std::uint32_t swizzles = 0;         ///< that cut it off now
+    };
+    struct LinkReport {
+        Network::Health told = Network::Health::Good;
+        SimTime clears;  ///< when delayed messages have arrived
     };
 
     World& world_;
@@ -235,8 +245,9 @@ private:
     std::vector<State> states_;
     const Groups groups_;
     std::vector<Load> loads_;            ///< index: process number - 1
-    std::vector<Network::Health> told_;  ///< last report for each link; index: place_of
-    std::vector<SimTime> clears_;        ///< when delayed messages have arrived; index: place_of
+    std::map<std::string, ProcessId, std::less<>> named_;
+    std::map<std::pair<ProcessId, ProcessId>, LinkReport> links_;
+    bool spares_unused_links_ = false;
     /// Number of faults that wait for a trigger. Indices: Trigger::On, number of the event, point,
     /// message kind or disk operation.
     std::array<std::vector<std::uint32_t>, 4> watched_;

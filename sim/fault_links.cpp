@@ -41,10 +41,42 @@ void FaultInjector::links(std::size_t fault, bool on) {
         return;
     }
     if (!on && !what.message.empty()) world_.network().forget_trouble(fault);
-    for (const ProcessId peer : state.peers) {
-        if (what.direction != Direction::In) link(fault, target, peer, on);
-        if (what.direction != Direction::Out) link(fault, peer, target, on);
-    }
+    for (const ProcessId peer : state.peers)
+        if (what.kind == FaultKind::DropMessage || reaches(target, peer))
+            links_with(fault, peer, on);
+    std::vector<std::size_t>& lasting = loads_.at(target.value - 1).on_links;
+    std::erase(lasting, fault);
+    if (on && fields_of(what.kind).lasts) lasting.push_back(fault);
+}
+
+void FaultInjector::links_with(std::size_t fault, ProcessId peer, bool on) {
+    const ProcessId target = *states_[fault].target;
+    if (plan_[fault].direction != Direction::In) link(fault, target, peer, on);
+    if (plan_[fault].direction != Direction::Out) link(fault, peer, target, on);
+}
+
+void FaultInjector::spare_unused_links() {
+    spares_unused_links_ = true;
+    for (const ProcessId server : members("servers"))
+        for (ProcessId p(1); p.value <= loads_.size(); p = p.next())
+            world_.network().connect(server, p);
+    world_.network().on_new_links([this](ProcessId a, ProcessId b) {
+        if (a == b || std::max(a, b).value > loads_.size()) return;
+        catch_up(a, b);
+        catch_up(b, a);
+    });
+}
+
+bool FaultInjector::reaches(ProcessId a, ProcessId b) const {
+    return !spares_unused_links_ || world_.network().has_link(a, b);
+}
+
+/// Applies the faults of `p` to its new links with `peer`.
+void FaultInjector::catch_up(ProcessId p, ProcessId peer) {
+    const Load& load = loads_.at(p.value - 1);
+    for (const std::size_t fault : load.on_links)
+        if (std::ranges::binary_search(states_[fault].peers, peer)) links_with(fault, peer, true);
+    for (std::uint32_t i = 0; i < load.swizzles; ++i) cut_links(p, peer, true);
 }
 
 void FaultInjector::link(std::size_t fault, ProcessId from, ProcessId to, bool on) {
@@ -181,17 +213,19 @@ void FaultInjector::swizzle_one(std::size_t fault) {
 
 /// Cuts the links between this process and all others, or heals them.
 void FaultInjector::cut_off(ProcessId p, bool on) {
-    Network& network = world_.network();
-    for (std::uint32_t q = 1; q <= loads_.size(); ++q) {
-        const ProcessId other(q);
-        if (other == p) continue;
-        for (const auto& [from, to] : {std::pair(p, other), std::pair(other, p)}) {
-            if (on)
-                network.cut(from, to);
-            else
-                heal_link(world_, from, to);
-            tell_link(from, to);
-        }
+    for (ProcessId other(1); other.value <= loads_.size(); other = other.next())
+        if (other != p && reaches(p, other)) cut_links(p, other, on);
+    std::uint32_t& swizzles = loads_.at(p.value - 1).swizzles;
+    swizzles = on ? swizzles + 1 : swizzles - 1;
+}
+
+void FaultInjector::cut_links(ProcessId p, ProcessId other, bool on) {
+    for (const auto& [from, to] : {std::pair(p, other), std::pair(other, p)}) {
+        if (on)
+            world_.network().cut(from, to);
+        else
+            heal_link(world_, from, to);
+        tell_link(from, to);
     }
 }
 
@@ -213,29 +247,29 @@ void FaultInjector::tell_links(ProcessId a, ProcessId b) {
 void FaultInjector::tell_link(ProcessId from, ProcessId to) {
     using Health = Network::Health;
     const Health health = health_of(from, to);
-    const std::size_t place = place_of(from, to);
-    if (health != Health::Good || told_.at(place) == Health::Good)
+    LinkReport& report = links_[{from, to}];
+    if (health != Health::Good || report.told == Health::Good)
         return tell_link(from, to, health);
     const SimTime clear = world_.network().latest_arrival(from, to);
-    clears_.at(place) = clear;
+    report.clears = clear;
     if (clear == world_.now()) return tell_link(from, to, health);
     tell_link(from, to, Health::Troubled);
     world_.at(clear, hash_words(purpose("fault/link"), from.value, to.value), [this, from, to] {
         const bool good = health_of(from, to) == Health::Good;
-        if (good && world_.now() >= clears_.at(place_of(from, to)))
+        if (good && world_.now() >= links_[{from, to}].clears)
             tell_link(from, to, Health::Good);
     });
 }
 
 void FaultInjector::tell_link(ProcessId from, ProcessId to, Network::Health health) {
     using Health = Network::Health;
-    if (std::exchange(told_.at(place_of(from, to)), health) == health) return;
+    if (std::exchange(links_[{from, to}].told, health) == health) return;
     world_.emit(from, LinkTroubled{to, health != Health::Good, health == Health::Cut});
 }
 
 /// Reports a fault on the link that is over at once.
 void FaultInjector::blip(ProcessId from, ProcessId to) {
-    if (told_.at(place_of(from, to)) != Network::Health::Good) return;
+    if (links_[{from, to}].told != Network::Health::Good) return;
     world_.emit(from, LinkTroubled{to, true, false});
     world_.emit(from, LinkTroubled{to, false, false});
 }

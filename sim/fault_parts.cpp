@@ -8,7 +8,8 @@ namespace {
 bool are_on_one_side(const Fault& one, const Fault& other) {
     if (one.kind != other.kind || one.start != other.start || one.aim == other.aim) return false;
     const auto spares = [](const Fault& fault, const Aim& aim) {
-        return std::ranges::count(fault.peers, "!" + aim.name) > 0;
+        return std::ranges::count(fault.peers, "!" + aim.name) > 0 ||
+               (aim.name.starts_with("worker-") && std::ranges::contains(fault.peers, "!clients"));
     };
     if (!spares(one, other.aim) || !spares(other, one.aim)) return false;
     // Two faults on the same side of a partition each exclude the other's target from their peers.
@@ -33,6 +34,15 @@ FaultParts parts_of(const FaultPlan& plan, std::size_t position) {
     while (parts.end < plan.size() && are_on_one_side(plan[parts.end - 1], plan[parts.end]))
         ++parts.end;
     return parts;
+}
+
+std::vector<FaultParts> parts_of_each(const FaultPlan& plan) {
+    std::vector<FaultParts> all;
+    while (all.size() < plan.size()) {
+        const FaultParts parts = parts_of(plan, all.size());
+        all.resize(parts.end, parts);
+    }
+    return all;
 }
 
 std::size_t count_whole_faults(const FaultPlan& plan) {

@@ -3,6 +3,7 @@
 #include "sim/fault.hpp"
 
 #include <cstddef>
+#include <vector>
 
 /// Groups the plan entries of one network partition, so that reports show them as one fault. Each
 /// entry has only one target, so cutting off {n1, n2} takes two consecutive entries, called parts.
@@ -21,6 +22,8 @@ struct FaultParts {
 /// Returns the range of plan entries that form one fault together with `plan[position]`. Only a
 /// partition has more than one entry.
 FaultParts parts_of(const FaultPlan& plan, std::size_t position);
+/// The same for each position. A partition of a fleet has thousands of entries.
+std::vector<FaultParts> parts_of_each(const FaultPlan& plan);
 /// Returns the number of faults in the plan. All entries of one partition count as one fault.
 std::size_t count_whole_faults(const FaultPlan& plan);
 

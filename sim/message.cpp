@@ -245,8 +245,7 @@ void Network::send_datagram(Link& link, std::uint32_t slot, std::uint64_t luck) 
 
 void Network::send_draft(ProcessId from, ProcessId to) {
     ++sent_;
-    const std::size_t place = index(from, to);
-    Link& on = links_[place];
+    Link& on = link(from, to);
     const SimTime now = world_.now_;
     on.ordinal = on.last_sent == now ? on.ordinal + 1 : 0;
     on.last_sent = now;
@@ -258,7 +257,7 @@ void Network::send_draft(ProcessId from, ProcessId to) {
     message.envelope.to = to;
     message.envelope.sent = now;
     if (recode_ && !message.envelope.payload.is_encoded()) recode(message.envelope.payload);
-    message.link = static_cast<std::uint32_t>(place);
+    message.link = &on;
     message.ordered = on.model.mode == LinkMode::Ordered;
     message.held = false;
     message.unacked = false;
@@ -296,7 +295,7 @@ bool Network::accept(Link& link, InFlight& message) {
 
 [[gnu::noinline]] void Network::meet_cut(QueueEntry entry, std::uint32_t detail) {
     InFlight& message = messages_[entry.slot];
-    Link& over = links_[message.link];
+    Link& over = *message.link;
     entry.kind = StepKind::Held;
     world_.begin_step(entry, over.to, detail);
     if (message.ordered) {
@@ -311,7 +310,7 @@ void Network::arrive(const QueueEntry& entry) {
     InFlight& message = messages_[entry.slot];
     if (message.sequence != entry.sequence) return;
     message.sequence = 0;
-    Link& over = links_[message.link];
+    Link& over = *message.link;
     const std::uint32_t detail = (over.from.value << 16) | message.envelope.payload.kind();
     if (over.cuts > 0) {
         meet_cut(entry, detail);
@@ -338,7 +337,7 @@ void Network::arrive(const QueueEntry& entry) {
 
 bool Network::still_valid(std::uint32_t slot) const {
     const InFlight& message = messages_[slot];
-    return !message.unacked || message.epoch == links_[message.link].epoch;
+    return !message.unacked || message.epoch == message.link->epoch;
 }
 
 }  // namespace lockstep::sim

@@ -18,29 +18,29 @@ std::uint32_t sum(std::uint32_t model, std::int64_t trouble) {
 // Links.
 
 void Network::add_process() {
-    LOCKSTEP_ASSERT(messages_.in_use() == 0, "a process is added while {} messages are in flight",
-                    messages_.in_use());
-    if (world_.processes() > count_) reserve(world_.processes() + count_ / 3);
+    ends_.emplace_back();
 }
 
-void Network::reserve(std::uint32_t processes) {
-    LOCKSTEP_ASSERT(messages_.in_use() == 0, "links are added while {} messages are in flight",
-                    messages_.in_use());
-    if (processes <= count_) return;
-    const std::vector<Link> before = std::exchange(links_, {});
-    const std::uint32_t had = std::exchange(count_, processes);
-    Link fresh;
-    fresh.model = default_;
-    combine(fresh);
-    links_.reserve(std::size_t{count_} * count_);
-    for (std::uint32_t from = 0; from < count_; ++from)
-        for (std::uint32_t to = 0; to < count_; ++to) {
-            Link& link = links_.emplace_back(
-                from < had && to < had ? before[std::size_t{from} * had + to] : fresh);
-            link.from = ProcessId(from + 1);
-            link.to = ProcessId(to + 1);
-            link.back = to * count_ + from;
-        }
+Link& Network::make_links(ProcessId from, ProcessId to) {
+    LOCKSTEP_ASSERT(from && to && std::max(from, to).value < ends_.size(),
+                    "link from {} to {}, but there are {} processes", from.value, to.value,
+                    ends_.size() - 1);
+    const auto [low, high] = std::minmax(from, to);
+    auto& pairs = ends_[high.value].pairs;
+    if (pairs.size() <= low.value) pairs.resize(low.value + 1);
+    pairs[low.value] = std::make_unique<std::array<Link, 2>>(std::array{unused_, unused_});
+    for (const auto& [a, b] : {std::pair(from, to), std::pair(to, from)}) {
+        Link& made = *find(a, b);
+        made.from = a;
+        made.to = b;
+        made.back = find(b, a);
+        std::vector<ProcessId>& peers = ends_[a.value].peers;
+        peers.insert(std::ranges::lower_bound(peers, b), b);
+        if (a == b) break;
+    }
+    refresh(*find(from, to));
+    if (on_new_links_) on_new_links_(from, to);
+    return *find(from, to);
 }
 
 void Network::combine(Link& link) {
@@ -61,12 +61,15 @@ void Network::set_model(ProcessId from, ProcessId to, const LinkModel& model) {
 }
 
 void Network::set_default(const LinkModel& model) {
-    default_ = model;
-    for (Link& link : links_) {
-        if (link.own_model) continue;
-        link.model = model;
-        combine(link);
-    }
+    unused_.model = model;
+    combine(unused_);
+    for (ProcessId from(1); from.value < ends_.size(); from = from.next())
+        for (const ProcessId to : peers_of(from)) {
+            Link& made = link(from, to);
+            if (made.own_model) continue;
+            made.model = model;
+            combine(made);
+        }
 }
 
 void Network::add(Link& link, const Trouble& trouble, std::int64_t sign) {
@@ -87,25 +90,30 @@ void Network::add_trouble(ProcessId from, ProcessId to, const Trouble& trouble, 
 
 void Network::add_trouble_of(std::uint16_t message_kind, ProcessId from, ProcessId to,
                              const Trouble& trouble, std::uint64_t order) {
-    of_kind_.push_back({message_kind, from, to, trouble, order});
+    Link& troubled = link(from, to);
+    troubled.of_kind.push_back({message_kind, trouble, order});
+    of_kind_.emplace_back(order, &troubled);
     note_kinds();
 }
 
 void Network::forget_trouble(std::uint64_t order) {
-    std::vector<KindTrouble> over;
-    std::erase_if(of_kind_, [&](const KindTrouble& t) {
-        if (t.order == order) over.push_back(t);
-        return t.order == order;
+    std::vector<Link*> lossy;
+    std::erase_if(of_kind_, [&](const auto& one) {
+        if (one.first != order) return false;
+        std::erase_if(one.second->of_kind, [&](const Link::KindTrouble& t) {
+            if (t.order == order && t.trouble.loss_ppm > 0) lossy.push_back(one.second);
+            return t.order == order;
+        });
+        return true;
     });
     note_kinds();
-    for (const KindTrouble& t : over)
-        if (t.trouble.loss_ppm > 0) revive(link(t.from, t.to));
+    for (Link* const each : lossy) revive(*each);
 }
 
-Network::Trouble Network::trouble_of(const Link& link, std::uint16_t kind) const {
+Network::Trouble Network::trouble_of(const Link& link, std::uint16_t kind) {
     Trouble sum;
-    for (const KindTrouble& t : of_kind_) {
-        if (t.kind != kind || t.from != link.from || t.to != link.to) continue;
+    for (const Link::KindTrouble& t : link.of_kind) {
+        if (t.kind != kind) continue;
         sum.loss_ppm += t.trouble.loss_ppm;
         sum.duplicate_ppm += t.trouble.duplicate_ppm;
         sum.reorder_ppm += t.trouble.reorder_ppm;
@@ -139,8 +147,10 @@ bool Network::drop_asked(const Envelope& message) {
 
 SimTime Network::latest_arrival() const {
     SimTime latest = world_.now();
-    for (const Link& link : links_)
-        if (link.first != Link::none) latest = std::max(latest, link.last_arrival);
+    for (ProcessId from(1); from.value < ends_.size(); from = from.next())
+        for (const ProcessId to : peers_of(from))
+            if (const Link& made = link(from, to); made.first != Link::none)
+                latest = std::max(latest, made.last_arrival);
     return latest;
 }
 
@@ -190,12 +200,10 @@ Network::Health Network::health(ProcessId from, ProcessId to) const {
     if (of.cuts > 0 || of.holes > 0 || of.loss_trouble >= million) return Health::Cut;
     if (of.loss_trouble > 0 || of.reorder_trouble > 0 || of.extra_delay > Duration{})
         return Health::Troubled;
-    const auto suffers = [&of](const KindTrouble& t) {
-        const Trouble& has = t.trouble;
-        return t.from == of.from && t.to == of.to &&
-               (has.loss_ppm > 0 || has.reorder_ppm > 0 || has.delay > Duration{});
+    const auto suffers = [](const Link::KindTrouble& t) {
+        return t.trouble.loss_ppm > 0 || t.trouble.reorder_ppm > 0 || t.trouble.delay > Duration{};
     };
-    return std::any_of(of_kind_.begin(), of_kind_.end(), suffers) ? Health::Troubled : Health::Good;
+    return std::ranges::any_of(of.of_kind, suffers) ? Health::Troubled : Health::Good;
 }
 
 }  // namespace lockstep::sim

@@ -6,13 +6,17 @@
 #include "sim/slab.hpp"
 #include "sim/types.hpp"
 
+#include <array>
 #include <cstdint>
 #include <functional>
+#include <memory>
+#include <utility>
 #include <vector>
 
 namespace lockstep::sim {
 
 class World;
+struct Link;
 
 /// How long a message takes: uniform in [min, max]. With a chance of `tail_ppm`, an exponential
 /// delay with the mean `tail` is added. All calculations use integers.
@@ -48,7 +52,7 @@ struct InFlight {
     Envelope envelope;
     SimTime arrives;
     std::uint64_t sequence = 0;  ///< of its entry in the event queue; zero if none
-    std::uint32_t link = 0;      ///< index of the link
+    Link* link = nullptr;
     std::uint32_t next = 0;      ///< the message sent after it on an ordered link
     std::uint32_t epoch = 0;     ///< number of its connection
     bool ordered = false;
@@ -65,13 +69,26 @@ struct ResetNotice {
     bool idle = false;           ///< half-open links: this end has no data that could time out
 };
 
+/// Values that faults add to the model of a link.
+struct LinkTrouble {
+    std::int64_t loss_ppm = 0;
+    std::int64_t duplicate_ppm = 0;
+    std::int64_t reorder_ppm = 0;
+    Duration delay;
+};
+
 /// One direction between two processes.
 struct Link {
+    struct KindTrouble {
+        std::uint16_t kind;
+        LinkTrouble trouble;
+        std::uint64_t order;
+    };
     static constexpr std::uint32_t none = UINT32_MAX;
 
     ProcessId from;
     ProcessId to;
-    std::uint32_t back = 0;  ///< index of the link in the other direction
+    Link* back = nullptr;  ///< the other direction
     LinkModel model;
     bool own_model = false;
     std::int64_t loss_trouble = 0;
@@ -103,9 +120,10 @@ struct Link {
     std::uint64_t timeout_sequence = 0;
     ResetNotice notice;    ///< tells `to` that its connection with `from` is gone
     SimTime busy_until{};  ///< when the last byte of the last message leaves
+    std::vector<KindTrouble> of_kind;  ///< troubles of one kind of message
 };
 
-/// Directed links between all pairs of processes. All links exist before the first message.
+/// Directed links between processes. The two links of a pair are made when they are first needed.
 ///
 /// Ordered links behave like TCP. Each pair of processes has one connection at a time. Data arrives
 /// in the order in which it was sent. A cut holds messages. They are sent again when the cut heals.
@@ -128,13 +146,7 @@ struct Link {
 /// and neither end ever learns of the loss. Messages that were already on their way still arrive.
 class Network {
 public:
-    /// Values that faults add to the model of a link.
-    struct Trouble {
-        std::int64_t loss_ppm = 0;
-        std::int64_t duplicate_ppm = 0;
-        std::int64_t reorder_ppm = 0;
-        Duration delay;
-    };
+    using Trouble = LinkTrouble;
     /// How faults affect a link.
     enum class Health : std::uint8_t {
         Good,
@@ -146,9 +158,15 @@ public:
     Network(const Network&) = delete;
     Network& operator=(const Network&) = delete;
 
-    /// Makes the links for this many processes at once. Adding processes one by one copies all
-    /// links again and again.
-    void reserve(std::uint32_t processes);
+    /// Makes the links between the two, unless they exist.
+    void connect(ProcessId a, ProcessId b) { link(a, b); }
+    bool has_link(ProcessId a, ProcessId b) const { return find(a, b) != nullptr; }
+    /// Returns the processes to which this one has links, in ascending order.
+    const std::vector<ProcessId>& peers_of(ProcessId p) const { return ends_[p.value].peers; }
+    /// Calls the function for each pair that gets its links from now on.
+    void on_new_links(std::function<void(ProcessId, ProcessId)> call) {
+        on_new_links_ = std::move(call);
+    }
     /// Applies to messages that are sent from now on.
     void set_model(ProcessId from, ProcessId to, const LinkModel& model);
     /// Sets the model of all links that have no model of their own.
@@ -207,12 +225,11 @@ private:
         std::uint64_t order;
         Dropped dropped;
     };
-    struct KindTrouble {
-        std::uint16_t kind;
-        ProcessId from;
-        ProcessId to;
-        Trouble trouble;
-        std::uint64_t order;
+    struct End {
+        /// By the other process, whose number is not higher. So a client has a slot for each
+        /// server, and none for other clients.
+        std::vector<std::unique_ptr<std::array<Link, 2>>> pairs;
+        std::vector<ProcessId> peers;
     };
 
     // For the world.
@@ -252,20 +269,29 @@ private:
         messages_.give_back(slot);
     }
 
-    const Link& link(ProcessId from, ProcessId to) const { return links_[index(from, to)]; }
-    Link& link(ProcessId from, ProcessId to) { return links_[index(from, to)]; }
-    [[gnu::always_inline]] std::size_t index(ProcessId from, ProcessId to) const {
-        LOCKSTEP_ASSERT(from && to && from.value <= count_ && to.value <= count_,
-                        "link from {} to {}, but there are {} processes", from.value, to.value,
-                        count_);
-        return std::size_t{from.value - 1} * count_ + (to.value - 1);
+    [[gnu::always_inline]] Link* find(ProcessId from, ProcessId to) const {
+        const bool rises = from < to;
+        const std::uint32_t low = rises ? from.value : to.value;
+        const std::uint32_t high = rises ? to.value : from.value;
+        if (high >= ends_.size() || low >= ends_[high].pairs.size()) return nullptr;
+        std::array<Link, 2>* pair = ends_[high].pairs[low].get();
+        return pair != nullptr ? &(*pair)[rises ? 1 : 0] : nullptr;
     }
-    Link& back(const Link& of) { return links_[of.back]; }
+    const Link& link(ProcessId from, ProcessId to) const {
+        const Link* found = find(from, to);
+        return found != nullptr ? *found : unused_;
+    }
+    [[gnu::always_inline]] Link& link(ProcessId from, ProcessId to) {
+        Link* found = find(from, to);
+        return found != nullptr ? *found : make_links(from, to);
+    }
+    Link& make_links(ProcessId from, ProcessId to);
+    static Link& back(const Link& of) { return *of.back; }
     static void combine(Link& link);
     static void add(Link& link, const Trouble& trouble, std::int64_t sign);
     void note_kinds() { kinds_matter_ = !drops_.empty() || !of_kind_.empty(); }
     bool drop_asked(const Envelope& message);
-    Trouble trouble_of(const Link& link, std::uint16_t kind) const;
+    static Trouble trouble_of(const Link& link, std::uint16_t kind);
     void send_with_care(Link& link, std::uint32_t slot, std::uint64_t luck);
     void trace(const InFlight& message, const char* dropped);
     void lose(std::uint32_t slot, const char* why);
@@ -304,12 +330,12 @@ private:
     void meet_new_connection(Link& link);
 
     World& world_;
-    std::uint32_t count_ = 0;  ///< of the processes that have links; some may not exist yet
-    std::vector<Link> links_;  ///< ordered by sender, then by receiver
-    LinkModel default_;
+    std::vector<End> ends_ = std::vector<End>(1);  ///< by process
+    Link unused_;  ///< the state of each link that has not been made
+    std::function<void(ProcessId, ProcessId)> on_new_links_;
     Slab<InFlight> messages_;
     std::vector<Drop> drops_;
-    std::vector<KindTrouble> of_kind_;
+    std::vector<std::pair<std::uint64_t, Link*>> of_kind_;  ///< by the order of each KindTrouble
     bool kinds_matter_ = false;  ///< some fault affects only one kind of message
     std::uint64_t held_ = 0;
     std::uint64_t sent_ = 0;

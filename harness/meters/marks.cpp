@@ -266,8 +266,7 @@ void Marks::on(const world::Stamp& stamp, const events::ExpiryProposed& e) {
 
 void Marks::on(const world::Stamp& stamp, const events::Released& e) {
     show_survival(stamp, e.session, e.lock);
-    Holding& lock = locks_[e.lock];
-    if (lock.token == e.token) lock.session = SessionId();
+    if (locks_[e.lock].token == e.token) locks_.erase(e.lock);
 }
 
 void Marks::on(const world::Stamp&, const events::Cancelled& e) {

@@ -10,8 +10,11 @@
 #include "properties/facts/node_map.hpp"
 #include "properties/facts/setup.hpp"
 #include "properties/facts/stalls.hpp"
+#include "properties/facts/worker_ids.hpp"
 
 #include <algorithm>
+#include <map>
+#include <set>
 #include <string>
 
 namespace lockstep::properties {
@@ -54,9 +57,36 @@ private:
     SessionId reused_;  ///< numbers up to this one may be used twice; zero if there are none
 };
 
+/// Finds the locks that a session has held or waited for, without a look at all others.
+class LocksOfSessions {
+public:
+    explicit LocksOfSessions(const Setup& setup) : has_few_(setup.locks.size() <= few) {}
+
+    void on(const Stamp&, const events::Granted& e) { add(e.session, e.lock); }
+    void on(const Stamp&, const events::Queued& e) { add(e.session, e.lock); }
+    void forget(SessionId session) { used_.erase(session); }
+    /// Calls f(LockId, Value&) for these locks, in order, and perhaps for others.
+    template <class Value, class F>
+    void for_each(SessionId session, NodeMap<LockId, Value>& locks, F&& f) const {
+        if (has_few_) return locks.for_each_item(f);
+        if (const auto used = used_.find(session); used != used_.end())
+            for (const LockId lock : used->second) f(lock, locks[lock]);
+    }
+
+private:
+    static constexpr std::size_t few = 64;
+
+    void add(SessionId session, LockId lock) {
+        if (!has_few_) used_[session].insert(lock);
+    }
+
+    const bool has_few_;
+    std::map<SessionId, std::set<LockId>> used_;
+};
+
 /// State that all checkers share.
 struct Context {
-    Context(const Setup& s, LedgerPage& page) : setup(s), ledger(page), majority(s), members(s) {}
+    Context(const Setup& s, LedgerPage& page) : setup(s), ledger(page), locks_of(s), majority(s), members(s) {}
     Context(const Context&) = delete;
     Context& operator=(const Context&) = delete;
 
@@ -64,6 +94,10 @@ struct Context {
     std::string name(sim::ProcessId id) const {
         cite(id);
         return setup.name_of(id);
+    }
+    /// The worker of that client that has the session.
+    std::string name(sim::ProcessId client, SessionId session) const {
+        return worker_name(name(client), setup.workers->of(client, session, setup.group));
     }
     std::string name(LockId lock) const {
         cite(lock);
@@ -73,7 +107,7 @@ struct Context {
     std::string whose(SessionId session) const {
         const Sessions::Session* known = sessions.find(session);
         if (!known) return fmt::format("session {}", cite(session));
-        return fmt::format("{} (session {})", name(known->client), cite(session));
+        return fmt::format("{} (session {})", name(known->client, session), cite(session));
     }
     /// " with token 5", or nothing if the service has no tokens.
     std::string with(FencingToken token) const {
@@ -98,6 +132,7 @@ struct Context {
     LedgerPage& ledger;
     Stalls stalls;
     Sessions sessions;
+    LocksOfSessions locks_of;
     Leadership leadership;
     /// Availability updates this after it has judged everything that was due before the change.
     /// SteadyMajority gets each event earlier, so it still sees the old majority.

@@ -37,8 +37,7 @@ void Hindrances::on(const Stamp& stamp, const sim::WorldEvent& event) {
         Overloaded{
             [&](const sim::ProcessStarted&) {
                 change(stamp).up = true;
-                for (auto& [link, trouble] : troubles_)
-                    trouble.receiver_returned |= link.second == stamp.process;
+                for (const sim::ProcessId server : servers_) returned({server, stamp.process});
             },
             [&](const sim::ProcessStopped&) { change(stamp).up = false; },
             [&](const sim::Paused& e) { change(stamp).stalled |= bit_of_strand(e.strand); },
@@ -72,15 +71,19 @@ void Hindrances::on_useless(const Stamp& stamp) {
 void Hindrances::on_link(const Stamp& stamp, const sim::LinkTroubled& event) {
     const Link link{stamp.process, event.peer};
     if (event.on) {
-        if (!troubles_.contains(link)) troubles_[link].since = stamp.at;
-        Trouble& trouble = troubles_[link];
+        Trouble& trouble = troubles_.try_emplace(link, stamp.at).first->second;
         trouble.cut = event.cut;
         trouble.slow |= !event.cut;
         return;
     }
     troubles_.erase(link);
     recovered_[link] = stamp.at;
-    if (Trouble* back = troubles_.find({event.peer, stamp.process})) back->receiver_returned = true;
+    returned({event.peer, stamp.process});
+}
+
+void Hindrances::returned(const Link& link) {
+    if (const auto found = troubles_.find(link); found != troubles_.end())
+        found->second.receiver_returned = true;
 }
 
 void Hindrances::on_hiccup(const Stamp& stamp, const sim::LinkHiccup& event) {
@@ -115,8 +118,8 @@ sim::SimTime Hindrances::works_since(sim::ProcessId a, sim::ProcessId b) const {
     sim::SimTime since;
     for (const Link& link : {Link(a, b), Link(b, a)}) {
         if (troubles_.contains(link)) return sim::SimTime::never();
-        if (const sim::SimTime* recovered = recovered_.find(link))
-            since = std::max(since, *recovered);
+        if (const auto recovered = recovered_.find(link); recovered != recovered_.end())
+            since = std::max(since, recovered->second);
     }
     return since;
 }

@@ -1,6 +1,5 @@
 #pragma once
 
-#include "core/base/flat_map.hpp"
 #include "properties/facts/node_map.hpp"
 #include "properties/facts/property.hpp"
 #include "properties/facts/setup.hpp"
@@ -8,6 +7,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <span>
 #include <utility>
 #include <vector>
@@ -41,7 +41,7 @@ public:
         sim::SimTime since;
         bool cut = false;   ///< no message comes through
         bool slow = false;  ///< some messages may have been delayed for long since `since`
-        /// The receiver has become able to answer since then. A late copy may then get the answer
+        /// The receiver has become able to answer a server since then. A late copy may then get the answer
         /// that its original never got.
         bool receiver_returned = false;
     };
@@ -76,9 +76,10 @@ public:
     const Process& process(sim::ProcessId id) { return processes_[id]; }
     /// Returns null if no fault affects this direction.
     const Trouble* trouble(sim::ProcessId from, sim::ProcessId to) const {
-        return troubles_.find({from, to});
+        const auto found = troubles_.find({from, to});
+        return found != troubles_.end() ? &found->second : nullptr;
     }
-    const FlatMap<Link, Trouble>& troubles() const { return troubles_; }
+    bool any_link_troubled() const { return !troubles_.empty(); }
     /// Since when no fault has hindered the process or its disk. SimTime::never() if one does now.
     sim::SimTime works_since(sim::ProcessId id);
     /// The same for both directions between two processes.
@@ -104,6 +105,7 @@ public:
 
 private:
     void on_link(const Stamp& stamp, const sim::LinkTroubled& event);
+    void returned(const Link& link);
     void on_hiccup(const Stamp& stamp, const sim::LinkHiccup& event);
     Process& change(const Stamp& stamp);
 
@@ -116,8 +118,8 @@ private:
     bool hiccups_unknown_;
 
     NodeMap<sim::ProcessId, Process> processes_;
-    FlatMap<Link, Trouble> troubles_;
-    FlatMap<Link, sim::SimTime> recovered_;  ///< when each link's last trouble ended
+    std::map<Link, Trouble> troubles_;
+    std::map<Link, sim::SimTime> recovered_;  ///< when each link's last trouble ended
     std::uint32_t faults_ = 0;
     std::uint32_t troubled_disks_ = 0;
     std::vector<Hiccup> hiccups_;  ///< in the order of `at`

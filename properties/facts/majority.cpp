@@ -68,15 +68,18 @@ void Majority::changed(const Stamp& stamp) {
 
 bool Majority::reaches(sim::ProcessId id) {
     if (!state(id).fit()) return false;
-    if (hindrances_.troubles().empty()) return true;
+    if (!hindrances_.any_link_troubled()) return true;
     for (std::size_t i = 0; i < servers_.size(); ++i)
         if ((members_ >> i & 1) != 0 && troubled(id, servers_[i])) return false;
     return true;
 }
 
 bool Majority::all_or_nothing(sim::ProcessId client) {
-    for (const auto& [link, trouble] : hindrances_.troubles())
-        if (trouble.slow && is_server(link.first) && is_server(link.second)) return false;
+    for (const sim::ProcessId from : servers_)
+        for (const sim::ProcessId to : servers_)
+            if (const Trouble* trouble = hindrances_.trouble(from, to);
+                trouble != nullptr && trouble->slow)
+                return false;
     return std::ranges::none_of(servers_, [&](sim::ProcessId server) {
         return troubled(client, server) ||
                (state(server).disk_troubled && !state(server).disk_stalled);

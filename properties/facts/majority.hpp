@@ -41,6 +41,7 @@ public:
     /// The account from which the majority is chosen.
     Hindrances& hindrances() { return hindrances_; }
 
+    const std::vector<sim::ProcessId>& servers() const { return servers_; }
     bool is_server(sim::ProcessId id) { return nodes_[id].place != 0; }
     bool stands() const { return members_ != 0; }
     sim::SimTime since() const { return since_; }

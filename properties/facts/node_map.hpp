@@ -3,6 +3,7 @@
 #include "core/base/flat_map.hpp"
 #include "core/base/strong.hpp"
 
+#include <map>
 #include <vector>
 
 namespace lockstep::properties {
@@ -22,7 +23,9 @@ public:
 
     /// May return null, or a default value, for an id that was never used.
     const Value* find(Id id) const {
-        return id.value < dense_.size() ? &dense_[id.value] : sparse_.find(id);
+        if (id.value < dense_.size()) return &dense_[id.value];
+        const auto found = sparse_.find(id);
+        return found != sparse_.end() ? &found->second : nullptr;
     }
 
     /// Calls f(value) for each value, in the order of ids. This may include default values of ids
@@ -50,7 +53,7 @@ private:
 
     static constexpr typename Id::rep dense_limit = 4096;
     std::vector<Value> dense_;
-    FlatMap<Id, Value> sparse_;
+    std::map<Id, Value> sparse_;
 };
 
 }  // namespace lockstep::properties

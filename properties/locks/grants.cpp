@@ -44,7 +44,7 @@ void Grants::on(const Stamp&, const events::Cancelled& e) {
 }
 
 void Grants::on(const Stamp&, const events::SessionEnded& e) {
-    locks_.for_each([&](Lock& lock) {
+    context_.locks_of.for_each(e.session, locks_, [&](LockId, Lock& lock) {
         Grant* grant = lock.latest();
         if (grant && grant->session == e.session) grant->ended = true;
     });

@@ -42,7 +42,7 @@ void LockTable::on(const Stamp&, const events::Cancelled& e) {
 }
 
 void LockTable::on(const Stamp&, const events::SessionEnded& e) {
-    locks_.for_each([&](Lock& lock) {
+    context_.locks_of.for_each(e.session, locks_, [&](LockId, Lock& lock) {
         std::erase_if(lock.queue, [&](const Request& r) { return r.session == e.session; });
         if (lock.holder.session == e.session) lock.holder = {};
     });

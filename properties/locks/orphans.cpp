@@ -117,7 +117,7 @@ void Orphans::on(const Stamp& stamp, const events::HoldEnded& e) {
 }
 
 void Orphans::on(const Stamp& stamp, const events::SessionEnded& e) {
-    locks_.for_each_item([&](LockId id, Lock& lock) {
+    context_.locks_of.for_each(e.session, locks_, [&](LockId id, Lock& lock) {
         const std::size_t waiting =
             std::erase_if(lock.queue, [&](const Request& r) { return r.session == e.session; });
         if (waiting != 0) lock.somebody_left = true;
@@ -164,7 +164,7 @@ void Orphans::left(const Stamp& stamp, SessionId session) {
     Leaving& leaving = leavings_[session];
     if (leaving.gave_up) return;
     leaving.gave_up = stamp.at;
-    locks_.for_each([&](Lock& lock) {
+    context_.locks_of.for_each(session, locks_, [&](LockId, Lock& lock) {
         if (lock.holder.session == session && !lock.leaving.gave_up)
             lock.leaving.gave_up = stamp.at;
     });
@@ -174,7 +174,7 @@ void Orphans::left(const Stamp& stamp, SessionId session) {
 void Orphans::on(const Stamp&, const events::DeadlineMoved& e) {
     Leaving* leaving = context_.setup.suspends_holds ? leavings_.find(e.session) : nullptr;
     if (leaving == nullptr || !leaving->gave_up) return;
-    locks_.for_each([&](Lock& lock) {
+    context_.locks_of.for_each(e.session, locks_, [&](LockId, Lock& lock) {
         if (lock.holder.session == e.session && lock.leaving.gave_up == leaving->gave_up)
             lock.leaving.gave_up.reset();
     });

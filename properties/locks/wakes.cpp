@@ -50,7 +50,7 @@ void Wakes::on(const Stamp& stamp, const events::Cancelled& e) {
 /// The session's waits leave all queues first. Then its locks become free.
 void Wakes::on(const Stamp& stamp, const events::SessionEnded& e) {
     reached(stamp, e.index);
-    locks_.for_each_item([&](LockId id, Lock& lock) {
+    context_.locks_of.for_each(e.session, locks_, [&](LockId id, Lock& lock) {
         std::erase_if(lock.queue, [&](const Request& r) { return r.session == e.session; });
         if (lock.holder.session == e.session) freed(stamp, id, lock, e.index);
     });

@@ -74,7 +74,7 @@ void ServiceTimers::on(const Stamp& stamp, const events::SessionEnded& e) {
     }
     leases_.erase(e.session);
     const Duration delay = context_.setup.lock_delay;
-    locks_.for_each([&](Lock& lock) {
+    context_.locks_of.for_each(e.session, locks_, [&](LockId, Lock& lock) {
         if (lock.state != Lock::State::Held || lock.holder != e.session) return;
         lock.state = Lock::State::Free;
         if (!expired || delay.ns == 0) return;

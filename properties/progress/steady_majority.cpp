@@ -33,10 +33,10 @@ void SteadyMajority::on(const Stamp& stamp, const events::VoteCast& e) {
         overtaken_at_ = stamp.at;
         // The candidate may count on a pre-vote that has been on a slow link for long.
         Majority& majority = context_.majority;
-        for (const auto& [link, trouble] : majority.hindrances().troubles())
-            if (link.second == stamp.process && link.first != leader_ &&
-                majority.is_server(link.first) && !trouble.cut)
-                overtaken_at_ = std::min(overtaken_at_, trouble.since);
+        for (const sim::ProcessId from : majority.servers())
+            if (const auto* trouble = majority.hindrances().trouble(from, stamp.process);
+                trouble != nullptr && from != leader_ && !trouble->cut)
+                overtaken_at_ = std::min(overtaken_at_, trouble->since);
         for (const Hindrances::Hiccup& hiccup : majority.hindrances().hiccups_since(stamp.at))
             if (hiccup.link.second == stamp.process && hiccup.link.first != leader_ &&
                 majority.is_server(hiccup.link.first))

@@ -2,6 +2,8 @@
 
 #include "core/base/assert.hpp"
 #include "core/base/format.hpp"
+#include "core/base/hash.hpp"
+#include "core/base/prng.hpp"
 #include "scenarios/format/choices.hpp"
 #include "scenarios/format/drawer.hpp"
 #include "scenarios/format/late_writes.hpp"
@@ -16,6 +18,7 @@
 #include "sim/swarm_patterns.hpp"
 
 #include <algorithm>
+#include <set>
 
 namespace lockstep::scenario {
 namespace {
@@ -111,18 +114,26 @@ sim::FaultPlan single_faults(sim::Fault fault, std::size_t position, Drawer& dra
         fault.aim.by == sim::Aim::By::Several || fault.aim.by == sim::Aim::By::Group;
     if (!several || has.group) return {std::move(fault)};
     std::vector<sim::Aim> side;
+    std::set<std::string> seen;
     for (const std::string& name : aimed_names(fault.aim, r)) {
         sim::Aim aim = aim_of(name);
         settle(aim, fmt::format("aim[{}]", side.size() + 1));
-        if (std::find(side.begin(), side.end(), aim) == side.end()) side.push_back(aim);
+        if (seen.insert(aim.name).second) side.push_back(aim);
     }
+    std::vector<std::string> spared;
+    if (r.is_fleet() && std::ranges::contains(split(fault.aim.name), "clients")) {
+        spared = {"clients"};
+        for (const std::string& name : r.clients) seen.erase(name);
+    }
+    for (const sim::Aim& aim : side)
+        if (seen.contains(aim.name)) spared.push_back(aim.name);
     sim::FaultPlan faults;
     for (const sim::Aim& aim : side) {
         sim::Fault one = fault;
         one.aim = aim;
         if (has.peers && one.peers.empty()) one.peers.emplace_back("others");
-        for (const sim::Aim& other : side)
-            if (has.peers && other != aim) one.peers.push_back("!" + other.name);
+        for (const std::string& other : spared)
+            if (has.peers && other != aim.name) one.peers.push_back("!" + other);
         faults.push_back(std::move(one));
     }
     return faults;
@@ -138,11 +149,24 @@ void plan_listed_faults(const Scenario& s, Drawer& draw, Resolved& r) {
     }
 }
 
+/// Some random faults have an entry for each client that they may name. In a fleet, they name only
+/// a sample. Roles and groups still reach all.
+std::vector<std::string> nameable_clients(const Resolved& r) {
+    if (!r.is_fleet()) return r.clients;
+    Prng luck(hash_words(r.seed, hash_name("swarm/clients")));
+    const std::size_t stride = r.clients.size() / limits::clients;
+    const std::uint64_t first = luck.below(r.clients.size());
+    std::vector<std::string> sample(limits::clients);
+    for (std::size_t i = 0; i < sample.size(); ++i)
+        sample[i] = r.clients[(first + i * stride) % r.clients.size()];
+    return sample;
+}
+
 sim::SwarmInput swarm_input(const Scenario& s, const Resolved& r, const Vocabulary& words) {
     sim::SwarmInput input;
     input.seed = r.seed;
     input.servers = r.servers;
-    input.clients = r.clients;
+    input.clients = nameable_clients(r);
     input.resources = r.resources;
     input.interesting = {r.ttl, r.renew_every, r.election_min, r.election_max,
                          s.network.connection_timeout};

@@ -73,6 +73,7 @@ struct Resolved {
     }
     /// How long a worker may still be busy after it was told to stop.
     Duration longest_turn() const;
+    bool is_fleet() const { return clients.size() > limits::clients; }
     /// One line for each value that was drawn.
     std::vector<std::string> drawn;
 

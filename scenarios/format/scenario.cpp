@@ -4,6 +4,7 @@
 #include "scenarios/format/operations.hpp"
 
 #include <algorithm>
+#include <charconv>
 
 namespace lockstep::scenario {
 namespace {
@@ -15,10 +16,15 @@ std::vector<std::string> numbered(const char* one, const char* many, std::uint32
     return names;
 }
 
+std::string client_name(const char* name, std::uint32_t place) {
+    if (place >= limits::clients) return fmt::format("{}-{}", name, place + 1);
+    return fmt::format("{}-{}", name, static_cast<char>('a' + place));
+}
+
 std::vector<std::string> lettered(const char* name, std::uint32_t count) {
     std::vector<std::string> names;
     for (std::uint32_t i = 0; i < count; ++i)
-        names.push_back(fmt::format("{}-{}", name, static_cast<char>('a' + i)));
+        names.push_back(client_name(name, i));
     return names;
 }
 
@@ -47,6 +53,14 @@ std::vector<std::string> server_names(const Scenario& scenario) {
 
 std::vector<std::string> client_names(const Scenario& scenario) {
     return lettered("worker", scenario.cluster.clients);
+}
+
+bool is_client(const Scenario& scenario, std::string_view name) {
+    if (name.empty()) return false;
+    const std::string_view last = name.substr(name.find('-') + 1);
+    auto number = static_cast<std::uint32_t>(name.back() - 'a' + 1);
+    std::from_chars(last.data(), last.data() + last.size(), number);
+    return number - 1 < scenario.cluster.clients && name == client_name("worker", number - 1);
 }
 
 std::vector<std::string> rude_names(const Scenario& scenario) {

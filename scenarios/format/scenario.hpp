@@ -321,7 +321,9 @@ inline constexpr std::uint32_t all_servers = 63;  ///< of all groups, with spare
 inline constexpr std::uint32_t spares = 20;
 inline constexpr std::uint32_t shards = 64;
 inline constexpr std::size_t operations = 200;
-inline constexpr std::uint32_t clients = 26;
+inline constexpr std::uint32_t clients = 26;  ///< named by letters; more are a fleet
+inline constexpr std::uint32_t fleet = 2'000;
+inline constexpr std::uint32_t workers = 5'200;  ///< of all clients together
 inline constexpr std::uint32_t locks = 100'000;
 inline constexpr std::uint32_t resources = 256;  ///< further locks guard nothing
 inline constexpr std::uint32_t sessions = 200;   ///< per client
@@ -341,11 +343,12 @@ inline constexpr std::array<const char*, 6> point_names{"before-acquire", "after
 std::optional<std::uint32_t> point_number(std::string_view name);
 
 /// Names of processes and locks, in the order in which the processes are added to the world.
-/// Servers, with the spares last: n1, n2, ... Clients: worker-a, worker-b, ... Resources: `store`,
+/// Servers, with the spares last: n1, n2, ... Clients: worker-a to worker-z, worker-27, ... Resources: `store`,
 /// `endpoint` or `row`, depending on their kind. Locks: `job`. With several locks, resources and
 /// locks are numbered: store-1, store-2, ... and job-1, job-2, ...
 std::vector<std::string> server_names(const Scenario& scenario);
 std::vector<std::string> client_names(const Scenario& scenario);
+bool is_client(const Scenario& scenario, std::string_view name);
 std::vector<std::string> rude_names(const Scenario& scenario);  ///< rude-a, rude-b, ...
 std::vector<std::string> resource_names(const Scenario& scenario);
 std::vector<std::string> lock_names(const Scenario& scenario);

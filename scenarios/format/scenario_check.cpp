@@ -52,11 +52,7 @@ void Checker::cluster() {
     number("cluster.servers", s_.cluster.servers, 1,
            s_.cluster.group_size > 0 ? limits::all_servers : limits::servers,
            s_.cluster.servers == 0 ? ", which cannot form a quorum" : "");
-    if (s_.cluster.clients > limits::clients)
-        object("cluster.clients",
-               fmt::format("found {}; expected 0 to {}. For more workers, set cluster.sessions: 25 "
-                           "clients with 20 sessions each are 500 workers",
-                           s_.cluster.clients, limits::clients));
+    number("cluster.clients", s_.cluster.clients, 0, limits::fleet);
     number("cluster.rude_clients", s_.cluster.rude_clients, 0, limits::clients);
     if (s_.cluster.rude_clients > 0 && !may_be_own_service(s_.service))
         object("cluster.rude_clients",
@@ -70,6 +66,10 @@ void Checker::cluster() {
                "each process");
     number("cluster.locks", s_.cluster.locks, 1, limits::locks);
     number("cluster.sessions", s_.cluster.sessions, 1, limits::sessions);
+    if (std::uint64_t{s_.cluster.clients} * s_.cluster.sessions > limits::workers)
+        object("cluster.sessions",
+               fmt::format("found {} for each of {} clients; expected at most {} workers in all",
+                           s_.cluster.sessions, s_.cluster.clients, limits::workers));
     number("cluster.zones", s_.cluster.zones, 0, limits::zones);
     number("cluster.age", s_.cluster.age, 0, limits::age);
     span("cluster.timer_resolution", s_.cluster.timer_resolution, Duration{}, seconds(1));

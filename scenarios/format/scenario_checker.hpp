@@ -98,8 +98,7 @@ private:
     /// Your own service can give its servers names, which are not checked here, either.
     bool is_process(std::string_view name) const {
         if (s_.service != "raft") return aim_of(name).by == sim::Aim::By::Process;
-        return std::ranges::contains(server_names(s_), name) ||
-               std::ranges::contains(client_names(s_), name) ||
+        return is_client(s_, name) || std::ranges::contains(server_names(s_), name) ||
                std::ranges::contains(rude_names(s_), name) ||
                std::ranges::contains(resource_names(s_), name) ||
                (name == "operator" && has_operator());
@@ -109,8 +108,9 @@ private:
     }
     std::string processes() const {
         const auto clients = client_names(s_);
+        const char* first = clients.size() > limits::clients ? "worker-z, worker-27 to " : "";
         return fmt::format("n1 to n{}, {}{}{}", s_.cluster.servers + spares_of(s_),
-                           clients.empty() ? "" : "worker-a to " + clients.back() + ", ",
+                           clients.empty() ? "" : fmt::format("worker-a to {}{}, ", first, clients.back()),
                            has_operator() ? "operator, " : "", joined(resource_names(s_)));
     }
 

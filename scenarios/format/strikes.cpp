@@ -20,7 +20,7 @@ bool stops_process(const sim::Fault& fault) {
 /// A waiter is left out: when it comes to its write, it is no waiter any more.
 bool is_worker(const Scenario& scenario, const std::string& name) {
     return name == "holder" || name == "any-client" || name == "clients" ||
-           std::ranges::contains(client_names(scenario), name);
+           is_client(scenario, name);
 }
 
 bool is_resource(const Scenario& scenario, const std::string& name) {
@@ -124,7 +124,7 @@ bool choose_strike(const Scenario& scenario, std::size_t position, std::span<sim
         if (is_worker(scenario, fault.aim.name)) workers.push_back(fault.aim);
     if (workers.empty())
         for (const std::string& name : hindered_workers(scenario, *leader))
-            workers.push_back(std::ranges::contains(client_names(scenario), name)
+            workers.push_back(is_client(scenario, name)
                                   ? sim::Aim{sim::Aim::By::Process, name}
                                   : sim::Aim{sim::Aim::By::Role, "holder"});
     const std::string key = fmt::format("fault[{}].when", leader - scenario.faults.data() + 1);

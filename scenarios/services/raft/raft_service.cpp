@@ -194,6 +194,7 @@ void RaftService::on_event(const world::Stamp& stamp, const events::Event& event
     } else if (const auto* released = std::get_if<events::Released>(&event)) {
         LockView& view = locks_[released->lock];
         if (view.holder.token == released->token) view.holder.session = SessionId();
+        if (!view.holder.session && view.waiters.empty()) locks_.erase(released->lock);
     } else if (const auto* over = std::get_if<events::HoldEnded>(&event)) {
         LockView& view = locks_[over->lock];
         if (view.holder.token == over->token) view.holder.session = SessionId();
