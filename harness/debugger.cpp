@@ -60,7 +60,7 @@ bool aim_at_violation(Breakpoint& point, const Outcome& outcome,
         outcome.worker_failures, [&](const WorkerFailure& one) { return one.explains(*first); });
     std::uint64_t ordinal = 0;
     for (std::size_t place = 0; place < outcome.log.size(); ++place) {
-        const auto& [at, process, what, group] = outcome.log[place];
+        const auto& [at, process, what, group, worker] = outcome.log[place];
         const auto* line = std::get_if<MessageLine>(&what);
         const bool is_event = line == nullptr && !std::holds_alternative<MessageTaken>(what);
         if (is_event) ++ordinal;

@@ -27,6 +27,18 @@ private:
     properties::RunState& state_;
 };
 
+/// Only for clients with several workers. Must come before the checkers, whose evidence names them.
+class Simulation::WorkerFeed final : public world::Observer {
+public:
+    bool ignores_kind(std::size_t kind) const override { return world::is_routine(kind); }
+    void on_event(const world::Stamp& s, const events::Event& event) override {
+        ids.hear(s.worker, s.group, event);
+    }
+    void on_world_event(const world::Stamp&, const sim::WorldEvent&) override {}
+
+    properties::WorkerIds ids;
+};
+
 /// Tells the checkers when a lease began, as far as its client's deadline shows that. Only the
 /// simulator can turn a reading of that client's clock into simulated time.
 class Simulation::Deadlines final : public world::Observer {

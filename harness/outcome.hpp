@@ -97,7 +97,11 @@ struct LoggedEvent {
     sim::SimTime at;
     sim::ProcessId process;
     std::variant<events::Event, sim::WorldEvent, MessageLine, MessageTaken> what;
-    std::uint32_t group = UINT32_MAX;  ///< as in world::Stamp
+    // As in world::Stamp.
+    std::uint32_t group = UINT32_MAX;
+    sim::ProcessId worker = {};
+
+    sim::ProcessId actor() const { return worker ? worker : process; }
 };
 
 /// The core has reached a probe, just before the record at this position of the log.

@@ -20,7 +20,7 @@ public:
         events.reserve(32'768);  // so that a usual run never copies its events
     }
     void on_event(const world::Stamp& s, const events::Event& event) override {
-        events.push_back({s.at, s.process, event, s.group});
+        events.push_back({s.at, s.process, event, s.group, s.worker});
     }
     void on_world_event(const world::Stamp& s, const sim::WorldEvent& event) override {
         events.push_back({s.at, s.process, event});

@@ -174,10 +174,12 @@ Simulation::Simulation(scenario::Resolved settings, const RunOptions& options)
         groups_of(settings_));
     if (settings_.is_fleet()) injector_->spare_unused_links();
     add_probe();
+    worker_feed_ = std::make_unique<WorkerFeed>();
     properties_ = std::make_unique<GroupProperties>(setup(), settings_, ledger());
     triggers_ = std::make_unique<Triggers>(*injector_);
     state_feed_ = std::make_unique<StateFeed>(state_);
     recorder_.add(*state_feed_);
+    if (settings_.sessions > 1) recorder_.add(*worker_feed_);
     recorder_.add(*service_);
     if (!traits.reports_sessions) {
         deadlines_ = std::make_unique<Deadlines>(world_, recorder_, settings_.usable_ttl());
@@ -283,6 +285,7 @@ properties::Setup Simulation::setup() const {
         const auto& process = world_.process(sim::ProcessId(p));
         setup.roster.push_back({sim::ProcessId(p), process.kind(), process.name()});
     }
+    setup.workers = &worker_feed_->ids;
     setup.locks = settings_.locks;
     for (std::size_t i = 0; i < guarded_.size(); ++i)
         setup.guards.push_back({guarded_[i], LockId(static_cast<std::uint32_t>(i + 1))});

@@ -55,6 +55,7 @@ public:
 
 private:
     class StateFeed;
+    class WorkerFeed;
     class Triggers;
     class Deadlines;
 
@@ -83,6 +84,7 @@ private:
     world::Recorder recorder_;
     properties::RunState state_;
     std::unique_ptr<StateFeed> state_feed_;
+    std::unique_ptr<WorkerFeed> worker_feed_;
     std::unique_ptr<Application> application_;  ///< null without a user's worker
     sim::World world_;
     RunClock clock_;

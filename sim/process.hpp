@@ -128,6 +128,9 @@ public:
     /// The fiber begins in a step of its own at the current instant. A process can spawn fewer than
     /// 65'536 fibers in one life.
     void spawn(const char* name, std::function<void()> body);
+    /// Says that the code that follows, and each fiber that it spawns, belongs to one worker of
+    /// this process. Zero ends that. This only gives events a name, and changes no run.
+    void act_for(std::uint32_t slot);
     /// Spawns a fiber that shares its thread with the callbacks: a stall of strand 0 stops it, too.
     void spawn_with_callbacks(const char* name, std::function<void()> body);
     /// Call this if the process cannot continue, for example because its disk failed. Nothing of

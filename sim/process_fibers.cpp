@@ -53,7 +53,7 @@ void Condition::notify_all() {
 [[gnu::always_inline]] inline void Process::enter(Strand& strand) {
     LOCKSTEP_ASSERT(world_.running_ == nullptr,
                     "fiber {} of process {} was resumed by another fiber", strand.name, name_);
-    const World::Running running(world_, strand);
+    const World::Running running(world_, strand, strand.slot);
     strand.fiber.resume();
 }
 

@@ -22,6 +22,7 @@ struct Strand {
     std::uint64_t wake_sequence = 0;  ///< number of the queue entry that resumes the fiber, or zero
     bool timed_out = false;           ///< the last wait ended at its deadline
     bool with_callbacks = false;      ///< a stall of strand 0 stops this strand, too
+    std::uint32_t slot = 0;           ///< see Process::act_for()
     Condition* waits_on = nullptr;
     Strand* next = nullptr;  ///< in the condition's list of waiting strands
     Strand* previous = nullptr;

@@ -13,6 +13,18 @@ using SimTime = Instant<struct TrueClock>;
 /// Processes are addressed by their node id.
 using ProcessId = NodeId;
 
+/// If a client has several workers, each has an id for its name. Nothing can be sent to such an id.
+/// Slots count from 1; with zero, this returns the process itself.
+constexpr ProcessId worker_id(ProcessId process, std::uint32_t slot) {
+    return ProcessId(process.value | slot << 16);
+}
+constexpr ProcessId process_of(ProcessId worker) {
+    return ProcessId(worker.value & 0xffff);
+}
+constexpr std::uint32_t worker_slot(ProcessId worker) {
+    return worker.value >> 16;
+}
+
 enum class ProcessKind : std::uint8_t { Server, Client, Resource };
 /// After Kill the page cache survives. After Power it is lost.
 enum class CrashKind : std::uint8_t { Kill, Power };

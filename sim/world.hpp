@@ -71,6 +71,10 @@ public:
     RunEnd run_until(SimTime end);
     /// The process whose code runs now. Zero if none does.
     ProcessId acting() const;
+    /// Returns the worker of that process whose code runs now, or zero. See Process::act_for().
+    ProcessId acting_worker(ProcessId of) const {
+        return slot_ != 0 && of == acting() ? worker_id(of, slot_) : ProcessId();
+    }
     /// Ends the current `run_until` after this step.
     void stop() { stopped_ = true; }
     /// Calls the function on the main stack at that simulated time, in a step of its own. `order`
@@ -173,8 +177,14 @@ private:
     };
     /// Sets `running_` while a fiber runs.
     struct Running {
-        Running(World& w, Strand& strand) : world(w) { world.running_ = &strand; }
-        ~Running() { world.running_ = nullptr; }
+        Running(World& w, Strand& strand, std::uint32_t slot) : world(w) {
+            world.running_ = &strand;
+            world.slot_ = slot;
+        }
+        ~Running() {
+            world.running_ = nullptr;
+            world.slot_ = 0;
+        }
         Running(const Running&) = delete;
         Running& operator=(const Running&) = delete;
         World& world;
@@ -249,6 +259,7 @@ private:
     EventQueue queue_;
     Strand* running_ = nullptr;   ///< the fiber that runs now
     Process* calling_ = nullptr;  ///< the process whose callback runs now
+    std::uint32_t slot_ = 0;      ///< of the worker whose code runs now
     Slab<std::function<void()>> calls_;
     Slab<Io> ios_;
     Network network_;

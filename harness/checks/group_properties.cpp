@@ -35,6 +35,7 @@ GroupProperties::GroupProperties(const properties::Setup& setup, const scenario:
     for (std::uint32_t group = 0; group < groups.size(); ++group) {
         properties::Setup own = shared;
         own.groups = groups.size();
+        own.group = group;
         own.idle_allowance = idle_allowance_.get();
         own.first_voters = groups[group].first.event().voters;
         std::erase_if(own.roster, [&](const properties::Setup::Process& process) {

@@ -89,6 +89,7 @@ Writer encode_logged(const LoggedEvent& logged) {
     put_plain(out, logged.at);
     put_plain(out, logged.process);
     put_plain(out, logged.group);
+    put_plain(out, logged.worker);
     put_plain(out, logged.what.index());
     std::visit(
         [&](const auto& what) {
@@ -129,6 +130,7 @@ LoggedEvent decode_logged(Reader in) {
     logged.at = get_plain<sim::SimTime>(in);
     logged.process = get_plain<sim::ProcessId>(in);
     logged.group = get_plain<std::uint32_t>(in);
+    logged.worker = get_plain<sim::ProcessId>(in);
     const auto index = get_plain<std::size_t>(in);
     if (index == 0) logged.what.emplace<0>(get_plain<events::Event>(in));
     if (index == 1) logged.what.emplace<1>(get_plain<sim::WorldEvent>(in));

@@ -3,14 +3,17 @@
 #include "core/base/format.hpp"
 #include "core/base/in_seconds.hpp"
 #include "core/base/joined.hpp"
+#include "properties/facts/worker_ids.hpp"
 #include "scenarios/format/scenario_fields.hpp"
 #include "sim/fault_parts.hpp"
 #include "sim/fault_traits.hpp"
 
 #include <algorithm>
 #include <cstdlib>
+#include <set>
 #include <string_view>
 #include <type_traits>
+#include <utility>
 
 namespace lockstep::harness {
 namespace {
@@ -72,37 +75,38 @@ std::vector<std::string> peers_named(const std::string& word, const Outcome& out
 /// from `part.peers`.
 void name_both_sides(sim::Fault& part, std::vector<std::string> side, const Outcome& outcome) {
     constexpr std::size_t most_named = 12;
-    std::vector<std::string> left_out = side;
+    std::set<std::string> left_out(std::from_range, side);
+    std::vector<std::string> own = std::exchange(side, {});
     std::vector<std::string> words;
     for (const std::string& peer : part.peers) {
-        if (!peer.starts_with('!')) words.push_back(peer);
         if (peer.starts_with('!'))
-            for (std::string& name : peers_named(peer.substr(1), outcome))
-                left_out.push_back(std::move(name));
+            left_out.insert_range(peers_named(peer.substr(1), outcome));
+        else
+            words.push_back(peer);
     }
     if (words.empty()) words = {"others"};
     std::vector<std::string> other_side;
+    std::set<std::string> named = left_out;
     for (const std::string& word : words)
         for (std::string& name : peers_named(word, outcome))
-            if (std::ranges::count(left_out, name) + std::ranges::count(other_side, name) == 0)
-                other_side.push_back(std::move(name));
-    const auto place_of = [&](const std::string& name) {
-        return std::ranges::find(outcome.process_names, name) - outcome.process_names.begin();
-    };
-    std::ranges::stable_sort(side, {}, place_of);
-    side.erase(std::unique(side.begin(), side.end()), side.end());
-    const auto braced = [](const std::vector<std::string>& names) {
-        return "{" + joined(names) + "}";
-    };
-    part.aim = {sim::Aim::By::Process, braced(side)};
+            if (named.insert(name).second) other_side.push_back(std::move(name));
+    // First the processes, in their order, and then the roles.
+    std::set<std::string> unsorted(std::from_range, own);
+    for (const std::string& name : outcome.process_names) {
+        if (unsorted.erase(name) > 0) side.push_back(name);
+        left_out.erase(name);
+    }
+    for (const std::string& role : own)
+        if (unsorted.erase(role) > 0) side.push_back(role);
+    if (const std::size_t all = side.size(); all > scenario::limits::clients) {
+        side.resize(3);
+        side.push_back(fmt::format("and {} more", grouped(all - side.size())));
+    }
+    part.aim = {sim::Aim::By::Process, "{" + joined(side) + "}"};
     // Leave `part.peers` unchanged if the list would be too long, or if it depends on a role. For
     // example, "all except `leader`" cannot be listed, because the leader is not known here.
-    if (other_side.size() > most_named ||
-        std::ranges::any_of(left_out, [&](const std::string& name) {
-            return place_of(name) == std::ssize(outcome.process_names);
-        }))
-        return;
-    part.peers = {braced(other_side)};
+    if (other_side.size() <= most_named && left_out.empty())
+        part.peers = {"{" + joined(other_side) + "}"};
 }
 
 }  // namespace
@@ -119,7 +123,9 @@ std::string Names::token(FencingToken token, std::string_view before,
 
 std::string Names::process(sim::ProcessId id) const {
     if (!id) return "world";
-    if (id.value <= outcome_.process_names.size()) return outcome_.process_names[id.value - 1];
+    if (const std::size_t place = sim::process_of(id).value - 1;
+        place < outcome_.process_names.size())
+        return properties::worker_name(outcome_.process_names[place], id);
     return fmt::format("#{}", id.value);
 }
 
@@ -141,6 +147,11 @@ std::string Names::point(std::uint32_t point) const {
     return fmt::format("point {}", point);
 }
 
+sim::FaultParts Names::parts_of(std::uint32_t position) const {
+    if (parts_.empty()) parts_ = sim::parts_of_each(plan_);
+    return position < parts_.size() ? parts_[position] : sim::FaultParts{position, position + 1};
+}
+
 std::string Names::fault(std::uint32_t position) const {
     if (position < plan_.size()) return label_in_words(plan_[position]);
     return fmt::format("fault {}", position);
@@ -148,7 +159,7 @@ std::string Names::fault(std::uint32_t position) const {
 
 std::string Names::fault_at(std::uint32_t position, sim::ProcessId hit) const {
     Hits hits;
-    if (sim::parts_of(plan_, position).size() > 1)
+    if (parts_of(position).size() > 1)
         for (const LoggedEvent& logged : outcome_.log)
             if (const auto* started =
                     std::get_if<sim::FaultStarted>(std::get_if<sim::WorldEvent>(&logged.what)))
@@ -159,7 +170,7 @@ std::string Names::fault_at(std::uint32_t position, sim::ProcessId hit) const {
 std::string Names::fault_at(std::uint32_t position, sim::ProcessId hit, const Hits& hits) const {
     if (position >= plan_.size()) return fault(position);
     sim::Fault told = plan_[position];
-    if (const sim::FaultParts parts = sim::parts_of(plan_, position); parts.size() > 1) {
+    if (const sim::FaultParts parts = parts_of(position); parts.size() > 1) {
         std::vector<std::string> side;
         for (auto part = static_cast<std::uint32_t>(parts.begin); part < parts.end; ++part) {
             side.push_back(hits.contains(part) ? process(hits.at(part)) : plan_[part].aim.name);

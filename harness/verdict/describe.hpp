@@ -2,13 +2,14 @@
 
 #include "core/base/format.hpp"
 #include "harness/run.hpp"
-#include "sim/fault.hpp"
+#include "sim/fault_parts.hpp"
 #include "support/text/text.hpp"
 
 #include <map>
 #include <string>
 #include <string_view>
 #include <type_traits>
+#include <vector>
 
 namespace lockstep::harness {
 
@@ -18,7 +19,7 @@ class Names {
 public:
     Names(const Outcome& outcome, const sim::FaultPlan& plan) : outcome_(outcome), plan_(plan) {}
 
-    std::string process(sim::ProcessId id) const;  ///< "n1"; "world" for no process
+    std::string process(sim::ProcessId id) const;  ///< "n1", "worker-a.2"; "world" for no process
     std::string lock(LockId id) const;
     std::string servers(events::ServerSet set) const;  ///< "n1, n3"
     std::string point(std::uint32_t point) const;
@@ -30,6 +31,8 @@ public:
     /// Returns ", token 3", or nothing if the story shows no tokens.
     std::string token(FencingToken token, std::string_view before = ", ",
                       std::string_view after = "") const;
+    /// Like sim::parts_of(), in constant time.
+    sim::FaultParts parts_of(std::uint32_t position) const;
     std::string fault(std::uint32_t position) const;  ///< the label of the fault
     /// Says what the fault did, for a story. Names the process that it hit, if that is given, in
     /// place of its role. Leaves out the trigger.
@@ -45,6 +48,7 @@ public:
 private:
     const Outcome& outcome_;
     const sim::FaultPlan& plan_;
+    mutable std::vector<sim::FaultParts> parts_;
 };
 
 /// Returns "5% slow" for -50,000 parts per million.

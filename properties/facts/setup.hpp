@@ -3,6 +3,7 @@
 #include "core/base/strong.hpp"
 #include "core/base/time.hpp"
 #include "core/events/member_events.hpp"
+#include "properties/facts/worker_ids.hpp"
 #include "sim/types.hpp"
 
 #include <string>
@@ -39,9 +40,11 @@ struct Setup {
     };
 
     std::vector<Process> roster;
-    std::vector<std::string> locks;   ///< the name of lock i is at i - 1
-    std::vector<Guard> guards;        ///< which lock guards a resource
-    std::vector<std::string> points;  ///< names of the points in a worker's turn, by number
+    const WorkerIds* workers = &WorkerIds::none;
+    std::uint32_t group = UINT32_MAX;  ///< the Raft group that is judged, if there are several
+    std::vector<std::string> locks;    ///< the name of lock i is at i - 1
+    std::vector<Guard> guards;         ///< which lock guards a resource
+    std::vector<std::string> points;   ///< names of the points in a worker's turn, by number
 
     Duration ttl = seconds(12);
     Ppm drift_bound{10'000};

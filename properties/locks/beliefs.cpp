@@ -42,10 +42,14 @@ void Beliefs::overlap(const Stamp& stamp, const Belief& older, const Belief& new
             return fmt::format(
                 "client {} was told at {} that it holds lock {}{}, while "
                 "{} {} believed so since {}{}",
-                context_.name(newer.client), say(newer.since), context_.name(newer.lock),
-                context_.in_brackets(newer.token),
-                older.client == newer.client ? "another session of" : "client",
-                context_.name(older.client), say(older.since), context_.in_brackets(older.token));
+                context_.name(newer.client, newer.session), say(newer.since),
+                context_.name(newer.lock), context_.in_brackets(newer.token),
+                context_.name(older.client, older.session) ==
+                        context_.name(newer.client, newer.session)
+                    ? "another session of"
+                    : "client",
+                context_.name(older.client, older.session), say(older.since),
+                context_.in_brackets(older.token));
         });
 }
 
@@ -54,7 +58,7 @@ void Beliefs::acted_late(const Stamp& stamp, const events::MayActAsked& e) {
         return fmt::format(
             "client {} told its application that it still holds lock {}, although its deadline had "
             "passed; by its own clock, it was {}, and the deadline was {}{}",
-            context_.name(stamp.process), context_.name(e.lock), say(Duration{e.now.ns}),
+            context_.name(stamp.process, e.session), context_.name(e.lock), say(Duration{e.now.ns}),
             say(Duration{e.deadline.ns}),
             e.now >= e.deadline ? "" : " (an earlier deadline of the session had passed)");
     });
@@ -71,7 +75,7 @@ void Beliefs::revived(const Stamp& stamp, const events::DeadlineMoved& e) {
                 "client {} extended the deadline of its session {} although this deadline had "
                 "already "
                 "passed",
-                context_.name(stamp.process), cite(e.session));
+                context_.name(stamp.process, e.session), cite(e.session));
         });
     for (Belief& belief : beliefs_) {
         if (belief.client != stamp.process || belief.session != e.session || !belief.over) continue;

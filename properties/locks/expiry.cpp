@@ -133,7 +133,7 @@ void Expiry::unproposed(const Stamp& stamp, const events::SessionEnded& e, NodeI
         return fmt::format(
             "session {} of client {} expired at index {}, although no leader of term {} had "
             "proposed to end it",
-            cite(e.session), context_.name(client), cite(e.index), e.term.value);
+            cite(e.session), context_.name(client, e.session), cite(e.index), e.term.value);
     });
 }
 
@@ -152,15 +152,15 @@ void Expiry::not_early(const Stamp& stamp, const events::SessionEnded& e, const 
             return fmt::format(
                 "session {} of client {} expired at index {}, only {} after the client sent a "
                 "request that was answered with a full lease; server {} proposed the expiry at {}",
-                cite(e.session), context_.name(session.client), cite(e.index), say(stamp.at - last),
-                context_.name(proposal.leader), say(proposal.at));
+                cite(e.session), context_.name(session.client, e.session), cite(e.index),
+                say(stamp.at - last), context_.name(proposal.leader), say(proposal.at));
         });
     }
     context_.ledger.violated(kinds::expired_early, stamp, [&] {
         return fmt::format(
             "session {} of client {} expired at index {}: server {} proposed that "
             "{} after the sending of its last answered renewal, {} too early",
-            cite(e.session), context_.name(session.client), cite(e.index),
+            cite(e.session), context_.name(session.client, e.session), cite(e.index),
             context_.name(proposal.leader), say(passed), say(least - passed));
     });
 }
@@ -179,8 +179,8 @@ void Expiry::on(const Stamp& stamp, const events::LeaseInherited& e) {
         return fmt::format(
             "server {}, the new leader, plans to end the lease of client {} (session {}) by {}; "
             "the last answered renewal, sent at {}, extended this lease until {}",
-            context_.name(stamp.process), context_.name(session->client), cite(e.session),
-            say(ends), say(*session->anchor), say(promised));
+            context_.name(stamp.process), context_.name(session->client, e.session),
+            cite(e.session), say(ends), say(*session->anchor), say(promised));
     });
 }
 
@@ -246,7 +246,7 @@ void Expiry::on(const Stamp& stamp, const sim::DeadlinePassed& e) {
             return fmt::format(
                 "client {} considered its session {} expired at {}; this should happen {} after it "
                 "sent its last answered renewal, which was at {}",
-                context_.name(session->client), cite(id), say(stamp.at), say(promised),
+                context_.name(session->client, id), cite(id), say(stamp.at), say(promised),
                 say(session->rests_on_latest));
         });
 }
@@ -264,7 +264,7 @@ void Expiry::asked_in_time(const Stamp& stamp, const Session& session, SessionId
     context_.ledger.violated(kinds::renewal_late, stamp, [&] {
         return fmt::format(
             "client {} did not renew its session {} from {} to {}; it should renew every {}",
-            context_.name(session.client), cite(id), say(*session.asked), say(stamp.at),
+            context_.name(session.client, id), cite(id), say(*session.asked), say(stamp.at),
             say(setup.renew_every));
     });
 }

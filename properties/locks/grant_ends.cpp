@@ -214,7 +214,8 @@ void GrantEnds::judge_lease(const Stamp& now, SessionId session, const Hold& hol
 
 std::string GrantEnds::grant_text(SessionId session, const Hold& hold) const {
     return fmt::format("the grant of lock {}{} to client {} (session {})", context_.name(hold.lock),
-                       context_.with(hold.token), context_.name(hold.client), cite(session));
+                       context_.with(hold.token), context_.name(hold.client, session),
+                       cite(session));
 }
 
 }  // namespace lockstep::properties

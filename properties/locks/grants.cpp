@@ -78,8 +78,8 @@ void Grants::overtaken(const Stamp& stamp, LockId lock, const Grant& grant) {
         return fmt::format(
             "client {} was told that it holds lock {}{}, and the lock was granted "
             "again{} before the first grant had ended",
-            context_.name(grant.told), context_.name(lock), context_.with(grant.token),
-            context_.with(grant.overtaken_by));
+            context_.name(grant.told, grant.session), context_.name(lock),
+            context_.with(grant.token), context_.with(grant.overtaken_by));
     });
 }
 

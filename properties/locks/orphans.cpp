@@ -102,7 +102,7 @@ void Orphans::on(const Stamp& stamp, const events::LimitMet& e) {
         return fmt::format(
             "client {} cannot release a lock: the service refused the release because the session "
             "has too many open requests",
-            context_.name(e.client));
+            context_.name(e.client, e.session));
     });
 }
 
@@ -226,8 +226,8 @@ void Orphans::given_up_in_time(const Stamp& stamp, LockId id, const Lock& lock, 
             "client {} gave up lock {}{} at {}; the service had "
             "not ended this grant by "
             "{}",
-            context_.name(lock.client), context_.name(id), context_.in_brackets(lock.token),
-            say(*lock.leaving.gave_up), say(due));
+            context_.name(lock.client, lock.holder.session), context_.name(id),
+            context_.in_brackets(lock.token), say(*lock.leaving.gave_up), say(due));
     });
 }
 

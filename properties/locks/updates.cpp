@@ -156,24 +156,27 @@ Updates::Operation* Updates::find(std::uint64_t op) {
     return &operation;
 }
 
+std::string Updates::writer_of(std::uint64_t op) const {
+    const sim::ProcessId client = client_of(op);
+    return worker_name(context_.name(client), context_.setup.workers->of_operation(client, op));
+}
+
 std::string Updates::whose(std::uint64_t op) const {
     const std::uint64_t life = op >> 48 << 8 | (op >> 24 & 0xff);
     return fmt::format("update {}{} of client {}", op & 0xff'ffff,
-                       life > 1 ? fmt::format(" after restart {}", life - 1) : "",
-                       context_.name(client_of(op)));
+                       life > 1 ? fmt::format(" after restart {}", life - 1) : "", writer_of(op));
 }
 
 void Updates::on_what_it_read(const Stamp& stamp, const events::WriteAccepted& e,
                               const History& history) {
     if (e.read_version != e.prior_version) {
         context_.ledger.violated(kinds::lost_update, stamp, [&] {
-            return fmt::format("{} read version {} of {}, but its write replaced version {}{}",
-                               context_.name(client_of(e.op)), e.read_version,
-                               context_.name(stamp.process), e.prior_version,
-                               history.begun
-                                   ? fmt::format(", so an update of {} is lost",
-                                                 context_.name(client_of(history.last_op)))
-                                   : "");
+            return fmt::format(
+                "{} read version {} of {}, but its write replaced version {}{}", writer_of(e.op),
+                e.read_version, context_.name(stamp.process), e.prior_version,
+                history.begun
+                    ? fmt::format(", so an update of {} is lost", writer_of(history.last_op))
+                    : "");
         });
     } else if (history.begun && e.prior_version != history.version) {
         context_.ledger.violated(kinds::version_went_back, stamp, [&] {

@@ -73,6 +73,7 @@ private:
     /// Returns the call, or nullptr if it is too old to be remembered.
     Call* find(sim::ProcessId endpoint, std::uint64_t key);
     void took_effect(const Stamp&, std::uint64_t key, std::uint64_t op);
+    std::string writer_of(std::uint64_t op) const;
     std::string whose(std::uint64_t op) const;
     void on_what_it_read(const Stamp&, const events::WriteAccepted&, const History&);
     void once(const Stamp&, const events::WriteAccepted&);

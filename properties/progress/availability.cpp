@@ -361,9 +361,9 @@ void Availability::late(const Stamp& stamp, sim::ProcessId client, Operation& op
                 "client {} tried to {} at {}, but had no final answer by {}, "
                 "although it could reach a "
                 "majority of servers that had been up and steady since {}{}",
-                context_.name(client), actions[static_cast<std::size_t>(operation.kind)],
-                say(operation.called), say(due), say(steady),
-                doubt_about_slack(context_.setup, due - operation.called));
+                context_.name(client, operation.session),
+                actions[static_cast<std::size_t>(operation.kind)], say(operation.called), say(due),
+                say(steady), doubt_about_slack(context_.setup, due - operation.called));
         });
 }
 

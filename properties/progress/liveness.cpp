@@ -98,7 +98,9 @@ constexpr Duration longest_wait = seconds(3'600LL * 24 * 365);
 }  // namespace
 
 void WaitersServed::on(const Stamp& stamp, const events::AcquireCalled& e) {
-    waits_[{e.session, e.seq}] = {e.lock, stamp.process, stamp.at, e.wait_max, std::nullopt, false};
+    Wait& wait = waits_[{e.session, e.seq}];
+    wait = {e.lock, stamp.process, stamp.at, e.wait_max, std::nullopt};
+    wait.session = e.session;
 }
 
 void WaitersServed::on(const Stamp& stamp, const events::Queued& e) {
@@ -192,8 +194,8 @@ void WaitersServed::on(const Stamp& stamp, const events::DeadlineMoved& e) {
             return fmt::format(
                 "client {} was granted lock {} at {} and had not learned of this grant by {}, "
                 "although it had renewed its session since",
-                context_.name(wait.client), context_.name(wait.lock), say(*wait.granted),
-                say(stamp.at));
+                context_.name(wait.client, wait.session), context_.name(wait.lock),
+                say(*wait.granted), say(stamp.at));
         });
     }
 }
@@ -244,7 +246,8 @@ void WaitersServed::told(const Stamp& stamp, Wait& wait) {
     context_.ledger.violated(kinds::grant_not_told, {due, wait.client, stamp.ordinal}, [&] {
         return fmt::format(
             "client {} was granted lock {} at {} and had not learned of this grant by {}",
-            context_.name(wait.client), context_.name(wait.lock), say(*wait.granted), say(due));
+            context_.name(wait.client, wait.session), context_.name(wait.lock), say(*wait.granted),
+            say(due));
     });
 }
 
@@ -259,7 +262,7 @@ void WaitersServed::returned(const Stamp& stamp, Wait& wait) {
             "client {} asked for lock {} at {}, with a maximum wait of {}; "
             "the wait had not ended "
             "by {}",
-            context_.name(wait.client), context_.name(wait.lock), say(wait.called),
+            context_.name(wait.client, wait.session), context_.name(wait.lock), say(wait.called),
             say(wait.wait_max), say(due));
     });
 }
@@ -282,7 +285,7 @@ void WaitersServed::lasted(const Stamp& stamp, const Wait& wait, events::Acquire
     context_.ledger.violated(kinds::wrong_wait, stamp, [&] {
         return fmt::format(
             "client {} asked for lock {} at {}, with a maximum wait of {}; the wait ended after {}",
-            context_.name(wait.client), context_.name(wait.lock), say(wait.called),
+            context_.name(wait.client, wait.session), context_.name(wait.lock), say(wait.called),
             say(wait.wait_max), say(stamp.at - wait.called));
     });
 }

@@ -103,6 +103,7 @@ private:
         bool was_granted = false;  ///< the lock was granted at some time
         bool queued = false;
         bool listed = false;  ///< the answer to a renewal must have listed its grant
+        SessionId session = {};
     };
 
     bool judged() const { return context_.setup.recoverable && healed_.has_value(); }

@@ -43,7 +43,7 @@ private:
             return fmt::format(
                 "client {} lost lock {} at {}, although its own process was healthy; it had "
                 "held the lock since {}",
-                context_.name(hold.client), context_.name(hold.lock), say(stamp.at),
+                context_.name(hold.client, hold.session), context_.name(hold.lock), say(stamp.at),
                 say(hold.began().at));
         });
     }

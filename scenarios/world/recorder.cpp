@@ -63,7 +63,7 @@ void Recorder::emit(sim::ProcessId process, const events::Event& event, std::uin
                     "process {} reported an event before Recorder::attach was called",
                     process.value);
     world_->fold(fold_fields<0>(process, event));
-    const Stamp at{world_->now(), process, ++ordinal_, group};
+    const Stamp at{world_->now(), process, ++ordinal_, group, world_->acting_worker(process)};
     // A loop makes a million events, so a sample of them is enough.
     if (ordinal_ % 256 == 0) [[unlikely]]
         count(at.at);

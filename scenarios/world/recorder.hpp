@@ -33,6 +33,7 @@ struct Stamp {
     sim::ProcessId process;
     std::uint64_t ordinal = 0;
     std::uint32_t group = no_group;
+    sim::ProcessId worker = {};  ///< zero unless it concerns one of several workers of the process
 };
 
 inline properties::GroupStamp in_group(const Stamp& stamp) {

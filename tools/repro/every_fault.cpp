@@ -105,7 +105,7 @@ ToldFaults tell_faults(Explanation& told, const Chronicle& log, const scenario::
         if (fault.from > end || fault.fault >= settings.plan.size() || !is_needed(fault.fault))
             continue;
         result.struck[fault.fault] = true;
-        if (!named.insert(sim::parts_of(settings.plan, fault.fault).begin).second) continue;
+        if (!named.insert(words.names().parts_of(fault.fault).begin).second) continue;
         names.push_back(words.fault(fault.fault, fault.process));
         if (last == nullptr || fault.from >= last->from) last = &fault;
         if (step_of_fault(told, log, fault, settings.plan) == nullptr)
@@ -145,7 +145,7 @@ void add_planned_faults(Explanation& told, const Outcome& outcome,
         tell_faults(told, log, settings, [](std::size_t) { return true; }, is_minimal);
     std::vector<std::string> waiting;
     for (std::uint32_t i = 0; i < struck.size(); ++i)
-        if (!struck[i] && sim::parts_of(settings.plan, i).begin == i)
+        if (!struck[i] && words.names().parts_of(i).begin == i)
             waiting.push_back('"' + words.fault(i) + '"');
     if (waiting.size() > most_added_faults)
         left_out += waiting.size();

@@ -9,7 +9,7 @@ namespace lockstep::harness {
 Chronicle::Chronicle(const Outcome& outcome) : outcome_(outcome) {
     properties::RunState state(properties::RunState::EndedHolds::Kept);
     for (Place place = 0; place < outcome.log.size(); ++place) {
-        const auto& [time, who, what, group] = outcome.log[place];
+        const auto& [time, who, what, group, worker] = outcome.log[place];
         const auto hear = [&](const auto& event) {
             ordinals_.push_back(place);
             state.on({{time, who, place}, group}, event);
@@ -19,6 +19,7 @@ Chronicle::Chronicle(const Outcome& outcome) : outcome_(outcome) {
             leaders_.push_back({who, elected->term, place, nowhere,
                                 state.failover_from(group, who, elected->term)});
         if (const auto* event = std::get_if<events::Event>(&what)) {
+            workers_.hear(worker, group, *event);
             hear(*event);
         } else if (const auto* world = std::get_if<sim::WorldEvent>(&what)) {
             hear(*world);
@@ -29,6 +30,10 @@ Chronicle::Chronicle(const Outcome& outcome) : outcome_(outcome) {
     // A duplicate has the number of its original. Sorting puts the first sending first, and
     // `sending_of` returns that one.
     std::sort(sendings_.begin(), sendings_.end());
+    for (auto& [id, session] : sessions_) {
+        const Place first = std::min(session.opened, session.told);
+        session.worker = workers_.of(session.client, id, first < size() ? at(first).group : 0);
+    }
     add_holds(state);
 }
 
@@ -37,11 +42,12 @@ void Chronicle::add_holds(const properties::RunState& state) {
     const auto place_of = [](const auto& stamp) { return stamp ? stamp->ordinal : nowhere; };
     for (const auto& [key, hold] : state.holds()) {
         const Place noticed = hold.told && hold.at_client ? hold.at_client.stamp.ordinal : nowhere;
-        holds_.push_back({hold.lock, hold.session, hold.token,
-                          hold.client ? hold.client : client_of(hold.session),
-                          place_of(hold.granted), place_of(hold.told),
+        const sim::ProcessId client = hold.client ? hold.client : client_of(hold.session);
+        holds_.push_back({hold.lock, hold.session, hold.token, client, place_of(hold.granted),
+                          place_of(hold.told),
                           hold.at_service ? hold.at_service.stamp.ordinal : nowhere,
-                          std::min(place_of(hold.suspended), noticed), noticed});
+                          std::min(place_of(hold.suspended), noticed), noticed,
+                          workers_.of(client, hold.session, hold.group)});
     }
     std::ranges::sort(holds_, {}, [](const HoldTale& h) { return std::min(h.granted, h.told); });
     for (std::size_t i = 0; i < holds_.size(); ++i) holds_of_[holds_[i].session].push_back(i);
@@ -99,6 +105,17 @@ std::string Chronicle::eviction(Place ended) const {
 sim::ProcessId Chronicle::client_of(SessionId id) const {
     const SessionTale* tale = session(id);
     return tale != nullptr ? tale->client : sim::ProcessId();
+}
+
+sim::ProcessId Chronicle::worker_of(SessionId id) const {
+    const SessionTale* tale = session(id);
+    return tale != nullptr ? tale->worker : sim::ProcessId();
+}
+
+sim::ProcessId Chronicle::actor(Place place) const {
+    const auto* deadline = world_event<sim::DeadlinePassed>(place);
+    return deadline != nullptr ? workers_.of(process(place), SessionId(deadline->key), 0)
+                               : at(place).actor();
 }
 
 const LeaderTale* Chronicle::leader_at(Place place) const {

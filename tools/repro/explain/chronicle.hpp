@@ -2,6 +2,7 @@
 
 #include "harness/run.hpp"
 #include "properties/facts/run_state.hpp"
+#include "properties/facts/worker_ids.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -48,7 +49,8 @@ struct SessionTale {
     events::EndReason reason = events::EndReason::Expired;
     Term end_term;
     LogIndex end_index;
-    Place passed = nowhere;  ///< last time that the client's own deadline passed
+    Place passed = nowhere;      ///< last time that the client's own deadline passed
+    sim::ProcessId worker = {};  ///< for its name: `client`, or one of its workers
 };
 
 /// One grant of a lock, as the servers saw it and as the client saw it.
@@ -65,6 +67,7 @@ struct HoldTale {
     Place belief_end = nowhere;
     /// When the client noticed this. Later than `belief_end` if it did not notice its deadline.
     Place noticed = nowhere;
+    sim::ProcessId worker = {};  ///< for its name: `client`, or one of its workers
 };
 
 struct PauseTale {
@@ -104,6 +107,8 @@ public:
     /// Returns the simulated time of the place. For `nowhere`, returns the time of the last record.
     sim::SimTime time(Place place) const;
     sim::ProcessId process(Place place) const { return outcome_.log[place].process; }
+    /// For its name: that process, or one of its workers.
+    sim::ProcessId actor(Place place) const;
     template <class E>
     const E* event(Place place) const {
         if (place >= size()) return nullptr;
@@ -150,6 +155,7 @@ public:
     std::string eviction(Place ended) const;
     /// Returns the client of a session. Returns an empty id if no event names the client.
     sim::ProcessId client_of(SessionId session) const;
+    sim::ProcessId worker_of(SessionId session) const;
     /// Returns the leader with the highest term at that place, or null if no server leads.
     const LeaderTale* leader_at(Place place) const;
     /// If the process is stopped or fully paused at the place, returns where that began. Otherwise
@@ -186,6 +192,7 @@ private:
     void on(Place, const E&) {}
 
     const Outcome& outcome_;
+    properties::WorkerIds workers_;
     std::vector<Place> ordinals_;  ///< places of event 1, 2, ...
     std::vector<std::pair<std::uint64_t, Place>> sendings_;
     std::map<SessionId, SessionTale> sessions_;

@@ -166,7 +166,7 @@ void merge_twins(Telling& t, std::vector<Place>& shown) {
     for (std::size_t i = 1; i < shown.size();) {
         const Place a = shown[i - 1];
         const Place b = shown[i];
-        const bool twins = t.log.time(a) == t.log.time(b) && t.log.process(a) == t.log.process(b);
+        const bool twins = t.log.time(a) == t.log.time(b) && t.log.actor(a) == t.log.actor(b);
         const bool marked = t.decisive == a || t.decisive == b;
         const auto stands_alone = [&](Place place) {
             const auto* line = std::get_if<MessageLine>(&t.log.at(place).what);
@@ -191,11 +191,11 @@ void merge_parts_of_partitions(Telling& t, std::vector<Place>& shown) {
     for (const Place place : shown)
         if (const auto* started = t.log.world_event<sim::FaultStarted>(place);
             started != nullptr && place == t.decisive)
-            told.insert(sim::parts_of(t.settings.plan, started->fault).begin);
+            told.insert(t.words.names().parts_of(started->fault).begin);
     std::erase_if(shown, [&](Place place) {
         const auto* started = t.log.world_event<sim::FaultStarted>(place);
         if (started == nullptr || place == t.decisive) return false;
-        const sim::FaultParts parts = sim::parts_of(t.settings.plan, started->fault);
+        const sim::FaultParts parts = t.words.names().parts_of(started->fault);
         return parts.size() > 1 && !told.insert(parts.begin).second;
     });
 }
@@ -213,7 +213,8 @@ void add_second_holder(const Telling& t, Explanation& told) {
         const auto* grant = t.log.event<events::GrantTold>(place);
         if (grant == nullptr || t.log.time(place) != overlap->first->at) continue;
         told.story.push_back({t.log.time(place), t.log.process(place),
-                              t.words.text(place) + ": two holders at once", false, place, false});
+                              t.words.text(place) + ": two holders at once", false, place, false,
+                              t.log.actor(place)});
         return;
     }
 }
@@ -489,7 +490,8 @@ Explanation tell_events(const Outcome& outcome, const scenario::Resolved& settin
     for (const Place place : shown)
         out.story.push_back(
             {log.time(place), log.process(place), t.steps[place].text, place == t.decisive, place,
-             t.steps[place].tells_delay || log.world_event<sim::FaultStarted>(place) != nullptr});
+             t.steps[place].tells_delay || log.world_event<sim::FaultStarted>(place) != nullptr,
+             log.actor(place)});
     // If the violation was found because a time limit had passed, no process caused it.
     if (!t.by_event) {
         out.story.back().process = sim::ProcessId();

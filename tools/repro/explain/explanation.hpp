@@ -13,11 +13,14 @@ namespace lockstep::harness {
 /// One line of the story of a failure.
 struct ExplainedStep {
     sim::SimTime at;
-    sim::ProcessId process;    ///< 0: the world
-    std::string text;          ///< "resumes after 15 s and still believes that it holds job"
-    bool decisive = false;     ///< after this step, the violation could not be avoided any more
-    std::size_t position = 0;  ///< in Outcome::log
-    bool is_trouble = false;   ///< the step tells of a fault or a delay, and not of its effect
+    sim::ProcessId process;     ///< 0: the world
+    std::string text;           ///< "resumes after 15 s and still believes that it holds job"
+    bool decisive = false;      ///< after this step, the violation could not be avoided any more
+    std::size_t position = 0;   ///< in Outcome::log
+    bool is_trouble = false;    ///< the step tells of a fault or a delay, and not of its effect
+    sim::ProcessId actor = {};  ///< if not zero, the step bears this name in place of `process`
+
+    sim::ProcessId who() const { return actor && process ? actor : process; }
 };
 
 /// Explains a failure in words. Made from the log of its run, for the report, the timeline page and

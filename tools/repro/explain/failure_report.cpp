@@ -2,6 +2,7 @@
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
+#include "properties/facts/worker_ids.hpp"
 
 #include <algorithm>
 #include <string_view>
@@ -17,8 +18,9 @@ constexpr std::string_view mark = "  <- decisive";
 
 std::string name_of(const std::vector<std::string>& names, sim::ProcessId process) {
     if (!process) return "world";
-    if (process.value > names.size()) return fmt::format("#{}", process.value);
-    return printable(names[process.value - 1]);
+    const std::size_t place = sim::process_of(process).value - 1;
+    if (place >= names.size()) return fmt::format("#{}", process.value);
+    return properties::worker_name(printable(names[place]), process);
 }
 
 Tone tone_of(const ExplainedStep& step, bool last) {
@@ -31,14 +33,14 @@ std::string story_text(const Explanation& explanation, const std::vector<std::st
                        const Paint& paint, std::size_t width) {
     std::size_t who_width = 8;
     for (const ExplainedStep& step : explanation.story)
-        who_width = std::max(who_width, name_of(names, step.process).size());
+        who_width = std::max(who_width, name_of(names, step.who()).size());
     std::string out;
     for (const ExplainedStep& step : explanation.story) {
         const bool last = &step == &explanation.story.back();
         std::string text = printable(step.text);
         if (step.decisive) text += mark;
         const std::string line = fmt::format("{:>{}}  {:<{}}  {}", seconds_text(step.at.ns),
-                                             when_width, name_of(names, step.process), who_width,
+                                             when_width, name_of(names, step.who()), who_width,
                                              wrapped(text, when_width + who_width + 4, width));
         out += paint(tone_of(step, last), line) + "\n";
     }

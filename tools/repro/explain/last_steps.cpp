@@ -225,7 +225,8 @@ Explanation tell_last_events(const Outcome& outcome, const scenario::Resolved& s
     std::ranges::sort(out.chain);
     out.chain.erase(std::ranges::unique(out.chain).begin(), out.chain.end());
     for (const Place place : out.chain)
-        out.story.push_back({log.time(place), log.process(place), words.text(place), false, place});
+        out.story.push_back({log.time(place), log.process(place), words.text(place), false, place,
+                             false, log.actor(place)});
     out.begins = out.story.front().at;
     if (active && !operated) {
         out.processes = {active};

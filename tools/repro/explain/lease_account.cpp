@@ -23,7 +23,7 @@ public:
     }
 
 private:
-    std::string client() const { return t_.name(session_.client); }
+    std::string client() const { return t_.name(session_.worker); }
     std::string when(Place place) const { return t_.words.when(place); }
     Duration promised() const { return shrink(session_.ttl, t_.settings.drift_bound); }
 

@@ -126,10 +126,10 @@ bool tell_lost_grant(Telling& t) {
             t.steps.erase(fault.from);
     t.steps[lost.elected] = {
         Rank::Needed,
-        fmt::format("{}; {}'s grant is LOST", t.words.text(lost.elected), t.name(hold.client))};
+        fmt::format("{}; {}'s grant is LOST", t.words.text(lost.elected), t.name(hold.worker))};
 
     t.harm = fmt::format("{}'s grant of {}{} is lost: the new leader {} does not have it{}",
-                         t.name(hold.client), t.words.lock(hold.lock),
+                         t.name(hold.worker), t.words.lock(hold.lock),
                          t.words.in_brackets(hold.token), t.name(successor),
                          hold.freed < lost.elected ? ", and can use its token again" : "");
     t.broke = t.at == lost.elected && !t.pivot.empty() ? t.harm : t.violation.evidence;

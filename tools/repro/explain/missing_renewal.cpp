@@ -82,7 +82,7 @@ bool blame_long_job(Telling& t, const HoldTale& hold, Place ran_out) {
     if (const auto& job = t.settings.workload.hold; job.min == job.max && job.min >= t.settings.ttl)
         length = span_in_seconds(job.min);
     add_fact(t, fmt::format("{} never renewed its lease of {}, and its job takes {}.",
-                            t.name(hold.client), span_in_seconds(t.settings.ttl), length));
+                            t.name(hold.worker), span_in_seconds(t.settings.ttl), length));
     if (properties::traits_of(t.violation.id).topic != properties::Topic::Resource)
         t.looks_like = "a job that outlasts a lease which is never renewed";
     return true;
@@ -105,7 +105,7 @@ bool tell_unrenewed(Telling& t, const HoldTale& hold, const SessionTale& session
     if (t.log.still_since(hold.client, due) != nowhere) return false;
     const std::string obstacle = renewal_obstacle(t, hold.client, due);
     if (obstacle.empty()) return false;
-    add_fact(t, fmt::format("When {}'s renewal was due, {}.", t.name(hold.client), obstacle));
+    add_fact(t, fmt::format("When {}'s renewal was due, {}.", t.name(hold.worker), obstacle));
     if (t.looks_like.empty() && kinds::healthy_holder_lost.describes(t.violation))
         t.looks_like = "a fault that blocks renewals for longer than the lease allows";
     return true;

@@ -222,7 +222,7 @@ private:
 
     void blame_held(const LockPhase& phase) {
         const HoldTale& hold = *phase.hold;
-        t_.pivot = fmt::format("{} held {} {}, and did no work.", t_.name(hold.client),
+        t_.pivot = fmt::format("{} held {} {}, and did no work.", t_.name(hold.worker),
                                t_.words.lock(lock_), span_of(phase));
         t_.troubles({hold.client, resource_}, phase.from, phase.to, Rank::Needed);
         if (const SpanTale* fault = fault_in(phase, {hold.client, resource_})) {
@@ -238,7 +238,7 @@ private:
     void blame_orphaned(const LockPhase& phase) {
         const HoldTale& hold = *phase.hold;
         if (blame_restarted_lease(t_, hold, phase.to)) return;
-        const std::string holder = t_.name(hold.client);
+        const std::string holder = t_.name(hold.worker);
         const std::string lock = t_.words.lock(lock_);
         t_.troubles({hold.client}, phase.from, phase.to, Rank::Linked);
         if (hold.told >= phase.to) {

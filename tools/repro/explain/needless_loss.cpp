@@ -27,7 +27,7 @@ void add_reason_of_expiry(Telling& t, const HoldTale& lost, Place renewed) {
 /// Explains why a client lost its lock when the log states no reason. `renewed` is the log position
 /// of the last confirmed renewal, or of the grant if there was no renewal.
 void tell_silent_loss(Telling& t, const HoldTale& lost, Place renewed) {
-    const std::string holder = t.name(lost.client);
+    const std::string holder = t.name(lost.worker);
     const Place call = last_call_to_server(t, lost.client, t.at);
     const auto since = [&t](Place place) { return t.log.time(t.at) - t.log.time(place); };
     // Use 90% of the TTL, because the lease started a little before the holder got the reply.
@@ -46,7 +46,7 @@ void tell_silent_loss(Telling& t, const HoldTale& lost, Place renewed) {
 }
 
 void tell_reported_loss(Telling& t, const HoldTale& lost, Place renewed) {
-    const std::string holder = t.name(lost.client);
+    const std::string holder = t.name(lost.worker);
     const auto* told = t.log.event<events::LossTold>(t.at);
     const bool gave_up = told != nullptr && told->reason == events::LossReason::DeadlinePassed;
     const std::string note = gave_up ? last_note(t, lost.client, renewed, t.at) : "";
@@ -83,7 +83,7 @@ void tell_needless_loss(Telling& t) {
     if (lost == nullptr) return;
     t.about(*lost);
     t.step(lost->told, Rank::Needed);
-    const std::string holder = t.name(lost->client);
+    const std::string holder = t.name(lost->worker);
     if (kinds::holder_stays_idle.describes(t.violation)) {
         t.pivot =
             fmt::format("{} keeps {}, but no longer works.{}", holder, t.words.lock(lost->lock),

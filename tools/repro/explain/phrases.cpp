@@ -80,7 +80,7 @@ public:
         return fmt::format("learns that its log is committed up to index {}", e.index.value);
     }
     std::string operator()(const events::SessionOpened& e) const {
-        return fmt::format("opens a session for {}, lease {}", words_.who(e.client),
+        return fmt::format("opens a session for {}, lease {}", words_.client(e.session),
                            span_in_seconds(e.ttl));
     }
     std::string operator()(const events::Granted& e) const {
@@ -149,8 +149,8 @@ public:
                            words_.client(e.session));
     }
     std::string operator()(const events::Answered& e) const {
-        return fmt::format("answers {}'s {}: {}", words_.who(e.client),
-                           events::to_string(e.operation), events::to_string(e.status));
+        return fmt::format("answers {}'s {}: {}", asker(e), events::to_string(e.operation),
+                           events::to_string(e.status));
     }
     std::string operator()(const events::SessionTold& e) const {
         return fmt::format("learns that its session {} is open", e.session.value);
@@ -207,7 +207,7 @@ public:
                            words_.client(e.session));
     }
     std::string operator()(const events::LimitMet& e) const {
-        return fmt::format("refuses {}'s {}: the limit {} is reached", words_.who(e.client),
+        return fmt::format("refuses {}'s {}: the limit {} is reached", asker(e),
                            events::to_string(e.operation), events::to_string(e.limit));
     }
     std::string operator()(const events::OpenSent& e) const {
@@ -339,6 +339,11 @@ public:
     }
 
 private:
+    /// A rude client may use the session of another.
+    std::string asker(const auto& e) const {
+        return log_.client_of(e.session) == e.client ? words_.client(e.session)
+                                                     : words_.who(e.client);
+    }
     std::string in_plain_fields() const {
         const auto& what = log_.at(place_).what;
         if (const auto* event = std::get_if<events::Event>(&what))
@@ -379,20 +384,20 @@ std::string Phrases::place_in_turn(Place place) const {
 
 std::string Phrases::strike(Place started) const {
     const std::uint32_t position = log_.world_event<sim::FaultStarted>(started)->fault;
-    if (sim::parts_of(plan_, position).size() > 1) return fault(position);
+    if (names_.parts_of(position).size() > 1) return fault(position);
     return fault(position, log_.process(started)) +
            (position < plan_.size() && has_place_in_turn(plan_[position]) ? place_in_turn(started)
                                                                           : "");
 }
 
 std::string Phrases::client(SessionId session) const {
-    const sim::ProcessId client = log_.client_of(session);
+    const sim::ProcessId client = log_.worker_of(session);
     return client ? who(client) : fmt::format("session {}", session.value);
 }
 
 std::string Phrases::holder(FencingToken token, Place by) const {
     const HoldTale* hold = log_.hold(token, by);
-    return hold != nullptr && hold->client ? who(hold->client) : "an unknown client";
+    return hold != nullptr && hold->client ? who(hold->worker) : "an unknown client";
 }
 
 std::string Phrases::when(Place place) const {

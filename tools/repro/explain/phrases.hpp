@@ -19,7 +19,7 @@ public:
     /// returns its name and fields.
     std::string text(Place place) const;
     std::string who(sim::ProcessId process) const { return names_.process(process); }
-    std::string who(Place place) const { return who(log_.process(place)); }
+    std::string who(Place place) const { return who(log_.actor(place)); }
     std::string lock(LockId id) const { return names_.lock(id); }
     /// Returns the client of a session, or "session 5" if no event names the client.
     std::string client(SessionId session) const;

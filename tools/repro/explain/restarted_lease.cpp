@@ -64,7 +64,7 @@ bool blame_restarted_lease(Telling& t, const HoldTale& hold, Place until) {
     const bool is_dead = down != t.log.downs().end();
     t.about(hold);
     t.pivot = fmt::format(
-        "{} {} while it held {}. {} started its lease of {} again, {}at {}.", t.name(hold.client),
+        "{} {} while it held {}. {} started its lease of {} again, {}at {}.", t.name(hold.worker),
         is_dead ? "crashed at " + t.words.when(down->from)
                 : "renewed nothing after " + t.words.when(heard) + ",",
         t.words.lock(hold.lock),
@@ -80,7 +80,7 @@ bool blame_restarted_lease(Telling& t, const HoldTale& hold, Place until) {
     t.troubles({hold.client}, heard, until, Rank::Needed);
     for (const Place elected : elections) t.step(elected, Rank::Linked);
     t.decide(elections.back(), fmt::format("{}; starts {}'s lease again",
-                                           t.words.text(elections.back()), t.name(hold.client)));
+                                           t.words.text(elections.back()), t.name(hold.worker)));
     return true;
 }
 

@@ -43,7 +43,7 @@ Rivals rivals_of(const Telling& t) {
 
 void decide_unasked_release(Telling& t, const HoldTale& hold) {
     t.decide(hold.freed, fmt::format("frees {}, although {} has not released it",
-                                     t.words.lock(hold.lock), t.name(hold.client)));
+                                     t.words.lock(hold.lock), t.name(hold.worker)));
 }
 
 /// A restore of etcd ends the grants that are newer than its backup.
@@ -57,7 +57,7 @@ bool blame_etcd_restore(Telling& t, const HoldTale& hold) {
             continue;
         if (place < hold.granted) return false;
         t.pivot = fmt::format("An operator restored etcd from a backup at {}, while {} held {}.",
-                              t.words.when(place), t.name(hold.client), t.words.lock(hold.lock));
+                              t.words.when(place), t.name(hold.worker), t.words.lock(hold.lock));
         t.looks_like = "a grant that the backup does not have";
         t.step(place, Rank::Needed, line->text);
         decide_unasked_release(t, hold);
@@ -89,8 +89,8 @@ public:
     }
 
 private:
-    std::string older() const { return t_.name(older_.client); }
-    std::string newer() const { return t_.name(newer_.client); }
+    std::string older() const { return t_.name(older_.worker); }
+    std::string newer() const { return t_.name(newer_.worker); }
     std::string lock() const { return t_.words.lock(newer_.lock); }
 
     std::string harm() const {
@@ -323,7 +323,7 @@ void tell_early_end(Telling& t) {
     const LeaseAccount account = account_for(t, *session);
     t.pivot = account.pivot;
     t.looks_like = account.looks_like;
-    const std::string who = t.name(session->client);
+    const std::string who = t.name(session->worker);
     t.broke = fmt::format("{}'s session ended at {}, before its lease had expired", who,
                           t.words.when(t.at));
     std::vector<const HoldTale*> believed;

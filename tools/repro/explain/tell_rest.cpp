@@ -49,7 +49,7 @@ bool blame_timers(Telling& t, const HoldTale& hold) {
     t.pivot = fmt::format(
         "{} last renewed its session at {}, with a lease of {}. Until {}, no leader proposed to "
         "end the session.{}",
-        t.name(hold.client), t.words.when(wanted), span_in_seconds(session->ttl),
+        t.name(hold.worker), t.words.when(wanted), span_in_seconds(session->ttl),
         t.words.when(t.violation.at),
         changed ? fmt::format(" {} was elected at {}, after that renewal.", t.name(leader->server),
                               t.words.when(leader->from))

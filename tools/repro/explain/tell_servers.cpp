@@ -233,10 +233,10 @@ void tell_grants(Telling& t) {
     t.about(*older);
     const bool failover = elected_between(t, std::min(older->granted, older->told), t.at);
     t.broke = t.violation.evidence;
-    t.harm = fmt::format("{} was granted to {} at {}{}", t.words.lock(lock), t.name(newer->client),
+    t.harm = fmt::format("{} was granted to {} at {}{}", t.words.lock(lock), t.name(newer->worker),
                          t.words.when(newer->granted), t.words.in_brackets(newer->token));
     t.harm +=
-        fmt::format(" while {} held it ({}since {})", t.name(older->client),
+        fmt::format(" while {} held it ({}since {})", t.name(older->worker),
                     t.words.names().token(older->token, "", ", "), t.words.when(older->granted));
     const Place from = std::min(older->granted, older->told);
     t.step(from, Rank::Needed);
@@ -258,7 +258,7 @@ void tell_grants(Telling& t) {
         t.looks_like = "an end of a hold that hit another grant";
         return t.decide(stray);
     }
-    t.pivot = fmt::format("No log entry in between had ended {}'s grant.", t.name(older->client));
+    t.pivot = fmt::format("No log entry in between had ended {}'s grant.", t.name(older->worker));
     tell_snapshot(t, t.log.process(newer->granted), from);
     t.looks_like = failover ? "a grant lost in failover" : "a lock granted twice";
     if (failover)

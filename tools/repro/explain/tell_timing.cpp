@@ -88,7 +88,7 @@ bool blame_missing_delay(Telling& t) {
     t.broke = t.harm;  // the evidence speaks of a delay that did not exist
     t.pivot = fmt::format(
         "{}'s lease expired at {} while it held {}, but no server began the lock delay of {}.",
-        t.name(expired->client), t.words.when(expired->freed), t.words.lock(expired->lock),
+        t.name(expired->worker), t.words.when(expired->freed), t.words.lock(expired->lock),
         span_in_seconds(t.settings.lock_delay));
     t.looks_like = "a lock delay that never began";
     t.decide(expired->freed);

@@ -101,7 +101,7 @@ namespace {
 /// position at which the lock became free.
 void blame_free_lock(Telling& t, const HoldTale& hold, Place freed, sim::ProcessId waiter) {
     t.pivot = fmt::format("{}'s hold of {} ended at {}, and no client got the lock after that.",
-                          t.name(hold.client), t.words.lock(hold.lock), t.words.when(freed));
+                          t.name(hold.worker), t.words.lock(hold.lock), t.words.when(freed));
     t.looks_like = "a lock without a holder that does not reach its waiter";
     t.decide(freed);
     const SessionTale* session = t.log.session(hold.session);
@@ -123,7 +123,7 @@ void blame_free_lock(Telling& t, const HoldTale& hold, Place freed, sim::Process
 }
 
 void blame_last_hold(Telling& t, const HoldTale& hold, sim::ProcessId waiter) {
-    const std::string holder = t.name(hold.client);
+    const std::string holder = t.name(hold.worker);
     const std::string lock = t.words.lock(hold.lock);
     const Place began = std::min(hold.granted, hold.told);
     t.about(hold);

@@ -83,7 +83,7 @@ bool blame_slow_clock(Telling& t, const HoldTale& hold, Place asked) {
             "{}'s clock {}. So its check at {} still said that it held {}, {} after the service "
             "had "
             "taken the lock away.",
-            t.name(hold.client), stops ? "stood still" : "ran " + rate_words(fault.ppm),
+            t.name(hold.worker), stops ? "stood still" : "ran " + rate_words(fault.ppm),
             t.words.when(asked), t.words.lock(hold.lock), t.words.between(hold.freed, asked));
         t.looks_like = why_accepted(t);
         t.decide(span.from);
@@ -140,7 +140,7 @@ private:
 
     void say(const HoldTale& writer, const HoldTale* rival) {
         const std::string store = t_.name(log_.process(t_.at));
-        const std::string who = t_.name(writer.client);
+        const std::string who = t_.name(writer.worker);
         if (rival == nullptr) {
             t_.harm =
                 fmt::format("{} accepted {}'s write at {}{}, but should have refused it", store,
@@ -150,11 +150,11 @@ private:
         }
         const std::string whose = rival->client == writer.client
                                       ? who + "'s earlier update"
-                                      : t_.name(rival->client) + "'s update";
+                                      : t_.name(rival->worker) + "'s update";
         t_.harm = fmt::format("{} accepted {}'s write at {}{}, {} {}'s write from {}{}", store, who,
                               t_.words.when(t_.at), t_.words.in_brackets(writer.token),
                               writer.token < rival->token ? "after" : "and overwrote",
-                              t_.name(rival->client), t_.words.when(rival_),
+                              t_.name(rival->worker), t_.words.when(rival_),
                               t_.words.in_brackets(rival->token));
         if (write_->read_version != write_->prior_version) {
             t_.harm += fmt::format(": {} is lost", whose);
@@ -178,7 +178,7 @@ private:
             const auto* read = log_.event<events::ReadAccepted>(place);
             if (read != nullptr && read->token == writer.token) return false;
         }
-        const std::string who = t_.name(writer.client);
+        const std::string who = t_.name(writer.worker);
         t_.pivot = fmt::format(
             "{} got {} at {}, after that update. But it did not read {} again, and relied on what "
             "it knew from before.",
@@ -230,7 +230,7 @@ private:
         t_.step(way.first_accepted, Rank::Needed);
         t_.step(way.arrived, Rank::Needed,
                 fmt::format("ACCEPTS a copy of {}'s write{}: version {}, computed from version {}",
-                            t_.name(hold.client), t_.words.token(hold.token), copy->version,
+                            t_.name(hold.worker), t_.words.token(hold.token), copy->version,
                             copy->read_version));
     }
     Place asked_before(const HoldTale& hold, Place before) const {
@@ -280,7 +280,7 @@ private:
         if (sent == nowhere || hold.belief_end == nowhere || way.last_sent < hold.belief_end)
             return false;
         const bool began_in_time = sent < hold.belief_end;
-        const std::string who = t_.name(hold.client);
+        const std::string who = t_.name(hold.worker);
         if (log_.event<events::ReleaseCalled>(hold.belief_end) != nullptr) {
             t_.pivot = fmt::format("{} released {} at {}, but {} afterwards, at {}.", who,
                                    t_.words.lock(hold.lock), t_.words.when(hold.belief_end),
@@ -320,11 +320,11 @@ private:
         if (!way.is_copy()) return false;
         t_.pivot =
             fmt::format("{} had accepted {}'s write at {}, and applied a copy of it again at {}.",
-                        t_.name(log_.process(way.arrived)), t_.name(hold.client),
+                        t_.name(log_.process(way.arrived)), t_.name(hold.worker),
                         t_.words.when(way.first_accepted), t_.words.when(way.arrived));
         if (way.was_repeated())
             t_.pivot += fmt::format(" {} had no answer, and had repeated the write at {}.",
-                                    t_.name(hold.client), t_.words.when(way.last_sent));
+                                    t_.name(hold.worker), t_.words.when(way.last_sent));
         t_.decide(way.arrived);
         t_.looks_like = why_accepted(t_);
         return true;
@@ -333,7 +333,7 @@ private:
     void blame_repetition(const HoldTale& hold, const Journey& way) {
         t_.pivot = fmt::format(
             "{} first sent its write at {}{}. It got no answer, and repeated the write at {}",
-            t_.name(hold.client), t_.words.when(way.first_sent),
+            t_.name(hold.worker), t_.words.when(way.first_sent),
             way.first_sent < std::min(hold.belief_end, hold.freed) ? ", in time" : "",
             t_.words.when(way.last_sent));
         if (hold.belief_end < way.last_sent)
@@ -348,7 +348,7 @@ private:
     bool overslept(const HoldTale& hold, Place asked, const Journey& way) {
         const Place sent = way.first_sent;
         const Place arrived = way.arrived;
-        const std::string who = t_.name(hold.client);
+        const std::string who = t_.name(hold.worker);
         const Place from = asked != nowhere ? asked : hold.told;
         // A write that is on its way is not held up by a pause, but its repetition can be.
         const auto holds_up = [&](const PauseTale& one) {
@@ -457,8 +457,8 @@ void blame_late_tick(Telling& t, Place first_call, FencingToken first_token,
         "{} asked for the lock {} after {}, which released it after only {}. Each worker wakes by "
         "its own wall clock. These start up to 100 ms off, and faults can move them further. A "
         "lock does not remember that a job is done.",
-        t.name(second->client), t.words.between(asked(*first), asked(*second)),
-        t.name(first->client), t.words.between(first->told, first->belief_end));
+        t.name(second->worker), t.words.between(asked(*first), asked(*second)),
+        t.name(first->worker), t.words.between(first->told, first->belief_end));
     const std::string early =
         "a lock that is released before all workers have tried it (workload.hold)";
     t.looks_like = t.settings.resource == scenario::ResourceKind::Mailer
@@ -493,7 +493,7 @@ std::string fencing_of(const Telling& t, const std::vector<const HoldTale*>& sta
         const sim::ProcessId resource = resource_of(t, hold->lock);
         if (resource.value > t.log.outcome().process_names.size()) continue;
         const std::string store = t.name(resource);
-        const std::string who = t.name(hold->client);
+        const std::string who = t.name(hold->worker);
         const LateWrites late = late_writes(t, *hold, resource);
         if (late.taken != nowhere && !t.settings.has_tokens)
             return fmt::format(

@@ -35,15 +35,15 @@ bool blame_late_release(Telling& t, const HoldTale& hold, Place by) {
             sender = &other;
     t.looks_like = "a late release that does not compare the owner";
     t.decide(hold.freed, fmt::format("carries out a late release, which frees {}'s {}",
-                                     t.name(hold.client), t.words.lock(hold.lock)));
+                                     t.name(hold.worker), t.words.lock(hold.lock)));
     t.pivot = fmt::format("A release freed {} at {}, while {} held it and had not released it.",
-                          t.words.lock(hold.lock), t.words.when(hold.freed), t.name(hold.client));
+                          t.words.lock(hold.lock), t.words.when(hold.freed), t.name(hold.worker));
     if (sender == nullptr) return true;
     t.about(*sender);
     t.step(sender->freed, Rank::Needed);
     t.step(sender->belief_end, Rank::Needed);
     t.pivot +=
-        fmt::format(" {} sent it at {}. Its own grant had ended at {}.", t.name(sender->client),
+        fmt::format(" {} sent it at {}. Its own grant had ended at {}.", t.name(sender->worker),
                     t.words.when(sender->belief_end), t.words.when(sender->freed));
     return true;
 }
@@ -68,7 +68,7 @@ bool blame_clock_jump(Telling& t, const HoldTale& hold, Place by) {
     t.pivot = fmt::format(
         "The wall clock of a server jumped forward at {}. {}'s lease for {} expired after only {} "
         "of {}.",
-        t.words.when(jump), t.name(hold.client), t.words.lock(hold.lock),
+        t.words.when(jump), t.name(hold.worker), t.words.lock(hold.lock),
         t.words.between(renewed, lost), span_in_seconds(t.settings.ttl));
     t.looks_like = "a lease that a clock jump ended too early";
     t.step(hold.freed, Rank::Needed);
@@ -103,12 +103,12 @@ bool blame_erased_lease(Telling& t, const HoldTale& hold, Place by) {
         t.step(sender->noticed, Rank::Linked);
         t.troubles({sender->client}, sender->told, sent, Rank::Linked);
         t.decide(sent, fmt::format("sends a late release of {}", t.words.lock(hold.lock)));
-        t.step(erased, Rank::Needed, fmt::format("erases {}'s lease", t.name(hold.client)));
+        t.step(erased, Rank::Needed, fmt::format("erases {}'s lease", t.name(hold.worker)));
         t.pivot = fmt::format(
             "{} sent a release at {}, when it no longer held {}. The release erased {}'s lease at "
             "{}.",
-            t.name(sender->client), t.words.when(sent), t.words.lock(hold.lock),
-            t.name(hold.client), t.words.when(erased));
+            t.name(sender->worker), t.words.when(sent), t.words.lock(hold.lock),
+            t.name(hold.worker), t.words.when(erased));
         t.looks_like = "a late release that does not compare the owner";
         return true;
     }
@@ -162,7 +162,7 @@ bool blame_restore(Telling& t, const HoldTale& hold, Place by) {
         t.pivot = fmt::format(
             "The cluster was lost while {} held {}, and was restored from a backup at {}. It "
             "granted the lock again {} later.",
-            t.name(hold.client), t.words.lock(hold.lock), t.words.when(place),
+            t.name(hold.worker), t.words.lock(hold.lock), t.words.when(place),
             t.words.between(place, by));
         t.looks_like = "a restored cluster that does not wait until the old leases are over";
         t.step(place, Rank::Needed, line->text);
@@ -181,7 +181,7 @@ bool blame_restart(Telling& t, const HoldTale& hold, Place by) {
     t.pivot = fmt::format(
         "{} {} at {} and restarted at {}, while {} held {}. Then the lock was granted again.",
         t.name(down->process), power ? "lost power" : "was killed", t.words.when(down->from),
-        t.words.when(down->to), t.name(hold.client), t.words.lock(hold.lock));
+        t.words.when(down->to), t.name(hold.worker), t.words.lock(hold.lock));
     t.looks_like = "a server that forgot a lock when it restarted";
     t.about(down->process);
     t.step(down->to, Rank::Needed, "restarts");
@@ -216,7 +216,7 @@ bool blame_failover(Telling& t, const HoldTale& hold, Place by) {
     t.pivot = fmt::format(
         "{} became the leader at {}, while {} held {}. Then the lock was granted again, before "
         "that lease could have expired.",
-        t.name(leader->server), t.words.when(leader->from), t.name(hold.client),
+        t.name(leader->server), t.words.when(leader->from), t.name(hold.worker),
         t.words.lock(hold.lock));
     t.looks_like = "a grant lost in failover";
     t.about(leader->server);
@@ -267,7 +267,7 @@ bool blame_early_expiry(Telling& t, const HoldTale& hold, const SessionTale& ses
         return false;
     t.pivot = fmt::format(
         "The service ended {}'s session at {} as expired, at most {} into a lease of {}.",
-        t.name(hold.client), t.words.when(session.ended), t.words.between(began, session.ended),
+        t.name(hold.worker), t.words.when(session.ended), t.words.between(began, session.ended),
         span_in_seconds(t.settings.ttl));
     t.looks_like = "a lease that the service ended too early";
     t.step(began, Rank::Needed);
@@ -281,10 +281,10 @@ bool blame_missing_deadline(Telling& t, const HoldTale& hold, Place by) {
     if (told == nullptr || told->deadline != LocalTime::never() || still_granted) return false;
     t.pivot = how_it_moved(t, hold, by);
     if (t.log.event<events::LossTold>(hold.belief_end) != nullptr)
-        t.pivot += fmt::format(" The client library told {} only at {}.", t.name(hold.client),
+        t.pivot += fmt::format(" The client library told {} only at {}.", t.name(hold.worker),
                                t.words.when(hold.belief_end));
     else
-        t.pivot += fmt::format(" The client library did not tell {}.", t.name(hold.client));
+        t.pivot += fmt::format(" The client library did not tell {}.", t.name(hold.worker));
     for (const SpanTale& fault : t.log.faults())
         if (fault.process == hold.client && fault.from < by && by < fault.to)
             t.pivot +=
@@ -333,7 +333,7 @@ bool blame_eviction(Telling& t, const SessionTale& session) {
     const std::string why = session.ended <= t.at ? t.log.eviction(session.ended) : "";
     if (why.empty()) return false;
     t.pivot = fmt::format("The service ended {}'s session at {}, because {}.",
-                          t.name(session.client), t.words.when(session.ended), why);
+                          t.name(session.worker), t.words.when(session.ended), why);
     t.looks_like = "a service that takes the lock away while its holder still relies on the lease";
     t.troubles({session.client}, session.told, session.ended, Rank::Needed);
     t.decide(session.ended);
@@ -348,7 +348,7 @@ bool blame_old_grant(Telling& t, const HoldTale& hold) {
         t.pivot = fmt::format(
             "{}'s session had ended at {}, while it waited. The client still reported a grant at "
             "{}.",
-            t.name(hold.client), t.words.when(own->ended), t.words.when(hold.told));
+            t.name(hold.worker), t.words.when(own->ended), t.words.when(hold.told));
         t.looks_like = "a client that does not check its own session after a wait";
         return true;
     }
@@ -366,7 +366,7 @@ bool blame_old_grant(Telling& t, const HoldTale& hold) {
     t.pivot = fmt::format(
         "At {}, {} took token {} for a new grant. The servers had granted it at {} to an earlier "
         "session, which this client no longer renewed.",
-        t.words.when(hold.told), t.name(hold.client), hold.token.value, t.words.when(old->granted));
+        t.words.when(hold.told), t.name(hold.worker), hold.token.value, t.words.when(old->granted));
     t.looks_like = "a client that mistakes the lock of its old session for a new grant";
     return true;
 }

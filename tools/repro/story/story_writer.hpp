@@ -21,7 +21,7 @@ public:
 
     void hear(const LoggedEvent& logged);
     void on_event(const world::Stamp& stamp, const events::Event& event) override {
-        hear({stamp.at, stamp.process, event, stamp.group});
+        hear({stamp.at, stamp.process, event, stamp.group, stamp.worker});
     }
     void on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) override {
         hear({stamp.at, stamp.process, event});

@@ -25,7 +25,10 @@ constexpr Duration late_notice = seconds(1);
 void Storyteller::hear(const LoggedEvent& logged, bool raw_too) {
     at_ = logged.at;
     process_ = logged.process;
+    actor_ = logged.actor();
     group_ = logged.group;
+    if (const auto* event = std::get_if<events::Event>(&logged.what))
+        workers_.hear(logged.worker, group_, *event);
     if (few_faults_)
         if (std::string attempts = cut_off_.hear(logged); !attempts.empty())
             important(std::move(attempts));
@@ -41,7 +44,7 @@ void Storyteller::hear(const LoggedEvent& logged, bool raw_too) {
                 std::visit([&](const auto& e) { tell(e); }, what);
                 state_.on({{at_, process_}, group_}, what);
                 if (raw_too)
-                    say(names_.process(process_), in_group(describe(names_, what)), Tone::Faint,
+                    say(names_.process(actor_), in_group(describe(names_, what)), Tone::Faint,
                         Weight::Raw, "");
             }
         },
@@ -64,7 +67,7 @@ void Storyteller::note(const MessageLine& line) {
 
 void Storyteller::violation(const properties::Violation& violation) {
     at_ = violation.at;
-    process_ = {};
+    process_ = actor_ = {};
     const auto& property = properties::describe(violation.id);
     const bool excused = violation.is_excused();
     say(excused ? "EXCUSED" : "VIOLATED",
@@ -77,13 +80,14 @@ void Storyteller::say(std::string who, std::string text, Tone tone, Weight weigh
                       const char* counted_as) {
     lines_.push_back({at_, std::move(who), std::move(text), tone, weight, counted_as});
     lines_.back().process = process_;
+    lines_.back().actor = actor_;
 }
 void Storyteller::ordinary(const char* counted_as, std::string text, Tone tone) {
-    say(names_.process(process_), std::move(text), tone, Weight::Ordinary, counted_as);
+    say(names_.process(actor_), std::move(text), tone, Weight::Ordinary, counted_as);
     lines_.back().is_routine = finishing_;
 }
 void Storyteller::important(std::string text, Tone tone) {
-    say(names_.process(process_), std::move(text), tone, Weight::Important, "");
+    say(names_.process(actor_), std::move(text), tone, Weight::Important, "");
 }
 
 void Storyteller::promote(FencingToken token) {
@@ -105,10 +109,13 @@ std::vector<StoryLine> Storyteller::take_lines(std::size_t kept) {
     return taken;
 }
 
-std::string Storyteller::client_of(SessionId session) const {
+sim::ProcessId Storyteller::worker_of(SessionId session) const {
     const auto it = sessions_.find(session);
-    if (it == sessions_.end()) return fmt::format("session {}", session.value);
-    return names_.process(it->second) + (one_worker_each_ ? "" : fmt::format("/{}", session.value));
+    return it != sessions_.end() ? workers_.of(it->second, session, group_) : sim::ProcessId();
+}
+std::string Storyteller::client_of(SessionId session) const {
+    const sim::ProcessId worker = worker_of(session);
+    return worker ? names_.process(worker) : fmt::format("session {}", session.value);
 }
 std::string Storyteller::holder_of(FencingToken token) const {
     const auto it = grants_.find(token);
@@ -205,12 +212,10 @@ void Storyteller::tell(const events::ServersLearned& e) {
 void Storyteller::tell(const events::SessionOpened& e) {
     sessions_[e.session] = e.client;
     ordinary("sessions opened", fmt::format("opens a session for {}, lease {}",
-                                            names_.process(e.client), span_in_seconds(e.ttl)));
+                                            client_of(e.session), span_in_seconds(e.ttl)));
 }
 void Storyteller::tell(const events::Granted& e) {
-    const auto client = sessions_.find(e.session);
-    grants_[e.token] = {client != sessions_.end() ? client->second : sim::ProcessId(), e.session,
-                        e.lock, at_, taken_ + lines_.size()};
+    grants_[e.token] = {worker_of(e.session), e.session, e.lock, at_, taken_ + lines_.size()};
     ordinary("grants", fmt::format("grants {} to {}{}", names_.lock(e.lock), client_of(e.session),
                                    with_token(e.token)));
     show_grant(e);
@@ -297,8 +302,8 @@ void Storyteller::tell(const events::SessionTold& e) {
 void Storyteller::tell(const events::GrantTold& e) {
     const auto grant = grants_.find(e.token);
     // Prefer the grants that servers report. If servers report none, use what clients learn.
-    if (grant == grants_.end() || (grant->second.told && grant->second.client != process_)) {
-        grants_[e.token] = {process_, e.session, e.lock, at_, taken_ + lines_.size(), true};
+    if (grant == grants_.end() || (grant->second.told && grant->second.client != actor_)) {
+        grants_[e.token] = {actor_, e.session, e.lock, at_, taken_ + lines_.size(), true};
         ordinary("grants", fmt::format("learns that it holds {}{}", names_.lock(e.lock),
                                        with_token(e.token)));
         lines_.back().topic = LineTopic::Grant;
@@ -472,30 +477,28 @@ void Storyteller::tell(const sim::DeadlinePassed& e) {
     for (const auto* hold : state_.holds_of(process_)) {
         if (!hold->told || hold->session.value != e.key) continue;
         promote(hold->token);
+        actor_ = workers_.of(process_, hold->session, hold->group);
         important(fmt::format("its deadline for {} passes{}", names_.lock(hold->lock),
                               is_paused ? " while it is paused" : ""));
         if (!is_paused) lines_.back().topic = LineTopic::Loss;
     }
 }
-bool Storyteller::has_just_said(const std::string& text) const {
-    for (auto line = lines_.rbegin(); line != lines_.rend() && line->at == at_; ++line)
-        if (line->text == text) return true;
-    return false;
+bool Storyteller::has_just_told(std::uint32_t fault, ToldFaults& told) const {
+    return !told.emplace(names_.parts_of(fault).begin, at_).second;
 }
 void Storyteller::tell(const sim::FaultStarted& e) {
     hits_[e.fault] = process_;
-    std::string text = names_.fault_at(e.fault, process_, hits_);
     const sim::Fault* fault = e.fault < plan_.size() ? &plan_[e.fault] : nullptr;
-    if (const sim::FaultParts parts = sim::parts_of(plan_, e.fault); parts.size() > 1) {
-        const auto [line, is_new] =
-            partition_lines_.try_emplace(parts.begin, taken_ + lines_.size());
-        if (!is_new && line->second >= taken_) {
-            lines_[line->second - taken_].text = std::move(text);
-            return;
-        }
-    } else if (fault != nullptr && has_place_in_turn(*fault)) {
-        text += turns_.where(process_, at_);
+    const sim::FaultParts parts = names_.parts_of(e.fault);
+    const auto [line, is_new] = partition_lines_.try_emplace(parts.begin, taken_ + lines_.size());
+    if (parts.size() > 1 && !is_new && line->second >= taken_) {
+        if (fault->aim.by != sim::Aim::By::Process)  // only now is its name known
+            lines_[line->second - taken_].text = names_.fault_at(e.fault, process_, hits_);
+        return;
     }
+    std::string text = names_.fault_at(e.fault, process_, hits_);
+    if (parts.size() == 1 && fault != nullptr && has_place_in_turn(*fault))
+        text += turns_.where(process_, at_);
     group_fault_line_.reset();
     if (fault != nullptr && sim::fields_of(fault->kind).group) {
         group_fault_line_ = taken_ + lines_.size();
@@ -514,9 +517,8 @@ void Storyteller::tell(const sim::FaultEnded& e) {
     if (!lines_.empty() && lines_.back().at == at_ &&
         lines_.back().who == names_.process(process_) && lines_.back().topic == LineTopic::Comeback)
         return;
-    std::string text = names_.fault_at(e.fault, process_, hits_);
-    if (sim::parts_of(plan_, e.fault).size() > 1 && has_just_said(text)) return;
-    say("fault over", std::move(text), Tone::Faint,
+    if (has_just_told(e.fault, ended_)) return;
+    say("fault over", names_.fault_at(e.fault, process_, hits_), Tone::Faint,
         few_faults_ ? Weight::Important : Weight::Ordinary, "ends of faults");
     lines_.back().topic = LineTopic::FaultEnd;
     // The end of a clock drift never causes another event, so it is not a main event of the story.
@@ -524,9 +526,9 @@ void Storyteller::tell(const sim::FaultEnded& e) {
         e.fault < plan_.size() && plan_[e.fault].kind == sim::FaultKind::ClockDrift;
 }
 void Storyteller::tell(const sim::FaultMissed& e) {
+    if (has_just_told(e.fault, missed_)) return;
     std::string text =
         fmt::format("{}: {}", names_.fault_at(e.fault, {}, hits_), names_.why_missed(e.fault));
-    if (sim::parts_of(plan_, e.fault).size() > 1 && has_just_said(text)) return;
     say("missed", std::move(text), few_faults_ ? Tone::Warn : Tone::Faint,
         few_faults_ ? Weight::Important : Weight::Ordinary, "missed faults");
     lines_.back().topic = LineTopic::Fault;

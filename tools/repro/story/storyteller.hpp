@@ -1,6 +1,7 @@
 #pragma once
 
 #include "harness/verdict/describe.hpp"
+#include "properties/facts/worker_ids.hpp"
 #include "scenarios/world/recorder.hpp"
 #include "support/text/text.hpp"
 #include "tools/repro/story/cut_off_clients.hpp"
@@ -9,6 +10,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -71,6 +73,7 @@ struct StoryLine {
     Highlight highlight = Highlight::None;
     sim::ProcessId process = {};                ///< that `who` names, or that a fault hits
     std::optional<sim::SimTime> election = {};  ///< that the text refers to
+    sim::ProcessId actor = {};                  ///< `process`, or one of its workers
 };
 
 /// Turns events into lines.
@@ -81,7 +84,6 @@ public:
           plan_(plan),
           few_faults_(plan.size() <= 5),
           rows_(outcome.traits.resource == scenario::ResourceKind::Row),
-          one_worker_each_(outcome.traits.one_worker_each),
           cut_off_(outcome),
           turns_(outcome) {
         state_.add(cut_off_);
@@ -170,9 +172,9 @@ private:
     void tell(const sim::Resumed& e);
     void tell(const sim::DeadlinePassed& e);
     void tell(const sim::FaultStarted& e);
-    /// True if a line with this text and the current timestamp already exists. This avoids
-    /// duplicate lines for a network partition that consists of several faults.
-    bool has_just_said(const std::string& text) const;
+    /// A partition consists of several faults, and gets one line for all that end together.
+    using ToldFaults = std::set<std::pair<std::size_t, sim::SimTime>>;
+    bool has_just_told(std::uint32_t fault, ToldFaults& told) const;
     void tell(const sim::FaultEnded& e);
     void tell(const sim::FaultMissed& e);
     void tell(const sim::AssumptionBroken& e);
@@ -190,7 +192,7 @@ private:
     void promote(FencingToken token);
     /// Adds the Raft group of the current event, if the run has several.
     std::string in_group(std::string text) const;
-    /// Returns "worker-a". If clients have several workers, adds the session: "worker-a/7".
+    sim::ProcessId worker_of(SessionId session) const;
     std::string client_of(SessionId session) const;
     /// Says how long a lease outlasted the crash of its client, or how long a new leader waited
     /// before it ended a lease that it never renewed. Otherwise "".
@@ -217,11 +219,12 @@ private:
     const sim::FaultPlan& plan_;
     const bool few_faults_;  ///< if so, the end of each fault is important, too
     const bool rows_;        ///< the resources compare versions, so tokens mean nothing
-    const bool one_worker_each_;
     std::vector<StoryLine> lines_;
     std::size_t taken_ = 0;  ///< lines before the first of `lines_`
     sim::SimTime at_{};
     sim::ProcessId process_;
+    sim::ProcessId actor_;  ///< that process, or one of its workers
+    properties::WorkerIds workers_;
     std::uint32_t group_ = world::no_group;
     properties::RunState state_;  ///< before the event that is being told
     std::map<SessionId, sim::ProcessId> sessions_;
@@ -243,6 +246,8 @@ private:
     /// Maps a network partition to the index of the line that reports its start. A partition is
     /// identified by the index of its first entry in the fault plan.
     std::map<std::size_t, std::size_t> partition_lines_;
+    ToldFaults ended_;
+    ToldFaults missed_;
     bool fault_began_ = false;
     bool repeat_told_ = false;
 
