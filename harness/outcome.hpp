@@ -164,6 +164,13 @@ struct WorkerFailure {
     }
 };
 
+struct TimeWindow {
+    sim::SimTime from = {};
+    sim::SimTime to = sim::SimTime::never();
+
+    bool contains(sim::SimTime time) const { return from <= time && time <= to; }
+};
+
 /// What a story must know about the settings of its run.
 struct RunTraits {
     scenario::ResourceKind resource = scenario::ResourceKind::Store;
@@ -238,6 +245,7 @@ struct RunTrace {
     std::optional<TimeWithoutService> downtime = {};
     properties::Mentions of_assertion = {};  ///< what the assertion that ended the run has named
     std::vector<ReachedProbe> probes = {};   ///< empty without a log
+    TimeWindow of_messages = {};             ///< see RunOptions
     bool is_flooded = false;  ///< the run got stuck because too many messages were in flight
 };
 

@@ -51,6 +51,17 @@ Outcome build_and_run(const scenario::Scenario& scenario, std::uint64_t seed,
 
 }  // namespace
 
+RunOptions with_messages(RunOptions options, const Outcome& earlier, sim::SimTime focus) {
+    constexpr std::int64_t most_messages = 100'000;  // each takes about 1 KB
+    options.keep_log = options.keep_messages = true;
+    const auto messages = static_cast<std::int64_t>(earlier.messages);
+    if (messages <= most_messages) return options;
+    const Duration length = earlier.simulated / messages * most_messages;
+    const sim::SimTime from = std::max(sim::SimTime(), focus - length * 3 / 4);
+    options.of_messages = {from, from + length};
+    return options;
+}
+
 Outcome run(const scenario::Scenario& scenario, std::uint64_t seed, const RunOptions& options) {
     try {
         return build_and_run(scenario, seed, options);

@@ -23,7 +23,8 @@ struct Reseed {
 
 struct RunOptions {
     bool keep_log = false;
-    bool keep_messages = false;  ///< only with keep_log
+    bool keep_messages = false;   ///< only with keep_log
+    TimeWindow of_messages = {};  ///< messages that are sent at other times are not kept
     /// 1: encode all messages with the wire codec. 0: never. -1: as the scenario says.
     int wire_codec = -1;
     bool checkpoints = false;
@@ -42,6 +43,10 @@ struct RunOptions {
     /// See properties::Circumstances. Only runs with two versions have it.
     std::function<bool(const properties::Violation&)> is_known_difference = nullptr;
 };
+
+/// Returns options that repeat the run of `earlier` with a log that has messages. If it has too
+/// many, the log keeps those around `focus`.
+RunOptions with_messages(RunOptions options, const Outcome& earlier, sim::SimTime focus);
 
 /// Runs one seed of a scenario to its end. If the scenario is invalid or an assertion fails, the
 /// outcome is `Crashed`. Only a signal can end the calling process.

@@ -16,7 +16,8 @@ namespace lockstep::harness {
 /// Keeps the events, messages and notes of a run.
 class RunLog final : public world::Observer {
 public:
-    explicit RunLog(const sim::World& world) : world_(world) {
+    explicit RunLog(const sim::World& world, TimeWindow of_messages = {})
+        : world_(world), of_messages_(of_messages) {
         events.reserve(32'768);  // so that a usual run never copies its events
     }
     void on_event(const world::Stamp& s, const events::Event& event) override {
@@ -27,6 +28,7 @@ public:
     }
     void on_message(sim::SimTime at, const sim::Envelope& message, sim::SimTime arrives,
                     const char* dropped) override {
+        if (!of_messages_.contains(at)) return;
         std::string fate = "held";
         if (dropped != nullptr)
             fate = fmt::format("dropped: {}", dropped);
@@ -49,6 +51,7 @@ public:
         events.push_back({at, message.from, std::move(line)});
     }
     void on_message_taken(sim::SimTime at, const sim::Envelope& message) override {
+        if (!of_messages_.contains(message.sent)) return;
         const auto sent = sent_.find(key(message, message.payload.print()));
         const std::uint64_t number = sent == sent_.end() ? 0 : sent->second;
         events.push_back({at, message.to, MessageTaken{number, message.from}});
@@ -77,6 +80,7 @@ private:
     }
     const std::string& name(sim::ProcessId p) const { return world_.process(p).name(); }
     const sim::World& world_;
+    const TimeWindow of_messages_;
     std::uint64_t messages_ = 0;
     std::map<Key, std::uint64_t> sent_;
 };

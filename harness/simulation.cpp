@@ -194,7 +194,7 @@ Simulation::Simulation(scenario::Resolved settings, const RunOptions& options)
     recorder_.add(marks_);
     state_.add(marks_);
     if (options_.keep_log) {
-        log_ = std::make_unique<RunLog>(world_);
+        log_ = std::make_unique<RunLog>(world_, options_.of_messages);
         recorder_.add(*log_);
         recorder_.keep_notes(true);
     }
@@ -566,6 +566,7 @@ void Simulation::report(Outcome& outcome, bool may_have_tied) const {
     outcome.triggers = {injector_->triggers().waited, injector_->triggers().met};
     outcome.checkpoints = world_.checkpoints();
     if (log_) outcome.probes = log_->probes;
+    outcome.of_messages = options_.of_messages;
     report_names(world_, settings_, outcome);
     if (application_) application_->report(outcome);
 }

@@ -144,7 +144,8 @@ properties::WorkGaps make_work_gaps(const scenario::Resolved& settings) {
              .rest = own_rest(settings),
              .unseen_turn = longest_work(workload) * (appends_unseen ? workload.writes : 1),
              .election = settings.election_max,
-             .faults_for = settings.faults_for},
+             .faults_for = settings.faults_for,
+             .lease = settings.ttl},
             workers_of(settings)};
 }
 

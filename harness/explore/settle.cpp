@@ -99,15 +99,15 @@ private:
     }
 
     std::uint64_t steps_to_warn() const {
-        // With hundreds of faults, the warning about a single run must not take far longer than it.
-        if (tally_.runs() == 1 && tally_.trials().faults.size() > many_faults)
-            return tally_.steps() * 3 / 2;
+        // With hundreds of faults, the warnings must not take far longer than the runs.
+        if (tally_.trials().faults.size() > many_faults) return tally_.steps() * 3 / 2;
         return steps_for_warnings + (tally_.steps() / tally_.runs() * 4);
     }
 
     bool wants_more(const FaultTrial& trial) const {
         const std::uint64_t steps = tally_.trials().steps;
         if (trial.has_effect || trial.idle_runs >= most_further_seeds) return false;
+        if (trial.listed && scenario().faults.at(*trial.listed).may_be_harmless) return false;
         if (is_demanded(trial))
             return trial.idle_runs < enough_to_see || steps < most_further_steps;
         return further_.warns && steps < steps_to_warn() && trial.idle_runs < runs_for_a_share;
@@ -126,7 +126,9 @@ private:
     }
 
     void try_round(const std::vector<FaultTrial>& wanted, const std::vector<RunWithFaults>& runs) {
-        const std::uint64_t most_steps = further_.judges ? UINT64_MAX : steps_to_warn();
+        const bool decides =
+            std::ranges::any_of(wanted, [this](const FaultTrial& one) { return is_demanded(one); });
+        const std::uint64_t most_steps = decides ? UINT64_MAX : steps_to_warn();
         run_round<TrialsOfRun>(
             0, runs.size(),
             [&](std::uint64_t place) {

@@ -26,10 +26,10 @@ void WorkGaps::count(const Stamp& now, LockId lock) {
     // A request that waits longer than an election shows that the lock was blocked all along.
     if (gap.use == Use::Asked && now.at - gap.asked_at > terms_.election)
         passed += std::exchange(gap.left_alone, {});
-    if (lock && has_choice() && gap.use == Use::None && gap.was_refused && !gap.is_overdue)
-        gap.left_alone += passed;
-    else
+    if (!lock || !has_choice() || !gap.is_left_alone())
         lengthen(now, lock, passed);
+    else if (gap.was_refused)
+        gap.left_alone = std::min(gap.left_alone + passed, terms_.lease);
 }
 
 void WorkGaps::lengthen(const Stamp& now, LockId lock, Duration by) {
@@ -97,7 +97,10 @@ void WorkGaps::finish(const Stamp& now) {
     for (std::uint32_t lock = 0; lock < gaps_.size(); ++lock) {
         count(now, LockId(lock));
         // No work has followed the faults, so the gap might have gone on for any time.
-        if (gaps_[lock].is_open() && gaps_[lock].from.ns <= terms_.faults_for.ns)
+        const Gap& gap = gaps_[lock];
+        const bool is_unwanted =
+            lock > 0 && has_choice() && gap.is_left_alone() && !gap.was_refused;
+        if (gap.is_open() && !is_unwanted && gap.from.ns <= terms_.faults_for.ns)
             is_cut_short_ = true;
     }
 }

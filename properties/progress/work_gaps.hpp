@@ -26,10 +26,9 @@ namespace lockstep::properties {
 /// Workers that choose among several locks may leave one of them alone for any time. That is their
 /// choice, and no failure of the service. So with several locks, these rules apply as well:
 ///
-/// * After a turn that wrote, a lock's next gap begins only when somebody asks for that lock.
-/// * After a failed request, the time until the next request is set aside. It counts if that
-///   request fails or waits, too, because then the lock was blocked all along. It also counts while
-///   a former holder is still in its turn.
+/// * A lock's gap grows only while a worker asks for it, holds it, or has not noticed its loss.
+/// * A worker whose request fails still wants the lock. So up to one lease after that counts, too,
+///   but only if the next request also fails or waits.
 /// * One further gap covers all locks together, so that a standstill of all workers shows. It
 ///   begins anew with each request or write.
 class WorkGaps {
@@ -45,6 +44,7 @@ public:
         Duration unseen_turn;  ///< the longest turn with a lock that guards nothing
         Duration election;     ///< the longest election timeout
         Duration faults_for;
+        Duration lease = Duration::max();
     };
     struct Longest {
         Duration length;
@@ -83,6 +83,7 @@ private:
         bool is_overdue = false;
         bool is_wanted = false;  ///< a worker has asked for the lock, and no work has followed
 
+        bool is_left_alone() const { return use == Use::None && !is_overdue; }
         bool is_open() const { return from != sim::SimTime::never(); }
     };
     struct Miss {

@@ -180,7 +180,8 @@ TEST_CASE("lease-axes: the table names each fault that keeps its distance") {
     const Cases in;
     const std::string question = "two-pauses.toml --lease 30s --seeds 2 --set 'fault[2].at=42s'";
     CHECK(sweep(in, question)
-              .says("So fault[2] (pause) may have met only one point of the renewal cycle"));
+              .says("fault[2] (pause) always starts at the same time after an earlier fault"));
+    CHECK_FALSE(sweep(in, question + " --set 'fault[2].at=40s..50s'").says("renewal cycle"));
     CHECK_FALSE(sweep(in, question + " --set run.exact_times=true").says("fault[2]"));
     const auto exact =
         harness::load_scenario(in.path() + "/two-pauses.toml", {"run.exact_times=true"}).value();

@@ -13,9 +13,14 @@ constexpr std::pair<std::string_view, std::uint64_t> adversary_percents[] = {
 };
 
 /// These take over a third of the time of all scenarios with listed faults.
-constexpr std::string_view dear_scenarios[] = {
-    "herd",        "herd-on-lockstepd",     "many-locks-on-lockstepd",
-    "mass-expiry", "overload-on-lockstepd", "store-loses-power-on-lockstepd"};
+constexpr std::string_view dear_scenarios[] = {"fleet",
+                                               "fleet-on-lockstepd",
+                                               "herd",
+                                               "herd-on-lockstepd",
+                                               "many-locks-on-lockstepd",
+                                               "mass-expiry",
+                                               "overload-on-lockstepd",
+                                               "store-loses-power-on-lockstepd"};
 
 }  // namespace
 

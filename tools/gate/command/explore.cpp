@@ -205,7 +205,7 @@ ExitCode explore(const ExploreArguments& arguments) {
         std::ranges::contains(batch.tallies, 0U, &harness::Tally::runs))
         further.deadline = begin;
     harness::SettledBatch settled = settle(batch, &further);
-    if (totals(settled).further > 0) settled.exploration.elapsed = harness::time_since(begin);
+    settled.exploration.elapsed = harness::time_since(begin);
     for (std::size_t i = 0; i < scenarios.size() && plan.store != nullptr; ++i)
         plan.store->keep(i, settled.tallies[i].trials().faults);
     say_trouble(plan.store, arguments, said);

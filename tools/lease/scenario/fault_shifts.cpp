@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
+#include <map>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -107,15 +108,21 @@ void widen_gaps(Scenario& pinned, std::uint64_t seed, Duration cycle) {
 }
 
 std::set<std::size_t> close_faults(const Scenario& scenario, std::uint64_t seeds) {
+    constexpr std::uint64_t least_seeds = 4;
     std::set<std::size_t> close;
     if (!shifts_faults(scenario) || scenario.faults.empty()) return close;
-    for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+    // By listed fault: its distances from the last start that seeds move.
+    std::map<std::size_t, std::set<Duration>> distances;
+    for (std::uint64_t seed = 1; seed <= std::max(seeds, least_seeds); ++seed) {
         const scenario::Resolved run = harness::resolve(scenario, seed);
         const std::vector<Duration> starts = free_starts(scenario::pinned(scenario, run));
         for (std::size_t i = 0; i < run.listed_positions.size(); ++i)
-            if (!std::ranges::binary_search(starts, run.plan[i].start))
-                close.insert(run.listed_positions[i]);
+            distances[run.listed_positions[i]].insert(
+                run.plan[i].start -
+                *std::prev(std::ranges::upper_bound(starts, run.plan[i].start)));
     }
+    for (const auto& [fault, found] : distances)
+        if (found.size() == 1 && found.begin()->ns > 0) close.insert(fault);
     return close;
 }
 

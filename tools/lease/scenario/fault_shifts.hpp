@@ -28,8 +28,8 @@ void shift_faults(scenario::Scenario& pinned, std::uint64_t seed, Duration cycle
 /// Makes each gap that is longer than `close_gap` longer still, by less than `cycle`.
 void widen_gaps(scenario::Scenario& pinned, std::uint64_t seed, Duration cycle);
 
-/// Returns the positions in Scenario::faults of the faults that keep their distance from an earlier
-/// fault or operation, in at least one of the seeds from 1 to `seeds`.
+/// Returns the positions in Scenario::faults of the faults that have the same distance from an
+/// earlier fault or operation in all seeds from 1 to `seeds`.
 std::set<std::size_t> close_faults(const scenario::Scenario& scenario, std::uint64_t seeds);
 
 }  // namespace lockstep::lease

@@ -58,8 +58,8 @@ std::string about_idle_workers(const harness::Effects& effects) {
     // the takeovers are affected, because fewer hardly change the p99.
     if (effects[UnwantedTakeovers] * 100 <= effects[HolderCrashes]) return "";
     return fmt::format(
-        "{} of the takeovers include time in which nobody asked for the lock. Raise "
-        "cluster.clients, or lower workload.think",
+        "{} of the takeovers include time in which nobody asked for the lock. For more "
+        "rivals, raise cluster.clients, or lower cluster.locks or workload.think",
         effects[UnwantedTakeovers]);
 }
 

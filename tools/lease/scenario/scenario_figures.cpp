@@ -8,6 +8,7 @@
 #include "harness/verdict/failure_kinds.hpp"
 #include "harness/verdict/result_lines.hpp"
 #include "scenarios/format/known_systems.hpp"
+#include "scenarios/format/scenario_fields.hpp"
 #include "scenarios/format/scenario_values.hpp"
 #include "sim/fault_traits.hpp"
 #include "tools/lease/scenario/fault_shifts.hpp"
@@ -142,11 +143,12 @@ void add_close_faults(const ScenarioSweep& sweep, std::vector<std::string>& note
     names.reserve(sweep.close_faults.size());
     for (const std::size_t i : sweep.close_faults)
         names.push_back(
-            fmt::format("fault[{}] ({})", i + 1, sim::to_string(sweep.scenario.faults.at(i).kind)));
+            fmt::format("fault[{}] ({})", i + 1,
+                        *scenario::value_of(sweep.scenario, fmt::format("fault[{}].kind", i + 1))));
     notes.push_back(fmt::format(
-        "A fault that begins during another, or at most {} after it, keeps its distance. So {} may "
-        "have met only one point of the renewal cycle.",
-        harness::span_text(close_gap), joined(names)));
+        "{} always {} at the same time after an earlier fault, and so may meet only one point of "
+        "the renewal cycle. Give `at` a range.",
+        joined(names), names.size() == 1 ? "starts" : "start"));
 }
 
 void add_notes_on_takeovers(const ScenarioSweep& sweep, std::vector<std::string>& notes) {

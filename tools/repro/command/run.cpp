@@ -236,15 +236,14 @@ std::optional<harness::Explanation> why_violated(const scenario::Scenario& scena
     if (violation == nullptr || harness::StopSignals::caught()) return std::nullopt;
     const auto settings = harness::resolve(scenario, outcome.seed);
     if (options.keep_messages) return explain_harm(scenario, outcome, *violation, options.stop);
-    harness::RunOptions with_messages = options;
-    with_messages.keep_messages = true;
+    harness::RunOptions again = harness::with_messages(options, outcome, violation->at);
     if (outcome.log.empty()) {
         if (violation->ordinal > events_explained) return std::nullopt;
         // What happens soon after a violation can belong to its explanation.
-        with_messages.until = std::min(options.until.value_or(sim::SimTime::never()),
-                                       violation->at + settings.longest_wait());
+        again.until = std::min(options.until.value_or(sim::SimTime::never()),
+                               violation->at + settings.longest_wait());
     }
-    const Outcome full = harness::run(scenario, outcome.seed, with_messages);
+    const Outcome full = harness::run(scenario, outcome.seed, again);
     return explain_harm(scenario, full, *violation, options.stop);
 }
 
@@ -349,6 +348,22 @@ std::string reviewed(const scenario::Scenario& scenario, const harness::Repeat& 
     return out;
 }
 
+/// Repeats the run with the messages that its page can show: those around the violation, or else
+/// around the first fault. Returns the options of that run.
+harness::RunOptions add_messages(const scenario::Scenario& scenario, Outcome& outcome,
+                                 harness::RunOptions options) {
+    const auto fault = std::ranges::find_if(outcome.log, [](const harness::LoggedEvent& logged) {
+        return std::get_if<sim::FaultStarted>(std::get_if<sim::WorldEvent>(&logged.what));
+    });
+    sim::SimTime focus = fault != outcome.log.end() ? fault->at : sim::SimTime();
+    if (outcome.end != End::Finished) focus = sim::SimTime() + outcome.simulated;
+    if (const auto* violation = violation_to_explain(scenario, outcome)) focus = violation->at;
+    options = harness::with_messages(options, outcome, focus);
+    outcome.log = std::vector<harness::LoggedEvent>();
+    outcome = harness::run(scenario, outcome.seed, options);
+    return options;
+}
+
 void write_timelines(const std::string& title, const std::string& command, const Outcome& outcome,
                      const scenario::Resolved& resolved,
                      const std::optional<harness::Explanation>& explanation, Exports& exports) {
@@ -414,7 +429,7 @@ ExitCode run(const RunArguments& given) {
         fmt::print(quiet ? stderr : stdout, "  note       {}\n",
                    harness::wrapped(control_text(*control), 13, how.width));
     options.keep_log = true;
-    options.keep_messages = arguments.verbose || exports[Export::Html] || exports[Export::Perfetto];
+    options.keep_messages = arguments.verbose || exports[Export::Perfetto];
     options.checkpoints = true;
     harness::StoryOptions story;
     story.verbose = arguments.verbose;
@@ -422,20 +437,23 @@ ExitCode run(const RunArguments& given) {
     story.paint = paint;
     story.width = how.width;
     LogNeed need = LogNeed::None;
-    if (options.keep_messages || exports[Export::Events] || exports[Export::History])
+    if (options.keep_messages || exports[Export::Html] || exports[Export::Events] ||
+        exports[Export::History])
         need = arguments.budget.empty() ? LogNeed::Whole : LogNeed::WithinBudget;
     harness::Supervisor supervisor;
     const auto crash = supervisor.fork_and_wait();
     if (crash) {
         options.stop = harness::StopSignals::caught;  // the budget may be used up by now
         // The last messages belong to the story of a crash, but to --events only if verbose.
-        if (!exports[Export::Events]) options.keep_messages = true;
+        if (!exports[Export::Events] || exports[Export::Html]) options.keep_messages = true;
     }
     auto told =
         crash ? Result<ToldRun>(tell_until_crash(scenario, crash->outcome, options, story, need))
               : run_with_story(scenario, arguments.seed, options, story, need);
     if (!told) return bad_input(told.error());
     Outcome& outcome = told.value().outcome;
+    if (exports[Export::Html] && !options.keep_messages && outcome.end != End::OutOfTime)
+        options = add_messages(scenario, outcome, options);
     if (outcome.end == End::OutOfTime)
         outcome.end_detail +=
             harness::StopSignals::caught() ? ", by a signal" : ", when the budget was used up";

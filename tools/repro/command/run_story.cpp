@@ -16,13 +16,18 @@ struct EventCounter final : world::Observer {
     void on_world_event(const world::Stamp& stamp, const sim::WorldEvent&) override {
         last = stamp;
     }
-    /// Returns the simulated seconds that make this many events, at the rate so far.
-    std::int64_t seconds_for(std::uint64_t events) const {
-        return last.at.ns / static_cast<std::int64_t>(last.ordinal) *
-               static_cast<std::int64_t>(events) / seconds(1).ns;
+    void on_message(sim::SimTime, const sim::Envelope&, sim::SimTime, const char*) override {
+        ++messages;
+    }
+    std::uint64_t records() const { return last.ordinal + messages; }
+    /// Returns the simulated seconds that make this many records, at the rate so far.
+    std::int64_t seconds_for(std::uint64_t most) const {
+        return last.at.ns / static_cast<std::int64_t>(records()) * static_cast<std::int64_t>(most) /
+               seconds(1).ns;
     }
 
     world::Stamp last;
+    std::uint64_t messages = 0;  ///< only if the log keeps them
 };
 
 /// `known` is an earlier outcome of the same seed, with the names and violations for the story.
@@ -57,13 +62,13 @@ Result<ToldRun> run_with_story(const scenario::Scenario& scenario, std::uint64_t
     const Duration length =
         std::min(settings.faults_for + settings.quiet,
                  options.until.value_or(sim::SimTime::never()) - sim::SimTime());
-    const std::uint64_t most = options.keep_messages ? events_with_messages : events_exported;
+    const std::uint64_t most = options.keep_messages ? records_with_messages : events_exported;
     EventCounter counter;
     bool too_long = false;
     harness::RunOptions logged = options;
     logged.observer = &counter;
     logged.stop = [&] {
-        too_long = counter.last.ordinal > events_logged && need != LogNeed::WithinBudget &&
+        too_long = counter.records() > events_logged && need != LogNeed::WithinBudget &&
                    (need == LogNeed::None || seconds(counter.seconds_for(most)) < length);
         return too_long || options.stop();
     };
@@ -73,11 +78,12 @@ Result<ToldRun> run_with_story(const scenario::Scenario& scenario, std::uint64_t
         return ToldRun{std::move(outcome), std::move(text)};
     }
     if (need == LogNeed::Whole)
-        return Error{fmt::format("this run would have more than {} events, which is the limit for "
+        return Error{fmt::format("this run would have more than {} {}, which is the limit for "
                                  "{}; leave these options out, or add --until {}s",
                                  harness::grouped(most),
-                                 options.keep_messages ? "--verbose, --html and --perfetto"
-                                                       : "--events and --history",
+                                 options.keep_messages ? "events and messages" : "events",
+                                 options.keep_messages ? "--verbose and --perfetto"
+                                                       : "--html, --events and --history",
                                  counter.seconds_for(most / 2)),
                      {}};
     outcome.log = std::vector<harness::LoggedEvent>();

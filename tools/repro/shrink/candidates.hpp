@@ -41,6 +41,9 @@ enum class Member : std::uint8_t { Server, Client, Lock };
 /// the names of their new positions, in faults as well. Also removes faults that aim at the removed
 /// member or wait for it.
 Scenario without_member(const Scenario& scenario, Member member, std::uint32_t position);
+/// The same for all clients or locks but those at these positions.
+Scenario with_only(const Scenario& scenario, Member member, const std::vector<std::uint32_t>& kept);
+Scenario with_sessions(Scenario scenario, std::uint32_t sessions);
 /// Returns the scenario without the faults that start at or after `end`. Faults that last longer
 /// are cut.
 Scenario with_horizon(const Scenario& scenario, Duration end);

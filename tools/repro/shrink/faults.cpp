@@ -8,6 +8,7 @@
 #include "tools/repro/shrink/candidates.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <string_view>
 #include <utility>
 
@@ -72,7 +73,7 @@ void on_one_alone(Weaker& weaker, const Scenario& scenario, FaultKind kind) {
     const auto zones = scenario::zone_members(scenario);
     for (std::size_t z = 0; z < zones.size(); ++z)
         if (fault.aim.name == fmt::format("zone-{}", z + 1)) members = zones[z];
-    for (const std::string& name : members) {
+    for (const std::string& name : members | std::views::take(scenario::limits::all_servers)) {
         Fault changed = as_kind(fault, kind);
         changed.aim = {sim::Aim::By::Process, name};
         weaker.offer(std::move(changed), fmt::format("{} of {}", sim::to_string(kind), name));

@@ -7,6 +7,8 @@
 #include "tools/repro/shrink/candidates.hpp"
 
 #include <algorithm>
+#include <map>
+#include <numeric>
 #include <string_view>
 
 namespace lockstep::harness {
@@ -40,20 +42,22 @@ const char* word_of(Member member) {
     return member == Member::Server ? "server" : member == Member::Client ? "client" : "lock";
 }
 
-/// Gives the members their new names after one of them was removed.
+/// Gives the members their new names after some of them were removed.
 class Renaming {
 public:
-    Renaming(std::vector<std::string> before, std::vector<std::string> after, std::size_t gone)
-        : before_(std::move(before)), after_(std::move(after)), gone_(gone) {}
+    /// `kept` has the former position of each member of `after`.
+    Renaming(const std::vector<std::string>& before, const std::vector<std::string>& after,
+             const std::vector<std::uint32_t>& kept) {
+        for (const std::string& name : before) names_[name];
+        for (std::size_t i = 0; i < std::min(kept.size(), after.size()); ++i)
+            if (kept[i] < before.size()) names_[before[kept[i]]] = after[i];
+    }
 
-    /// Returns false if `name` is the removed member.
+    /// Returns false if `name` is a removed member.
     bool rename(std::string& name) const {
-        const auto found = std::find(before_.begin(), before_.end(), name);
-        if (found == before_.end()) return true;
-        const auto at = static_cast<std::size_t>(found - before_.begin());
-        if (at == gone_) return false;
-        name = after_[at < gone_ ? at : at - 1];
-        return true;
+        const auto found = names_.find(name);
+        if (found != names_.end()) name = found->second;
+        return found == names_.end() || !name.empty();
     }
     bool rename(sim::Aim& aim) const { return aim.by != sim::Aim::By::Process || rename(aim.name); }
     /// Returns false if the list named members and none of them is left.
@@ -79,9 +83,7 @@ public:
     }
 
 private:
-    std::vector<std::string> before_;
-    std::vector<std::string> after_;
-    std::size_t gone_;
+    std::map<std::string, std::string> names_;  ///< the new name is empty if it was removed
 };
 
 bool names_lost_zone(const Scenario& scenario, const sim::Fault& fault) {
@@ -96,6 +98,25 @@ bool names_lost_zone(const Scenario& scenario, const sim::Fault& fault) {
     return lost(fault.aim.name) || std::any_of(fault.peers.begin(), fault.peers.end(), lost);
 }
 
+std::vector<std::uint32_t> first_positions(std::size_t count) {
+    std::vector<std::uint32_t> positions(count);
+    std::ranges::iota(positions, 0U);
+    return positions;
+}
+
+/// `changed` has the new number of members, and the faults of `scenario`.
+Scenario renamed(const Scenario& scenario, Scenario changed, Member member,
+                 const std::vector<std::uint32_t>& kept) {
+    const Renaming renaming(names_of(scenario, member), names_of(changed, member), kept);
+    std::erase_if(changed.faults, [&](sim::Fault& fault) {
+        return !renaming.rename(fault) || names_lost_zone(changed, fault);
+    });
+    changed.cluster.spares = scenario::spares_of(changed);
+    std::erase_if(changed.operations,
+                  [&](scenario::Operation& operation) { return !renaming.rename(operation.aim); });
+    return changed;
+}
+
 void fewer(Candidates& to, Member member) {
     const Scenario& origin = to.origin();
     Scenario copy = origin;
@@ -103,6 +124,9 @@ void fewer(Candidates& to, Member member) {
     const std::uint32_t least = member == Member::Client ? 0 : 1;
     const auto down_to = [&](std::uint32_t n) {
         if (n < least || n + 1 >= count) return;  // the loop below removes single members
+        if (member != Member::Server)
+            return to.offer(with_only(origin, member, first_positions(n)),
+                            counted(n, word_of(member)));
         Scenario changed = origin;
         for (std::uint32_t left = count; left > n; --left)
             changed = without_member(changed, member, left - 1);
@@ -114,11 +138,12 @@ void fewer(Candidates& to, Member member) {
     if (count <= least) return;
     // Removes the last members first, so that the others keep their names.
     constexpr std::uint32_t most_asked = 12;
+    const std::vector<std::string> names = names_of(origin, member);
     for (std::uint32_t i = 0; i < std::min(count, most_asked); ++i) {
         const std::uint32_t position = count - 1 - i;
         to.offer(without_member(origin, member, position),
                  fmt::format("{}, without {}", counted(count - 1, word_of(member)),
-                             names_of(origin, member)[position]),
+                             position < names.size() ? names[position] : "the last"),
                  true);
     }
 }
@@ -126,12 +151,17 @@ void fewer(Candidates& to, Member member) {
 void fewer_sessions(Candidates& to) {
     const std::uint32_t sessions = to.origin().cluster.sessions;
     const auto down_to = [&](std::uint32_t n, bool removal) {
-        Scenario changed = to.origin();
-        changed.cluster.sessions = n;
-        for (sim::Fault& fault : changed.faults) fault.strand = std::min(fault.strand, n);
-        to.offer(std::move(changed), counted(n, "session"), removal);
+        to.offer(with_sessions(to.origin(), n), counted(n, "session"), removal);
     };
     if (sessions <= 1) return;
+    // A story is easier to follow if each worker has a process of its own.
+    constexpr std::uint32_t few_workers = 4;
+    if (const std::uint32_t workers = to.origin().cluster.clients * sessions;
+        workers <= few_workers) {
+        Scenario apart = with_sessions(to.origin(), 1);
+        apart.cluster.clients = workers;
+        to.offer(std::move(apart), counted(workers, "client") + " with one session each");
+    }
     if (sessions > 2) down_to(1, false);
     if (sessions / 2 > 1 && sessions / 2 < sessions - 1) down_to(sessions / 2, false);
     down_to(sessions - 1, true);
@@ -148,14 +178,22 @@ Scenario without_member(const Scenario& scenario, Member member, std::uint32_t p
         --count_of(changed, member);
     changed.cluster.group_size = std::min(changed.cluster.group_size, changed.cluster.servers);
     changed.cluster.zones = std::min(changed.cluster.zones, changed.cluster.servers);
-    const Renaming renaming(names_of(scenario, member), names_of(changed, member), position);
-    std::erase_if(changed.faults, [&](sim::Fault& fault) {
-        return !renaming.rename(fault) || names_lost_zone(changed, fault);
-    });
-    changed.cluster.spares = scenario::spares_of(changed);
-    std::erase_if(changed.operations,
-                  [&](scenario::Operation& operation) { return !renaming.rename(operation.aim); });
-    return changed;
+    std::vector<std::uint32_t> kept = first_positions(names_of(changed, member).size() + 1);
+    std::erase(kept, position);
+    return renamed(scenario, std::move(changed), member, kept);
+}
+
+Scenario with_only(const Scenario& scenario, Member member,
+                   const std::vector<std::uint32_t>& kept) {
+    Scenario changed = scenario;
+    count_of(changed, member) = static_cast<std::uint32_t>(kept.size());
+    return renamed(scenario, std::move(changed), member, kept);
+}
+
+Scenario with_sessions(Scenario scenario, std::uint32_t sessions) {
+    scenario.cluster.sessions = sessions;
+    for (sim::Fault& fault : scenario.faults) fault.strand = std::min(fault.strand, sessions);
+    return scenario;
 }
 
 Scenario with_horizon(const Scenario& scenario, Duration end) {

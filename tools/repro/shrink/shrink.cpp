@@ -9,10 +9,12 @@
 #include "tools/adversary/settings.hpp"
 #include "tools/repro/cause_finder.hpp"
 #include "tools/repro/explain/lost_grant.hpp"
+#include "tools/repro/narrator.hpp"
 #include "tools/repro/same_cause.hpp"
 #include "tools/repro/shrink/changes.hpp"
 #include "tools/repro/shrink/end_promises.hpp"
 #include "tools/repro/shrink/search.hpp"
+#include "tools/repro/shrink/small_worlds.hpp"
 
 #include <algorithm>
 #include <array>
@@ -145,7 +147,7 @@ protected:
     void tell();
     std::optional<sim::SimTime> time_of_loss(const Trial& trial, sim::SimTime failed) const;
     void forget_other_expectations();
-    std::vector<std::string> needed_settings(const Shrunk& shrunk, std::uint64_t first_seed) const;
+    std::vector<std::string> needed_settings(Shrunk shrunk, std::uint64_t first_seed) const;
 
     const Fingerprint why_;
     const ShrinkOptions& options_;
@@ -162,6 +164,7 @@ protected:
     bool suspect_shows_in_events_ = false;
     LostInFailover must_lose_ = LostInFailover::NoGrant;  ///< see keep_lost_grant()
     sim::SimTime lost_at_{};                              ///< when `current_` lost that grant
+    std::optional<Scenario> small_world_;                 ///< that stands in for a crowded original
     std::chrono::milliseconds hangs_after_{0};
     std::uint64_t step_limit_ = 0;
     std::uint64_t tried_ = 0;
@@ -175,6 +178,7 @@ public:
 
 private:
     void reduce(const Outcome& first, Shrunk& result) override;
+    void try_small_worlds(const Outcome& first);
     void keep_lost_grant();
     void drop_all_faults();
     void cut_to_failure();
@@ -314,6 +318,28 @@ void FaultShrinker::keep_lost_grant() {
     if (!take_first({trials.front()})) must_lose_ = LostInFailover::NoGrant;
 }
 
+/// The times of such a world differ from the first run's, so it gets other seeds, too.
+void FaultShrinker::try_small_worlds(const Outcome& first) {
+    Outcome logged;
+    Explanation told;
+    if (!is_fatal(first.end_detail)) {
+        const scenario::Resolved settings = harness::resolve(current_, seed_);
+        RunOptions options = limits(true);
+        options.keep_log = true;
+        options.until = failed_ + milliseconds(1);
+        logged = harness::run(current_, seed_, options);
+        const properties::Violation* violation = violation_of(first, why_);
+        told = violation != nullptr ? explain(logged, settings, *violation)
+                                    : last_steps(logged, settings);
+    }
+    const std::vector<Scenario> worlds = small_worlds(current_, logged, told);
+    std::vector<Trial> trials;
+    for (const Scenario& world : worlds)
+        for (std::uint64_t seed = 1; seed <= other_seeds / 4; ++seed)
+            trials.push_back({&world, seed});
+    if (take_first(trials, true)) small_world_ = current_;
+}
+
 /// Without faults, the failure may come much later than `patience` allows.
 void FaultShrinker::drop_all_faults() {
     Scenario calm = current_;
@@ -370,8 +396,8 @@ void Shrinker::forget_other_expectations() {
 /// Also tries the original run: a pause that was shrunk to fit one lease is too short for another,
 /// which says nothing about that lease. May take a fifth of the budget on top, because the search
 /// has often used all of it.
-std::vector<std::string> Shrinker::needed_settings(const Shrunk& shrunk,
-                                                   std::uint64_t first_seed) const {
+std::vector<std::string> Shrinker::needed_settings(Shrunk shrunk, std::uint64_t first_seed) const {
+    if (small_world_) shrunk.original = *small_world_;
     const std::vector<UnusualSetting> settings = unusual_settings(shrunk);
     constexpr std::size_t runs = 2 * seeds_for_need;
     IsolatedJobs child([&](std::size_t job) {
@@ -401,10 +427,12 @@ std::vector<std::string> Shrinker::needed_settings(const Shrunk& shrunk,
 void FaultShrinker::reduce(const Outcome& first, Shrunk& result) {
     const bool loses_entries = std::ranges::contains(
         result.original_violations, properties::PropertyId::Raft4, &properties::Violation::id);
+    if (is_crowded(current_)) try_small_worlds(first);
     if (why_.property && loses_entries) keep_lost_grant();
+    const Outcome start = small_world_ ? run(true) : first;
     keeps_two_holders_ = why_.property && can_lead_to_two_holders(*why_.property) &&
-                         must_lose_ == LostInFailover::NoGrant && two_holders_at(first).has_value();
-    if (keeps_two_holders_) failed_ = failure_time(first).value_or(failed_);
+                         must_lose_ == LostInFailover::NoGrant && two_holders_at(start).has_value();
+    if (keeps_two_holders_) failed_ = failure_time(start).value_or(failed_);
     if (why_.cause == Cause()) drop_all_faults();
     cut_to_failure();
     do {
@@ -442,7 +470,8 @@ Shrunk Shrinker::shrink(const Scenario& scenario, std::uint64_t seed) {
         if (why_.property) step_limit_ = outcome.steps * most_longer + free_steps;
         // A run that ends its process must not be repeated in this one.
         if (!is_fatal(outcome.end_detail) && !over())
-            suspect_ = suspect_of(current_, seed_, why_, *failed, limits(true));
+            suspect_ = suspect_of(current_, seed_, why_, *failed,
+                                  with_messages(limits(true), outcome, *failed));
         suspect_shows_in_events_ =
             why_.cause && !suspect_.empty() &&
             CauseFinder(current_, seed_, limits(true)).suspect(why_) == suspect_;

@@ -42,10 +42,10 @@ Error without_repro(Error error) {
 }
 
 /// Repeats the run that had this outcome, and keeps its log.
-Outcome with_log(const scenario::Scenario& scenario, std::uint64_t seed, const Outcome& outcome) {
-    RunOptions logged;
-    logged.keep_log = true;
-    logged.keep_messages = true;
+Outcome with_log(const scenario::Scenario& scenario, std::uint64_t seed, const Outcome& outcome,
+                 const Fingerprint& why) {
+    const RunOptions logged = with_messages(
+        {}, outcome, failed_at(outcome, why, true).value_or(sim::SimTime() + outcome.simulated));
     // A run that crashed must not be repeated in this process, which it would end.
     return is_fatal(outcome.end_detail) ? with_crash_log(scenario, outcome, logged)
                                         : run(scenario, seed, logged);
@@ -125,9 +125,10 @@ std::optional<Fingerprint> failure_in(const Outcome& outcome,
 ShrunkFailure shrink_and_explain(const FailureToTell& failure, const ShrinkOptions& options) {
     ShrunkFailure told;
     told.shrunk = shrink(*failure.scenario, failure.seed, failure.why, options);
-    told.outcome = told.shrunk.outcome.end == End::OutOfTime && !failure.why.property
-                       ? told.shrunk.outcome
-                       : with_log(told.shrunk.scenario, told.shrunk.seed, told.shrunk.outcome);
+    told.outcome =
+        told.shrunk.outcome.end == End::OutOfTime && !failure.why.property
+            ? told.shrunk.outcome
+            : with_log(told.shrunk.scenario, told.shrunk.seed, told.shrunk.outcome, failure.why);
     FailureFacts& facts = told.facts;
     facts.scenario = failure.scenario->name;
     facts.seed = failure.seed;
@@ -176,8 +177,8 @@ void tell_without_repro(const FailureToTell& failure, ShrunkFailure& told) {
     const scenario::Scenario& scenario = *failure.scenario;
     const Outcome first = run_isolated(scenario, failure.seed, bare);
     if (first.end == End::OutOfTime) return;
-    add_story(with_log(scenario, failure.seed, first), scenario, failure.seed, failure.why,
-              scenario.repro.has_value(), false, facts);
+    add_story(with_log(scenario, failure.seed, first, failure.why), scenario, failure.seed,
+              failure.why, scenario.repro.has_value(), false, facts);
     facts.story_of.clear();
     facts.changed.clear();
     facts.minor_changes.clear();

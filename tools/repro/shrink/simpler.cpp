@@ -60,7 +60,9 @@ bool may_follow(const Scenario& origin, const Scenario& changed) {
 }
 
 void Candidates::offer(Scenario changed, std::string what, bool removal) {
-    if (changed == origin_) return;
+    // A fault at each client of a fleet would make thousands of candidates, each with all faults.
+    constexpr std::size_t most_faults = 200'000;
+    if (all_.size() * origin_.faults.size() > most_faults || changed == origin_) return;
     if (!(is_valid_ ? is_valid_(changed) : may_follow(origin_, changed))) return;
     all_.push_back({std::move(changed), std::move(what), removal});
 }

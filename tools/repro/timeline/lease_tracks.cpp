@@ -42,13 +42,12 @@ void LeaseTracks::add_holds() {
         return place == nowhere ? model_.end : log_.time(place);
     };
     for (const HoldTale& hold : log_.holds()) {
-        const ProcessId client = hold.client ? hold.client : log_.client_of(hold.session);
         if (hold.granted != nowhere)
-            model_.grants.push_back({hold.lock, client, hold.session, hold.token,
+            model_.grants.push_back({hold.lock, hold.worker, hold.session, hold.token,
                                      log_.time(hold.granted), ended(hold.freed),
                                      how_freed(log_, hold.freed)});
         if (hold.told != nowhere)
-            model_.beliefs.push_back({hold.lock, client, hold.session, hold.token,
+            model_.beliefs.push_back({hold.lock, hold.worker, hold.session, hold.token,
                                       log_.time(hold.told), ended(hold.belief_end),
                                       ended(hold.noticed), why_over(log_, hold.belief_end)});
     }
@@ -69,7 +68,7 @@ void LeaseTracks::end_waits(SimTime at, Which&& which) {
 // What the service did.
 
 void LeaseTracks::on(SimTime, ProcessId client, const events::SessionTold& e) {
-    deadlines_[{client, e.session}] = e.deadline;
+    deadlines_[{sim::process_of(client), e.session}] = e.deadline;
 }
 
 void LeaseTracks::on(SimTime at, ProcessId, const events::Granted& e) {
@@ -120,7 +119,7 @@ void LeaseTracks::on(SimTime, ProcessId, const events::RenewalAnswered& e) {
 }
 
 void LeaseTracks::on(SimTime at, ProcessId client, const events::DeadlineMoved& e) {
-    deadlines_[{client, e.session}] = e.deadline;
+    deadlines_[{sim::process_of(client), e.session}] = e.deadline;
     // Some services do not report which renewal they answered. Then all renewals count as answered.
     std::vector<Pending>& pending = pending_[e.session];
     const bool said =
@@ -131,7 +130,7 @@ void LeaseTracks::on(SimTime at, ProcessId client, const events::DeadlineMoved& 
 }
 
 void LeaseTracks::on(SimTime at, ProcessId client, const events::MayActAsked& e) {
-    read_clock(at, client, e.now);
+    read_clock(at, sim::process_of(client), e.now);
 }
 
 void LeaseTracks::on(SimTime, ProcessId process, const sim::ProcessStopped&) {
@@ -196,7 +195,7 @@ void LeaseTracks::finish() {
     add_holds();
     close_open(model_.waits, model_.end);
     close_open(model_.delays, model_.end);
-    for (Wait& wait : model_.waits) wait.client = log_.client_of(wait.session);
+    for (Wait& wait : model_.waits) wait.client = log_.worker_of(wait.session);
     find_gaps();
     find_overlaps(model_);
     std::stable_sort(model_.dangers.begin(), model_.dangers.end(),

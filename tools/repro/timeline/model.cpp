@@ -93,7 +93,7 @@ Model model_of(const Outcome& outcome, const scenario::Resolved& settings) {
     const auto both = [&](const LoggedEvent& logged, const auto& variant) {
         std::visit(
             [&](const auto& event) {
-                leases.on(logged.at, logged.process, event);
+                leases.on(logged.at, logged.actor(), event);
                 if (logged.group == world::no_group || logged.group == shown)
                     processes.on(logged.at, logged.process, event);
             },

@@ -24,6 +24,8 @@ struct Span {
     SimTime to;
 };
 
+// In all that concerns locks, `client` may be one of its workers; see sim::worker_id().
+
 /// A client believes that it holds a lock.
 struct Belief {
     LockId lock;

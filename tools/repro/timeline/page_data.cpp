@@ -152,13 +152,21 @@ public:
           model_(model),
           names_(outcome, settings.plan),
           log_(outcome),
-          phrases_(log_, settings) {}
+          phrases_(log_, settings) {
+        for (const LoggedEvent& logged : outcome.log)
+            if (logged.worker) workers_[logged.worker] = 0;
+        std::size_t last = outcome.process_names.size();
+        for (auto& [worker, number] : workers_) number = ++last;
+    }
 
     std::string fitting(std::size_t room) {
         focus_ = focus_of_run();
         if (!options_.explanation && !options_.history) story_ = short_story_lines();
         far_ = near_ = {SimTime{}, model_.end};
         if (const auto& history = options_.history) far_ = near_ = {history->from, history->to};
+        near_ = {std::max(near_.from, outcome_.of_messages.from),
+                 std::min(near_.to, outcome_.of_messages.to)};
+        const Span with_messages = near_;
         std::string text = packed();
         if (text.size() <= room) return text;
         // Messages and everyday events take most of the room, so they are left out first. The rest
@@ -167,13 +175,19 @@ public:
         std::size_t rest = packed().size();
         for (; rest > room / 2 && far_.to > far_.from; rest = packed().size())
             far_ = around_focus(far_, 0.8 * share(room / 2, rest));
-        near_ = far_;
+        near_ = {std::max(far_.from, with_messages.from), std::min(far_.to, with_messages.to)};
         for (text = packed(); text.size() > room && near_.to > near_.from; text = packed())
             near_ = around_focus(near_, 0.95 * share(room - rest, text.size() - rest));
         return text;
     }
 
 private:
+    /// The page numbers the workers of clients behind all processes.
+    std::size_t number_of(ProcessId id) const {
+        const auto worker = workers_.find(id);
+        return worker != workers_.end() ? worker->second : id.value;
+    }
+
     /// Returns the span that needs full detail: from the cause to the violation. If nothing was
     /// violated, this is the start of the first fault.
     Span focus_of_run() const {
@@ -283,6 +297,10 @@ private:
                  {"kind", i < outcome_.process_kinds.size()
                               ? properties::to_string(outcome_.process_kinds[i])
                               : "server"}});
+        for (const auto& [worker, number] : workers_)
+            run["processes"].push_back({{"name", names_.process(worker)},
+                                        {"kind", "client"},
+                                        {"of", sim::process_of(worker).value}});
         if (const std::string text = versions_text(outcome_, settings_); !text.empty()) {
             run["upgrade"] = text;
             for (sim::ProcessId id(1); id.value <= settings_.servers.size(); id = id.next())
@@ -316,8 +334,11 @@ private:
         Json steps = Json::array();
         for (const ExplainedStep& step : why.story)
             steps.push_back(
-                {us(step.at), step.process.value, shortened(step.text, 500), step.decisive});
+                {us(step.at), number_of(step.who()), shortened(step.text, 500), step.decisive});
+        Json locks = Json::array();
+        for (const LockId lock : why.locks) locks.push_back(lock.value);
         return {{"id", properties::code_of(why.property)},
+                {"locks", locks},
                 {"at", us(why.at)},
                 {"harm", shortened(why.harm)},
                 {"cause", shortened(why.cause)},
@@ -330,8 +351,8 @@ private:
         Json steps = Json::array();
         for (const StoryLine& line : story_) {
             // A label, such as FAULT, stands in the place of the process.
-            const bool has_label = line.who != shortened(names_.process(line.process), 80);
-            steps.push_back({us(line.at), line.process.value,
+            const bool has_label = line.who != shortened(names_.process(line.actor), 80);
+            steps.push_back({us(line.at), number_of(line.actor),
                              shortened(has_label ? line.who + ": " + line.text : line.text, 500),
                              false});
         }
@@ -378,43 +399,43 @@ private:
     void leases(Json& run) const {
         rows(
             run, "beliefs", model_.beliefs, [](const Belief& b) { return Span{b.from, b.over}; },
-            [](const Belief& b) -> Json {
+            [this](const Belief& b) -> Json {
                 const Duration unaware = b.told - b.over;
                 std::string why = b.why;
                 if (unaware > milliseconds(1))
                     why += fmt::format("; the client learned this {} s later",
                                        seconds_text(unaware.ns));
-                return {b.client.value, b.lock.value, us(b.from), us(b.over),
-                        exact(b.token), why,          us(unaware)};
+                return {number_of(b.client), b.lock.value, us(b.from), us(b.over),
+                        exact(b.token),      why,          us(unaware)};
             });
-        rows(run, "grants", model_.grants, from_to, [](const Grant& g) -> Json {
+        rows(run, "grants", model_.grants, from_to, [this](const Grant& g) -> Json {
             static constexpr std::array<const char*, 6> ends{"",
                                                              "released",
                                                              "its session expired",
                                                              "its session was closed",
                                                              "held for too long",
                                                              "cancelled"};
-            return {g.lock.value, g.client.value, us(g.from),
-                    us(g.to),     exact(g.token), ends.at(static_cast<std::size_t>(g.end))};
+            return {g.lock.value, number_of(g.client), us(g.from),
+                    us(g.to),     exact(g.token),      ends.at(static_cast<std::size_t>(g.end))};
         });
         rows(run, "delays", model_.delays, from_to,
              [](const Delay& d) -> Json { return {d.lock.value, us(d.from), us(d.to)}; });
-        rows(run, "waits", model_.waits, from_to, [](const Wait& w) -> Json {
-            return {w.lock.value, w.client.value, us(w.from), us(w.to)};
+        rows(run, "waits", model_.waits, from_to, [this](const Wait& w) -> Json {
+            return {w.lock.value, number_of(w.client), us(w.from), us(w.to)};
         });
         std::vector<Danger> gaps;
         std::vector<Danger> overlaps;
         for (const Danger& d : model_.dangers) (d.other ? overlaps : gaps).push_back(d);
-        rows(run, "gaps", gaps, from_to, [](const Danger& d) -> Json {
-            return {d.client.value, d.lock.value, us(d.from), us(d.to)};
+        rows(run, "gaps", gaps, from_to, [this](const Danger& d) -> Json {
+            return {number_of(d.client), d.lock.value, us(d.from), us(d.to)};
         });
-        rows(run, "overlaps", overlaps, from_to, [](const Danger& d) -> Json {
-            return {d.lock.value, d.client.value, d.other.value, us(d.from), us(d.to)};
+        rows(run, "overlaps", overlaps, from_to, [this](const Danger& d) -> Json {
+            return {d.lock.value, number_of(d.client), number_of(d.other), us(d.from), us(d.to)};
         });
         rows(
             run, "renewals", model_.renewals, [](const Renewal& r) { return Span{r.sent, r.sent}; },
-            [](const Renewal& r) -> Json {
-                return {r.client.value, us(r.sent),
+            [this](const Renewal& r) -> Json {
+                return {number_of(r.client), us(r.sent),
                         r.heard == SimTime::never() ? Json() : Json(us(r.heard))};
             });
         std::vector<Write> writes;
@@ -422,13 +443,13 @@ private:
             if (w.fate != Write::Fate::ReadAccepted) writes.push_back(w);
         // A row accepts a write only if its version is current, so an old token does no harm.
         const bool by_version = settings_.resource == scenario::ResourceKind::Row;
-        rows(run, "writes", writes, at_once, [by_version](const Write& w) -> Json {
+        rows(run, "writes", writes, at_once, [this, by_version](const Write& w) -> Json {
             const bool read = w.fate == Write::Fate::ReadRejected;
             const char* fate = read || w.fate == Write::Fate::Rejected ? "refused"
                                : w.fate == Write::Fate::Repeated       ? "repeated"
                                                                        : "accepted";
             return {w.resource.value,     us(w.at),
-                    w.client.value,       exact(w.token),
+                    number_of(w.client),  exact(w.token),
                     exact(w.n),           fate,
                     read ? "a read" : "", w.fate == Write::Fate::Stale && !by_version};
         });
@@ -522,7 +543,7 @@ private:
             const bool led_to_it = chain_events.contains(place);
             if (!led_to_it && !touches(weight > 1 ? far_ : near_, at, at)) continue;
             if (led_to_it) run["chain"].push_back(run["events"].size());
-            run["events"].push_back({us(at), outcome_.log[place].process.value,
+            run["events"].push_back({us(at), number_of(log_.actor(place)),
                                      shortened(phrases_.text(place), 300), weight, kind});
         }
     }
@@ -573,7 +594,8 @@ private:
     const Names names_;
     const Chronicle log_;
     const Phrases phrases_;
-    std::vector<StoryLine> story_;  ///< of a run that has no explanation
+    std::map<ProcessId, std::size_t> workers_;  ///< see number_of()
+    std::vector<StoryLine> story_;              ///< of a run that has no explanation
     Span focus_;
     Span near_;  ///< the page has everything in this span
     Span far_;   ///< the page has everything but messages and everyday events in this span

@@ -1,7 +1,5 @@
 #include "tools/repro/timeline/process_tracks.hpp"
 
-#include "sim/fault_parts.hpp"
-
 #include <algorithm>
 
 namespace lockstep::harness::timeline {
@@ -14,7 +12,7 @@ enum BandKey : std::uint64_t { DownKey, DiskKey, StrandKey, LinkKey = std::uint6
 }  // namespace
 
 ProcessTracks::ProcessTracks(Model& model, const scenario::Resolved& settings)
-    : model_(model), settings_(settings) {}
+    : model_(model), settings_(settings), parts_(sim::parts_of_each(settings.plan)) {}
 
 // Roles.
 
@@ -153,7 +151,8 @@ void ProcessTracks::on(SimTime at, ProcessId p, const sim::DiskTroubled& e) {
 
 /// The next records in the log, at the same instant, are the effects of this fault.
 void ProcessTracks::on(SimTime at, ProcessId target, const sim::FaultStarted& e) {
-    const sim::FaultParts parts = sim::parts_of(settings_.plan, e.fault);
+    const sim::FaultParts parts =
+        e.fault < parts_.size() ? parts_[e.fault] : sim::FaultParts{e.fault, e.fault + 1};
     for (auto part = static_cast<std::uint32_t>(parts.begin); part < parts.end; ++part) {
         const auto other = faults_.find(part);
         if (parts.size() == 1 || other == faults_.end()) continue;

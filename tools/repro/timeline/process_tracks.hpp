@@ -1,5 +1,6 @@
 #pragma once
 
+#include "sim/fault_parts.hpp"
 #include "tools/repro/timeline/model.hpp"
 
 #include <map>
@@ -47,6 +48,7 @@ private:
 
     Model& model_;
     const scenario::Resolved& settings_;
+    const std::vector<sim::FaultParts> parts_;
     std::map<ProcessId, std::size_t> roles_;  ///< indexes of the current roles
     /// Learner or Outsider, for servers that are no voters according to their own logs.
     std::map<ProcessId, Role::Kind> non_voters_;

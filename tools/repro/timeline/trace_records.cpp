@@ -208,14 +208,14 @@ private:
 
     void leases() {
         for (const Belief& b : model_.beliefs)
-            async({b.from, b.over}, names_.lock(b.lock) + " believed", "belief", b.client.value,
-                  b.token.value);
+            async({b.from, b.over}, names_.lock(b.lock) + " believed", "belief",
+                  sim::process_of(b.client).value, b.token.value);
         for (const Grant& g : model_.grants) {
             const std::string& holder = g.client ? names_.process(g.client) : "unknown client";
             slice({g.from, g.to}, holder, "holder", first_lock + g.lock.value, HolderFamily);
             if (g.client)
-                async({g.from, g.to}, names_.lock(g.lock) + " granted", "grant", g.client.value,
-                      g.token.value);
+                async({g.from, g.to}, names_.lock(g.lock) + " granted", "grant",
+                      sim::process_of(g.client).value, g.token.value);
         }
         for (const Wait& w : model_.waits)
             async({w.from, w.to}, names_.process(w.client) + " waits", "wait",

@@ -123,6 +123,16 @@ const rolesOf = groupBy(run.roles, 0, 1);
 const commitsOf = groupBy(run.commits, 0, 1);
 const eventsOf = groupBy(run.events, 1, 0);
 
+/// A client with several workers has a row for each. What happens to the client happens to them.
+function hostOf(id) {
+  return run.processes[id - 1]?.of || id;
+}
+run.processes.forEach((process, i) => {
+  for (const spansOf of [pausedOf, downOf]) {
+    if (spansOf.has(process.of)) spansOf.set(i + 1, spansOf.get(process.of));
+  }
+});
+
 const { gaps, overlaps } = run;
 
 /// What the page is about.
@@ -137,11 +147,17 @@ const staleWrites = new Set(run.writes.filter((write) => write[7]));
 
 const chainMessages = new Set(run.messageChain.map((i) => run.messages[i]));
 
-/// Processes that the story, the chain, a gap or an overlap names.
+/// So many rows would bury those of the story.
+const crowded = !run.facts && (clientNames.length > 12 || run.locks.length > 8);
+
+/// Processes that the story names. Unless the run is crowded, also those of the chain, of a gap or
+/// of an overlap.
 const involved = new Set(steps.map((step) => step[1]));
-for (const position of run.chain) if (run.events[position]) involved.add(run.events[position][1]);
-for (const [client] of gaps) involved.add(client);
-for (const [, a, b] of overlaps) involved.add(a).add(b);
+if (!crowded) {
+  for (const position of run.chain) if (run.events[position]) involved.add(run.events[position][1]);
+  for (const [client] of gaps) involved.add(client);
+  for (const [, a, b] of overlaps) involved.add(a).add(b);
+}
 involved.delete(0);
 // Of a history, the page also shows where the involved clients wrote to.
 if (run.facts) {

@@ -36,19 +36,43 @@ function hasTrouble(client, lock) {
 }
 function idsOf(kind) {
   const ids = run.processes.map((_, i) => i + 1).filter((id) => processKind(id) === kind);
-  return ids.sort((a, b) => (involved.has(b) ? 1 : 0) - (involved.has(a) ? 1 : 0) || a - b);
+  return ids.sort((a, b) => (involved.has(b) ? 1 : 0) - (involved.has(a) ? 1 : 0) || hostOf(a) - hostOf(b) || a - b);
 }
-/// True if the story involves the process. If the story involves no process, all are shown.
+/// True if the story involves the process. If it involves none, all are shown, unless they are many.
 function shown(id) {
-  return choice.rows === "all" || involved.size === 0 || involved.has(id) ||
-         chainNeighbours.has(id);
+  return choice.rows === "all" || (involved.size === 0 && !crowded) || involved.has(id) ||
+         chainNeighbours.has(id) || (crowded && processKind(id) === "server");
 }
 const chainNeighbours = new Set();
-for (const message of chainMessages) chainNeighbours.add(message[0]).add(message[1]);
-const involvedLocks = new Set();
-for (const [, lock] of gaps) involvedLocks.add(lock);
-for (const [lock] of overlaps) involvedLocks.add(lock);
-for (const id of involved) if (involvedLocks.size === 0) locksOfClient(id).forEach((l) => involvedLocks.add(l));
+const involvedLocks = new Set(crowded ? run.explanation?.locks : []);
+if (!crowded) {
+  for (const message of chainMessages) chainNeighbours.add(message[0]).add(message[1]);
+  for (const [, lock] of gaps) involvedLocks.add(lock);
+  for (const [lock] of overlaps) involvedLocks.add(lock);
+  for (const id of involved) if (involvedLocks.size === 0) locksOfClient(id).forEach((l) => involvedLocks.add(l));
+} else if (involvedLocks.size === 0) {
+  for (const [at, id] of steps) {
+    for (const [client, lock, from, to] of run.beliefs) {
+      if ((client === id || hostOf(client) === id) && from <= at && at <= to && involvedLocks.size < 4) involvedLocks.add(lock);
+    }
+  }
+}
+function isLockShown(lock) {
+  return choice.rows === "all" || run.locks.length <= 2 || involvedLocks.has(lock) || (!involvedLocks.size && !crowded);
+}
+
+/// How many of the spans are open after each change: [0, at, count].
+function countsOver(spans) {
+  let count = 0;
+  const changes = spans.flatMap(([, , from, to]) => [[from, 1], [to, -1]]).sort((a, b) => a[0] - b[0] || a[1] - b[1]);
+  return [[0, 0, 0], ...changes.map(([at, change]) => [0, at, count += change])];
+}
+/// The holders and waiters that have no row of their own.
+const isFolded = ([lock, client]) => !involvedLocks.has(lock) || !involved.has(client);
+const folded = crowded && {
+  holders: countsOver((run.grants.length ? run.grants : run.beliefs.map(([client, lock, ...rest]) => [lock, client, ...rest])).filter(isFolded)),
+  waiters: countsOver(run.waits.filter(isFolded)),
+};
 
 /// Puts beliefs and grants of a client into lanes. A lock with a gap or an overlap has its own
 /// lane. The others share lanes, because a client seldom holds more than one lock at a time.
@@ -113,7 +137,7 @@ function layout() {
   }
   run.locks.forEach((name, i) => {
     const lock = i + 1;
-    if (choice.rows !== "all" && run.locks.length > 2 && involvedLocks.size && !involvedLocks.has(lock)) return;
+    if (!isLockShown(lock)) return;
     if (!run.grants.length && !queuesOf.has(lock)) return;
     const depth = Math.min(6, queueDepth(lock));
     add({ kind: "lock", lock, label: name, sub: depth ? "holder, waiters" : "holder", depth, inner: 20 + depth * 14 });
@@ -128,6 +152,7 @@ function layout() {
   for (const id of idsOf("resource")) {
     if (shown(id)) add({ kind: "resource", id, label: processName(id), sub: run.versions ? "checks versions" : run.tokens ? "tokens of writes" : "writes", inner: 46 });
   }
+  if (folded && choice.rows !== "all") add({ kind: "others", label: "all others", sub: "holders, waiters", inner: 64 });
   const clock = (id) => (clockOf.has(id) ? 20 : 0);
   for (const id of idsOf("server")) {
     if (shown(id) || choice.messages === "all") {

@@ -62,8 +62,8 @@ function stepLine(parent, list, column, top, height, name) {
   const part = list.slice(first, last);
   if (!part.length) return null;
   const values = part.map((row) => row[column]);
-  let low = Math.min(...values);
-  let high = Math.max(...values);
+  let low = values.reduce((a, b) => Math.min(a, b));
+  let high = values.reduce((a, b) => Math.max(a, b));
   if (low === high) low -= 1, high += 1;
   const level = (value) => top + height - 2 - (value - low) / (high - low) * (height - 4);
   let path = "";
@@ -98,7 +98,7 @@ function hatchings(parent) {
 /// Draws bands over a row: faults that hit it, pauses (hatched), and down times (crossed).
 function bands(parent, row) {
   for (const fault of run.faults) {
-    if (!fault.on || !fault.on.includes(row.id) || !visible(fault.from, fault.to)) continue;
+    if (!fault.on || !fault.on.includes(hostOf(row.id)) || !visible(fault.from, fault.to)) continue;
     const [left, width] = span(fault.from, fault.to, 2);
     svg(parent, "rect", { x: left, y: row.y, width, height: row.height, class: "band" }, null,
         fault.label + "\n" + range(fault.from, fault.to));

@@ -65,6 +65,16 @@ function drawServer(parent, row) {
   if (clockOf.has(row.id)) drawClock(parent, row.id, row.top + 34);
 }
 
+function drawOthers(parent, row) {
+  Object.entries(folded).forEach(([what, counts], i) => {
+    const top = row.top + i * 32;
+    const line = stepLine(parent, counts, 2, top + 12, 20, "commit-line");
+    const values = line.part.map((count) => count[2]);
+    const [least, most] = [Math.min, Math.max].map((pick) => values.reduce((a, b) => pick(a, b)));
+    labelLine(parent, top + 10, "commit-text")(view.left + 4, (least < most ? least + " to " : "") + most + " " + what);
+  });
+}
+
 /// Writes the label beside the row, or above it on a narrow page.
 function drawLabel(parent, row) {
   const others = row.kind === "lock" ? run.locks : run.processes.map((process) => process.name);
@@ -104,6 +114,7 @@ function drawRow(parent, row) {
   else if (row.kind === "lock") drawLock(group, row);
   else if (row.kind === "client") drawClient(group, row);
   else if (row.kind === "resource") drawResource(group, row);
+  else if (row.kind === "others") drawOthers(group, row);
   else drawServer(group, row);
   if (row.id) bandLabels(group, row);
   drawLabel(parent, row);

@@ -27,7 +27,7 @@ function drawMessages(parent, rows) {
 function spread(list, apart) {
   const last = new Map();
   return list.filter((m) => {
-    const pair = m[0] * 4096 + m[1] * 2 + (m[3] === null ? 1 : 0);
+    const pair = m[0] * 131072 + m[1] * 2 + (m[3] === null ? 1 : 0);
     const at = x(m[2]);
     if (!chainMessages.has(m) && last.has(pair) && at - last.get(pair) < apart) return false;
     last.set(pair, at);

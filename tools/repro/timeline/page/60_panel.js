@@ -6,10 +6,11 @@ function during(list, from, to, at) {
 
 function stateAt(at) {
   const state = { locks: [], processes: [], summary: "" };
+  const believersOf = groupBy(during(run.beliefs, 2, 3, at), 1, 2);
   run.locks.forEach((name, i) => {
     const lock = i + 1;
     const holders = during(grantsOfLock.get(lock) || [], 2, 3, at);
-    const believers = during(run.beliefs, 2, 3, at).filter((belief) => belief[1] === lock);
+    const believers = believersOf.get(lock) || [];
     const line = lastUntil(queuesOf.get(lock), 1, at);
     const wrong = believers.filter((b) => run.grants.length && !holders.some((grant) => grant[1] === b[0]));
     state.locks.push({ name, lock, holders, believers, queue: line ? line[2] : [], wrong,
@@ -67,7 +68,7 @@ function lockTable(state) {
   for (const words of ["lock", "held by", "believed by", "waiting"]) head.append(html("th", { scope: "col" }, words));
   const body = table.createTBody();
   const busy = state.locks.filter((l) => l.holders.length || l.believers.length || l.queue.length);
-  const list = state.locks.length > 8 ? busy : state.locks;
+  const list = (state.locks.length > 8 ? busy : state.locks).filter((l) => !crowded || isLockShown(l.lock));
   for (const lock of list) {
     const row = body.insertRow();
     if (lock.wrong.length || lock.two) row.className = "bad";
@@ -81,7 +82,7 @@ function lockTable(state) {
                       : lock.queue.map(processName), "–"));
   }
   if (list.length < state.locks.length) {
-    body.insertRow().append(html("td", { colspan: "4", class: "hint" }, state.locks.length - list.length + " more locks are free, and nobody waits for them"));
+    body.insertRow().append(html("td", { colspan: "4", class: "hint" }, state.locks.length - list.length + (crowded && choice.rows !== "all" ? " more locks are not shown" : " more locks are free, and nobody waits for them")));
   }
   return table;
 }
@@ -90,7 +91,7 @@ function processTable(state) {
   const table = html("table", { class: "state" });
   const body = table.createTBody();
   for (const process of state.processes) {
-    if (!process.role && !process.marks.length && state.processes.length > 8) continue;
+    if ((!process.role && !process.marks.length && state.processes.length > 8) || (crowded && !shown(process.id))) continue;
     const row = body.insertRow();
     const names = state.processes.map((each) => each.name);
     row.append(html("th", { scope: "row", title: process.name }, fitName(process.name, names, 170, 13)));
@@ -144,7 +145,7 @@ function eventsNear() {
 function drawNow(state) {
   const now = $("now");
   now.replaceChildren(html("b", {}, seconds(cursor, view.to - view.from < 1e5 ? 6 : 3)));
-  const busy = state.locks.filter((l) => l.holders.length || l.believers.length).sort((a, b) => b.wrong.length - a.wrong.length);
+  const busy = state.locks.filter((l) => l.holders.length || l.believers.length).sort((a, b) => isLockShown(b.lock) - isLockShown(a.lock) || b.wrong.length - a.wrong.length);
   const most = view.narrow ? 1 : 2;
   for (const lock of busy.slice(0, most)) {
     now.append(html("span", {}, lock.name + ": " + (lock.holders.length ? "held by " + names(lock.holders, 1) : run.grants.length ? "free" : "believed by " + names(lock.believers, 0))));

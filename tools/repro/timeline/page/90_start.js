@@ -47,7 +47,7 @@ $("go-violation").addEventListener("click", goToViolation);
 $("go-violation").hidden = !violation;
 $("go-next").parentElement.hidden = !stops.length;
 $("messages").parentElement.hidden = !run.messages.length;
-$("rows").parentElement.hidden = !involved.size;
+$("rows").parentElement.hidden = !involved.size && !crowded;
 $("go-next").addEventListener("click", () => goToStop(1));
 $("go-previous").addEventListener("click", () => goToStop(-1));
 $("theme").addEventListener("click", nextTheme);
@@ -136,7 +136,7 @@ drawTop();
 drawFilter();
 measure();
 [view.from, view.to] = run.window && run.window[1] > run.window[0] ? run.window : [0, run.end];
-if (!involved.size || !run.explanation || !steps.length) {
+if (!crowded && (!involved.size || !run.explanation || !steps.length)) {
   choice.rows = "all";
   $("rows").value = "all";
 }
