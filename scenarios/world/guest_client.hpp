@@ -174,6 +174,7 @@ protected:
     }
 
     sim::Process& process() { return process_; }
+    Reporter& reporter() const { return reporter_; }
 
 private:
     struct Held {
@@ -183,7 +184,6 @@ private:
         bool renewed = true;  ///< false after stop_renewing
     };
 
-    Reporter& reporter() const { return reporter_; }
     void report(const events::Event& event) { reporter_.emit(process_.id(), event); }
     void report_renewal(SessionId session);
     SessionId report_ask(LockId lock, Duration wait_max);
