@@ -218,8 +218,7 @@ std::optional<scenario::Objection> check_fleet(const ServiceEntry& service,
     if (scenario::may_be_own_service(service.name) && service.rules->traits.runs_core &&
         !has_worker)
         return std::nullopt;
-    const auto drawn =
-        std::ranges::find(scenario.draws, "cluster.clients", &scenario::Choice::key);
+    const auto drawn = std::ranges::find(scenario.draws, "cluster.clients", &scenario::Choice::key);
     const bool is_drawn = drawn != scenario.draws.end();
     for (const std::string& found :
          is_drawn ? drawn->values : Words{std::to_string(scenario.cluster.clients)}) {
@@ -229,7 +228,8 @@ std::optional<scenario::Objection> check_fleet(const ServiceEntry& service,
             is_drawn ? "draw.cluster.clients" : "cluster.clients",
             fmt::format("found {}; {} has at most {} clients. For more workers, set "
                         "cluster.sessions: 25 clients with 20 sessions each are 500 workers",
-                        found, has_worker ? "a run of your own worker" : "the service " + service.name,
+                        found,
+                        has_worker ? "a run of your own worker" : "the service " + service.name,
                         scenario::limits::clients)};
     }
     return std::nullopt;

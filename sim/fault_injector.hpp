@@ -244,7 +244,7 @@ private:
     const RoleResolver& roles_;
     std::vector<State> states_;
     const Groups groups_;
-    std::vector<Load> loads_;            ///< index: process number - 1
+    std::vector<Load> loads_;  ///< index: process number - 1
     std::map<std::string, ProcessId, std::less<>> named_;
     std::map<std::pair<ProcessId, ProcessId>, LinkReport> links_;
     bool spares_unused_links_ = false;

@@ -248,16 +248,14 @@ void FaultInjector::tell_link(ProcessId from, ProcessId to) {
     using Health = Network::Health;
     const Health health = health_of(from, to);
     LinkReport& report = links_[{from, to}];
-    if (health != Health::Good || report.told == Health::Good)
-        return tell_link(from, to, health);
+    if (health != Health::Good || report.told == Health::Good) return tell_link(from, to, health);
     const SimTime clear = world_.network().latest_arrival(from, to);
     report.clears = clear;
     if (clear == world_.now()) return tell_link(from, to, health);
     tell_link(from, to, Health::Troubled);
     world_.at(clear, hash_words(purpose("fault/link"), from.value, to.value), [this, from, to] {
         const bool good = health_of(from, to) == Health::Good;
-        if (good && world_.now() >= links_[{from, to}].clears)
-            tell_link(from, to, Health::Good);
+        if (good && world_.now() >= links_[{from, to}].clears) tell_link(from, to, Health::Good);
     });
 }
 

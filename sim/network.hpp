@@ -53,8 +53,8 @@ struct InFlight {
     SimTime arrives;
     std::uint64_t sequence = 0;  ///< of its entry in the event queue; zero if none
     Link* link = nullptr;
-    std::uint32_t next = 0;      ///< the message sent after it on an ordered link
-    std::uint32_t epoch = 0;     ///< number of its connection
+    std::uint32_t next = 0;   ///< the message sent after it on an ordered link
+    std::uint32_t epoch = 0;  ///< number of its connection
     bool ordered = false;
     bool held = false;     ///< held back by a cut, and has not arrived since
     bool unacked = false;  ///< in the inbox of a process whose kernel is frozen
@@ -118,8 +118,8 @@ struct Link {
     SimTime delivered_unacked = SimTime::never();
     SimTime timeout_queued = SimTime::never();
     std::uint64_t timeout_sequence = 0;
-    ResetNotice notice;    ///< tells `to` that its connection with `from` is gone
-    SimTime busy_until{};  ///< when the last byte of the last message leaves
+    ResetNotice notice;                ///< tells `to` that its connection with `from` is gone
+    SimTime busy_until{};              ///< when the last byte of the last message leaves
     std::vector<KindTrouble> of_kind;  ///< troubles of one kind of message
 };
 

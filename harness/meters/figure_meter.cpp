@@ -62,11 +62,19 @@ void FigureMeter::give_up(Demand& lock) {
 inline void FigureMeter::report_use(LockId lock) {
     using enum properties::WorkGaps::Use;
     const Demand& demand = locks_[lock.value];
-    work_gaps_.on_use({now_, {}, ordinal_}, lock,
-                      demand.holding > 0  ? Held
-                      : demand.asking > 0 ? Asked
-                                          : None,
+    const bool is_asked = demand.asking > 0 || (demand.awaiting > 0 && work_gaps_.has_choice());
+    const auto unheld = is_asked ? Asked : None;
+    work_gaps_.on_use({now_, {}, ordinal_}, lock, demand.holding > 0 ? Held : unheld,
                       demand.suspended > 0);
+}
+
+void FigureMeter::end_awaiting(sim::ProcessId client, LockId lock) {
+    std::vector<LockId>& awaited = clients_[client.value - first_client_].awaited;
+    if (const auto found = std::ranges::find(awaited, lock); found != awaited.end()) {
+        awaited.erase(found);
+        --locks_[lock.value].awaiting;
+    }
+    report_use(lock);
 }
 
 /// The resources follow the clients, and lock k guards resource k.
@@ -98,7 +106,7 @@ void FigureMeter::on_wait(const properties::Stamp& stamp, const RunState::Wait& 
     ask(all_);
     figures_.longest_queue = std::max<std::uint64_t>(figures_.longest_queue, lock.asking);
     work_gaps_.on_request({now_, {}, ordinal_}, wait.call.lock);
-    report_use(wait.call.lock);
+    end_awaiting(wait.client, wait.call.lock);
 }
 
 void FigureMeter::on_wait_end(const properties::Stamp& stamp, const RunState::Wait& wait,
@@ -185,17 +193,24 @@ void FigureMeter::on_event(const world::Stamp& stamp, const events::Event& event
     } else if (!wait->given_up) {
         // A shard's client first waits for a session in the shard of the lock.
         work_gaps_.on_request({now_, {}, ordinal_}, wait->lock);
+        clients_[stamp.process.value - first_client_].awaited.push_back(wait->lock);
+        ++demand_for(wait->lock).awaiting;
+        report_use(wait->lock);
     } else {
         ++figures_.not_granted;  // no AcquireCalled reports this acquire
         give_up(demand_for(wait->lock));
+        end_awaiting(stamp.process, wait->lock);
     }
 }
 
 void FigureMeter::on_world_event(const world::Stamp& stamp, const sim::WorldEvent& event) {
     const bool is_of_worker = counts(in_group(stamp));
     if (std::holds_alternative<sim::FaultStarted>(event)) started_ = std::min(started_, now_);
-    if (is_of_worker && std::holds_alternative<sim::ProcessStopped>(event))
-        set_asking(clients_[stamp.process.value - first_client_].opening, false);
+    if (is_of_worker && std::holds_alternative<sim::ProcessStopped>(event)) {
+        Client& client = clients_[stamp.process.value - first_client_];
+        set_asking(client.opening, false);
+        while (!client.awaited.empty()) end_awaiting(stamp.process, client.awaited.back());
+    }
     if (std::holds_alternative<sim::Stopping>(event)) finish();
 }
 

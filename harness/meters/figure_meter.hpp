@@ -35,7 +35,9 @@ private:
     struct Demand {
         std::uint32_t asking = 0;
         std::uint32_t holding = 0;
-        std::uint32_t suspended = 0;  ///< counted only for single locks
+        // These are counted only for single locks.
+        std::uint32_t suspended = 0;
+        std::uint32_t awaiting = 0;  ///< workers that wait for a session in the lock's shard
         sim::SimTime unserved_since;
         /// When the last worker stopped asking. A retry at that instant continues the gap.
         sim::SimTime left_at = sim::SimTime::never();
@@ -57,6 +59,7 @@ private:
                      RunState::Side side) override;
     void begin_holding(LockId lock);
     void end_holding(LockId lock);
+    void end_awaiting(sim::ProcessId client, LockId lock);
     void set_asking(bool& flag, bool asking);
 
     void ask(Demand& demand) const;
@@ -71,6 +74,7 @@ private:
     const std::size_t first_client_;
     struct Client {
         bool opening = false;
+        std::vector<LockId> awaited;  ///< see Demand::awaiting
     };
     std::vector<Client> clients_;  ///< empty after the measurement
     std::vector<Demand> locks_;    ///< by LockId

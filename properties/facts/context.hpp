@@ -86,7 +86,8 @@ private:
 
 /// State that all checkers share.
 struct Context {
-    Context(const Setup& s, LedgerPage& page) : setup(s), ledger(page), locks_of(s), majority(s), members(s) {}
+    Context(const Setup& s, LedgerPage& page)
+        : setup(s), ledger(page), locks_of(s), majority(s), members(s) {}
     Context(const Context&) = delete;
     Context& operator=(const Context&) = delete;
 

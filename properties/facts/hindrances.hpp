@@ -41,8 +41,8 @@ public:
         sim::SimTime since;
         bool cut = false;   ///< no message comes through
         bool slow = false;  ///< some messages may have been delayed for long since `since`
-        /// The receiver has become able to answer a server since then. A late copy may then get the answer
-        /// that its original never got.
+        /// The receiver has become able to answer a server since then. A late copy may then get the
+        /// answer that its original never got.
         bool receiver_returned = false;
     };
     using Link = std::pair<sim::ProcessId, sim::ProcessId>;  ///< sender and receiver

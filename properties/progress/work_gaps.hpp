@@ -63,6 +63,8 @@ public:
     void finish(const Stamp& now);
 
     bool applies() const { return !gaps_.empty(); }
+    /// True if the workers choose among several locks.
+    bool has_choice() const { return gaps_.size() > 2; }
     const Longest& longest() const { return longest_; }
     /// True if the workers stopped before a gap could have passed the limit.
     bool is_cut_short() const { return is_cut_short_; }
@@ -94,7 +96,6 @@ private:
     };
 
     bool has_gap(LockId lock) const { return lock.value < gaps_.size(); }
-    bool has_choice() const { return gaps_.size() > 2; }
     void count(const Stamp& now, LockId lock);
     void lengthen(const Stamp& now, LockId lock, Duration by);
     void restart(const Stamp& now, LockId lock);

@@ -23,8 +23,7 @@ std::string client_name(const char* name, std::uint32_t place) {
 
 std::vector<std::string> lettered(const char* name, std::uint32_t count) {
     std::vector<std::string> names;
-    for (std::uint32_t i = 0; i < count; ++i)
-        names.push_back(client_name(name, i));
+    for (std::uint32_t i = 0; i < count; ++i) names.push_back(client_name(name, i));
     return names;
 }
 

@@ -343,9 +343,9 @@ inline constexpr std::array<const char*, 6> point_names{"before-acquire", "after
 std::optional<std::uint32_t> point_number(std::string_view name);
 
 /// Names of processes and locks, in the order in which the processes are added to the world.
-/// Servers, with the spares last: n1, n2, ... Clients: worker-a to worker-z, worker-27, ... Resources: `store`,
-/// `endpoint` or `row`, depending on their kind. Locks: `job`. With several locks, resources and
-/// locks are numbered: store-1, store-2, ... and job-1, job-2, ...
+/// Servers, with the spares last: n1, n2, ... Clients: worker-a to worker-z, worker-27, ...
+/// Resources: `store`, `endpoint` or `row`, depending on their kind. Locks: `job`. With several
+/// locks, resources and locks are numbered: store-1, store-2, ... and job-1, job-2, ...
 std::vector<std::string> server_names(const Scenario& scenario);
 std::vector<std::string> client_names(const Scenario& scenario);
 bool is_client(const Scenario& scenario, std::string_view name);

@@ -109,9 +109,10 @@ private:
     std::string processes() const {
         const auto clients = client_names(s_);
         const char* first = clients.size() > limits::clients ? "worker-z, worker-27 to " : "";
-        return fmt::format("n1 to n{}, {}{}{}", s_.cluster.servers + spares_of(s_),
-                           clients.empty() ? "" : fmt::format("worker-a to {}{}, ", first, clients.back()),
-                           has_operator() ? "operator, " : "", joined(resource_names(s_)));
+        return fmt::format(
+            "n1 to n{}, {}{}{}", s_.cluster.servers + spares_of(s_),
+            clients.empty() ? "" : fmt::format("worker-a to {}{}, ", first, clients.back()),
+            has_operator() ? "operator, " : "", joined(resource_names(s_)));
     }
 
     const Scenario& s_;

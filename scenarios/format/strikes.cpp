@@ -124,9 +124,8 @@ bool choose_strike(const Scenario& scenario, std::size_t position, std::span<sim
         if (is_worker(scenario, fault.aim.name)) workers.push_back(fault.aim);
     if (workers.empty())
         for (const std::string& name : hindered_workers(scenario, *leader))
-            workers.push_back(is_client(scenario, name)
-                                  ? sim::Aim{sim::Aim::By::Process, name}
-                                  : sim::Aim{sim::Aim::By::Role, "holder"});
+            workers.push_back(is_client(scenario, name) ? sim::Aim{sim::Aim::By::Process, name}
+                                                        : sim::Aim{sim::Aim::By::Role, "holder"});
     const std::string key = fmt::format("fault[{}].when", leader - scenario.faults.data() + 1);
     const std::string_view point = draw_point(*leader, run, key, draw);
     if (point.empty()) return true;

@@ -176,7 +176,8 @@ second_judge::OwnTimes own_times(const scenario::Resolved& run) {
     if (workload.kind == Drain) rest += workload.drain;
     if (workload.mistake == scenario::Mistake::ReleasesEarly) rest += hold;
     return {hold.ns, rest.ns,
-            run.locks.size() == 1 || workload.kind == Election || workload.kind == Herd};
+            run.locks.size() == 1 || workload.kind == Election || workload.kind == Herd,
+            run.ttl.ns};
 }
 
 /// Holds two figures of `run --json` against those that the second judge counts in the events.

@@ -199,7 +199,9 @@ void FileDrawer::add_risky_settings(ScenarioFile& file) {
     sometimes(4, "workload.work_within", {"\"3s\"", "\"12s\""});
     sometimes(6, "workload.kind", {"\"election\"", "\"append\"", "\"herd\"", "\"drain\""});
     sometimes(8, "workload.mistake", {"\"never-checks\""});
-    sometimes(8, "cluster.locks", {"2"});
+    // With long holds, some of these locks are idle for long.
+    if (sometimes(4, "cluster.locks", {"2", "4", "9"}))
+        sometimes(2, "workload.hold", {"\"10s..25s\""});
     if (service_of(file).face.gives_tokens)
         sometimes(3, "resource.fencing", {"\"write_only\"", "\"none\""});
     if (service_of(file).name == "lockstepd") {

@@ -30,9 +30,17 @@ void Recount::read(std::string_view line) {
     if (event.name == "stopping") stopped_ = now_;
     if (event.is_one_of({"write-accepted", "call-accepted"}))
         work_[number_in(event.process)].push_back(now_);
+    if (event.is_one_of({"write-accepted", "call-accepted"}) ||
+        (is_worker(event.process) && event.name == "acquire-called"))
+        signs_of_life_.push_back(now_);
     if (!is_worker(event.process)) return;
     const std::size_t turns = turns_.size();
+    std::set<int> unserved;
+    for (const Turn& turn : turns_)
+        if (!turn.is_held || turn.is_overdue) unserved.insert(number_in(turn.lock));
+    for (const auto& [worker, lock] : awaiting_) unserved.insert(lock);
     follow_turns(event);
+    follow_wishes(event, unserved);
     if (turns_.size() >= turns) return;
     for (const auto& [lock, asked] : requests_)
         if (std::ranges::count(turns_, lock,
@@ -74,6 +82,47 @@ void Recount::follow_turns(const Event& event) {
     }
 }
 
+void Recount::follow_wishes(const Event& event, const std::set<int>& asked_before) {
+    if (event.is_one_of({"session-awaited", "acquire-called"})) {
+        const std::pair wish(event.process, number_in(event.text("lock")));
+        idle_.try_emplace(wish.second, 1);
+        if (event.name == "session-awaited" && event.text("given_up") != "true")
+            awaiting_.insert(wish);
+        else if (awaiting_.contains(wish))
+            awaiting_.erase(awaiting_.find(wish));
+    } else if (event.name == "process-stopped") {
+        std::erase_if(awaiting_, [&](const auto& wish) { return wish.first == event.process; });
+    }
+    std::set<int> wanted;
+    for (const Turn& turn : turns_) wanted.insert(number_in(turn.lock));
+    for (const auto& [worker, lock] : awaiting_) wanted.insert(lock);
+    for (auto& [lock, spans] : idle_) {
+        if (wanted.contains(lock))
+            spans.back().to = std::min(spans.back().to, now_);
+        else if (spans.back().to <= now_)
+            spans.push_back({.from = now_, .follows_refusal = asked_before.contains(lock)});
+    }
+}
+
+/// A worker that did not get the lock may still want it, for up to one lease.
+Nanoseconds Recount::wanted_time(int lock, Span gap, Nanoseconds lease) const {
+    if (!idle_.contains(lock)) return 0;
+    Nanoseconds wanted = gap.to - gap.from;
+    for (const Idle& idle : idle_.at(lock)) {
+        const Nanoseconds length = std::min(idle.to, gap.to) - std::max(idle.from, gap.from);
+        wanted -= std::max<Nanoseconds>(0, length - (idle.follows_refusal ? lease : 0));
+    }
+    return wanted;
+}
+
+Nanoseconds Recount::longest_standstill() const {
+    Nanoseconds last = first_request_.value_or(0);
+    Nanoseconds longest = 0;
+    for (const Nanoseconds time : signs_of_life_)
+        longest = std::max(longest, time - std::exchange(last, time));
+    return std::max(longest, end() - last);
+}
+
 Nanoseconds Recount::left_alone_from(int lock, Nanoseconds time) const {
     const auto times = left_alone_.find(lock);
     if (times == left_alone_.end()) return end();
@@ -83,7 +132,9 @@ Nanoseconds Recount::left_alone_from(int lock, Nanoseconds time) const {
 
 Bounds Recount::without_work(const OwnTimes& own) const {
     Bounds longest;
+    if (!own.has_one_lock) longest.most = std::max<Nanoseconds>(0, longest_standstill() - own.rest);
     auto requests = requests_;
+    for (const auto& [lock, spans] : idle_) requests.try_emplace(lock);
     requests.try_emplace(1);
     for (const auto& [lock, asked] : requests) {
         std::vector<Nanoseconds> ends;
@@ -102,7 +153,7 @@ Bounds Recount::without_work(const OwnTimes& own) const {
                     std::max(longest.most,
                              to - from - std::min(held, own.hold) - std::min(rested, own.rest));
             } else {
-                longest.most = std::max(longest.most, to - from);
+                longest.most = std::max(longest.most, wanted_time(lock, {from, to}, own.lease));
                 // The lock may have been left alone until the next request. Without any work, it
                 // may guard nothing.
                 const auto wanted = std::ranges::upper_bound(asked, from);

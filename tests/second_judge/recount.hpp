@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -19,6 +20,7 @@ struct OwnTimes {
     Nanoseconds hold = 0;  ///< before a write
     Nanoseconds rest = 0;  ///< between two turns
     bool has_one_lock = true;
+    Nanoseconds lease = 0;
 };
 
 /// The events may leave a doubt. Otherwise both ends are equal.
@@ -62,6 +64,16 @@ private:
         std::uint64_t token = 0;
     };
 
+    /// Nobody wants a lock.
+    struct Idle {
+        Nanoseconds from = 0;
+        Nanoseconds to = INT64_MAX;
+        bool follows_refusal = false;
+    };
+
+    void follow_wishes(const Event& event, const std::set<int>& asked_before);
+    Nanoseconds wanted_time(int lock, Span gap, Nanoseconds lease) const;
+    Nanoseconds longest_standstill() const;
     Nanoseconds left_alone_from(int lock, Nanoseconds time) const;
     void follow_turns(const Event& event);
     void follow_grants(const Event& event);
@@ -78,6 +90,10 @@ private:
     /// By lock: the times at which its last turn ended.
     std::map<int, std::vector<Nanoseconds>> left_alone_;
     std::map<int, std::vector<Nanoseconds>> work_;
+    std::map<int, std::vector<Idle>> idle_;
+    /// Workers that wait for a session in the shard of a lock.
+    std::multiset<std::pair<std::string, int>> awaiting_;
+    std::vector<Nanoseconds> signs_of_life_;  ///< each request and write
 
     std::vector<Grant> grants_;  ///< that a worker knows of, and has not given up
     std::map<std::pair<std::string, std::uint64_t>, bool> is_told_;  ///< by lock and token

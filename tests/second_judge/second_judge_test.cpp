@@ -219,6 +219,23 @@ TEST_CASE("second-judge: the time without work leaves out one hold and one rest"
                                "5 worker-a process-stopped\n24 world stopping") == 19);
 }
 
+TEST_CASE("second-judge: of several locks, only one that is wanted is without work") {
+    const auto at_most = [](const std::string& more) {
+        std::string story = a_holds + more;
+        for (int at = 10; at <= 90; at += 5)
+            story += std::to_string(at) + " store-2 write-accepted token=9\n";
+        return after(story + "90 world stopping", Recount())
+                   .without_work({3 * second, 5 * second, false, 10 * second})
+                   .most /
+               second;
+    };
+    CHECK(at_most("") == 89);
+    CHECK(at_most("8 worker-a process-stopped\n") == 7);
+    CHECK(at_most("8 worker-a process-stopped\n"
+                  "8 worker-b acquire-called lock=job session=2\n"
+                  "9 worker-b acquire-returned lock=job session=2 outcome=timed-out\n") == 18);
+}
+
 TEST_CASE("second-judge: a holder is interrupted once, and only while it lives and holds") {
     const auto interrupted = [](const std::string& more) {
         return after(a_holds + more, Recount()).interrupted_holders();

@@ -19,7 +19,7 @@ namespace lockstep::harness {
 namespace {
 
 /// So many of the last records are shown, whatever they are.
-constexpr std::size_t with_messages = 4;
+constexpr std::size_t steps_with_messages = 4;
 constexpr std::size_t most_places = 10;
 
 template <class... Events>
@@ -182,7 +182,7 @@ std::vector<Place> last_places(const Chronicle& log, sim::ProcessId process, Pla
         const bool taken = std::holds_alternative<MessageTaken>(logged.what);
         const bool message = taken || std::holds_alternative<MessageLine>(logged.what);
         const bool is_new = replica && kinds.insert(turning_point(log, place)).second;
-        if (places.size() < (replica ? with_messages / 2 : with_messages) ||
+        if (places.size() < (replica ? steps_with_messages / 2 : steps_with_messages) ||
             (replica ? is_new && (!taken || ++earlier_messages <= 2) : !message))
             places.push_back(place);
     }

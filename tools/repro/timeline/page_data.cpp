@@ -166,7 +166,7 @@ public:
         if (const auto& history = options_.history) far_ = near_ = {history->from, history->to};
         near_ = {std::max(near_.from, outcome_.of_messages.from),
                  std::min(near_.to, outcome_.of_messages.to)};
-        const Span with_messages = near_;
+        const Span kept = near_;
         std::string text = packed();
         if (text.size() <= room) return text;
         // Messages and everyday events take most of the room, so they are left out first. The rest
@@ -175,7 +175,7 @@ public:
         std::size_t rest = packed().size();
         for (; rest > room / 2 && far_.to > far_.from; rest = packed().size())
             far_ = around_focus(far_, 0.8 * share(room / 2, rest));
-        near_ = {std::max(far_.from, with_messages.from), std::min(far_.to, with_messages.to)};
+        near_ = {std::max(far_.from, kept.from), std::min(far_.to, kept.to)};
         for (text = packed(); text.size() > room && near_.to > near_.from; text = packed())
             near_ = around_focus(near_, 0.95 * share(room - rest, text.size() - rest));
         return text;
