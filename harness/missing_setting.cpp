@@ -153,7 +153,7 @@ std::string_view missing_setting(properties::PropertyId id, const Scenario& s) {
             return never_heals(s);
         case Requires::ServedWithin:
             return unless(
-                s.workload.served_within || s.workload.work_within || s.workload.must_survive,
+                s.workload.served_within || s.workload.work_within || s.workload.protects_holders(),
                 "workload.served_within");
         case Requires::Audits:
             return unless(s.run.audits, "run.audits");

@@ -306,7 +306,8 @@ properties::Setup Simulation::setup() const {
     setup.lock_delay = settings_.lock_delay;
     setup.recovery = settings_.recovery;
     setup.hold_max = settings_.hold_max;
-    setup.must_survive = settings_.workload.must_survive;
+    setup.must_survive = settings_.workload.protects_holders();
+    setup.no_interruptions = settings_.workload.no_interruptions;
     setup.suspends_holds =
         suspends_holds(*service_) ||
         (is_own_service(settings_.service) && properties::core_design().has_suspended_holds());

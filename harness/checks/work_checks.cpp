@@ -96,7 +96,8 @@ properties::SurvivalCheck::Terms survival_terms(const scenario::Resolved& settin
         return stretch(work + workload.request_timeout.value_or(Duration{}), settings.drift_bound);
     };
     properties::SurvivalCheck::Terms terms{
-        .must_survive = workload.must_survive,
+        .must_survive = workload.protects_holders(),
+        .includes_paused = workload.no_interruptions,
         .knows_work = workload.worker.empty(),
         .shares_turns = workload.kind == WorkloadKind::ManyLocks,
         .ttl = settings.ttl,
@@ -185,7 +186,7 @@ void SurvivalObserver::report(const properties::Ledger& ledger, Outcome& outcome
     std::uint64_t& counted =
         outcome.marks.at(static_cast<std::size_t>(Mark::HealthyHolderLost)).reached;
     counted = std::max(counted, check_.unreported_losses());
-    if (!settings_.workload.must_survive || ledger.is_violated(properties::PropertyId::Live5))
+    if (!settings_.workload.protects_holders() || ledger.is_violated(properties::PropertyId::Live5))
         return;
     if (!find_service(settings_.service)->face.excludes)
         outcome.effects.add(Effect::HoldsWithoutLock);

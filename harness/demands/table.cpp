@@ -35,7 +35,7 @@ struct DemandSource {
         const scenario::Workload& work = scenario.workload;
         const OwnWorker* worker = own_worker(work.worker);
         return !stated.violated.empty() || !stated.held.empty() || !stated.required_marks.empty() ||
-               work.must_survive || work.served_within || work.work_within ||
+               work.protects_holders() || work.served_within || work.work_within ||
                (worker != nullptr && worker->has_matcher);
     }
 };
@@ -193,7 +193,10 @@ constexpr std::array<DemandRow, demand_kinds> demand_rows{{
          return lack_of_share(d, verdicts_for(d, t).judged, t.runs());
      }},
     {DemandKind::Survival, "survival", Origin::Lockstep,
-     [](FromScenario s) { return one_if(s.scenario.workload.must_survive); },
+     [](FromScenario s) {
+         if (s.scenario.workload.no_interruptions) return Yield{{.subject = "no_interruptions"}};
+         return one_if(s.scenario.workload.must_survive);
+     },
      runs_without<Effect::HoldsUnopposed, Effect::HoldsWithoutLock, Effect::HoldsCutShort>,
      lack_of_survival},
     {DemandKind::WaitLimit, "wait-limit", Origin::Lockstep,

@@ -42,7 +42,7 @@ bool has_demand(const Tally& tally, DemandKind kind) {
 std::string mistaken_leader(const scenario::Scenario& scenario, const Tally& tally) {
     const scenario::Workload& workload = scenario.workload;
     if (workload.kind != scenario::WorkloadKind::Election || !workload.worker.empty() ||
-        workload.must_survive || workload.served_within || workload.work_within ||
+        workload.protects_holders() || workload.served_within || workload.work_within ||
         !scenario.expect.empty() || !scenario.required_marks.empty() || scenario.swarm ||
         tally.failed() > 0 || tally.effects()[Effect::LeasesLost] > 0)
         return "";

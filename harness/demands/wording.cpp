@@ -125,13 +125,18 @@ std::string lack_of_share(const Demand& demand, std::uint64_t judged, std::uint6
         share > 0 ? fmt::format("{}.{:02}%", share / 10'000, share % 10'000 / 100) : "one");
 }
 
-std::string lack_of_survival(const Demand& /*demand*/, const Tally& tally) {
+std::string lack_of_survival(const Demand& demand, const Tally& tally) {
+    const std::string key =
+        "workload." + (demand.subject.empty() ? "must_survive" : demand.subject);
     if (tally.effects()[Effect::HoldsWithoutLock] > 0)
-        return "workload.must_survive could not fail, because this service has no lock to lose. "
-               "Remove that key";
+        return key + " could not fail, because this service has no lock to lose. Remove that key";
     if (tally.effects()[Effect::HoldsCutShort] > 0)
-        return "the run ended too soon to show an idle holder for workload.must_survive. Set "
-               "run.quiet higher, or to auto";
+        return "the run ended too soon to show an idle holder for " + key +
+               ". Set run.quiet higher, or to auto";
+    if (!demand.subject.empty())
+        return key +
+               " was not exercised, because no fault put a living holder at risk. Aim a pause or "
+               "a partition at the holder, or remove that key";
     return "workload.must_survive was not exercised, because no fault put a healthy holder at "
            "risk. A paused or crashed holder is not healthy. Aim a fault at the servers or at the "
            "links to them, and let workload.hold outlast it. Or remove that key";

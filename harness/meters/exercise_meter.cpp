@@ -177,7 +177,7 @@ void ContentionMeter::report(Exercise& exercise) const {
     if (settings_.clients.empty()) return;
     // One worker alone can wait too long, or lose its lock.
     if (!contended_ && !settings_.workload.served_within && !settings_.workload.work_within &&
-        !settings_.workload.must_survive)
+        !settings_.workload.protects_holders())
         exercise.weakness = Weakness::NoRival;
     if (settings_.resource == scenario::ResourceKind::Endpoint)
         exercise.weakness = Weakness::HarmlessRepeats;

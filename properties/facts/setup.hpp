@@ -114,7 +114,8 @@ struct Setup {
     Duration longest_outage{};
     /// Its owner must pass it the events of all groups. Null if links and disks have no `per_kib`.
     const Transfers* transfers = nullptr;
-    bool must_survive = false;  ///< a healthy holder may not lose its lock
+    bool must_survive = false;      ///< a healthy holder may not lose its lock
+    bool no_interruptions = false;  ///< with `must_survive`: nor may any other living holder
     /// A passed deadline only stops the holder's work. A later renewal lets the hold go on.
     bool suspends_holds = false;
     /// The timer resolution: a timer may fire up to this much late. `election_timeout_max` already

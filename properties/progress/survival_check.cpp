@@ -168,6 +168,9 @@ void SurvivalCheck::follow_faults(const GroupStamp& stamp, const sim::WorldEvent
                terms_.stops_target[fault];
     };
     if (started != nullptr && !stops_worker(started->fault)) faults_[started->fault] = stamp.at;
+    if (terms_.includes_paused && std::holds_alternative<sim::Paused>(event) &&
+        std::ranges::contains(holds_, stamp.process, &Hold::client))
+        opposed_ = true;
     const auto* ended = std::get_if<sim::FaultEnded>(&event);
     if (ended == nullptr || !faults_.contains(ended->fault)) return;
     for (const Hold& hold : holds_)

@@ -31,6 +31,7 @@ public:
     struct Terms {
         /// Without it, the check only counts the unreported losses.
         bool must_survive = false;
+        bool includes_paused = false;  ///< so the pause of a holder tests it, too
         /// True if a holder that writes nothing counts as a failure. False for a user's own worker,
         /// which may hold a lock without writing.
         bool knows_work = false;

@@ -298,7 +298,7 @@ Resolved resolve_without_late_writes(const Scenario& scenario, std::uint64_t see
     }
     if (r.recoverable) r.quiet = scenario.run.quiet.value_or(shortest_quiet(pinned(scenario, r)));
     if (!scenario.run.quiet &&
-        (r.workload.served_within || r.workload.work_within || r.workload.must_survive))
+        (r.workload.served_within || r.workload.work_within || r.workload.protects_holders()))
         r.quiet = std::max(r.quiet, time_for_checks(pinned(scenario, r)));
     r.expected_violations = expected_violations(scenario);
     r.expected_to_hold = expected_to_hold(scenario);

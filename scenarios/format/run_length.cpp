@@ -177,7 +177,7 @@ Duration time_for_checks(const Scenario& scenario) {
                                       longest_delay_after_tick(workload) + longest_work(workload) +
                                       *workload.work_within + scenario.run.slack);
     // An idle holder shows only when its next write is overdue.
-    if (workload.must_survive)
+    if (workload.protects_holders())
         needed = std::max(needed, shortest_quiet(scenario) +
                                       stretch(longest_work(workload) +
                                                   workload.request_timeout.value_or(Duration{}),

@@ -189,6 +189,9 @@ struct Workload {
     bool must_survive = false;        ///< a healthy holder that loses its lock violates LIVE-5
     /// A longer time without work violates LIVE-5. If absent: any time is allowed.
     std::optional<Duration> work_within = {};
+    bool no_interruptions = false;  ///< like `must_survive`, but also for a paused holder
+
+    bool protects_holders() const { return must_survive || no_interruptions; }
     bool operator==(const Workload&) const = default;
 };
 

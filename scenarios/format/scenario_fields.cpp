@@ -96,6 +96,8 @@ void visit_scenario(S& s, F&& f) {
         f("workload.locks_at_once", s.workload.locks_at_once);
     if (!std::is_const_v<S> || s.workload.must_survive)
         f("workload.must_survive", s.workload.must_survive);
+    if (!std::is_const_v<S> || s.workload.no_interruptions)
+        f("workload.no_interruptions", s.workload.no_interruptions);
     if (!std::is_const_v<S> || s.workload.work_within)
         f("workload.work_within", OrOff{s.workload.work_within});
     if (!std::is_const_v<S> || s.run.exact_times) f("run.exact_times", s.run.exact_times);

@@ -41,6 +41,8 @@ std::string blame_application(const scenario::Resolved& settings,
 }
 
 std::string blame_limit(const scenario::Resolved& settings, const properties::Traits& traits) {
+    if (traits.setting == properties::Requires::ServedWithin && settings.workload.no_interruptions)
+        return "its lease is too short for its faults (workload.no_interruptions)";
     if (traits.setting == properties::Requires::ServedWithin && settings.workload.must_survive)
         return "its holders cannot keep their locks through its faults (workload.must_survive)";
     if (traits.setting == properties::Requires::ServedWithin && settings.workload.work_within)

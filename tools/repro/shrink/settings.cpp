@@ -99,7 +99,9 @@ constexpr Plain plain_settings[] = {
      [](Scenario& s, const Scenario& d) { s.workload.served_within = d.workload.served_within; }},
     {"any time without work", [](Scenario& s, const Scenario&) { s.workload.work_within.reset(); }},
     {"holders may lose their locks",
-     [](Scenario& s, const Scenario&) { s.workload.must_survive = false; }},
+     [](Scenario& s, const Scenario&) {
+         s.workload.must_survive = s.workload.no_interruptions = false;
+     }},
     {"no audits", [](Scenario& s, const Scenario&) { s.run.audits = false; }},
     {"no wire codec", [](Scenario& s, const Scenario& d) { s.run.wire_codec = d.run.wire_codec; }},
     {"no required marks",
