@@ -133,6 +133,8 @@ struct Fault {
     bool may_be_harmless = false;
     /// The scenario calls it a "failover", so another server must take over. No run reads this.
     bool is_failover = false;
+    /// How often it happens in production, such as "4/day". No run reads this.
+    std::string frequency = {};
 
     /// Returns one line for people, such as `pause of worker-a for 15s`. Do not reword these texts:
     /// FaultInjector derives random numbers from them, so runs would change.

@@ -51,7 +51,7 @@ std::string why_no_successor(const scenario::Scenario& scenario) {
 
 bool names_worker(const scenario::Scenario& scenario, const std::vector<std::string>& names) {
     return std::ranges::any_of(names, [&](const std::string& name) {
-        return name == "holder" || name == "next-waiter" || name == "any-client" ||
+        return name == "holder" || name == "next-waiter" || name.ends_with("-client") ||
                name == "clients" || scenario::is_client(scenario, name);
     });
 }

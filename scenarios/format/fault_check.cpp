@@ -2,6 +2,7 @@
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
 #include "core/events/event.hpp"
+#include "scenarios/format/frequency.hpp"
 #include "scenarios/format/scenario_checker.hpp"
 #include "scenarios/format/scenario_values.hpp"
 #include "sim/fault_traits.hpp"
@@ -13,8 +14,10 @@ using sim::to_string;
 /// Checks an aim at one process. `also` lists further names that are allowed.
 void Checker::aim(const sim::Aim& aim, const std::string& key,
                   const std::vector<std::string>& also) {
-    if (aim.name == "any-client" && s_.cluster.clients == 0)
-        object(key, "found \"any-client\", but the scenario has no clients; set cluster.clients");
+    if ((aim.name == "any-client" || aim.name == each_client) && s_.cluster.clients == 0)
+        object(key,
+               fmt::format("found \"{}\", but the scenario has no clients; set cluster.clients",
+                           aim.name));
     const bool known = aim.by == sim::Aim::By::Trigger || aim.by == sim::Aim::By::Group
                            ? std::ranges::contains(also, sim::to_string(aim))
                        : aim.by == sim::Aim::By::Role
@@ -158,6 +161,27 @@ void Checker::fault_amounts(const sim::Fault& fault, const std::string& key) {
                fmt::format("found \"{}\"; expected {}", fault.message, joined(message_names())));
 }
 
+void Checker::frequency(const sim::Fault& fault, const std::string& key) {
+    const bool is_aimed_at_each = fault.aim.name == each_client;
+    if (fault.aim.name.contains(each_client) != is_aimed_at_each ||
+        (is_aimed_at_each && fault.frequency.empty()))
+        object(key + ".aim",
+               "\"each-client\" stands alone, and needs a frequency, such as frequency = "
+               "\"4/day\". To hit all workers at once, aim at \"clients\"");
+    if (fault.trigger && fault.trigger->where && fault.trigger->where->name == each_client)
+        object(key + ".when.at", R"(found "each-client"; expected "any-client")");
+    if (fault.frequency.empty()) return;
+    if (times_a_day(fault.frequency).value_or(0) <= 0)
+        object(
+            key + ".frequency",
+            fmt::format("found \"{}\"; expected a number above 0, and /hour, /day, /week, /month "
+                        "or /year, such as \"4/day\"",
+                        fault.frequency));
+    if (fault.trigger || fault.start != Duration{})
+        object(key + ".frequency",
+               R"(a fault with a frequency comes at any time; remove its "at" or "when")");
+}
+
 void Checker::fault(const sim::Fault& fault, std::size_t index) {
     const std::string key = fmt::format("fault[{}]", index + 1);
     if (by_hand_ && index >= limits::faults)
@@ -188,6 +212,7 @@ void Checker::fault(const sim::Fault& fault, std::size_t index) {
         object(key + ".when.within",
                "the fault is aimed at \"trigger\", so it has no target if its trigger never comes; "
                "aim it at a process or a role");
+    frequency(fault, key);
     fault_times(fault, key);
     fault_amounts(fault, key);
 }

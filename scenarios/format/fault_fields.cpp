@@ -24,6 +24,7 @@ void visit_fault(sim::Fault& fault, F&& f) {
     f("period", fault.period);
     f("count", fault.count);
     f("may_be_harmless", fault.may_be_harmless);
+    f("frequency", fault.frequency);
 }
 
 /// Returns the name of the key that sets `amount` in faults of this kind.
@@ -106,7 +107,8 @@ std::vector<Field> fault_fields(const sim::Fault& fault) {
         std::string(fault.is_failover ? failover.name : sim::to_string(fault.kind)));
     add("aim", fault.aim.by == sim::Aim::By::Several ? Shape::List : Shape::Text,
         sim::to_string(fault.aim));
-    add("at", Shape::Text, text_of(fault.start));
+    if (fault.frequency.empty()) add("at", Shape::Text, text_of(fault.start));
+    if (!fault.frequency.empty()) add("frequency", Shape::Text, fault.frequency);
     if (has.lasts) add("for", Shape::Text, text_of(fault.duration));
     if (has.peers && !fault.peers.empty()) add("peers", Shape::List, joined(fault.peers, ","));
     if (has.peers) add("direction", Shape::Text, text_of(fault.direction));
@@ -151,8 +153,12 @@ std::optional<std::string> stray_fault_key(const sim::Fault& fault, std::string_
     if (has.count) allowed.emplace_back("count");
     if (has.strand) allowed.emplace_back("strand");
     if (has.message || has.message_optional) allowed.emplace_back("message");
-    allowed.emplace_back("may_be_harmless");
+    allowed.insert(allowed.end(), {"may_be_harmless", "frequency"});
     const std::string_view base = key.substr(0, key.find('.'));
+    if (!fault.frequency.empty() && (base == "at" || base == "when"))
+        return fmt::format(
+            "found \"{}\", but a fault with a frequency comes at any time; remove one of the two",
+            base);
     if (std::find(allowed.begin(), allowed.end(), base) != allowed.end()) return std::nullopt;
     return fmt::format("found \"{}\", which has no effect on a {}; expected one of {}", base,
                        sim::to_string(fault.kind), joined(allowed));

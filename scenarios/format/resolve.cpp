@@ -6,6 +6,7 @@
 #include "core/base/prng.hpp"
 #include "scenarios/format/choices.hpp"
 #include "scenarios/format/drawer.hpp"
+#include "scenarios/format/frequency.hpp"
 #include "scenarios/format/late_writes.hpp"
 #include "scenarios/format/operated_services.hpp"
 #include "scenarios/format/operations.hpp"
@@ -252,9 +253,12 @@ Resolved resolve(const Scenario& scenario, std::uint64_t seed, const Vocabulary&
 
 Resolved resolve_without_late_writes(const Scenario& scenario, std::uint64_t seed,
                                      const Vocabulary& words) {
-    if (!scenario.draws.empty()) {
+    if (!scenario.draws.empty() || has_frequencies(scenario)) {
         std::vector<std::string> notes;
-        Resolved r = resolve_without_late_writes(choose(scenario, seed, notes), seed, words);
+        const Scenario drawn = scenario.draws.empty()
+                                   ? with_one_incident_each(scenario, seed, notes)
+                                   : choose(scenario, seed, notes);
+        Resolved r = resolve_without_late_writes(drawn, seed, words);
         r.drawn.insert(r.drawn.begin(), notes.begin(), notes.end());
         return r;
     }

@@ -368,7 +368,8 @@ inline constexpr std::array<const char*, 4> role_names{"leader", "holder", "next
 /// draw other faults.
 inline constexpr std::array<const char*, 3> drawn_roles{"leader", "holder", "next-waiter"};
 /// Aims that the seed turns into the name of one process before the run.
-inline constexpr std::array<const char*, 3> drawn_aims{"any-server", "any-client", "any-resource"};
+inline constexpr std::array<const char*, 4> drawn_aims{"any-server", "any-client", "any-resource",
+                                                       "each-client"};
 /// Kinds of messages at which a fault can be aimed, grouped by sender and receiver.
 inline constexpr std::array<const char*, 6> raft_messages{
     "vote-request", "vote-reply", "append", "append-reply", "snapshot", "snapshot-reply"};

@@ -83,6 +83,7 @@ private:
     void expectations();
     void repro(const ReproNote& note);
     void fault(const sim::Fault& fault, std::size_t index);
+    void frequency(const sim::Fault& fault, const std::string& key);
     void fault_times(const sim::Fault& fault, const std::string& key);
     void fault_amounts(const sim::Fault& fault, const std::string& key);
     void strand(const sim::Fault& fault, const std::string& key);

@@ -28,6 +28,7 @@ std::string synonym_among(std::string_view name, const std::vector<std::string>&
         Synonyms{"aim", "target,targets,victim,node,process,role,who"},
         Synonyms{"kind", "type"},
         Synonyms{"when.event", "trigger"},
+        Synonyms{"frequency", "every,often"},
         Synonyms{"chance", "probability"},
         Synonyms{"rate", "drift"},
         Synonyms{"extra", "delay,latency"},

@@ -5,6 +5,7 @@
 #include "core/base/strings.hpp"
 #include "scenarios/format/fault_aliases.hpp"
 #include "scenarios/format/fault_file.hpp"
+#include "scenarios/format/frequency.hpp"
 #include "scenarios/format/migrations.hpp"
 #include "scenarios/format/repro_layout.hpp"
 #include "scenarios/format/run_length.hpp"
@@ -488,6 +489,8 @@ Result<FaultFile> load_fault_file(const std::string& path) {
     std::erase_if(flat.lines, [&](const auto& line) { return is_other(line.first); });
     Scenario holder;
     if (auto error = fill(holder, flat)) return Error{error->message, path, error->line};
+    if (has_frequencies(holder))
+        return Error{"\"frequency\" has no effect here; give each fault a time with \"at\"", path};
     file.faults = std::move(holder.faults);
     return file;
 }

@@ -1,9 +1,9 @@
 #include "extras/advisor/model/rate.hpp"
 
 #include "core/base/format.hpp"
+#include "scenarios/format/frequency.hpp"
 #include "support/input/words.hpp"
 #include "support/text/text.hpp"
-#include "tools/lease/settings/decimal.hpp"
 
 #include <algorithm>
 #include <filesystem>
@@ -12,28 +12,10 @@
 namespace lockstep::lease {
 namespace {
 
-struct Per {
-    std::string_view unit;
-    double in_a_day;
-};
-constexpr Per units[] = {
-    {"hour", 24}, {"day", 1}, {"week", 1 / 7.0}, {"month", 1 / 30.0}, {"year", 1 / 365.0}};
-
 bool is_word(std::string_view text) {
     return !text.empty() && std::ranges::all_of(text, [](char c) {
         return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
     });
-}
-
-/// Parses a rate such as "2/month".
-std::optional<double> per_day(std::string_view text) {
-    std::string_view unit = text;
-    const auto number = take_decimal(unit);
-    if (!number || *number > 1e6 || !unit.starts_with('/')) return std::nullopt;
-    unit.remove_prefix(1);
-    for (const Per& per : units)
-        if (unit == per.unit) return *number * per.in_a_day;
-    return std::nullopt;
 }
 
 /// Parses "30s" or "5s..90s".
@@ -63,10 +45,10 @@ Result<Source> parse_rate(std::string_view option, std::string_view text, Durati
     if (slash == std::string_view::npos)
         return parse_lengths(option, data::trimmed(text), source) ? Result<Source>(source) : no;
     const std::size_t times = text.find('x', slash);
-    const auto rate = per_day(data::trimmed(text.substr(0, times)));
+    const auto rate = scenario::times_a_day(data::trimmed(text.substr(0, times)));
     const std::string_view period =
         data::trimmed(text.substr(slash + 1, times - std::min(times, slash + 1)));
-    if (std::ranges::count(units, period, &Per::unit) == 0 && is_word(period))
+    if (scenario::seconds_of_period(period) == 0 && is_word(period))
         return Error{
             fmt::format(
                 "{}: '{}' is not a period; write hour, day, week, month or year, as in 4/year",
@@ -99,8 +81,7 @@ bool looks_like_rate(std::string_view text) {
     const bool is_file = std::filesystem::exists(number, unreadable);
     if (rest.starts_with("/"))
         return (!is_file && is_word(rest.substr(1, rest.find(' ') - 1))) ||
-               std::ranges::any_of(
-                   units, [&](const Per& per) { return rest.substr(1).starts_with(per.unit); });
+               scenario::seconds_of_period(rest.substr(1, rest.find_first_of(" x") - 1)) > 0;
     return !is_file && parse_length("", number.substr(0, number.find(".."))).ok();
 }
 
