@@ -104,6 +104,7 @@ std::string failure_name(PropertyId id) {
 
 std::string failure_name(PropertyId id, std::string_view kind) {
     if (kind == kinds::healthy_holder_lost.name) return "a needless loss of the lock";
+    if (kind == kinds::holder_interrupted.name) return "an interrupted holder";
     if (kind == kinds::too_long_without_work.name) return "too long a time without work";
     if (kind == kinds::holder_stays_idle.name) return "an idle holder";
     return kind == kinds::call_applied_twice.name ? "a job that ran twice" : failure_name(id);

@@ -156,11 +156,20 @@ std::string wrapped(std::string_view text, std::size_t column, std::size_t width
     return out + paint(tone, text);
 }
 
+namespace {
+
+std::size_t characters_in(std::string_view text) {
+    const auto begins_one = [](char byte) { return (static_cast<unsigned char>(byte) >> 6) != 2; };
+    return static_cast<std::size_t>(std::ranges::count_if(text, begins_one));
+}
+
+}  // namespace
+
 std::string Table::text(const Paint& paint, std::string_view indent, std::size_t width) const {
     std::vector<std::size_t> widths(columns_.size(), 0);
     for (const auto& [row, note] : rows_)
         for (std::size_t i = 0; !note && i < row.size(); ++i)
-            widths[i] = std::max(widths[i], row[i].text.size());
+            widths[i] = std::max(widths[i], characters_in(row[i].text));
     std::string out;
     for (const auto& [row, note] : rows_) {
         std::string line(indent);
@@ -171,7 +180,7 @@ std::string Table::text(const Paint& paint, std::string_view indent, std::size_t
         }
         std::size_t column = indent.size();
         for (std::size_t i = 0; i < row.size(); ++i) {
-            const std::string pad(widths[i] - row[i].text.size(), ' ');
+            const std::string pad(widths[i] - characters_in(row[i].text), ' ');
             const bool last = i + 1 == row.size();
             if (columns_[i] == Align::Right) line += pad;
             line += last && columns_[i] == Align::Left

@@ -63,8 +63,7 @@ std::string span_text(Duration d);
 /// A long duration of simulated or wall time: "3 h 12 min", "4 min 05 s", "17 s".
 std::string long_span_text(Duration d);
 
-/// A table of text. Each column is as wide as its widest cell. The last column is not padded. The
-/// width of a text is its number of bytes, so columns align only for ASCII text.
+/// A table of text. Each column is as wide as its widest cell. The last column is not padded.
 class Table {
 public:
     enum class Align : std::uint8_t { Left, Right };

@@ -77,7 +77,7 @@ std::string assumed_inputs_text(const Sweep& sweep, bool priced) {
 /// True if the answer rests on events as the simulation happened to count them.
 bool rests_on_counts(const Sweep& sweep, const std::vector<Want>& wants) {
     const auto is_counted = [](const Want& want) {
-        return want.metric->figure == &Figures::without_holder;
+        return figure_of(*want.metric) == &Figures::without_holder;
     };
     return std::ranges::any_of(wants, is_counted) ||
            std::ranges::any_of(sweep.results,

@@ -246,13 +246,6 @@ std::string break_even_text(const SettingResult& winner, const Sweep& sweep,
 
 }  // namespace
 
-std::string cost_text(double seconds) {
-    if (seconds < 100) return fmt::format("{:.3g} s", std::round(seconds * 1'000) / 1'000);
-    if (seconds < 3'600) return fmt::format("{:.3g} min", seconds / 60);
-    if (seconds < 100 * 3'600) return fmt::format("{:.3g} h", seconds / 3'600);
-    return number_text(seconds / 86'400) + " days";
-}
-
 std::string monthly_losses_text(const Figures& figures) {
     const std::string count = number_text(figures.losses.value);
     return count == "1" || count == "1.00" ? "1 expiry a month" : count + " expiries a month";

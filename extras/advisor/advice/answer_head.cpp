@@ -163,11 +163,6 @@ std::string setting_words(const Setting& setting) {
     return lease_words(setting) + (only_renewal ? " and " : ", ") + other_times_words(setting);
 }
 
-std::string survived_text(double seconds) {
-    const double steps = seconds < 1 ? 100 : seconds < 100 ? 10 : 1;
-    return fmt::format("{:.10g} s", std::floor(seconds * steps + 1e-6) / steps);
-}
-
 std::string takeover_text(const SettingResult& of) {
     const Figure& simulated = of.figures.crash_mean;
     return happened(simulated) || !of.expected ? seconds_text(simulated)

@@ -9,12 +9,8 @@
 /// The parts that answer_lines() puts together, and the layout of the first screen.
 namespace lockstep::lease {
 
-/// Formats lost time, or the cost of a loss: "7.5 s", "3.6 min", "4.5 h".
-std::string cost_text(double seconds);
 /// Formats the expected number of lease expiries, as in "21.7 expiries a month".
 std::string monthly_losses_text(const Figures& figures);
-/// Formats the longest stop that is survived. Rounds down.
-std::string survived_text(double seconds);
 /// "a lease of 15 s, a deadline of 14.9 s and a renewal every 5 s". Rounds computed times down.
 std::string setting_words(const Setting& setting);
 /// Formats the mean takeover after a crash. If none was simulated, it is computed: "about 3600 s".

@@ -74,7 +74,7 @@ bool has_trouble(const Sweep& sweep, const std::vector<Want>& wants) {
         return true;
     // Without any stop, each setting would meet a target for losses or their effects.
     const auto is_about_losses = [](const Want& want) {
-        return want.metric->rare || want.metric->figure == &Figures::double_belief;
+        return want.metric->rare || figure_of(*want.metric) == &Figures::double_belief;
     };
     if (std::ranges::any_of(wants, is_about_losses)) return false;
     return !wants.empty() ||

@@ -9,9 +9,6 @@
 /// Compares settings by the time that they lose in a month. choice.hpp has the rule that chooses.
 namespace lockstep::lease {
 
-/// What a lost lease costs if the user does not say, and no target limits the losses.
-inline constexpr double default_loss_cost_s = 600;
-
 /// Returns the rates of the sweep, and the user's cost of a loss.
 Prices prices_for(const Sweep& sweep, std::optional<double> loss_cost_s);
 

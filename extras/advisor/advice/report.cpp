@@ -15,17 +15,6 @@ std::string csv_number(double value) {
 
 }  // namespace
 
-std::string number_text(double value) {
-    if (std::isinf(value)) return "?";
-    if (value == 0) return "0";
-    if (value >= 100) return fmt::format("{:.0f}", value);
-    if (value >= 10) return fmt::format("{:.1f}", value);
-    if (value >= 1) return fmt::format("{:.2f}", value);
-    if (value >= 1e-4) return fmt::format("{:.2g}", value);
-    return fmt::format("{:.{}f}", value,
-                       std::clamp(1 - static_cast<int>(std::floor(std::log10(value))), 0, 12));
-}
-
 std::string seconds_text(double seconds) {
     if (std::isinf(seconds)) return "?";
     const double step = seconds > 0 ? std::pow(10, std::floor(std::log10(seconds)) - 2) : 1;
@@ -78,7 +67,7 @@ std::string csv_row(const std::string& name, const SettingResult& one) {
                                   s(one.setting.stops_working_after()), s(one.setting.renew_every),
                                   s(one.setting.lock_delay));
     for (const Metric& metric : metrics()) {
-        const Figure& figure = f.*(metric.figure);
+        const Figure& figure = f.*figure_of(metric);
         for (const double value : {figure.value, figure.simulation.low, figure.simulation.high,
                                    figure.data.low, figure.data.high})
             out += "," + csv_number(value);

@@ -4,6 +4,7 @@
 #include "extras/advisor/advice/wants.hpp"
 #include "extras/advisor/model/sweep.hpp"
 #include "support/text/text.hpp"
+#include "tools/lease/settings/amounts.hpp"
 
 #include <optional>
 #include <string>
@@ -27,9 +28,6 @@ struct Conclusions {
     std::vector<std::string> levers = {};
 };
 
-/// Formats a number with three digits, for people. Infinity becomes "?", because the value is
-/// unknown.
-std::string number_text(double value);
 /// Formats a duration with three digits: "64.4 s", "8.7 ms". Infinity becomes "?".
 std::string seconds_text(double seconds);
 /// Formats a figure that is a duration. Returns "unknown" if the event never happened.

@@ -78,7 +78,7 @@ Json result_json(const SettingResult& result) {
     Json& figures = json["figures"];
     for (const Metric& metric : metrics())
         figures[std::string(metric.name)] =
-            figure_json(result.figures.*(metric.figure), metric.unit);
+            figure_json(result.figures.*figure_of(metric), metric.unit);
     if (result.counted_losses)
         json["counted_losses"] = figure_json(*result.counted_losses, "a month");
     json["skew_ratio"] = result.figures.skew_ratio;

@@ -134,7 +134,7 @@ SettingResult result(const Json& json) {
                    count_of(counts.at("crashes")),    count_of(counts.at("releases")),
                    count_of(counts.at("renewals"))};
     for (const Metric& metric : metrics())
-        made.figures.*(metric.figure) = figure(json.at("figures").at(std::string(metric.name)));
+        made.figures.*figure_of(metric) = figure(json.at("figures").at(std::string(metric.name)));
     if (json.contains("counted_losses")) made.counted_losses = figure(json.at("counted_losses"));
     made.figures.skew_ratio = json.at("skew_ratio").get<double>();
     made.figures.skew = duration(json.at("skew_s"));

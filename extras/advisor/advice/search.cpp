@@ -240,7 +240,7 @@ private:
         Duration renewal =
             std::min({usual_renewal(choices_.base, lease), at_most, choices_.rarest_renewal});
         for (const Want& want : wants_) {
-            if (want.metric->figure != &Figures::renewals) continue;
+            if (figure_of(*want.metric) != &Figures::renewals) continue;
             // The figure is for 1,000 sessions, and jitter only shortens an interval.
             const double jitter = static_cast<double>(choices_.base.jitter_percent) / 200 + 0.01;
             const double least_s = std::min(1'000 / want.at_most / (1 - jitter), 1e6);

@@ -25,7 +25,7 @@ bool meets(const Setting& setting, SweepPlan& trial, const std::vector<Want>& wa
     return std::ranges::all_of(wants, [&](const Want& want) {
         const Judged judged = judge(want, figures, made.value().observed);
         if (judged.met != Met::Yes || !limits_waits(want)) return judged.met == Met::Yes;
-        const Interval& chance = (figures.*(want.metric->figure)).simulation;
+        const Interval& chance = (figures.*figure_of(*want.metric)).simulation;
         return judged.most + room * (chance.high - chance.low) <= want.at_most;
     });
 }

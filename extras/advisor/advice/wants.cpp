@@ -5,7 +5,7 @@
 #include "extras/advisor/advice/choice.hpp"
 #include "extras/advisor/advice/costs.hpp"
 #include "extras/advisor/advice/report.hpp"
-#include "scenarios/format/scenario_values.hpp"
+#include "scenarios/format/frequency.hpp"
 #include "support/input/words.hpp"
 #include "support/text/text.hpp"
 #include "tools/lease/settings/decimal.hpp"
@@ -14,105 +14,11 @@
 #include <algorithm>
 #include <cmath>
 #include <limits>
+#include <map>
 #include <utility>
 
 namespace lockstep::lease {
 namespace {
-
-constexpr double month_s = 30.0 * 86'400;
-constexpr double year_s = 365.0 * 86'400;
-
-constexpr Metric survived_outage{"outage survived", "s", nullptr};
-constexpr Metric survived_pause{"pause survived", "s", nullptr};
-
-/// Tables and the manual have other names for some figures than JSON and Metric::name.
-struct ShortName {
-    std::string_view in_tables;
-    std::string_view name;
-    bool is_suggested = false;  ///< by the error for an unknown figure
-};
-constexpr ShortName short_names[] = {{"no holder", "without holder"},
-                                     {"stopped working", "stood down", true},
-                                     {"graceful", "release takeover", true},
-                                     {"crash", "crash takeover"},
-                                     {"release", "release takeover"}};
-
-/// Leaves one space between words, and turns hyphens into spaces.
-std::string squeezed(std::string_view text) {
-    std::string out;
-    for (const char c : data::trimmed(text))
-        if (c != ' ' || (!out.empty() && out.back() != ' ')) out += c == '-' ? ' ' : c;
-    return out;
-}
-
-double seconds_of(std::string_view unit) {
-    if (unit == "hour") return 3'600;
-    if (unit == "day") return 86'400;
-    if (unit == "week") return 7 * 86'400.0;
-    if (unit == "month") return month_s;
-    if (unit == "year") return year_s;
-    return 0;
-}
-
-/// A worst case has no upper limit, so it cannot be a target.
-bool is_worst_case(const Metric& metric) {
-    return metric.name.ends_with(" worst");
-}
-
-std::string names() {
-    std::string all;
-    for (const Metric& metric : metrics()) {
-        std::string name(metric.name);
-        for (const ShortName& known : short_names)
-            if (known.is_suggested && name.starts_with(known.name))
-                name.replace(0, known.name.size(), known.in_tables);
-        if (!is_worst_case(metric)) all += name + ", ";
-    }
-    return all + "pause survived, outage survived";
-}
-
-Error refused(std::string_view text, const std::string& why) {
-    return {fmt::format("--want '{}': {}", harness::printable(text), why), "", 0, 0};
-}
-
-/// Returns the bound in the unit of the figure, or std::nullopt if the text has another unit.
-std::optional<double> bound_of(std::string_view text, const Metric& metric) {
-    text = data::trimmed(text);
-    std::string_view rest = text;
-    const auto number = take_decimal(rest);
-    if (!number) return std::nullopt;
-    rest = data::trimmed(rest);
-    if (metric.unit == "a month") {
-        if (!rest.starts_with('/')) return std::nullopt;
-        const double period = seconds_of(rest.substr(1));
-        return period > 0 ? std::optional(*number * month_s / period) : std::nullopt;
-    }
-    if (metric.unit == "share") {
-        std::string tight(text);
-        std::erase(tight, ' ');
-        Ppm share;
-        if (scenario::parse(tight, share)) return std::nullopt;
-        return static_cast<double>(share.value) / 1e6;
-    }
-    if (metric.unit == "a second") return rest.empty() ? number : std::nullopt;
-    const std::size_t slash = rest.find('/');
-    const std::string_view span =
-        text.substr(0, text.size() - rest.size() + std::min(slash, rest.size()));
-    const auto length = parse_length("--want", span);
-    if (!length) return std::nullopt;
-    const double in_seconds = static_cast<double>(length.value().ns) / 1e9;
-    if (metric.unit == "s") return slash == rest.npos ? std::optional(in_seconds) : std::nullopt;
-    if (slash == rest.npos) return std::nullopt;
-    const double period = seconds_of(rest.substr(slash + 1));
-    return period > 0 ? std::optional(in_seconds * year_s / period) : std::nullopt;
-}
-
-std::string_view example_of(const Metric& metric) {
-    if (metric.unit == "a month") return "1/month";
-    if (metric.unit == "share") return "0.1%";
-    if (metric.unit == "a second") return "500";
-    return metric.unit == "s" ? "20s" : "10s/year";
-}
 
 /// How much more a missed target weighs than a target that may be met, but is not proven.
 constexpr double surely_missed = 1e6;
@@ -158,112 +64,25 @@ void find_deciding_target(const Sweep& sweep, std::size_t chosen, Answer& out) {
 
 }  // namespace
 
-const std::vector<Metric>& metrics() {
-    static const std::vector<Metric> all{
-        {"losses", "a month", &Figures::losses, true},
-        {"stood down", "a month", &Figures::stood_down, true},
-        {"taken over", "a month", &Figures::taken_over, true},
-        {"refused writes", "a month", &Figures::refused_writes, true},
-        {"double belief", "s a year", &Figures::double_belief},
-        {"crash takeover mean", "s", &Figures::crash_mean},
-        {"crash takeover p50", "s", &Figures::crash_p50},
-        {"crash takeover p99", "s", &Figures::crash_p99},
-        {"crash takeover worst", "s", &Figures::crash_worst},
-        {"release takeover p50", "s", &Figures::release_p50},
-        {"release takeover p99", "s", &Figures::release_p99},
-        {"release takeover worst", "s", &Figures::release_worst},
-        {"without holder", "share", &Figures::without_holder},
-        {"renewals", "a second", &Figures::renewals},
-        {"failover adds", "s", &Figures::failover_adds},
-    };
-    return all;
-}
-
-namespace {
-
-/// Expands the short names that tables use because they have less room.
-std::string full_name(std::string name) {
-    if (name == "expiries" || name == "expired") return "losses";
-    for (const ShortName& known : short_names) {
-        const bool already = name.starts_with(known.name);
-        if (!already && name.starts_with(known.in_tables))
-            return std::string(known.name) + name.substr(known.in_tables.size());
-    }
-    return name;
-}
-
-/// `sign` is the position of the '<' or '>'.
-Result<Want> parse_survival(std::string_view text, std::size_t sign, const Metric& survived) {
-    std::string_view bound = text.substr(sign + 1);
-    const bool or_equal = bound.starts_with('=');
-    if (or_equal) bound.remove_prefix(1);
-    const double length = bound_of(bound, survived).value_or(0);
-    if (text[sign] != '>' || length <= 0)
-        return refused(text,
-                       fmt::format("expected a least length; write '{} > 60s'", survived.name));
-    return Want{std::string(data::trimmed(text)), &survived, unbounded, "", length, or_equal};
-}
-
-Duration longest_wanted(const std::vector<Want>& wants, const Metric& survived) {
-    double longest = 0;
-    for (const Want& want : wants)
-        if (want.metric == &survived) longest = std::max(longest, want.at_least);
-    return {std::llround(longest * 1e9)};
-}
-
-}  // namespace
-
-Duration outage_to_survive(const std::vector<Want>& wants) {
-    return longest_wanted(wants, survived_outage);
-}
-
-Duration pause_to_survive(const std::vector<Want>& wants) {
-    return longest_wanted(wants, survived_pause);
-}
-
-bool limits_losses(const std::vector<Want>& wants) {
-    return std::ranges::any_of(wants, [](const Want& want) {
-        return want.metric->figure == &Figures::losses ||
-               want.metric->figure == &Figures::stood_down;
-    });
-}
-
-Result<Want> parse_want(std::string_view text) {
-    if (const std::size_t sign = text.find_first_of("<>"); sign < text.size()) {
-        const std::string name = squeezed(text.substr(0, sign));
-        if (name == "outage survived" || name == "outages survived")
-            return parse_survival(text, sign, survived_outage);
-        if (name == "pause survived" || name == "pauses survived")
-            return parse_survival(text, sign, survived_pause);
-    }
-    const std::size_t less = text.find('<');
-    if (less == std::string_view::npos)
-        return refused(text,
-                       "found no '<'; write 'losses < 1/month', 'crash takeover p99 < 20s' or "
-                       "'outage survived > 60s'");
-    const std::string name = full_name(squeezed(text.substr(0, less)));
-    const auto metric = std::ranges::find(metrics(), name, &Metric::name);
-    if (metric == metrics().end())
-        return refused(text, fmt::format("no figure is called '{}'; expected one of {}",
-                                         harness::printable(name), names()));
-    if (is_worst_case(*metric))
-        return refused(text, fmt::format("the worst case has no upper limit; use '{} p99' instead",
-                                         name.substr(0, name.size() - 6)));
-    std::string_view bound = text.substr(less + 1);
-    if (bound.starts_with('=')) bound.remove_prefix(1);
-    const auto value = bound_of(bound, *metric);
-    if (value && *value <= 0)
-        return refused(
-            text,
-            "expected a limit above 0, because no log can prove that something never happens");
-    if (!value)
-        return refused(text, fmt::format("'{}' is not a limit for {}; write '{} < {}'",
-                                         harness::printable(data::trimmed(bound)), metric->name,
-                                         metric->name, example_of(*metric)));
-    Want want{std::string(data::trimmed(text)), &*metric, *value, ""};
-    if (const std::size_t slash = bound.rfind('/'); slash != std::string_view::npos)
-        want.period = data::trimmed(bound.substr(slash + 1));
-    return want;
+Figure Figures::* figure_of(const Metric& metric) {
+    static const std::map<std::string_view, Figure Figures::*> all{
+        {"losses", &Figures::losses},
+        {"stood down", &Figures::stood_down},
+        {"taken over", &Figures::taken_over},
+        {"refused writes", &Figures::refused_writes},
+        {"double belief", &Figures::double_belief},
+        {"crash takeover mean", &Figures::crash_mean},
+        {"crash takeover p50", &Figures::crash_p50},
+        {"crash takeover p99", &Figures::crash_p99},
+        {"crash takeover worst", &Figures::crash_worst},
+        {"release takeover p50", &Figures::release_p50},
+        {"release takeover p99", &Figures::release_p99},
+        {"release takeover worst", &Figures::release_worst},
+        {"without holder", &Figures::without_holder},
+        {"renewals", &Figures::renewals},
+        {"failover adds", &Figures::failover_adds}};
+    const auto found = all.find(metric.name);
+    return found != all.end() ? found->second : nullptr;
 }
 
 std::string amount_text(const Want& want, double value) {
@@ -271,7 +90,7 @@ std::string amount_text(const Want& want, double value) {
     if (want.at_least > 0) return survived_text(value);
     if (unit == "s") return seconds_text(value);
     if (unit == "share") return fmt::format("{:.3g}%", value * 100);
-    const double period = seconds_of(want.period);
+    const double period = scenario::seconds_of_period(want.period);
     if (period > 0 && unit == "a month")
         return fmt::format("{} a {}", number_text(value * period / month_s), want.period);
     if (period > 0 && unit == "s a year")
@@ -289,12 +108,12 @@ bool cannot_be_kept(const SettingResult& result) {
 
 Judged judge(const Want& want, const Figures& figures, Duration observed) {
     if (want.at_least > 0) {
-        const double survived = want.metric == &survived_pause ? figures.pause_borne_s
-                                                               : in_seconds(figures.outage_borne);
-        const bool met = survived > want.at_least || (want.or_equal && survived == want.at_least);
-        return {met ? Met::Yes : Met::No, survived, survived};
+        const double survived = want.metric->name == "pause survived"
+                                    ? figures.pause_borne_s
+                                    : in_seconds(figures.outage_borne);
+        return {want.is_met_by_surviving(survived) ? Met::Yes : Met::No, survived, survived};
     }
-    const Figure& figure = figures.*(want.metric->figure);
+    const Figure& figure = figures.*figure_of(*want.metric);
     Judged judged;
     judged.value = figure.value;
     judged.most = std::max(figure.simulation.high, figure.data.high);
@@ -317,8 +136,7 @@ Answer answer(const Sweep& sweep, const std::vector<Want>& wants, const Prices& 
     Answer out;
     out.prices = prices;
     out.prices.loss_cost_stated = prices.loss_cost_stated || prices.loss_cost_s > 0;
-    if (!out.prices.loss_cost_stated && !limits_losses(wants))
-        out.prices.loss_cost_s = default_loss_cost_s;
+    if (!out.prices.loss_cost_stated) out.prices.loss_cost_s = loss_cost_of(std::nullopt, wants);
     if (!prices.deploys_stated) out.prices.deploys_a_month = 0;
     const Chooser chooser(sweep, wants, out.prices);
     const SettingResult* best = chooser.best_listed();

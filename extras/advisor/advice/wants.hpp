@@ -2,6 +2,7 @@
 
 #include "core/base/result.hpp"
 #include "extras/advisor/model/sweep.hpp"
+#include "tools/lease/settings/targets.hpp"
 
 #include <cstddef>
 #include <optional>
@@ -9,38 +10,11 @@
 #include <string_view>
 #include <vector>
 
-/// The targets ("wants") that a team has for its lease, and which settings provably meet them.
+/// Which settings provably meet the targets ("wants") that a team has for its lease.
 namespace lockstep::lease {
 
-/// One figure of a setting, with the name that targets and tables use.
-struct Metric {
-    std::string_view name;  ///< "losses", "crash takeover p99"
-    std::string_view unit;  ///< "a month", "s", "s a year", ...
-    Figure Figures::* figure;
-    /// True for monthly counts of rare events. If a log contains no such event, the length of the
-    /// log gives an upper bound for their rate.
-    bool rare = false;
-};
-const std::vector<Metric>& metrics();
-
-/// A target: an upper bound for one figure, such as 'losses < 1/month' or 'crash takeover p99 <
-/// 20s'. Only 'outage survived > 60s' and 'pause survived > 20s' are lower bounds. Their metrics
-/// have no Metric::figure.
-struct Want {
-    std::string text;  ///< as the user wrote it
-    const Metric* metric = nullptr;
-    double at_most = 0;     ///< in the unit of the figure
-    std::string period;     ///< the period in the text, such as "year"; else empty
-    double at_least = 0;    ///< seconds; above zero only for an outage or pause to survive
-    bool or_equal = false;  ///< exactly `at_least` is enough
-};
-/// Return the longest outage, or pause, that a target wants to be survived, or zero.
-Duration outage_to_survive(const std::vector<Want>& wants);
-Duration pause_to_survive(const std::vector<Want>& wants);
-/// True if a target says how many losses are acceptable. It takes the place of their default price.
-bool limits_losses(const std::vector<Want>& wants);
-/// If the text is invalid, the error says what was found and what was expected.
-Result<Want> parse_want(std::string_view text);
+/// Null for an outage or a pause to survive.
+Figure Figures::* figure_of(const Metric& metric);
 
 enum class Met {
     Yes,          ///< the figure and both of its intervals are within the bound

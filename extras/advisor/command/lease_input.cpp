@@ -363,7 +363,7 @@ Result<lease::SweepPlan> lease_plan(const LeaseArguments& arguments,
     lease::SweepPlan plan;
     plan.world = std::move(world);
     const auto needs_failovers = [](const lease::Want& want) {
-        return want.metric->figure == &lease::Figures::failover_adds;
+        return lease::figure_of(*want.metric) == &lease::Figures::failover_adds;
     };
     if (arguments.failovers.empty() && std::ranges::any_of(wants, needs_failovers)) {
         lease::Source& failovers = plan.world.failovers;
@@ -371,8 +371,8 @@ Result<lease::SweepPlan> lease_plan(const LeaseArguments& arguments,
         failovers.said = sim::to_string(lease::usual_failover);
     }
     for (const lease::Want& want : wants)
-        if (want.metric->figure == &lease::Figures::release_p50 ||
-            want.metric->figure == &lease::Figures::release_p99)
+        if (lease::figure_of(*want.metric) == &lease::Figures::release_p50 ||
+            lease::figure_of(*want.metric) == &lease::Figures::release_p99)
             plan.release_limit_s = std::max(plan.release_limit_s, want.at_most);
     const auto drift = parse_drift("--drift", arguments.drift);
     if (!drift) return drift.error();

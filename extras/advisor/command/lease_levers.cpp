@@ -41,7 +41,7 @@ std::vector<Lever> levers_of_settings(const LeaseArguments& arguments,
                          harness::span_text(closest.lock_delay)),
              [](Question& q) { q.arguments.lock_delay = "0s"; }});
     const auto counts_deploys = [](const lease::Want& want) {
-        const auto figure = want.metric->figure;
+        const auto figure = lease::figure_of(*want.metric);
         return figure == &lease::Figures::release_p50 || figure == &lease::Figures::release_p99 ||
                figure == &lease::Figures::without_holder;
     };

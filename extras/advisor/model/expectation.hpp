@@ -1,13 +1,11 @@
 #pragma once
 
 #include "extras/advisor/model/sweep.hpp"
+#include "tools/lease/settings/targets.hpp"
 
 #include <vector>
 
 namespace lockstep::lease {
-
-/// A stated length is seldom exact. The choice counts each stop as this many times as long.
-inline constexpr double stop_margin = 1.25;
 
 /// Returns the mean round trip.
 Duration usual_answer(const Conditions& world);

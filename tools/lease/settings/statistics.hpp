@@ -19,9 +19,10 @@ inline double in_seconds(Duration d) {
     return static_cast<double>(d.ns) / 1e9;
 }
 
-/// A month has 30 days.
+inline constexpr double month_s = 30 * 86'400.0;
+inline constexpr double year_s = 365 * 86'400.0;
 inline double in_months(Duration d) {
-    return in_seconds(d) / (30 * 86'400.0);
+    return in_seconds(d) / month_s;
 }
 
 /// The upper end of an interval that the data does not bound.
