@@ -42,6 +42,8 @@ struct RunOptions {
     bool observe_io = false;
     /// See properties::Circumstances. Only runs with two versions have it.
     std::function<bool(const properties::Violation&)> is_known_difference = nullptr;
+    /// See sim::FaultInjector::choose_targets(). To repeat such a run, write its targets out.
+    std::function<std::optional<sim::ProcessId>(std::size_t fault)> choose_target = nullptr;
 };
 
 /// Returns options that repeat the run of `earlier` with a log that has messages. If it has too

@@ -173,6 +173,7 @@ Simulation::Simulation(scenario::Resolved settings, const RunOptions& options)
         },
         groups_of(settings_));
     if (settings_.is_fleet()) injector_->spare_unused_links();
+    injector_->choose_targets(options_.choose_target);
     add_probe();
     worker_feed_ = std::make_unique<WorkerFeed>();
     properties_ = std::make_unique<GroupProperties>(setup(), settings_, ledger());

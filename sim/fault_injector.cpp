@@ -254,7 +254,12 @@ bool FaultInjector::try_start(std::size_t fault) {
     } else if (what.aim.by == Aim::By::Group) {
         state.peers = members(what.aim.name);
     } else {
-        state.target = who(what.aim, state);
+        const std::optional<ProcessId> chosen = chooser_ ? chooser_(fault) : std::nullopt;
+        if (chosen == ProcessId()) {
+            miss(fault);
+            return true;
+        }
+        state.target = chosen ? chosen : who(what.aim, state);
         if (!state.target || lacks_excluded(what)) return false;
         if (fields_of(what.kind).peers) state.peers = peers_of(what, *state.target);
     }

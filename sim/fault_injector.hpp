@@ -88,6 +88,10 @@ public:
     /// For a world with many clients, whose pairs would cost more than their work. A fault then
     /// reaches a link without a server only when that link is used, and is reported for it then.
     void spare_unused_links();
+    /// Lets `chooser` replace the aim of a fault when that is due. If it returns no value, the aim
+    /// stays. If it returns zero, the fault is missed.
+    using Chooser = std::function<std::optional<ProcessId>(std::size_t fault)>;
+    void choose_targets(Chooser chooser) { chooser_ = std::move(chooser); }
     /// Schedules the plan in the world. Call this once, before the run.
     void arm();
 
@@ -248,6 +252,7 @@ private:
     std::map<std::string, ProcessId, std::less<>> named_;
     std::map<std::pair<ProcessId, ProcessId>, LinkReport> links_;
     bool spares_unused_links_ = false;
+    Chooser chooser_;
     /// Number of faults that wait for a trigger. Indices: Trigger::On, number of the event, point,
     /// message kind or disk operation.
     std::array<std::vector<std::uint32_t>, 4> watched_;
