@@ -133,6 +133,9 @@ std::vector<AnswerLine> basis_lines(const Sweep& sweep, const Conclusions& concl
         };
         add_price(rates_text(prices), prices.crashes_stated && prices.deploys_stated);
         add_price(loss_cost_text(prices), prices.loss_cost_stated);
+        lines.push_back(basis_line(
+            "assumed", "one holder and no queue; for a fleet, use lockstep lease SCENARIO",
+            Rank::Comparison));
     }
     if (sweep.now && sweep.now_is_scaled)
         lines.push_back(basis_line(

@@ -28,6 +28,7 @@ struct DataArguments {
     std::string pattern = {};
     std::vector<std::string> where = {};
     std::string cumulative = {};
+    bool faults = false;  ///< print the pauses as faults of a scenario
 };
 ExitCode data(const DataArguments& arguments);
 /// True if a reader of one of the formats uses the option: --column, --unit, --decimal or --dates.

@@ -1,5 +1,6 @@
 #include "core/base/format.hpp"
 #include "extras/advisor/command/commands.hpp"
+#include "extras/advisor/command/pause_faults.hpp"
 #include "extras/advisor/logs/series/format.hpp"
 #include "extras/advisor/logs/series/read.hpp"
 #include "extras/advisor/model/input.hpp"
@@ -319,6 +320,14 @@ ExitCode summarise_files(const DataArguments& arguments) {
     line.finish();
     if (!summaries) return bad_input(summaries.error());
     note_unused_options(options, summaries.value());
+    if (arguments.faults) {
+        const auto faults = pauses_as_faults(summaries.value());
+        if (!faults) return bad_input(faults.error());
+        const data::Series& series = summaries.value().front().series;
+        fmt::print(stderr, "{}", skipped_text(series, harness::paint_for(STDERR_FILENO), 0));
+        fmt::print("{}", faults.value());
+        return exit_code_of(summaries.value());
+    }
     if (arguments.json) {
         const std::string all =
             history::array_of(summaries.value(), [](const Summary& one) { return json_of(one); });

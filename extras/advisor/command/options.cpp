@@ -24,6 +24,8 @@ void add_data(CommandLine& line) {
               "What the log records: pause, rtt, disk, outage or lost (leases)")
         ->check(CLI::IsMember({"pause", "rtt", "disk", "outage", "lost"}).description(""));
     command->add_flag("--json", arguments.json, "Prints JSON");
+    command->add_flag("--faults", arguments.faults, "Prints the pauses as faults for a scenario")
+        ->excludes("--json");
     std::string names;
     for (const auto& format : data::formats())
         names += fmt::format("  {:<18} {}\n", format.name, format.about);
@@ -33,6 +35,7 @@ void add_data(CommandLine& line) {
                     "\n"
                     "Examples:\n"
                     "  lockstep data gc.log\n"
+                    "  lockstep data gc.log --faults >> fleet.toml\n"
                     "  lockstep data gc.log.0.gz gc.log.1 gc.log.2\n"
                     "  lockstep data stalls.csv --column pause --unit ms --as pause");
 }

@@ -79,7 +79,7 @@ public:
 
 private:
     double value(const SettingResult& result) const {
-        return (result.figures.*(metric_.figure)).value;
+        return (result.figures.*figure_of(metric_)).value;
     }
     Place corner(double column, double row) const {
         return {left + column * column_, top + (static_cast<double>(up_.size()) - 1 - row) * row_};

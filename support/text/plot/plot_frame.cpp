@@ -21,7 +21,9 @@ void draw_x(Canvas& canvas, const Frame& frame) {
     }
 }
 
-void draw_y(Canvas& canvas, const Frame& frame) {
+}  // namespace
+
+void draw_y_axis(Canvas& canvas, const Frame& frame) {
     const Box& area = frame.area;
     for (const double value : frame.y.ticks(8)) {
         const double y = frame.y.at(value);
@@ -29,8 +31,6 @@ void draw_y(Canvas& canvas, const Frame& frame) {
         canvas.text({area.left - 6, y + 5}, tick_text(value), "tick end");
     }
 }
-
-}  // namespace
 
 bool same_place(Place a, Place b) {
     return std::abs(a.x - b.x) < 4 && std::abs(a.y - b.y) < 4;
@@ -46,7 +46,7 @@ void draw_axes(Canvas& canvas, const Frame& frame, std::string_view x_title,
         canvas.rect({area.left, area.top}, frame.x.at(frame.x.low()) - area.left,
                     area.bottom - area.top, "band");
     draw_x(canvas, frame);
-    draw_y(canvas, frame);
+    draw_y_axis(canvas, frame);
     canvas.line({area.left, area.bottom}, {area.right, area.bottom}, "axis");
     canvas.line({area.left, area.top}, {area.left, area.bottom}, "axis");
     canvas.text({(area.left + area.right) / 2, area.bottom + 40}, x_title, "title mid");

@@ -29,6 +29,7 @@ struct Frame {
 /// True if both points look identical on screen.
 bool same_place(Place a, Place b);
 
+void draw_y_axis(Canvas& canvas, const Frame& frame);
 void draw_axes(Canvas& canvas, const Frame& frame, std::string_view x_title,
                std::string_view y_title);
 

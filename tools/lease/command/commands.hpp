@@ -74,6 +74,7 @@ struct LeaseArguments {
     std::vector<std::string> sets = {};
     Origin sets_from = {};
     bool reproduce_without_config = false;
+    std::vector<std::string> vary = {};  ///< each is KEY=A,B
 };
 
 /// Lets `advise` do the work of `lease` if it gets no scenario. Call this after add_lease().

@@ -4,21 +4,22 @@
 #include "harness/catalogue.hpp"
 #include "harness/services.hpp"
 #include "harness/verdict/run_text.hpp"
+#include "scenarios/format/frequency.hpp"
 #include "scenarios/format/scenario_toml.hpp"
 #include "support/text/paths.hpp"
 #include "tools/cli/input.hpp"
 #include "tools/cli/progress.hpp"
 #include "tools/lease/command/lease_files.hpp"
+#include "tools/lease/command/sweep_input.hpp"
+#include "tools/lease/month/month_sweep.hpp"
 #include "tools/lease/scenario/scenario_report.hpp"
 #include "tools/lease/settings/setting.hpp"
 #include "tools/repro/repro.hpp"
 #include "tools/repro/shrink/shrunk_failure.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cstdio>
 #include <filesystem>
-#include <string_view>
 #include <system_error>
 #include <unistd.h>
 #include <utility>
@@ -26,96 +27,7 @@
 namespace lockstep::cli {
 namespace {
 
-constexpr const char* usual_leases = "2s..60s";
 constexpr const char* folder_of_sweep_repros = ".lockstep/lease";
-
-bool has_typed(const LeaseArguments& arguments, std::string_view option) {
-    return std::ranges::count(arguments.given, option) > 0;
-}
-
-std::optional<Error> option_of_logs(const LeaseArguments& arguments) {
-    constexpr std::array<std::string_view, 12> own{"scenario", "--lease", "--renew", "--points",
-                                                   "--seeds",  "--set",   "--jobs",  "--json",
-                                                   "--csv",    "--html",  "--plots", "--verbose"};
-    using Advice = std::pair<std::string_view, std::string_view>;
-    constexpr std::array<Advice, 8> instead{{{"--deadline", "--set lease.margin=1s"},
-                                             {"--lock-delay", "--set lease.lock_delay=15s"},
-                                             {"--preset", "--set service=NAME"},
-                                             {"--rtt", "--set network.delay=1ms..5ms"},
-                                             {"--disk", "--set disk.sync=1ms..5ms"},
-                                             {"--job", "--set workload.hold=1s..5s"},
-                                             {"--seed", "--seeds N"},
-                                             {"--span", "--seeds N"}}};
-    for (const std::string& option : arguments.given) {
-        if (std::ranges::count(own, option) > 0) continue;
-        const auto* advice = std::ranges::find(instead, option, &Advice::first);
-        return error_of(fmt::format(
-            "{} belongs to the advice from logs, but a scenario has its own faults and settings; "
-            "{}",
-            option,
-            advice != instead.end()
-                ? fmt::format("with a scenario, type {}", advice->second)
-                : fmt::format("leave out {}, or leave out {}", option, arguments.scenario)));
-    }
-    return std::nullopt;
-}
-
-Result<lease::SweepAxes> axes_of_sweep(const LeaseArguments& arguments) {
-    const auto leases =
-        lease::parse_choice("--lease", arguments.lease.empty() ? usual_leases : arguments.lease);
-    if (!leases) return leases.error();
-    if (!leases.value().is_range() && leases.value().kind != lease::Choice::Kind::Fixed)
-        return error_of(fmt::format("--lease: found '{}'; expected 15s, 5s,10s,30s or 2s..60s",
-                                    arguments.lease));
-    const bool never_renews = arguments.renew == "never";
-    const auto renewals = lease::parse_choice("--renew", never_renews ? "" : arguments.renew);
-    if (!renewals) return renewals.error();
-    lease::SweepAxes axes{leases.value(), renewals.value(), never_renews};
-    if (has_typed(arguments, "--points")) axes.points = arguments.points;
-    return axes;
-}
-
-bool is_replaced_by_renew(const LeaseArguments& arguments, const std::string& set) {
-    return !arguments.renew.empty() && set.starts_with("lease.renew_every=");
-}
-
-/// Loads the scenario and applies the --set options. The options may be invalid with the scenario's
-/// own lease. In that case, uses the shortest lease of the sweep with which they are valid.
-Result<scenario::Scenario> load_for_sweep(const LeaseArguments& arguments,
-                                          const lease::SweepAxes& axes) {
-    std::vector<std::string> sets = arguments.sets;
-    std::erase_if(sets, [&](const auto& set) { return is_replaced_by_renew(arguments, set); });
-    const auto load = [&] {
-        return load_scenario(arguments.scenario, {{}, sets, {}, arguments.sets_from});
-    };
-    auto own = load();
-    if (own || sets.empty()) return own;
-    Error at_last_lease = own.error();
-    sets.emplace_back();
-    for (const Duration lease : axes.leases()) {
-        sets.back() = lease::RowSetting{lease}.sets().front();
-        auto other = load();
-        if (other) return other;
-        at_last_lease = other.error();
-    }
-    // If changing the lease did not change the error, the lease is not the cause. In that case,
-    // report the original error.
-    const std::string& message = at_last_lease.message;
-    if (own.error().message.ends_with(message.substr(message.rfind(':') + 1))) return own;
-    return at_last_lease;
-}
-
-Result<scenario::Scenario> scenario_of_sweep(const LeaseArguments& arguments,
-                                             const lease::SweepAxes& axes) {
-    auto loaded = load_for_sweep(arguments, axes);
-    std::error_code code;
-    if (!loaded && !arguments.scenario.ends_with(".toml") &&
-        std::filesystem::is_regular_file(arguments.scenario, code))
-        return error_of(fmt::format("{0} is no scenario; to read it as a log, type --pauses {0}",
-                                    arguments.scenario));
-    if (auto error = option_of_logs(arguments); loaded && error) return *std::move(error);
-    return loaded;
-}
 
 /// Returns a command line that reproduces the failed run. If --set options are not enough to
 /// describe the run, saves its scenario to a file, and the command line uses that file.
@@ -124,7 +36,8 @@ std::string command_for_failure(const LeaseArguments& arguments, const scenario:
     const auto written_out = [&](const scenario::Scenario& scenario) {
         return scenario::pinned(scenario, harness::resolve(scenario, failure.seed));
     };
-    const scenario::Scenario ran = written_out(lease::run_of(original, row, failure.seed));
+    const scenario::Scenario ran =
+        row.failed_run ? *row.failed_run : written_out(lease::run_of(original, row, failure.seed));
     harness::Repeat repeat{arguments.scenario, arguments.sets, arguments.reproduce_without_config};
     std::erase_if(repeat.sets, [&](const std::string& set) {
         return set.starts_with("lease.ttl=") || is_replaced_by_renew(arguments, set);
@@ -136,10 +49,12 @@ std::string command_for_failure(const LeaseArguments& arguments, const scenario:
 
     // Each violation or crash has a fingerprint. So `prints` is empty if the run failed only
     // because the scenario expected a violation, and none occurred.
-    const auto prints = harness::fingerprints(failure);
+    // The run of a month has chosen its targets as it went, so its digest is not that of `ran`.
+    const harness::Outcome again = row.failed_run ? harness::run(ran, failure.seed) : failure;
+    const auto prints = harness::fingerprints(again);
     const auto path = harness::keep_repro_text(
         prints.empty() ? scenario::to_toml(ran)
-                       : to_toml(harness::make_repro(ran, failure, prints.front())),
+                       : to_toml(harness::make_repro(ran, again, prints.front())),
         folder_of_sweep_repros,
         fmt::format("{}-{:016x}.toml", ran.name, harness::repro_content(ran)));
     if (!path) return "none, because " + harness::error_text(path.error());
@@ -148,15 +63,55 @@ std::string command_for_failure(const LeaseArguments& arguments, const scenario:
         {path.value(), {}, std::filesystem::exists(harness::settings_file, code)}, failure.seed);
 }
 
-std::string command_of_sweep(const LeaseArguments& arguments) {
-    return fmt::format(
-        "{} lease {} --lease {}{} --seeds {}{}{}{}", harness::program_name(),
-        harness::shell_path(arguments.scenario),
-        harness::shell_word(arguments.lease.empty() ? usual_leases : arguments.lease),
-        arguments.renew.empty() ? "" : " --renew " + harness::shell_word(arguments.renew),
-        arguments.seeds,
-        has_typed(arguments, "--points") ? fmt::format(" --points {}", arguments.points) : "",
-        arguments.sets.empty() ? "" : " ", sets_text(arguments.sets));
+std::string command_of_sweep(const LeaseArguments& arguments, bool is_month) {
+    std::string text = fmt::format("{} lease {}", harness::program_name(),
+                                   harness::shell_path(arguments.scenario));
+    const auto add = [&text](const char* option, const std::string& value) {
+        if (!value.empty()) text += fmt::format(" {} {}", option, harness::shell_word(value));
+    };
+    add("--lease", arguments.lease.empty() ? usual_leases : arguments.lease);
+    add("--renew", arguments.renew);
+    if (!is_month) add("--seeds", std::to_string(arguments.seeds));
+    if (has_typed(arguments, "--seed")) add("--seed", std::to_string(arguments.seed));
+    if (has_typed(arguments, "--points")) add("--points", std::to_string(arguments.points));
+    for (const std::string& vary : arguments.vary) add("--vary", vary);
+    for (const std::string& want : arguments.wants) add("--want", want);
+    add("--loss-cost", arguments.loss_cost);
+    return text + (arguments.sets.empty() ? "" : " ") + sets_text(arguments.sets);
+}
+
+void warn_of_options(const LeaseArguments& arguments, const lease::Variant& first) {
+    const scenario::Scenario& scenario = first.scenario;
+    std::vector<std::string> sets = arguments.sets;
+    sets.append_range(first.sets);
+    warn_of_unused({&scenario, 1}, sets, stderr);
+    for (const std::string& set : arguments.sets)
+        if (set.starts_with("lease.ttl=") && !scenario.swarm)
+            fmt::print(stderr, "lease: --set {} has no effect, because --lease names the leases\n",
+                       set);
+        else if (is_replaced_by_renew(arguments, set))
+            fmt::print(stderr, "lease: --set {} has no effect, because of --renew\n", set);
+    if (scenario::has_frequencies(scenario) && has_typed(arguments, "--seeds"))
+        fmt::print(stderr,
+                   "lease: --seeds has no effect, because a month samples until its figures "
+                   "are within 10%; --budget ends it sooner\n");
+}
+
+Result<lease::ScenarioSweep> sweep_of(const LeaseArguments& arguments,
+                                      lease::SweepRequest request) {
+    if (!arguments.budget.empty()) {
+        const auto budget = parse_wall_time("--budget", arguments.budget);
+        if (!budget) return budget.error();
+        request.budget = budget.value();
+    }
+    const scenario::Scenario& scenario = request.variants.front().scenario;
+    if (!scenario::has_frequencies(scenario))
+        return lease::sweep_scenario(
+            request, harness::origin_of(scenario, {arguments.scenario, arguments.sets}, true),
+            arguments.seeds);
+    const auto question = question_of(arguments);
+    if (!question) return question.error();
+    return lease::month::sweep_month(request, question.value());
 }
 
 ExitCode report_sweep(const LeaseArguments& arguments, const lease::ScenarioSweep& sweep) {
@@ -177,46 +132,35 @@ ExitCode report_sweep(const LeaseArguments& arguments, const lease::ScenarioSwee
 
 bool is_about_scenario(const LeaseArguments& arguments) {
     return !arguments.scenario.empty() || has_typed(arguments, "--seeds") ||
-           has_typed(arguments, "--set");
+           has_typed(arguments, "--set") || has_typed(arguments, "--vary");
 }
 
 ExitCode sweep_leases(const LeaseArguments& arguments) {
     if (arguments.scenario.empty())
-        return bad_input(
-            error_of("--seeds and --set need a scenario, as in `lease four-faults --seeds 100`; "
-                     "for logs, --span sets the simulated time"));
-    const auto axes = axes_of_sweep(arguments);
-    if (!axes) return bad_input(axes.error());
-    const auto loaded = scenario_of_sweep(arguments, axes.value());
-    if (!loaded) return bad_input(loaded.error());
-    const scenario::Scenario& scenario = loaded.value();
+        return bad_input(error_of(
+            "--seeds, --set and --vary need a scenario, as in `lease four-faults --seeds 100`; "
+            "for logs, --span sets the simulated time"));
+    const auto variants = variants_of(arguments);
+    if (!variants) return bad_input(variants.error());
     if (const auto fits = check_seeds(1, arguments.seeds); !fits) return bad_input(fits.error());
     if (const auto error = check_lease_files(arguments, {path_of(arguments.scenario)}))
         return bad_input(*error);
-    warn_of_unused({&scenario, 1}, arguments.sets, to_standard_output(arguments) ? stderr : stdout);
-    for (const std::string& set : arguments.sets)
-        if (set.starts_with("lease.ttl=") && !scenario.swarm)
-            fmt::print(stderr, "lease: --set {} has no effect, because --lease names the leases\n",
-                       set);
-        else if (is_replaced_by_renew(arguments, set))
-            fmt::print(stderr, "lease: --set {} has no effect, because of --renew\n", set);
+    warn_of_options(arguments, variants.value().front());
 
     Progress progress("lease");
-    auto swept = lease::sweep_scenario(
-        scenario, harness::origin_of(scenario, {arguments.scenario, arguments.sets}, true),
-        axes.value(), arguments.seeds, jobs_of(arguments.jobs),
-        [&](const harness::ExploreProgress& now) { progress.show(now); });
+    auto swept =
+        sweep_of(arguments,
+                 {.variants = variants.value(),
+                  .jobs = jobs_of(arguments.jobs),
+                  .on_progress = [&](const harness::ExploreProgress& now) { progress.show(now); }});
     progress.finish();
     if (!swept) return bad_input(swept.error());
     lease::ScenarioSweep& sweep = swept.value();
-    if (sweep.exploration.interrupted) {
-        fmt::print(stderr, "lease: interrupted; nothing was written\n");
-        return ExitCode::Undecided;
-    }
-    sweep.command = command_of_sweep(arguments);
+    sweep.command = command_of_sweep(arguments, sweep.question.has_value());
     for (lease::LeaseRow& row : sweep.rows)
         if (row.failure)
-            row.reproduce = command_for_failure(arguments, scenario, row, *row.failure);
+            row.reproduce =
+                command_for_failure(arguments, sweep.scenario_of(row), row, *row.failure);
     return report_sweep(arguments, sweep);
 }
 

@@ -70,10 +70,13 @@ private:
     void add_scenario() {
         command_.add_option("scenario", arguments_.scenario,
                             "Scenario in which to compare leases, instead of using logs");
-        group_ = "With a scenario (--lease, --renew, --points, --jobs and output files also apply)";
+        group_ = "With a scenario (--lease, --renew, --budget, --jobs and output files also apply)";
         number("--seeds", arguments_.seeds, "Number of runs for each setting (default 400)");
         add_sets(&command_, arguments_.sets);
         command_.get_option("--set")->group(group_);
+        grouped(add_value(&command_, "--vary", arguments_.vary, "KEY=A,B",
+                          "Tries each lease with each of these values of a scenario's key")
+                    ->allow_extra_args(false));
     }
 
     void add_world() {
@@ -234,6 +237,8 @@ void add_lease(CommandLine& line) {
     for (const lease::Preset& known : lease::presets()) presets.push_back(known.name);
     command->footer(
         "With a scenario: runs it for each lease (default 2s..60s), with the same faults.\n"
+        "If the faults have a frequency, prices a month of the fleet, and chooses a\n"
+        "lease. Then --want, --loss-cost and --seed apply, too.\n"
         "With logs: simulates months of each setting, with the same pauses and outages.\n"
         "Recommends the setting that wastes the least time on expired leases and on\n"
         "waits after crashes and deploys. The setting must meet each --want.\n"
@@ -252,6 +257,8 @@ void add_lease(CommandLine& line) {
         "meets the targets, a value cannot be read, or --observed contradicts the model.\n"
         "\n"
         "Examples:\n"
+        "  lockstep lease examples/lease/fleet.toml --lease 10s,15s,20s,30s\n"
+        "  lockstep lease four-faults --lease 10s,30s --vary lease.margin=50ms,2s\n"
         "  lockstep lease four-faults --lease 2s..60s --html leases.html\n"
         "  lockstep lease --pauses '1/day x 14s'\n"
         "  lockstep lease --pauses gc.log --outages '2/month x 5s..90s' --html lease.html\n"

@@ -66,8 +66,8 @@ std::string about_idle_workers(const harness::Effects& effects) {
 }  // namespace
 
 std::vector<std::string> row_remarks(const ScenarioSweep& sweep, const LeaseRow& row) {
-    if (!row.refusal.empty()) return {};
-    const scenario::Scenario run = with_setting(sweep.scenario, 1, row.setting);
+    if (!row.refusal.empty() || sweep.question) return {};
+    const scenario::Scenario run = with_setting(sweep.scenario_of(row), 1, row.setting);
     const scenario::Resolved settings = harness::resolve(run, 1);
     const harness::ServiceEntry& service = *harness::find_service(run.service);
     Duration lock_delay = settings.lock_delay;
@@ -78,7 +78,7 @@ std::vector<std::string> row_remarks(const ScenarioSweep& sweep, const LeaseRow&
     for (const auto& [key, remark] : {std::pair{"lease.hold_max", about_hold_limit(settings)},
                                       {"lease.lock_delay", about_lock_delay(lock_delay, row)}})
         remarks.push_back(
-            std::ranges::count(sweep.scenario.draws, key, &scenario::Choice::key) > 0
+            std::ranges::count(sweep.scenario_of(row).draws, key, &scenario::Choice::key) > 0
                 ? fmt::format("The seeds draw {}, which can matter more than the lease", key)
                 : remark);
     const Duration lease = row.setting.lease;

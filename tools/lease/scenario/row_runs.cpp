@@ -29,12 +29,14 @@ std::optional<Duration> renewal_of(const Scenario& scenario, std::uint64_t seed)
 std::vector<std::string> RowSetting::sets() const {
     std::vector<std::string> all{"lease.ttl=" + scenario::text_of(lease)};
     if (!renewal_key.empty()) all.push_back(renewal_key + "=" + renewal_value);
+    all.append_range(varied);
     return all;
 }
 
 Scenario with_setting(const Scenario& scenario, std::uint64_t seed, const RowSetting& setting) {
     Scenario changed = scenario::pinned(scenario, harness::resolve(scenario, seed));
     changed.lease.ttl = {setting.lease, setting.lease};
+    changed.workload.no_interruptions = false;  // the table counts them
     changed.lease.renew_every = renewal_of(scenario, seed);
     if (!setting.renewal_key.empty())
         (void)scenario::set_value(changed, setting.renewal_key, setting.renewal_value);

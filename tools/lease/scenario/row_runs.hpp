@@ -16,6 +16,7 @@ struct RowSetting {
     /// Both are empty unless the user gave --renew.
     std::string renewal_key = {};
     std::string renewal_value = {};
+    std::vector<std::string> varied = {};  ///< the values of --vary, as KEY=VALUE
 
     /// Returns the settings as arguments for --set, such as "lease.ttl=15s".
     std::vector<std::string> sets() const;

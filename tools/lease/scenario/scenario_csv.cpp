@@ -37,6 +37,16 @@ std::string csv_of(const std::optional<Estimate>& estimate) {
                        csv_of(estimate->interval.high));
 }
 
+std::vector<std::string> month_cells(const std::optional<month::RowMonth>& figures) {
+    if (!figures || !figures->is_known()) return {std::string(12, ',')};
+    std::vector<std::string> cells;
+    for (const Estimate& one :
+         {figures->interruptions, figures->blocked, figures->stalled, figures->cost})
+        cells.push_back(csv_of(std::optional(one)));
+    cells.emplace_back(figures->is_chosen ? "1" : "0");
+    return cells;
+}
+
 }  // namespace
 
 std::string scenario_csv(const ScenarioSweep& sweep) {
@@ -45,25 +55,35 @@ std::string scenario_csv(const ScenarioSweep& sweep) {
         "leases_lost_per_run_high,late_writes_refused,holder_crashes,takeover_median_s,"
         "takeover_median_s_low,takeover_median_s_high,takeover_p99_s,takeover_p99_s_low,"
         "takeover_p99_s_high,renewals_per_minute,promises,broken_runs,refused,remarks,longest_"
-        "without_work_s\n";
+        "without_work_s";
+    const bool has_variants = sweep.variants.size() > 1;
+    if (has_variants) out += ",with";
+    if (sweep.question) {
+        for (const char* name : {"interruptions", "blocked_s", "stalled_s", "cost_s"})
+            out += fmt::format(",{0},{0}_low,{0}_high", name);
+        out += ",chosen";
+    }
+    out += "\n";
     for (const LeaseRow& row : sweep.rows) {
         const RowFigures figures = figures_of(sweep, row);
-        const std::vector<std::string> cells{csv_of(row.setting.lease),
-                                             csv_of(renewal_shown(row)),
-                                             csv_of(row.client.deadline),
-                                             csv_of(row.tally.runs()),
-                                             csv_of(figures.leases_lost),
-                                             csv_of(figures.losses_in_a_run),
-                                             csv_of(figures.late_writes),
-                                             csv_of(std::uint64_t{row.takeovers.size()}),
-                                             csv_of(figures.takeover_median),
-                                             csv_of(figures.takeover_p99),
-                                             csv_of(figures.renewals_a_minute),
-                                             csv_of(figures.promises),
-                                             csv_of(row.broken_runs),
-                                             csv_of(row.refusal),
-                                             csv_of(joined(row_remarks(sweep, row), " ")),
-                                             csv_of(figures.without_work)};
+        std::vector<std::string> cells{csv_of(row.setting.lease),
+                                       csv_of(renewal_shown(row)),
+                                       csv_of(row.client.deadline),
+                                       csv_of(row.tally.runs()),
+                                       csv_of(figures.leases_lost),
+                                       csv_of(figures.losses_in_a_run),
+                                       csv_of(figures.late_writes),
+                                       csv_of(std::uint64_t{row.takeovers.size()}),
+                                       csv_of(figures.takeover_median),
+                                       csv_of(figures.takeover_p99),
+                                       csv_of(figures.renewals_a_minute),
+                                       csv_of(figures.promises),
+                                       csv_of(row.broken_runs),
+                                       csv_of(row.refusal),
+                                       csv_of(joined(row_remarks(sweep, row), " ")),
+                                       csv_of(figures.without_work)};
+        if (has_variants) cells.push_back(csv_of(row.variant_name));
+        if (sweep.question) cells.append_range(month_cells(row.month));
         out += joined(cells, ",") + "\n";
     }
     return out;

@@ -12,6 +12,7 @@
 #include "scenarios/format/scenario_values.hpp"
 #include "sim/fault_traits.hpp"
 #include "tools/lease/scenario/fault_shifts.hpp"
+#include "tools/lease/scenario/series.hpp"
 #include "tools/lease/settings/statistics.hpp"
 
 #include <algorithm>
@@ -31,12 +32,6 @@ constexpr std::array both_promises{PromiseId::ExclusionUnderFencing, PromiseId::
 
 /// The p99 needs this many takeovers. With fewer, it would just be the maximum.
 constexpr std::size_t takeovers_for_p99 = 100;
-
-/// Returns "15 s", or "15 s renewed every 2 s" if the sweep has several renewal intervals.
-std::string row_name(const LeaseRow& row) {
-    return harness::span_text(row.setting.lease) +
-           (row.listed_renewal ? " renewed every " + harness::span_text(*row.listed_renewal) : "");
-}
 
 std::uint64_t in_all_rows(const ScenarioSweep& sweep, Effect effect) {
     std::uint64_t sum = 0;
@@ -172,7 +167,6 @@ void add_notes_on_takeovers(const ScenarioSweep& sweep, std::vector<std::string>
 void add_notes_on_renewals(const ScenarioSweep& sweep, std::vector<std::string>& notes) {
     if (std::ranges::none_of(sweep.rows, reports_renewals))
         notes.emplace_back("The client never renews, or does not report its renewals.");
-    const scenario::Cluster& cluster = sweep.scenario.cluster;
     bool seldom = false;
     bool often = false;
     bool is_unlike_library = false;
@@ -180,6 +174,7 @@ void add_notes_on_renewals(const ScenarioSweep& sweep, std::vector<std::string>&
     for (const LeaseRow& row : sweep.rows) {
         const auto in_a_minute = figures_of(sweep, row).renewals_a_minute;
         if (!row.client.renewal || !in_a_minute) continue;
+        const scenario::Cluster& cluster = sweep.scenario_of(row).cluster;
         const double of_one_worker = 60 / in_seconds(*row.client.renewal);
         seldom |= *in_a_minute < of_one_worker / 2;
         often |= *in_a_minute > 1.5 * of_one_worker * cluster.clients * cluster.sessions;
@@ -224,20 +219,23 @@ std::string promises_text(const LeaseRow& row, const std::string& not_exercised)
 RowFigures figures_of(const ScenarioSweep& sweep, const LeaseRow& row) {
     RowFigures figures;
     if (row.tally.runs() == 0) return figures;
+    figures.promises = promises_text(row, "not tested");
+    figures.takeover_median = takeover_quantile(row, 0.5);
+    if (row.takeovers.size() >= takeovers_for_p99)
+        figures.takeover_p99 = takeover_quantile(row, 0.99);
+    if (row.month && row.month->renewals)
+        figures.renewals_a_minute = row.month->renewals->value * 60;
+    if (sweep.question) return figures;  // its runs have far more faults than a fleet
     const harness::Effects& effects = row.tally.effects();
     if (can_lose_leases(sweep)) {
         figures.leases_lost = effects[Effect::LeasesLostOfFaultTime];
         figures.losses_in_a_run = mean_of_runs(row.losses);
     }
     if (can_refuse_writes(sweep)) figures.late_writes = effects[Effect::LateWritesRefused];
-    figures.takeover_median = takeover_quantile(row, 0.5);
-    if (row.takeovers.size() >= takeovers_for_p99)
-        figures.takeover_p99 = takeover_quantile(row, 0.99);
     if (const double time = in_seconds(row.tally.figures().measured);
         time > 0 && reports_renewals(row))
         figures.renewals_a_minute = static_cast<double>(effects[Effect::Renewals]) * 60 / time;
     if (const auto& gap = row.tally.figures().without_work) figures.without_work = gap->length;
-    figures.promises = promises_text(row, "not tested");
     return figures;
 }
 
@@ -253,6 +251,7 @@ std::string base_of_counts(const ScenarioSweep& sweep) {
 
 std::vector<std::string> sweep_notes(const ScenarioSweep& sweep) {
     std::vector<std::string> notes;
+    if (sweep.question || sweep.seeds == 0) return notes;
     if (sweep.scenario.run.exact_times || sweep.scenario.repro)
         notes.emplace_back(
             "With run.exact_times, the faults are not shifted, so the figures cover only that "

@@ -11,11 +11,6 @@
 /// The figures of a sweep over a scenario. Its text, JSON and page all take them from here.
 namespace lockstep::lease {
 
-struct Estimate {
-    double value = 0;
-    Interval interval;  ///< with 95% confidence, for other seeds
-};
-
 /// A figure is absent if the scenario cannot give it. A note then says why.
 struct RowFigures {
     std::optional<std::uint64_t> leases_lost;  ///< interrupted holders

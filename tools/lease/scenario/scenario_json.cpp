@@ -5,6 +5,7 @@
 #include "harness/report/export_json.hpp"
 #include "harness/verdict/result_lines.hpp"
 #include "support/text/json_writer.hpp"
+#include "tools/lease/month/month_choice.hpp"
 #include "tools/lease/scenario/fault_shifts.hpp"
 #include "tools/lease/scenario/row_remarks.hpp"
 #include "tools/lease/scenario/scenario_figures.hpp"
@@ -47,6 +48,42 @@ std::string json_of(std::vector<std::string> texts) {
     return "[" + joined(texts, ",") + "]";
 }
 
+JsonObject figures_json(const month::MonthFigures& figures) {
+    return JsonObject()
+        .raw("interruptions", json_of(figures.interruptions))
+        .raw("blocked_s", json_of(figures.blocked))
+        .raw("stalled_s", json_of(figures.stalled))
+        .raw("cost_s", json_of(figures.cost));
+}
+
+std::string cell_json(const month::CellMonth& cell) {
+    return JsonObject()
+        .number("fault", std::uint64_t{cell.fault + 1})
+        .text("role", month::role_words.at(static_cast<std::size_t>(cell.role)))
+        .raw("shortest_s", json_of(cell.shortest))
+        .raw("longest_s", json_of(cell.longest))
+        .number("samples", std::uint64_t{cell.samples})
+        .raw("incidents", json_of(cell.incidents))
+        .members(figures_json(cell.figures))
+        .str();
+}
+
+std::string month_json(const std::optional<month::RowMonth>& figures) {
+    if (!figures || !figures->is_known()) return "null";
+    const auto proof_json = [](month::Proof proof) -> std::string {
+        if (proof == month::Proof::Open) return "null";
+        return proof == month::Proof::Met ? "true" : "false";
+    };
+    return figures_json(*figures)
+        .raw("takeover_s", json_of(figures->takeover))
+        .raw("renewals_per_s", json_of(figures->renewals))
+        .raw("pause_survived_s", json_of(figures->survived))
+        .raw("targets_met", history::array_of(figures->targets, proof_json))
+        .raw("chosen", figures->is_chosen ? "true" : "false")
+        .raw("cells", history::array_of(figures->cells, cell_json))
+        .str();
+}
+
 std::string row_json(const ScenarioSweep& sweep, const LeaseRow& row) {
     const RowFigures figures = figures_of(sweep, row);
     // Programs that read this JSON expect a p99 wherever there is a median. If there are too few
@@ -55,6 +92,7 @@ std::string row_json(const ScenarioSweep& sweep, const LeaseRow& row) {
     if (!p99 && figures.takeover_median) p99 = Estimate{unbounded, {unbounded, unbounded}};
     return JsonObject()
         .raw("lease_s", json_of(row.setting.lease))
+        .raw("varied", json_of(row.setting.varied))
         .raw("refused", json_of(row.refusal))
         .number("runs", row.tally.runs())
         .raw("renewal_s", json_of(renewal_shown(row)))
@@ -72,6 +110,7 @@ std::string row_json(const ScenarioSweep& sweep, const LeaseRow& row) {
         .raw("remarks", json_of(row_remarks(sweep, row)))
         .raw("failure", json_of(failure_text(row)))
         .raw("again", json_of(row.reproduce))
+        .raw("month", month_json(row.month))
         .raw("counts", harness::counts_json({&row.tally, 1}))
         .str();
 }
@@ -87,8 +126,11 @@ std::string scenario_json(const ScenarioSweep& sweep, const std::string& version
                .number("exit_code", static_cast<std::int64_t>(exit_code(verdict_of(sweep))))
                .text("scenario", sweep.scenario.name)
                .raw("tested", json_of(harness::subject_and_client({&sweep.scenario, 1})))
+               .raw("chosen_lease_s", json_of(month::chosen_lease(sweep)))
+               .raw("stopped_early", sweep.has_stopped() ? "true" : "false")
                .number("seeds", sweep.seeds)
-               .raw("faults_shifted", shifts_faults(sweep.scenario) ? "true" : "false")
+               .raw("faults_shifted",
+                    !sweep.question && shifts_faults(sweep.scenario) ? "true" : "false")
                .raw("again", json_of(sweep.command))
                .raw("notes", json_of(sweep_notes(sweep)))
                .raw("doubts", json_of(sweep.settled.doubts(0)))

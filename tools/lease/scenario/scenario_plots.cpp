@@ -1,5 +1,6 @@
 #include "core/base/format.hpp"
 #include "support/text/plot/plot_text.hpp"
+#include "tools/lease/month/month_report.hpp"
 #include "tools/lease/page/drawing.hpp"
 #include "tools/lease/scenario/scenario_figures.hpp"
 #include "tools/lease/scenario/scenario_report.hpp"
@@ -18,8 +19,15 @@ namespace {
 /// The points of a curve, as pairs of x and y. Times are in seconds.
 using Curve = std::vector<std::pair<double, Estimate>>;
 /// The curves of a plot. If the x axis shows the lease, the key is the curve's renewal interval,
-/// and vice versa. Unless --renew gives several values, there is only one curve, with the key 0.
-using Curves = std::map<double, Curve>;
+/// and vice versa. Unless --renew gives several values, there is only one curve for each variant.
+struct CurveKey {
+    std::size_t variant = 0;
+    double seconds = 0;
+    std::string name;  ///< of the variant
+
+    auto operator<=>(const CurveKey&) const = default;
+};
+using Curves = std::map<CurveKey, Curve>;
 
 /// True if the sweep has more renewal intervals than leases. The x axis then shows the intervals.
 bool has_renewals_on_x(const ScenarioSweep& sweep) {
@@ -45,7 +53,7 @@ Curves curves_of(const ScenarioSweep& sweep, Figure figure, double factor = 1) {
         double other = in_seconds(row.listed_renewal.value_or(Duration{}));
         if (has_renewals_on_x(sweep)) std::swap(x, other);
         const auto [low, high] = estimate->interval;
-        curves[other].emplace_back(
+        curves[{row.variant, other, row.variant_name}].emplace_back(
             x, Estimate{estimate->value * factor, {low * factor, high * factor}});
     }
     return curves;
@@ -83,13 +91,14 @@ public:
     /// room for a legend.
     bool draw_lines(const Curves& curves) {
         constexpr std::array styles{"series", "limit", "graceful", "want", "second", "limit-soft"};
-        const bool has_names = curves.begin()->first > 0;
+        const bool has_names =
+            curves.begin()->first.seconds > 0 || !curves.begin()->first.name.empty();
         double left = 2;
         const auto write = [&](const std::string& text) {
             canvas_.text({left, 38}, text, "tick");
             left += text_width(text, 14) + 10;
         };
-        if (has_names) write(renewals_on_x_ ? "lease:" : "renews every:");
+        if (curves.begin()->first.seconds > 0) write(renewals_on_x_ ? "lease:" : "renews every:");
         std::size_t number = 0;
         for (const auto& [other, curve] : curves) {
             const char* style = styles.at(number++ % styles.size());
@@ -98,7 +107,11 @@ public:
             if (!has_names) continue;
             canvas_.line({left, 33}, {left + 22, 33}, style);
             left += 26;
-            write(fmt::format("{:g} s", other));
+            const std::string time = other.seconds > 0 ? fmt::format("{:g} s ", other.seconds) : "";
+            // Only the first name has room for its key.
+            const std::string text =
+                time + other.name.substr(number > 1 ? other.name.find('=') + 1 : 0);
+            write(text.substr(0, text.find_last_not_of(' ') + 1));
         }
         return has_names;
     }
@@ -109,7 +122,7 @@ public:
         for (const auto& [other, curve] : curves)
             for (const auto& point : curve) {
                 const Place at = place_of(point);
-                canvas_.open("setting", title_of(point, other));
+                canvas_.open("setting", title_of(point, other.seconds));
                 draw_interval(at, point.second.interval);
                 if (as_dots)
                     canvas_.circle(at, 3.5, "dot");
@@ -221,6 +234,7 @@ Drawing work_plot(const ScenarioSweep& sweep, const Curves& longest) {
 }  // namespace
 
 std::vector<Drawing> scenario_drawings(const ScenarioSweep& sweep) {
+    if (sweep.question) return month::month_drawings(sweep);
     std::vector<Drawing> plots;
     if (const Curves losses =
             curves_of(sweep, &RowFigures::losses_in_a_run, static_cast<double>(sweep.seeds));

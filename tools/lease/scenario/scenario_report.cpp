@@ -1,87 +1,46 @@
-// The table of a sweep and the words around it, for a terminal and for a page.
+// Shows a sweep in a terminal, and on a page.
 #include "tools/lease/scenario/scenario_report.hpp"
 
 #include "core/base/format.hpp"
 #include "core/base/joined.hpp"
-#include "harness/verdict/result_lines.hpp"
 #include "support/text/html.hpp"
+#include "tools/lease/month/month_report.hpp"
 #include "tools/lease/page/page_style.hpp"
-#include "tools/lease/scenario/fault_shifts.hpp"
-#include "tools/lease/scenario/row_remarks.hpp"
 #include "tools/lease/scenario/scenario_figures.hpp"
-#include "tools/lease/settings/statistics.hpp"
+#include "tools/lease/scenario/series.hpp"
 
-#include <array>
-#include <cmath>
+#include <algorithm>
 
 namespace lockstep::lease {
 namespace {
 
 using harness::escaped;
-using harness::grouped;
 
-constexpr std::size_t sweep_columns = 11;
-using Cells = std::array<std::string, sweep_columns>;
-
-/// The lines above the table.
-std::array<Cells, 3> headings(const ScenarioSweep& sweep) {
-    return {{{"", "", "", "holders", "late", "", "", "", "", "", ""},
-             {"", "renews", "", "interrupted", "writes", "takeovers", "", "", "longest time",
-              "renewals", "both"},
-             {"lease", "every", "deadline", base_of_counts(sweep), "refused", "counted", "median",
-              "p99", "without work", "a minute", "promises"}}};
-}
-
-constexpr std::array legend{
-    "A holder that cannot renew stops at its deadline. \"Interrupted\" counts only living holders.",
-    "A takeover lasts from a holder's crash to the next grant. Some runs may have no takeover.",
-    "The time without work lies between two accepted writes or calls, less the workload's own "
-    "times.",
-    "Renewals include retries, and those of workers that wait for the lock.",
-    "The promises are mutual exclusion under fencing, and no lost grant."};
-
-std::string hundredths(double seconds) {
-    return fmt::format("{:g} s", std::round(seconds * 100) / 100);
-}
-
-std::string tenths(double seconds) {
-    return fmt::format("{:.{}f} s", seconds, seconds < 1 ? 2 : 1);
-}
-
-Cells cells_of(const ScenarioSweep& sweep, const LeaseRow& row) {
-    const std::string lease = fmt::format("{:g} s", in_seconds(row.setting.lease));
-    const std::optional<Duration> interval = renewal_shown(row);
-    const std::string renewal = interval ? hundredths(in_seconds(*interval)) : "-";
-    if (!row.refusal.empty())
-        return {lease, renewal, "-", "-", "-", "-", "-", "-", "-", "-", "not run"};
-    const RowFigures figures = figures_of(sweep, row);
-    const auto count = [](std::optional<std::uint64_t> n) { return n ? grouped(*n) : "-"; };
-    const auto takeover = [](const std::optional<Estimate>& time) {
-        return time ? tenths(time->value) : "-";
-    };
-    return {lease,
-            renewal,
-            row.client.deadline ? hundredths(in_seconds(*row.client.deadline)) : "none",
-            count(figures.leases_lost),
-            count(figures.late_writes),
-            grouped(row.takeovers.size()),
-            takeover(figures.takeover_median),
-            takeover(figures.takeover_p99),
-            figures.without_work ? tenths(in_seconds(*figures.without_work)) : "-",
-            figures.renewals_a_minute ? fmt::format("{:.1f}", *figures.renewals_a_minute) : "-",
-            promises_text(row, "not exercised")};
-}
-
-std::vector<std::string> introduction(const ScenarioSweep& sweep) {
-    std::vector<std::string> lines{
-        fmt::format("{} on {}.", sweep.scenario.name,
-                    harness::subject_and_client({&sweep.scenario, 1})),
-        fmt::format("Each row gets the same {} seed{}, with the same faults.", grouped(sweep.seeds),
-                    sweep.seeds == 1 ? "" : "s")};
-    if (shifts_faults(sweep.scenario))
-        lines.emplace_back(
-            "Each seed shifts the faults, so that they begin at different times after a renewal.");
-    return lines;
+SweepView view_of(const ScenarioSweep& sweep) {
+    SweepView view = sweep.question ? month::month_view(sweep) : counts_view(sweep);
+    if (sweep.has_stopped())
+        view.notes.emplace_back(
+            "note", fmt::format("{}, so the figures rest on fewer runs than planned.",
+                                sweep.exploration.interrupted ? "The sweep was interrupted"
+                                                              : "--budget has run out"));
+    if (sweep.variants.size() > 1)
+        view.notes.emplace_back(
+            "note",
+            "Each setting gets its own lease. The table does not price its risk or its load, "
+            "so it does not say which setting is best.");
+    // The table of counts has a column for the renewal.
+    if (sweep.variants.size() == 1 && (!sweep.question || series_of(sweep).size() == 1))
+        return view;
+    for (SweepView::Cells& line : view.headings)
+        line.insert(line.begin(), &line == &view.headings.back() ? "with" : "");
+    for (SweepView::Line& line : view.lines)
+        line.cells.insert(line.cells.begin(),
+                          sweep.question ? series_name(*line.row) : line.row->variant_name);
+    if (sweep.question)
+        std::ranges::stable_sort(view.lines, {}, [](const SweepView::Line& line) {
+            return std::pair(line.row->variant, line.row->listed_renewal);
+        });
+    return view;
 }
 
 /// Failures of later rows are mostly the same. A broken promise comes before any other failure.
@@ -104,59 +63,73 @@ std::vector<std::string> sweep_doubts(const ScenarioSweep& sweep) {
     return lines;
 }
 
-std::string html_table(const ScenarioSweep& sweep) {
+std::string html_table(const SweepView& view) {
     std::string out = R"(<div class="scroll" tabindex="0"><table><thead><tr>)";
-    const auto lines = headings(sweep);
-    for (std::size_t i = 0; i < sweep_columns; ++i)
-        out += fmt::format("<th>{}{}{}<br/>{}</th>", lines[0].at(i),
-                           lines[0].at(i).empty() ? "" : " ", lines[1].at(i), lines[2].at(i));
+    const std::size_t columns = view.headings.front().size();
+    for (std::size_t i = 0; i < columns; ++i) {
+        auto words = mapped(view.headings, [i](const SweepView::Cells& line) { return line[i]; });
+        std::erase(words, "");
+        out += fmt::format("<th>{}</th>", joined(words, "<br/>"));
+    }
     out += "</tr></thead><tbody>\n";
-    for (const LeaseRow& row : sweep.rows) {
-        const Cells cells = cells_of(sweep, row);
-        out += row.failure ? R"(<tr class="no">)" : "<tr>";
-        for (std::size_t i = 0; i < (row.refusal.empty() ? sweep_columns : 2); ++i)
-            out += fmt::format("<td>{}</td>", escaped(cells.at(i)));
-        if (!row.refusal.empty())
-            out += fmt::format(R"(<td class="left wrap" colspan="{}">refused: {}</td>)",
-                               sweep_columns - 2, escaped(row.refusal));
+    for (const SweepView::Line& line : view.lines) {
+        out += line.row->failure ? R"(<tr class="no">)" : "<tr>";
+        for (const std::string& cell : line.cells) out += fmt::format("<td>{}</td>", escaped(cell));
         out += "</tr>\n";
-        for (const std::string& remark : row_remarks(sweep, row))
+        std::vector<std::string> remarks = line.remarks;
+        if (!line.row->refusal.empty()) remarks.push_back("refused: " + line.row->refusal);
+        for (const std::string& remark : remarks)
             out += fmt::format(
                 "<tr><td></td><td class=\"left wrap unknown\" colspan=\"{}\">{}</td></tr>\n",
-                sweep_columns - 1, escaped(remark));
+                columns - 1, escaped(remark));
     }
     return out + "</tbody></table></div>\n";
+}
+
+std::string text_table(const SweepView& view, const harness::Printing& how) {
+    using harness::Table, harness::Tone;
+    std::vector<Table::Align> columns(view.headings.front().size(), Table::Align::Right);
+    columns.back() = Table::Align::Left;
+    if (view.headings.back().front() == "with") columns.front() = Table::Align::Left;
+    Table table(columns);
+    const auto add_row = [&](const SweepView::Cells& texts, Tone tone) {
+        std::vector<Table::Cell> cells;
+        for (const std::string& text : texts) cells.push_back({text, tone});
+        table.row(cells);
+    };
+    for (const SweepView::Cells& line : view.headings) add_row(line, Tone::Faint);
+    for (const SweepView::Line& line : view.lines) {
+        add_row(line.cells, line.row->failure ? Tone::Bad : Tone::Plain);
+        for (const std::string& remark : line.remarks)
+            table.note({harness::wrapped(remark, 2, how.width), Tone::Warn});
+        if (!line.row->refusal.empty())
+            table.note(
+                {harness::wrapped("refused: " + line.row->refusal, 2, how.width), Tone::Warn});
+        if (how.verbose)
+            for (const std::string& detail : line.details) table.note({detail, Tone::Faint});
+    }
+    return table.text(how.paint, "");
 }
 
 }  // namespace
 
 std::string scenario_text(const ScenarioSweep& sweep, const harness::Printing& how) {
-    using harness::Table, harness::Tone;
-    std::vector<Table::Align> columns(sweep_columns, Table::Align::Right);
-    columns.back() = Table::Align::Left;
-    Table table(columns);
-    const auto add_row = [&](const Cells& texts, Tone tone) {
-        std::vector<Table::Cell> cells;
-        for (const std::string& text : texts) cells.push_back({text, tone});
-        table.row(cells);
-    };
-    for (const Cells& line : headings(sweep)) add_row(line, Tone::Faint);
-    for (const LeaseRow& row : sweep.rows) {
-        add_row(cells_of(sweep, row), row.failure ? Tone::Bad : Tone::Plain);
-        for (const std::string& remark : row_remarks(sweep, row))
-            table.note({harness::wrapped(remark, 2, how.width), Tone::Warn});
-        if (!row.refusal.empty())
-            table.note({harness::wrapped("refused: " + row.refusal, 2, how.width), Tone::Warn});
-        else if (how.verbose)
-            table.note({"injected " + harness::faults_line({&row.tally, 1}).text, Tone::Faint});
-    }
-
+    using harness::Tone;
+    const SweepView view = view_of(sweep);
     std::string out;
-    for (const std::string& line : introduction(sweep)) out += line + "\n";
-    out += "\n" + table.text(how.paint, "") + "\n";
-    for (const char* line : legend) out += harness::wrapped(line, 0, how.width) + "\n";
-    for (const std::string& note : sweep_notes(sweep))
-        out += how.paint(Tone::Warn, "note  ") + harness::wrapped(note, 6, how.width) + "\n";
+    for (const std::string& line : view.answer)
+        out += harness::wrapped(line, 0, how.width, how.paint, Tone::Strong) + "\n";
+    out += "\n" + text_table(view, how) + "\n";
+    if (how.verbose)
+        for (const std::string& line : view.legend)
+            out += harness::wrapped(line, 0, how.width) + "\n";
+    std::size_t indent = 0;
+    for (const auto& [label, note] : view.notes) indent = std::max(indent, label.size() + 2);
+    for (const auto& [label, note] : view.notes)
+        out += how.paint(label == "note" ? Tone::Warn : Tone::Faint,
+                         fmt::format("{:{}}", label, indent)) +
+               harness::wrapped(note, indent, how.width) + "\n";
+    if (!how.verbose) out += how.paint(Tone::Faint, "--verbose explains the columns.") + "\n";
     for (const std::string& doubt : sweep_doubts(sweep))
         out += harness::wrapped(doubt, 0, how.width, how.paint, Tone::Bad) + "\n";
     for (const LeaseRow* row : failures_to_show(sweep, how.verbose))
@@ -167,9 +140,12 @@ std::string scenario_text(const ScenarioSweep& sweep, const harness::Printing& h
 }
 
 std::string scenario_page(const ScenarioSweep& sweep) {
-    std::string out =
-        page_head("What the lease trades in " + sweep.scenario.name) +
-        fmt::format("<p>{}</p>\n</header>\n<main>\n", escaped(joined(introduction(sweep), " ")));
+    const SweepView view = view_of(sweep);
+    std::string out = page_head(
+        (sweep.question ? "Which lease for " : "What the lease trades in ") + sweep.scenario.name);
+    for (const std::string& line : view.answer)
+        out += fmt::format("<p><strong>{}</strong></p>\n", escaped(line));
+    out += "</header>\n<main>\n";
     for (const LeaseRow* row : failures_to_show(sweep, false))
         out += fmt::format("<p class=\"no\">{}</p>\n<pre>{}</pre>\n", escaped(failure_text(*row)),
                            escaped(row->reproduce));
@@ -178,21 +154,19 @@ std::string scenario_page(const ScenarioSweep& sweep) {
     out += "<div class=\"plots\">\n";
     for (const Drawing& plot : scenario_drawings(sweep))
         out += fmt::format(
-            "<figure id=\"{}\">\n<h2>{}</h2>\n{}<figcaption>{}</figcaption>\n</figure>\n",
-            plot.name, escaped(plot.title),
+            "<figure id=\"{}\"{}>\n<h2>{}</h2>\n{}<figcaption>{}</figcaption>\n</figure>\n",
+            plot.name, sweep.question ? R"( style="max-width: 40rem")" : "", escaped(plot.title),
             svg_of(plot.canvas, plot.width, plot.height, plot.title, false), escaped(plot.caption));
-    out += "</div>\n<h2>All leases</h2>\n" + html_table(sweep) + "<p class=\"hint\">";
-    for (const char* line : legend) out += escaped(line) + " ";
-    out += "</p>\n";
-    for (const std::string& note : sweep_notes(sweep))
-        out += fmt::format("<p>{}</p>\n", escaped(note));
-    return out +
-           fmt::format(
-               "<p>A scenario does not say how often its faults really happen, so this page names "
-               "no best lease. "
-               "<br/><code>lockstep lease --pauses gc.log</code> finds one for your own logs.</p>\n"
-               "<h2>Reproduce</h2>\n<pre>{}</pre>\n</main>\n</body>\n</html>\n",
-               escaped(sweep.command));
+    out += fmt::format("</div>\n<h2>All leases</h2>\n{}<p class=\"hint\">{}</p>\n",
+                       html_table(view), escaped(joined(view.legend, " ")));
+    for (const auto& [label, note] : view.notes)
+        out += fmt::format("<p><span class=\"hint\">{}</span> {}</p>\n", label, escaped(note));
+    if (!sweep.question)
+        out +=
+            "<p>This scenario does not say how often its faults happen. Give each fault a "
+            "<code>frequency</code> to see what each lease costs in a month.</p>\n";
+    return out + fmt::format("<h2>Reproduce</h2>\n<pre>{}</pre>\n</main>\n</body>\n</html>\n",
+                             escaped(sweep.command));
 }
 
 }  // namespace lockstep::lease

@@ -7,8 +7,7 @@
 #include <string>
 #include <vector>
 
-/// Reports a sweep over a scenario. No report recommends a lease, because a scenario does not say
-/// how often its faults really happen.
+/// Reports a sweep over a scenario.
 namespace lockstep::lease {
 
 std::string scenario_text(const ScenarioSweep& sweep, const harness::Printing& how);
@@ -16,8 +15,8 @@ std::string scenario_page(const ScenarioSweep& sweep);
 std::string scenario_csv(const ScenarioSweep& sweep);
 std::string scenario_json(const ScenarioSweep& sweep, const std::string& version);
 
-/// Plots interrupted holders, takeovers and the time without work. Leaves out a plot that has no
-/// data.
+/// Plots the cost of a month. Without frequencies, plots interrupted holders, takeovers and the
+/// time without work. Leaves out a plot that has no data.
 std::vector<Drawing> scenario_drawings(const ScenarioSweep& sweep);
 
 }  // namespace lockstep::lease

@@ -20,13 +20,11 @@ using harness::Effect;
 using scenario::Scenario;
 
 void count_run(LeaseRow& row, const harness::Outcome& outcome) {
-    row.tally.add(outcome);
+    count_failure(row, outcome);
     row.losses.push_back(static_cast<double>(outcome.effects[Effect::LeasesLostOfFaultTime]));
     for (std::size_t i = 0; i < outcome.effects[Effect::HolderCrashes]; ++i)
         row.takeovers.push_back(i < outcome.takeovers.size() ? in_seconds(outcome.takeovers[i])
                                                              : unbounded);
-    const bool is_first_broken = broken_promise(outcome) != nullptr && ++row.broken_runs == 1;
-    if (is_first_broken || (!row.failure && row.tally.failed() > 0)) row.failure = outcome;
 }
 
 /// A row's scenario lists each fault of the run by itself. Counts them as `scenario` lists them.
@@ -54,15 +52,22 @@ std::optional<Error> too_many_runs(std::uint64_t seeds, std::uint64_t rows) {
                  {}};
 }
 
-/// Returns the positions of the rows that get runs.
-std::vector<std::size_t> add_rows(SweepRuns& sweep, const std::vector<PlannedRow>& rows,
-                                  const harness::Tally& empty) {
-    std::vector<std::size_t> accepted;
-    for (const PlannedRow& row : rows) {
-        if (row.refusal.empty()) accepted.push_back(sweep.rows.size());
-        sweep.rows.push_back({row, empty});
-    }
+/// Returns the rows that get runs.
+std::vector<LeaseRow*> accepted_rows(SweepRuns& sweep) {
+    std::vector<LeaseRow*> accepted;
+    for (LeaseRow& row : sweep.rows)
+        if (row.refusal.empty()) accepted.push_back(&row);
     return accepted;
+}
+
+void judge_month(const ScenarioSweep& sweep, harness::Verdict& verdict) {
+    using harness::Status;
+    if (std::ranges::any_of(
+            sweep.rows, [](const LeaseRow& row) { return row.month && !row.month->is_known(); }))
+        verdict.add(Status::Undecided, "some leases have no price yet");
+    else if (std::ranges::none_of(
+                 sweep.rows, [](const LeaseRow& row) { return row.month && row.month->is_chosen; }))
+        verdict.add(Status::Undecided, "no lease is known to meet the targets");
 }
 
 bool any_row_failed(const SweepRuns& sweep) {
@@ -106,60 +111,101 @@ const properties::Report* broken_promise(const harness::Outcome& outcome) {
     return nullptr;
 }
 
-Result<ScenarioSweep> sweep_scenario(
-    const Scenario& scenario, harness::Origin origin, const SweepAxes& axes, std::uint64_t seeds,
-    unsigned jobs, const std::function<void(const harness::ExploreProgress&)>& on_progress) {
-    const auto planned = plan_rows(scenario, axes, seeds);
-    if (!planned) return planned.error();
-    const auto demands = harness::demands_of(scenario, 1);
-    if (!demands) return demands.error();
-    if (auto error = too_many_runs(seeds, planned.value().rows.size())) return *std::move(error);
+std::chrono::milliseconds SweepRequest::time_left() const {
+    if (budget.count() == 0) return budget;
+    return std::max(budget - harness::time_since(began), std::chrono::milliseconds(1));
+}
 
-    SweepRuns sweep{scenario, seeds, planned.value().left_out};
-    sweep.close_faults = close_faults(scenario, seeds);
-    const std::vector<std::size_t> accepted =
-        add_rows(sweep, planned.value().rows, {scenario.name, demands.value()});
-    const auto row_of = [&](std::size_t i) -> LeaseRow& { return sweep.rows[accepted[i]]; };
+bool count_failure(LeaseRow& row, const harness::Outcome& outcome) {
+    row.tally.add(outcome);
+    const bool is_first_broken = broken_promise(outcome) != nullptr && ++row.broken_runs == 1;
+    if (!is_first_broken && (row.failure || row.tally.failed() == 0)) return false;
+    row.failure = outcome;
+    return true;
+}
 
+Result<SweepRuns> plan_sweep(const SweepRequest& request, std::uint64_t seeds) {
+    SweepRuns sweep{request.variants.front().scenario, seeds, ""};
+    sweep.variants = request.variants;
+    for (std::size_t i = 0; i < sweep.variants.size(); ++i) {
+        const Variant& variant = sweep.variants[i];
+        const auto planned = plan_rows(variant.scenario, variant.axes, seeds);
+        if (!planned && variant.name.empty()) return planned.error();
+        if (!planned)
+            return Error{fmt::format("with {}: {}", variant.name, planned.error().message), {}};
+        const auto demands = harness::demands_of(variant.scenario, 1);
+        if (!demands) return demands.error();
+        if (sweep.left_out.empty()) sweep.left_out = planned.value().left_out;
+        for (const PlannedRow& planned_row : planned.value().rows) {
+            LeaseRow& row = sweep.rows.emplace_back(
+                planned_row, harness::Tally(variant.scenario.name, demands.value()));
+            row.setting.varied = variant.sets;
+            row.variant = i;
+            row.variant_name = variant.name;
+        }
+    }
+    if (auto error = too_many_runs(seeds, sweep.rows.size())) return *std::move(error);
     // A user's service may crash, so even these single runs get worker processes.
-    harness::ExplorePlan plan{
-        .subjects = accepted.size(), .seeds = 1, .jobs = jobs, .repeat_crashes = true};
+    const std::vector<LeaseRow*> rows = accepted_rows(sweep);
     sweep.exploration = harness::run_jobs<ClientTimes>(
-        plan,
-        [&](std::size_t subject, std::uint64_t seed) {
-            return watch_client(with_setting(scenario, seed, row_of(subject).setting));
+        {.subjects = rows.size(), .seeds = 1, .jobs = request.jobs, .repeat_crashes = true},
+        [&](std::size_t row, std::uint64_t seed) {
+            return watch_client(
+                with_setting(sweep.scenario_of(*rows[row]), seed, rows[row]->setting));
         },
-        [&](std::size_t subject, const harness::JobResult<ClientTimes>& times) {
-            row_of(subject).client = times.value.value_or(ClientTimes());
+        [&](std::size_t row, const harness::JobResult<ClientTimes>& times) {
+            rows[row]->client = times.value.value_or(ClientTimes());
         });
+    return sweep;
+}
 
+Result<ScenarioSweep> sweep_scenario(const SweepRequest& request, harness::Origin origin,
+                                     std::uint64_t seeds) {
+    const harness::StopSignals signals;
+    auto planned = plan_sweep(request, seeds);
+    if (!planned) return planned.error();
+    SweepRuns& sweep = planned.value();
+    Scenario scenario = sweep.scenario;
+    scenario.workload.no_interruptions = false;
+    sweep.close_faults = close_faults(scenario, seeds);
+    const std::vector<LeaseRow*> rows = accepted_rows(sweep);
+    const auto run_in = [&](std::size_t row, std::uint64_t seed) {
+        return run_of(sweep.scenario_of(*rows[row]), *rows[row], seed);
+    };
     harness::Tally sum(scenario.name, demands_of(scenario, origin));
     std::vector<std::size_t> rows_of_runs;
-    plan.seeds = seeds;
-    plan.enough = [] { return false; };  // puts the runs of all rows into one order
-    const harness::StopSignals signals;
+    const harness::ExplorePlan plan{.subjects = rows.size(),
+                                    .seeds = seeds,
+                                    .jobs = request.jobs,
+                                    .budget = request.time_left(),
+                                    .enough = [] { return false; },  // the rows take turns
+                                    .repeat_crashes = true};
     if (!sweep.exploration.interrupted)
         sweep.exploration = harness::explore(
             plan,
-            [&](std::size_t subject, std::uint64_t seed) {
-                return in_terms_of(
-                    scenario, harness::judged_run(run_of(scenario, row_of(subject), seed), seed));
+            [&](std::size_t row, std::uint64_t seed) {
+                return in_terms_of(sweep.scenario_of(*rows[row]),
+                                   harness::judged_run(run_in(row, seed), seed));
             },
-            [&](std::size_t subject, const harness::Outcome& outcome) {
-                count_run(row_of(subject), outcome);
+            [&](std::size_t row, const harness::Outcome& outcome) {
+                count_run(*rows[row], outcome);
                 sum.add(outcome);
-                rows_of_runs.push_back(subject);
+                rows_of_runs.push_back(row);
             },
-            on_progress);
+            request.on_progress);
+    if (sweep.has_stopped())
+        sweep.seeds =
+            std::ranges::max(rows, {}, [](auto* row) { return row->tally.runs(); })->tally.runs();
     for (LeaseRow& row : sweep.rows) std::ranges::sort(row.takeovers);
     const harness::FurtherRuns further{
         .scenarios = {&scenario, 1},
         .workers = plan,
         .warns = false,
+        .obstacle = sweep.has_stopped() ? "the sweep has stopped early" : "",
         .has_failed = [&] { return any_row_failed(sweep); },
         .variant =
             [&](const harness::RunWithFaults& run) {
-                return run_of(scenario, row_of(rows_of_runs[run.number]), run.seed);
+                return run_in(rows_of_runs[run.number], run.seed);
             }};
     harness::Settled settled = settle(std::span(&sum, 1), &further);
     sweep.exploration.interrupted |= harness::StopSignals::caught();
@@ -177,7 +223,11 @@ harness::Verdict verdict_of(const ScenarioSweep& sweep) {
         has_worked |= row.refusal.empty() && doubts_of_runs(row.tally).has_passed() &&
                       progress_doubt(row.tally.exercise(), row.tally.demands()).empty();
     }
-    if (!has_worked) verdict.add(Status::Inconclusive, "no lease has worked");
+    if (!has_worked && !sweep.has_stopped())
+        verdict.add(Status::Inconclusive, "no lease has worked");
+    if (sweep.question) judge_month(sweep, verdict);
+    if (!has_worked && sweep.has_stopped())
+        verdict.add(Status::Undecided, "no lease has worked yet");
     sweep.settled.add_to(verdict);
     return verdict;
 }

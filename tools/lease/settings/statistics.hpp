@@ -15,6 +15,11 @@ struct Interval {
     bool operator==(const Interval&) const = default;
 };
 
+struct Estimate {
+    double value = 0;
+    Interval interval;
+};
+
 inline double in_seconds(Duration d) {
     return static_cast<double>(d.ns) / 1e9;
 }
