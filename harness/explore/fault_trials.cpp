@@ -64,13 +64,16 @@ std::uint64_t faults_fired_in(const Outcome& outcome) {
 /// Repeats one seed with faults left out, and compares the events with the original run.
 class SeedComparison {
 public:
-    SeedComparison(scenario::Scenario pinned, const scenario::Resolved& settings)
-        : seed_(settings.seed),
+    /// With `until`, a comparison can only show that a fault has an effect, and not the opposite.
+    SeedComparison(scenario::Scenario pinned, const scenario::Resolved& settings,
+                   std::optional<sim::SimTime> until = std::nullopt)
+        : until_(until),
+          seed_(settings.seed),
           listed_(settings.listed_positions),
           pinned_(std::move(pinned)),
           plan_(pinned_.faults),
           is_left_out_(plan_.size()) {
-        const Outcome original = run(pinned_, seed_, {.observer = &trail_});
+        const Outcome original = run(pinned_, seed_, {.until = until_, .observer = &trail_});
         steps_ = original.steps;
         still_fired_ = faults_fired_in(original);
         resets_ = trail_.resets();
@@ -96,9 +99,14 @@ public:
         }
         if (!has_fired) return;
         EventTrail trail(&trail_);
-        const Outcome control =
-            run(pinned_, seed_, {.stop = [&] { return trail.has_differed(); }, .observer = &trail});
+        const Outcome control = run(
+            pinned_, seed_,
+            {.until = until_, .stop = [&] { return trail.has_differed(); }, .observer = &trail});
         steps_ += control.steps;
+        if (until_) {
+            trial.has_effect = !trail.equals(trail_);
+            return;
+        }
         trial.has_effect = control.end != End::Finished || !trail.equals(trail_) ||
                            (breaks_connections && trail.resets() != resets_);
         if (trial.has_effect) return;
@@ -115,6 +123,7 @@ private:
         return !trial.listed && sim::to_string(plan_[planned].kind) == trial.kind;
     }
 
+    std::optional<sim::SimTime> until_;
     std::uint64_t seed_;
     std::vector<std::size_t> listed_;  ///< see Resolved::listed_positions
     scenario::Scenario pinned_;
@@ -144,11 +153,22 @@ TrialsOfRun try_without(std::vector<FaultTrial> faults, const scenario::Scenario
                         std::uint64_t seed, std::optional<scenario::Scenario> variant,
                         std::uint64_t most_steps) {
     const scenario::Resolved settings = harness::resolve(scenario, seed);
-    SeedComparison comparison(variant ? *std::move(variant) : scenario::pinned(scenario, settings),
-                              settings);
-    for (FaultTrial& fault : faults)
-        if (comparison.steps() <= most_steps) comparison.compare(fault);
-    return {std::move(faults), comparison.steps()};
+    const scenario::Scenario pinned =
+        variant ? *std::move(variant) : scenario::pinned(scenario, settings);
+    std::uint64_t steps = 0;
+    const auto compare = [&](std::optional<sim::SimTime> until) {
+        if (std::ranges::all_of(faults, &FaultTrial::has_effect)) return;
+        SeedComparison comparison(pinned, settings, until);
+        for (FaultTrial& fault : faults)
+            if (!fault.has_effect && comparison.steps() <= most_steps) comparison.compare(fault);
+        steps += comparison.steps();
+    };
+    // The run of a fleet is dear, and so busy that most faults show at once.
+    if (settings.is_fleet() && !pinned.faults.empty())
+        compare(sim::SimTime() + std::ranges::max(pinned.faults, {}, &sim::Fault::start).start +
+                seconds(2));
+    compare(std::nullopt);
+    return {std::move(faults), steps};
 }
 
 }  // namespace lockstep::harness

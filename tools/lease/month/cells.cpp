@@ -112,7 +112,10 @@ Attempt Cell::attempt(Duration length) const {
     const Duration expiry = sampled_in.expiry;
     Duration reach;
     if (role == Role::Everybody) {
-        if (hazard->hits_one_server) length = std::min(length, std::max(seconds(30), expiry * 2));
+        // Clients notice a dead server at once, but may wait for a silent one.
+        if (hazard->hits_one_server)
+            length = std::min(length, hazard->is_crash() ? sampled_in.election
+                                                         : std::max(seconds(30), expiry * 2));
         const Duration outage =
             (hazard->hits_one_server ? Duration{} : length) + sampled_in.election;
         reach =
@@ -126,7 +129,8 @@ Attempt Cell::attempt(Duration length) const {
         // A late renewal can keep the lock of a worker that has given up.
         reach = length + expiry;
     }
-    return {0, role, {}, length, reach};
+    if (!may_interrupt || !hazard->is_pause()) return {0, role, {}, length, reach};
+    return {0, role, {}, length, reach, band.min, band.max};
 }
 
 Duration Cell::slot_time() const {

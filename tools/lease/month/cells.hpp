@@ -13,9 +13,10 @@ namespace lockstep::lease::month {
 /// A row of the table, as far as its incidents are concerned.
 struct RowTimes {
     std::size_t row = 0;
-    Duration expiry;    ///< by then, a dead worker's lock is free
-    Duration renewal;   ///< the longest interval
-    Duration cycle;     ///< the mean interval
+    Duration expiry;   ///< by then, a dead worker's lock is free
+    Duration renewal;  ///< the longest interval
+    Duration cycle;    ///< the mean interval
+    Duration deadline;
     Duration survived;  ///< no shorter pause can interrupt a holder
     Duration election;  ///< by then, the service has a new leader
     Duration call;      ///< a slow one

@@ -18,8 +18,8 @@ double caution_for(double values) {
 }
 
 double cost_of(const Incident& one, const Weights& weights) {
-    return weights.interruption * one.interruptions + weights.blocked * in_seconds(one.blocked) +
-           weights.stalled * in_seconds(one.stalled);
+    return weights.interruption * (one.interruptions + static_cast<double>(one.luck) / million) +
+           weights.blocked * in_seconds(one.blocked) + weights.stalled * in_seconds(one.stalled);
 }
 
 }  // namespace
@@ -54,7 +54,7 @@ Estimator::Mean Estimator::mean_of(std::size_t number, const Weights& weights) c
     // Few samples may all have missed a dear or a free incident. Without any dear one, this comes
     // to the rule of three.
     variance += (2.3 * squared(dearest - mean) + squared(mean)) / squared(count);
-    return {mean, variance * caution_for(count)};
+    return {std::max(mean, 0.0), variance * caution_for(count)};
 }
 
 Estimator::Mean Estimator::part_of(const Term& term, const Weights& weights) const {
@@ -116,7 +116,7 @@ void Estimator::narrow(std::span<const Term> terms, const Weights& weights, doub
     for (const Source& one : sources) {
         const double size = 1.1 * std::sqrt(one.variance * one.size / one.effort) * sum / allowed;
         *one.wish = std::max(*one.wish,
-                             static_cast<std::uint64_t>(std::ceil(std::min(size, one.size * 8))));
+                             static_cast<std::uint64_t>(std::ceil(std::min(size, one.size * 5))));
     }
 }
 

@@ -64,6 +64,20 @@ std::vector<sim::ProcessId> IncidentMeter::candidates(Role role) {
     return found;
 }
 
+std::int64_t IncidentMeter::luck_of(const Attempt& attempt, std::span<const sim::ProcessId> all,
+                                    sim::ProcessId target) {
+    if (attempt.longest.ns == 0) return 0;
+    const auto time_left = [this](sim::ProcessId one) {
+        return worker_of(one)->renewed + plan_.deadline - now_;
+    };
+    const Duration width = std::max(attempt.longest - attempt.shortest, microseconds(1));
+    std::int64_t sum = 0;
+    for (const sim::ProcessId one : all)
+        sum += std::clamp(attempt.longest - time_left(one), Duration{}, width).ns / 1'000 *
+               million / (width.ns / 1'000);
+    return sum / std::ssize(all) - (attempt.length > time_left(target) ? million : 0);
+}
+
 std::optional<sim::ProcessId> IncidentMeter::choose(std::size_t fault) {
     const std::size_t number = attempt_of_fault_.at(fault);
     const Attempt& attempt = plan_.attempts.at(number);
@@ -76,6 +90,7 @@ std::optional<sim::ProcessId> IncidentMeter::choose(std::size_t fault) {
     worker.hit =
         &hits_.emplace_back(Incident{number, target.value, static_cast<std::uint32_t>(all.size())},
                             now_ + attempt.reach);
+    worker.hit->incident.luck = luck_of(attempt, all, target);
     worker.rested = worker.hit->until + plan_.renewal;
     leave_out(worker.rested, 1);
     if (attempt.role != Role::Idle) locks_[worker.lock].hit = worker.hit;
@@ -112,13 +127,15 @@ void IncidentMeter::on_event(const world::Stamp& stamp, const events::Event& eve
     now_ = Duration{stamp.at.ns};
     state_.on(in_group(stamp), event);
     if (const auto* grant = std::get_if<events::Granted>(&event)) return update(grant->lock);
-    const Worker* worker = worker_of(stamp.process);
+    Worker* worker = worker_of(stamp.process);
     if (worker == nullptr) return;
     if (std::holds_alternative<events::RenewalSent>(event)) {
+        worker->renewed = now_;
         if (now_ >= std::max(plan_.from, worker->rested) && now_ < plan_.to &&
             !lasts(of_everybody_))
             ++findings_.renewals;
     } else if (std::holds_alternative<events::OpenSent>(event)) {
+        worker->renewed = now_;
         set_seeking(stamp.process, lasts(of_everybody_));
     } else if (std::holds_alternative<events::SessionTold>(event)) {
         set_seeking(stamp.process, false);

@@ -8,6 +8,7 @@
 
 #include <deque>
 #include <optional>
+#include <span>
 #include <vector>
 
 namespace lockstep::lease::month {
@@ -20,6 +21,7 @@ struct MeterPlan {
     std::int64_t censuses = 0;
     Duration handover = {};  ///< a lock that is vacant no longer than this is not blocked
     Duration renewal = {};   ///< a worker gets this much rest between two incidents
+    Duration deadline = {};  ///< see ClientTimes
 };
 
 /// Chooses the workers that incidents hit, and charges each loss to its incident.
@@ -52,6 +54,7 @@ private:
         LockId lock;  ///< the last one that it has asked for
         Hit* hit = nullptr;
         Duration rested = {};  ///< from then on, it may be hit again
+        Duration renewed = {};
         bool is_cut_off = false;
         bool seeks_session = false;
     };
@@ -78,6 +81,8 @@ private:
     bool is_disturbed(const Lock& lock) const;
     bool lasts(const Hit* hit) const { return hit != nullptr && now_ <= hit->until; }
     std::vector<sim::ProcessId> candidates(Role role);
+    std::int64_t luck_of(const Attempt& attempt, std::span<const sim::ProcessId> all,
+                         sim::ProcessId target);
     void begin_fault(const world::Stamp& stamp, std::size_t attempt);
     void leave_out(Duration until, std::int64_t workers);
     void set_seeking(sim::ProcessId process, bool seeks);

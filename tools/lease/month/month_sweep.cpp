@@ -48,6 +48,7 @@ RowTimes times_of(const Fleet& fleet, const LeaseRow& row, std::size_t number) {
                   run.heartbeat * 2 + call,
         .renewal = renewal,
         .cycle = cycle,
+        .deadline = row.client.deadline.value_or(renewal),
         .survived = std::max(Duration{}, row.client.deadline.value_or(renewal) - renewal - call),
         .election = run.election_max * 2,
         .call = call,
@@ -100,7 +101,7 @@ private:
     /// Spreads the slots over runs that take a few seconds each.
     void add_incidents(const Group& group, const RowTimes& row,
                        const std::map<std::size_t, std::uint64_t>& slots) {
-        constexpr double most_effort = 1e7;
+        constexpr double most_effort = 4e6;
         constexpr double most_faults = 4'000;
         const double longest =
             std::min(std::max(most_effort / row.effort, 8 * in_seconds(group.fleet.until_mixed)),

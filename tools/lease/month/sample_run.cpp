@@ -52,7 +52,8 @@ void plan_incidents(SampleRun& run, const Fleet& fleet, const Calm& calm, const 
     const auto handovers = static_cast<std::int64_t>(std::max<std::uint64_t>(calm.handovers, 1));
     run.plan = {.from = fleet.until_busy,
                 .handover = calm.handover_time / handovers * 3,
-                .renewal = row.renewal};
+                .renewal = row.renewal,
+                .deadline = row.deadline};
     Prng luck(hash_words(run.seed, hash_name("month/times")));
     // All sessions open together, so the first incident needs a random place in their cycle.
     Duration now = fleet.until_busy + row.renewal + luck.between(Duration{}, row.cycle);

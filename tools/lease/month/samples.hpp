@@ -40,6 +40,9 @@ struct Attempt {
     Duration at;
     Duration length;
     Duration reach;  ///< after so long, it begins to cost nothing new
+    /// Only for a pause that may interrupt a holder. `length` was drawn between these two.
+    Duration shortest = {};
+    Duration longest = {};
 };
 
 struct Incident {
@@ -49,10 +52,14 @@ struct Incident {
     std::uint32_t interruptions = 0;
     Duration blocked = {};
     Duration stalled = {};
+    /// How many interruptions an average draw of worker and length promised, less those that this
+    /// draw promised, in millionths. Its mean is zero even if the promise is wrong. So adding it
+    /// removes only chance (a control variate).
+    std::int64_t luck = 0;
 };
 inline auto members_of(Incident& one) {
     return std::tie(one.attempt, one.worker, one.candidates, one.interruptions, one.blocked,
-                    one.stalled);
+                    one.stalled, one.luck);
 }
 
 /// The roles during a stretch of a run without faults.

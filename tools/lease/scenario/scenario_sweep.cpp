@@ -228,7 +228,7 @@ harness::Verdict verdict_of(const ScenarioSweep& sweep) {
     if (sweep.question) judge_month(sweep, verdict);
     if (!has_worked && sweep.has_stopped())
         verdict.add(Status::Undecided, "no lease has worked yet");
-    sweep.settled.add_to(verdict);
+    if (!sweep.question) sweep.settled.add_to(verdict);
     return verdict;
 }
 
