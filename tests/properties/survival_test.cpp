@@ -51,4 +51,18 @@ TEST_CASE("survival: a release, a limit on holds and the holder's own pause are 
     CHECK(after_pause(cast().ttl * 2));
 }
 
+TEST_CASE("survival: with no_interruptions, a paused holder counts, and a dead one does not") {
+    const auto objects_after = [](const auto& fault) {
+        Setup setup = cast();
+        setup.must_survive = setup.no_interruptions = true;
+        Story story(setup);
+        all_up(story);
+        story.at(seconds(1)).by(alice, told(5, 1, 7)).at(seconds(5)).by(alice, fault);
+        story.at(seconds(30)).by(n1, expired(5, 9, 1));
+        return story.end(PropertyId::Live5).verdict == Verdict::Violated;
+    };
+    CHECK(objects_after(sim::Paused{}));
+    CHECK_FALSE(objects_after(sim::ProcessStopped{}));
+}
+
 }  // namespace lockstep::properties::test::survival
